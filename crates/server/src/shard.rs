@@ -16,9 +16,9 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::LocalSet;
 
 use crate::admission::Ticket;
-use crate::answer::{Peer, Service};
 use crate::closed_connections;
 use crate::connection::{Connection, ConnectionLimits, Shared, evict};
+use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
 use crate::scheduling::pool::Pools;
 

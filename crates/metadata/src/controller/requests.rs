@@ -24,7 +24,7 @@ use super::{
 };
 
 impl Controller {
-    /// CreateTopics. `Err` is the answer for all topics of the request.
+    /// CreateTopics. `Err` is the response for all topics of the request.
     pub fn create_topics(
         &self,
         rights: &TopicRights<'_>,
@@ -34,7 +34,7 @@ impl Controller {
         create_topics::decide(&self.view(), rights, request, rng)
     }
 
-    /// DeleteTopics in `version`. `Err` is the answer for all topics of the request.
+    /// DeleteTopics in `version`. `Err` is the response for all topics of the request.
     pub fn delete_topics(
         &self,
         rights: &TopicRights<'_>,
@@ -114,7 +114,7 @@ impl Controller {
         alter_partition::decide(&self.view(), request)
     }
 
-    /// AlterClientQuotas. `Err` is the answer for all entities of the request.
+    /// AlterClientQuotas. `Err` is the response for all entities of the request.
     pub fn alter_client_quotas(
         &self,
         request: &AlterClientQuotasRequest,
@@ -122,7 +122,7 @@ impl Controller {
         client_quotas::decide(&self.view(), request)
     }
 
-    /// AlterUserScramCredentials. `Err` is the answer for all users of the request.
+    /// AlterUserScramCredentials. `Err` is the response for all users of the request.
     pub fn alter_user_scram_credentials(
         &self,
         request: &AlterUserScramCredentialsRequest,
@@ -130,7 +130,7 @@ impl Controller {
         scram::decide(&self.view(), request)
     }
 
-    /// CreatePartitions. `Err` is the answer for all topics of the request.
+    /// CreatePartitions. `Err` is the response for all topics of the request.
     pub fn create_partitions(
         &self,
         rights: &TopicRights<'_>,

@@ -11,30 +11,30 @@ use super::call::{Call, Handler, Response, Undecoded, encode};
 use super::partition::produce::Produced;
 use super::{Api, Cost, connection, find, forward, partition};
 use crate::broker::Broker;
-use crate::host::answer::{Answer, CloseReason};
+use crate::host::outcome::{CloseReason, RequestOutcome};
 use crate::host::request::{Connection, RequestContext};
 
 /// Bytes of API key and API version at the start of every request.
 const KEY_AND_VERSION: usize = 4;
 
 /// Serves one frame from the first byte behind its size.
-pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, now: Now) -> Answer {
+pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, now: Now) -> RequestOutcome {
     // The active controller forwards no requests.
     let forwardable = (!broker.metadata.raft.leads()).then(|| frame.clone());
     match open(connection, frame, broker.common.access.request_memory.request_max, now) {
         Ok((api, context, body)) => {
             if let Some(frame) = forwardable
                 && forward::is_forwarded(&broker.metadata, api, &context)
-                && let Some(answer) = Box::pin(forward::frame(&broker.metadata, &context, frame)).await
+                && let Some(outcome) = Box::pin(forward::frame(&broker.metadata, &context, frame)).await
             {
-                return answer;
+                return outcome;
             }
             match dispatch(Call::new(broker, &context, api, body)).await {
-                Ok(answer) => answer,
-                Err(why) => Answer::Close(why.close_reason(api.key, context.api_version)),
+                Ok(outcome) => outcome,
+                Err(why) => RequestOutcome::Close(why.close_reason(api.key, context.api_version)),
             }
         }
-        Err(Refused::Close(reason)) => Answer::Close(reason),
+        Err(Refused::Close(reason)) => RequestOutcome::Close(reason),
         Err(Refused::UnknownApiVersions(correlation_id)) => {
             let response = connection::api_versions::unsupported();
             encode(ApiKey::ApiVersions, 0, correlation_id, Response::from(response))
@@ -97,15 +97,15 @@ fn memory_justified(cost: Cost, frame_bytes: usize) -> usize {
 }
 
 /// Decodes the body and calls the function of the API.
-async fn dispatch(mut call: Call<'_>) -> Result<Answer, Undecoded> {
+async fn dispatch(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
     let Call { broker, context, .. } = call;
     match call.api.handler {
         Handler::Produce => {
             let produced = partition::produce::handle(&broker.replicas, context, call.decode()?).await;
             Ok(match produced {
                 Produced::Response(message) => call.answer(message),
-                Produced::NoReply => Answer::NoReply,
-                Produced::Failed(error) => Answer::Close(CloseReason::ProduceFailed { error }),
+                Produced::NoReply => RequestOutcome::NoReply,
+                Produced::Failed(error) => RequestOutcome::Close(CloseReason::ProduceFailed { error }),
             })
         }
         Handler::Fetch => {

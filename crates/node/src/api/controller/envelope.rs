@@ -16,7 +16,7 @@ use crate::api::pipeline::serve;
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
 use crate::broker::Broker;
 use crate::broker::authorizer::Operation;
-use crate::host::answer::{Answer, Reply};
+use crate::host::outcome::{Reply, RequestOutcome};
 use crate::host::request::{Connection, Principal, RequestContext};
 
 pub const API: Api = Api {
@@ -50,13 +50,13 @@ pub async fn handle(broker: &Broker, context: &RequestContext, request: Envelope
     let mut connection = Connection::new(principal, own.listener.clone(), own.role, client_address);
     connection.is_forwarded = true;
     match serve(broker, Arc::new(connection), frame, context.now).await {
-        Answer::Reply(reply) if is_not_controller(key, &reply) => refuse(ErrorCode::NotController),
-        Answer::Reply(Reply { mut bytes, .. }) => {
+        RequestOutcome::Reply(reply) if is_not_controller(key, &reply) => refuse(ErrorCode::NotController),
+        RequestOutcome::Reply(Reply { mut bytes, .. }) => {
             // The inner response has no size field.
             bytes.advance(size_of::<i32>());
             EnvelopeResponse { response_data: Some(bytes), ..EnvelopeResponse::default() }
         }
-        Answer::NoReply | Answer::Close(_) => refuse(ErrorCode::UnsupportedVersion),
+        RequestOutcome::NoReply | RequestOutcome::Close(_) => refuse(ErrorCode::UnsupportedVersion),
     }
 }
 

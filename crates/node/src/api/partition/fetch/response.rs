@@ -35,8 +35,8 @@ pub(super) fn refuse(version: i16, request: &FetchRequest, error: ErrorCode) -> 
     FetchResponse { error_code: error.code(), responses: topics.collect(), ..FetchResponse::default() }
 }
 
-/// One partition's answer, before the session has decided whether it is sent.
-pub(super) struct Answer {
+/// One partition's response, before the session has decided whether it is sent.
+pub(super) struct FetchedPartition {
     key: FetchKey,
     fetch: PartitionFetch,
     data: PartitionData,
@@ -44,8 +44,8 @@ pub(super) struct Answer {
     target: Option<Arc<Partition>>,
 }
 
-impl Answer {
-    pub(super) fn new(version: i16, part: Part, found: Result<PartitionRead, ErrorCode>) -> Answer {
+impl FetchedPartition {
+    pub(super) fn new(version: i16, part: Part, found: Result<PartitionRead, ErrorCode>) -> FetchedPartition {
         let Part { key, fetch, target } = part;
         let mut data = PartitionData {
             partition_index: key.partition,
@@ -80,16 +80,16 @@ impl Answer {
             Target::Here(partition) => Some(partition),
             Target::NotReadable(_) => None,
             Target::Unknown(_) => {
-                // Kafka makes these answers elsewhere, and leaves the list at its default.
+                // Kafka makes these responses elsewhere, and leaves the list at its default.
                 data.aborted_transactions = Some(Vec::new());
                 None
             }
         };
-        Answer { key, fetch, data, slice, target }
+        FetchedPartition { key, fetch, data, slice, target }
     }
 }
 
-impl Answered for Answer {
+impl Answered for FetchedPartition {
     fn key(&self) -> &FetchKey {
         &self.key
     }
@@ -122,7 +122,7 @@ pub(super) fn respond(
     context: &RequestContext,
     session_id: i32,
     error: ErrorCode,
-    (is_follower, answers): (bool, Vec<Answer>),
+    (is_follower, answers): (bool, Vec<FetchedPartition>),
 ) -> (FetchResponse, Vec<FileSlice>) {
     let mut response = FetchResponse { error_code: error.code(), session_id, ..FetchResponse::default() };
     let mut slices = Vec::new();
@@ -163,21 +163,21 @@ pub(super) fn respond(
 fn add_current_leader(
     common: &Common,
     context: &RequestContext,
-    answer: &mut Answer,
+    response: &mut FetchedPartition,
     endpoints: &mut Vec<NodeEndpoint>,
 ) {
-    let error = ErrorCode::from_code(answer.data.error_code);
+    let error = ErrorCode::from_code(response.data.error_code);
     if !matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch) {
         return;
     }
     let image = common.image.get();
-    let id = match &answer.key.topic {
+    let id = match &response.key.topic {
         FetchTopic::Id(id) => *id,
         FetchTopic::Name(name) => image.topic_id(name),
     };
     let CurrentLeader { leader_id, leader_epoch, endpoint } =
-        image.current_leader(id, answer.key.partition, &context.connection.listener);
-    answer.data.current_leader = LeaderIdAndEpoch { leader_id, leader_epoch };
+        image.current_leader(id, response.key.partition, &context.connection.listener);
+    response.data.current_leader = LeaderIdAndEpoch { leader_id, leader_epoch };
     if let Some((host, port, rack)) =
         endpoint.filter(|_| endpoints.iter().all(|known| known.node_id != leader_id))
     {
