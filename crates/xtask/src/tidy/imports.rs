@@ -53,7 +53,7 @@ const CRATES: [Entry; 22] = [
     ),
     with_io("transport", &["base", "java", "config"]),
     with_io("http", &["transport"]),
-    with_io("client", &["base", "wire", "records", "config", "security", "transport"]),
+    with_io("client", &["base", "wire", "records", "config", "security", "java", "transport", "http"]),
     with_io("server", &["base", "wire", "config", "security", "log", "node", "client", "transport", "http"]),
     with_io(
         "tools",
