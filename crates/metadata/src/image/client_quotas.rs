@@ -1,7 +1,12 @@
 //! Client quotas. Kafka: `ClientQuotasImage`.
 
+use core::net::IpAddr;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use klamm_security::quota::{
+    CLIENT_ID, CONNECTION_CREATION_RATE, IP, Limits, Name, QuotaKind, USER, parse_address,
+};
 
 use super::SharedMap;
 use crate::record::VersionedRecord;
@@ -25,6 +30,44 @@ impl ClientQuotasImage {
 
     pub fn iter(&self) -> impl Iterator<Item = (&QuotaEntity, &Arc<BTreeMap<String, f64>>)> {
         self.by_entity.iter()
+    }
+
+    /// Whether one is an unchanged copy of the other. Does not compare the quotas.
+    pub fn is_same_as(&self, other: &ClientQuotasImage) -> bool {
+        self.by_entity.ptr_eq(&other.by_entity)
+    }
+
+    /// The quotas of one kind for users and client ids.
+    pub fn limits(&self, kind: QuotaKind) -> Limits {
+        let mut limits = Limits::default();
+        for (entity, quotas) in self.iter().filter(|(entity, _)| !entity.contains_key(IP)) {
+            let name = |entity_type: &str| match entity.get(entity_type) {
+                Some(Some(name)) => Name::Exact(name),
+                Some(None) => Name::Default,
+                None => Name::Absent,
+            };
+            if let Some(&limit) = quotas.get(kind.key()) {
+                limits.set(name(USER), name(CLIENT_ID), limit);
+            }
+        }
+        limits
+    }
+
+    /// The rates of new connections by address, where `None` is the default. Without [`ClientQuotasImage::host_names`].
+    pub fn connection_rates(&self) -> impl Iterator<Item = (Option<IpAddr>, f64)> {
+        self.iter().filter_map(|(entity, quotas)| {
+            let address = match entity.get(IP)? {
+                Some(name) => Some(parse_address(name)?),
+                None => None,
+            };
+            Some((address, *quotas.get(CONNECTION_CREATION_RATE)?))
+        })
+    }
+
+    /// Entities of the type `ip` that are no addresses. Kafka resolves them; Klamm does not.
+    pub fn host_names(&self) -> impl Iterator<Item = &str> {
+        let names = self.iter().filter_map(|(entity, _)| entity.get(IP)?.as_deref());
+        names.filter(|name| parse_address(name).is_none())
     }
 
     pub(crate) fn replay(&mut self, record: &ClientQuotaRecord) {

@@ -11,6 +11,7 @@ use crate::records::{DelegationTokenRecord, RemoveDelegationTokenRecord};
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DelegationTokensImage {
     by_id: SharedMap<String, Arc<DelegationTokenRecord>>,
+    bytes: usize,
 }
 
 impl DelegationTokensImage {
@@ -22,21 +23,74 @@ impl DelegationTokensImage {
         self.by_id.is_empty()
     }
 
+    /// Approximate memory of all tokens.
+    pub fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    pub fn get(&self, token_id: &str) -> Option<&Arc<DelegationTokenRecord>> {
+        self.by_id.get(token_id)
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = &Arc<DelegationTokenRecord>> {
         self.by_id.values()
     }
 
     pub(crate) fn replay(&mut self, record: &DelegationTokenRecord) {
+        self.bytes = self.bytes - self.bytes_of(&record.token_id) + record.bytes();
         self.by_id.insert_mut(record.token_id.clone(), Arc::new(record.clone()));
     }
 
     pub(crate) fn replay_remove(&mut self, record: &RemoveDelegationTokenRecord) {
+        self.bytes -= self.bytes_of(&record.token_id);
         self.by_id.remove_mut(&record.token_id);
+    }
+
+    fn bytes_of(&self, token_id: &str) -> usize {
+        self.get(token_id).map_or(0, |token| token.bytes())
     }
 
     pub(crate) fn write(&self, options: &RecordOptions, out: &mut impl FnMut(VersionedRecord)) {
         if options.metadata_version.is_delegation_token_supported() {
             self.iter().for_each(|token| out(VersionedRecord::new((**token).clone(), 0)));
         }
+    }
+}
+
+/// Principals are written as `User:alice`. Kafka: `TokenInformation`.
+impl DelegationTokenRecord {
+    /// Type and name of a principal of a token.
+    pub fn split_principal(principal: &str) -> (&str, &str) {
+        principal.split_once(':').unwrap_or(("", principal))
+    }
+
+    /// The user as whom clients with this token act.
+    pub fn owner_name(&self) -> &str {
+        DelegationTokenRecord::split_principal(&self.owner).1
+    }
+
+    /// The last millisecond in which the token is valid.
+    pub fn expires_at_ms(&self) -> i64 {
+        self.expiration_timestamp.min(self.max_timestamp)
+    }
+
+    pub fn is_expired(&self, wall_ms: i64) -> bool {
+        self.expires_at_ms() < wall_ms
+    }
+
+    /// Whether a principal may renew and expire the token.
+    pub fn is_renewable_by(&self, principal: &str) -> bool {
+        self.owner == principal || self.renewers.iter().any(|renewer| renewer == principal)
+    }
+
+    /// Whether a principal is the owner, the requester or a renewer.
+    pub fn names(&self, principal: &str) -> bool {
+        self.requester == principal || self.is_renewable_by(principal)
+    }
+
+    /// Approximate memory, as `klamm.max.delegation.token.bytes` counts it.
+    pub(crate) fn bytes(&self) -> usize {
+        let principals = self.renewers.iter().chain([&self.owner, &self.requester]);
+        200 + self.token_id.len() + principals.map(|principal| 30 + principal.len()).sum::<usize>()
     }
 }
