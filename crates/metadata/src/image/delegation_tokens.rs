@@ -83,14 +83,13 @@ impl DelegationTokenRecord {
         self.owner == principal || self.renewers.iter().any(|renewer| renewer == principal)
     }
 
-    /// Whether a principal is the owner, the requester or a renewer.
-    pub fn names(&self, principal: &str) -> bool {
-        self.requester == principal || self.is_renewable_by(principal)
+    /// The owner, the requester and the renewers.
+    pub fn principals(&self) -> impl Iterator<Item = &str> {
+        [&self.owner, &self.requester].into_iter().chain(&self.renewers).map(String::as_str)
     }
 
     /// Approximate memory, as `klamm.max.delegation.token.bytes` counts it.
     pub(crate) fn bytes(&self) -> usize {
-        let principals = self.renewers.iter().chain([&self.owner, &self.requester]);
-        200 + self.token_id.len() + principals.map(|principal| 30 + principal.len()).sum::<usize>()
+        200 + self.token_id.len() + self.principals().map(|principal| 30 + principal.len()).sum::<usize>()
     }
 }

@@ -149,6 +149,17 @@ impl FetchSessionCache {
         Ok(FetchContext::Incremental { session_id: request.session_id, epoch })
     }
 
+    /// The answers that [`FetchSessionCache::finish`] would leave in the response.
+    pub fn told<'a, A: Answered>(&self, context: FetchContext, answers: &'a [A]) -> Vec<&'a A> {
+        let FetchContext::Incremental { session_id, epoch } = context else {
+            return answers.iter().collect();
+        };
+        let Some(session) = self.sessions.get(&session_id).filter(|session| session.epoch == epoch) else {
+            return Vec::new();
+        };
+        answers.iter().filter(|answer| session.partitions.would_tell(answer.key(), &answer.news())).collect()
+    }
+
     /// Completes the answer: removes from `answers` what an incremental one leaves out, or opens the new session with
     /// [what it begins with](SessionPartitions::opened_by).
     /// Returns the session id of the answer.

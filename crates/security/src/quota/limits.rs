@@ -83,7 +83,8 @@ impl Limits {
         let levels = [(users.exact.get(user), user), (Some(&users.default), user), (Some(&users.absent), "")];
         levels.into_iter().find_map(|(of_user, user)| {
             let of_user = of_user?;
-            let (limit, client_id) = match of_user.exact.get(client_id).copied().flatten().or(of_user.default) {
+            let (limit, client_id) = match of_user.exact.get(client_id).copied().flatten().or(of_user.default)
+            {
                 Some(limit) => (limit, client_id),
                 None => (of_user.absent?, ""),
             };

@@ -14,7 +14,8 @@ impl TokenBucket {
     /// Negative for a debt. The bucket holds the tokens of one window.
     pub fn tokens(&self, window: QuotaWindow, limit: f64, now_ms: i64) -> f64 {
         let burst = window.total_ms() as f64 / 1000.0 * limit;
-        let refilled = |(tokens, at_ms): (f64, i64)| tokens + limit * ((now_ms - at_ms).max(0) as f64 / 1000.0);
+        let refilled =
+            |(tokens, at_ms): (f64, i64)| tokens + limit * ((now_ms - at_ms).max(0) as f64 / 1000.0);
         self.level.map_or(burst, |level| burst.min(refilled(level)))
     }
 

@@ -63,7 +63,9 @@ mod tests {
         );
         let mut hmac = key.hmac(id);
         assert!(key.is_hmac_of(id, &hmac));
-        assert!(!key.is_hmac_of("another", &hmac) && !key.is_hmac_of(id, &hmac[..32]) && !key.is_hmac_of(id, &[]));
+        assert!(
+            !key.is_hmac_of("another", &hmac) && !key.is_hmac_of(id, &hmac[..32]) && !key.is_hmac_of(id, &[])
+        );
         hmac[HMAC_BYTES - 1] ^= 1;
         assert!(!key.is_hmac_of(id, &hmac));
     }
