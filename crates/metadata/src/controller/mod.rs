@@ -15,6 +15,7 @@
 //! - `activation`, `alter_partition`, `broker_registration`, `controller_registration`, `heartbeat`, `create_topics`,
 //!   `create_partitions`, `delete_topics`, `directory_assignment`, `features`, `leader_election`,
 //!   `periodic_elections`, `producer_ids`, `reassignments`, `configs`, `client_quotas`, `scram`: one concern each
+//! - [`delegation_tokens`]: creates, renews and removes tokens
 //! - [`elections_outside_isr`]: finds the elections that may have lost records
 //! - `fencing`, `leadership`, `partition_change`, `reassignment`, `assignment`: code that several of them use
 //!
@@ -30,6 +31,7 @@ mod controller_registration;
 mod create_partitions;
 mod create_topics;
 pub mod decision;
+pub mod delegation_tokens;
 mod delete_topics;
 mod directory_assignment;
 pub mod elections_outside_isr;

@@ -9,6 +9,7 @@ use klamm_config::{Settings, TopicConfig};
 use klamm_metadata::MetadataImage;
 
 use super::authorizer::{Authorizer, Operation, Resource, Rights};
+use super::quotas::Quotas;
 use crate::host::clock::WallClock;
 use crate::host::events::{EventLog, LogEvent};
 use crate::host::loggers::Loggers;
@@ -44,6 +45,7 @@ pub struct Common {
 pub struct Access {
     /// Without one, every client has every right.
     pub authorizer: OnceLock<Box<dyn Authorizer>>,
+    pub quotas: Quotas,
     /// Memory of the decoded requests of clients.
     pub request_memory: RequestMemory,
     /// The same for other nodes, with limits of the same size.

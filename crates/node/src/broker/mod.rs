@@ -4,12 +4,14 @@
 //! * [`metadata_manager`] – the quorum, the controller
 //! * [`replicas`] – partitions, log directories, replication
 //! * [`coordinators`] – groups and transactions
+//! * [`quotas`] – quotas of clients, and their usage
 //! * [`authorizer`] – rights of clients
 
 pub mod authorizer;
 pub mod common;
 pub mod coordinators;
 pub mod metadata_manager;
+pub mod quotas;
 pub mod replicas;
 
 use std::sync::Arc;

@@ -26,6 +26,7 @@ pub struct Publisher {
 impl Publisher {
     /// Publishes and applies one step of the image. Returns what the caller has to do.
     pub fn publish(&self, broker: &Broker, step: &Published, now: Now, wakes: &mut Wakes) -> Aftermath {
+        broker.common.access.quotas.publish(&step.image.client_quotas);
         broker.common.image.publish(step.image.clone());
         broker.coordinators.groups.publish(step);
         let image = &*step.image;

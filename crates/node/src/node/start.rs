@@ -15,6 +15,7 @@ use super::{Node, NodeOptions};
 use crate::api::partition::fetch;
 use crate::broker::common::{Access, Host};
 use crate::broker::metadata_manager::addresses;
+use crate::broker::quotas::Quotas;
 use crate::broker::{Broker, Common, Coordinators, MetadataManager, ReplicaManager};
 use crate::coordinators::producer_ids::ProducerIds;
 use crate::coordinators::{GroupCoordinators, TransactionCoordinators};
@@ -137,6 +138,7 @@ impl Node {
             settings: RwLock::new(settings.clone()),
             access: Access {
                 authorizer: OnceLock::new(),
+                quotas: Quotas::new(&settings),
                 request_memory: request_memory(&settings.limits),
                 node_request_memory: request_memory(&settings.limits),
                 response_max: settings.limits.response,
