@@ -60,7 +60,7 @@ impl Client {
         sim.answer(pending.task).map(|answer| match answer {
             Answer::Reply(reply) => Ok(pending.decode(&reply)),
             Answer::Close(reason) => Err(reason),
-            Answer::NoReply => panic!("{} was not answered", pending.key),
+            Answer::NoReply | Answer::Throttled { .. } => panic!("{} was not answered", pending.key),
         })
     }
 

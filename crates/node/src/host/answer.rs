@@ -12,6 +12,10 @@ pub enum Answer {
     Reply(Reply),
     /// Nothing is sent (Produce with acks=0).
     NoReply,
+    /// The same for a client above its quota: the connection must not read from it for this time.
+    Throttled {
+        throttle_ms: u32,
+    },
     /// The connection is closed without an answer.
     Close(CloseReason),
 }

@@ -7,7 +7,8 @@
 //! | responses that the client does not read | the last byte read | `klamm.send.stall.max.ms` |
 //! | no activity | the last byte | `connections.max.idle.ms`, also while a request waits, as in Kafka, because the client may be gone |
 //!
-//! Time in which the server itself does not read (the client is throttled, or memory is exhausted) does not count.
+//! Time in which the server itself does not read (the client is throttled, or memory is exhausted) does not count, but
+//! a connection that is throttled for longer than it may be idle is closed, as in Kafka.
 //! The timer is only set again if it must fire earlier, so a busy connection does not touch it.
 
 use std::pin::Pin;
@@ -128,7 +129,12 @@ impl Times {
                 unmuted = true;
             }
             if was_muted || moment.is_held_back {
+                let last_active = self.last_active;
                 self.forgive(now, limits);
+                // A throttle time may be days, and a muted connection does not notice that its client has left.
+                if self.is_muted() {
+                    self.last_active = last_active;
+                }
             }
             self.rings_at = self.next(limits, &moment, now)?;
             self.timer.as_mut().reset(self.rings_at);

@@ -199,6 +199,9 @@ impl<S: Service> Connection<S> {
                     self.outgoing.push(reply);
                 }
                 Answer::NoReply => {}
+                Answer::Throttled { throttle_ms } => {
+                    self.times.mute(Duration::from_millis(throttle_ms.into()))
+                }
                 Answer::Close(reason) => {
                     self.in_flight = InFlight::default();
                     self.closing = Some(End::Refused(reason));

@@ -204,7 +204,7 @@ impl Meter {
         let figures = &in_flight.meter.0;
         match &response {
             Answer::Reply(reply) => figures.answered(begun, local, remote, &reply.errors),
-            Answer::NoReply => figures.answered(begun, local, remote, &[]),
+            Answer::NoReply | Answer::Throttled { .. } => figures.answered(begun, local, remote, &[]),
             Answer::Close(CloseReason::ProduceFailed { error }) => {
                 figures.answered(begun, local, remote, &[(error.code(), 1)]);
             }

@@ -274,7 +274,7 @@ impl Network {
                         }
                         None => closed.push(*id),
                     },
-                    Answer::Reply(_) | Answer::NoReply => {}
+                    Answer::Reply(_) | Answer::NoReply | Answer::Throttled { .. } => {}
                     Answer::Close(reason) => panic!("node {node} closes a connection: {reason:?}"),
                 }
             }
