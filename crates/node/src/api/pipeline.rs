@@ -80,7 +80,9 @@ fn open(
     let RequestHeader { correlation_id, client_id, .. } = header;
     // No response contains the client id, so the memory limits do not count it.
     reader.set_text_around(0);
-    Ok((api, RequestContext { connection, api_version, correlation_id, client_id, now }, reader))
+    let context =
+        RequestContext { connection, api_key: api.key, api_version, correlation_id, client_id, now };
+    Ok((api, context, reader))
 }
 
 /// The requests with which a client authenticates itself (Kafka: `SaslServerAuthenticator`).

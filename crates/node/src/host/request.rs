@@ -136,6 +136,7 @@ impl Connection {
 #[derive(Clone, Debug)]
 pub struct RequestContext {
     pub connection: Arc<Connection>,
+    pub api_key: klamm_wire::ApiKey,
     pub api_version: i16,
     pub correlation_id: i32,
     pub client_id: Option<String>,
