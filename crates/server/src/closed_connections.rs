@@ -84,6 +84,7 @@ fn refusal(reason: &CloseReason) -> String {
         CloseReason::NotAuthenticated { api_key, api_version } => {
             format!("a request ({}) came before the authentication", kind(api_key, api_version))
         }
+        CloseReason::Authentication(failure) => failure.to_string(),
         CloseReason::UnsupportedVersion { api_key, api_version } => {
             format!("a request ({}) has an unsupported version", kind(api_key, api_version))
         }

@@ -58,7 +58,7 @@ impl Client {
     /// The decoded response to a request, if it has arrived.
     pub fn receive<R: Message>(&self, sim: &mut SimNode, pending: Pending) -> Option<Result<R, CloseReason>> {
         sim.answer(pending.task).map(|answer| match answer {
-            Answer::Reply(reply) => Ok(pending.decode(&reply)),
+            Answer::Reply(reply) | Answer::Last(reply, _) => Ok(pending.decode(&reply)),
             Answer::Close(reason) => Err(reason),
             Answer::NoReply | Answer::Throttled { .. } => panic!("{} was not answered", pending.key),
         })

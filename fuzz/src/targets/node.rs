@@ -61,7 +61,7 @@ fn talk(sim: &mut SimNode, mut input: Input<'_>) {
     }
     for task in waiting {
         match sim.answer(task) {
-            Some(Answer::Reply(reply)) => check_size(&reply),
+            Some(Answer::Reply(reply) | Answer::Last(reply, _)) => check_size(&reply),
             Some(Answer::NoReply | Answer::Throttled { .. } | Answer::Close(_)) => {}
             None => sim.give_up(task),
         }

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use klamm_base::ErrorCode;
 use klamm_base::codec::DecodeError;
 use klamm_log::FileSlice;
+use klamm_security::sasl::AuthenticationFailure;
 use klamm_wire::ApiKey;
 
 /// What the connection has to do. Answers go out in the order of the requests.
@@ -18,6 +19,8 @@ pub enum Answer {
     },
     /// The connection is closed without an answer.
     Close(CloseReason),
+    /// The connection is closed after this response.
+    Last(Reply, CloseReason),
 }
 
 impl Answer {
@@ -81,6 +84,8 @@ pub enum CloseReason {
     UnknownApi { api_key: i16, api_version: i16 },
     /// The client has not authenticated itself.
     NotAuthenticated { api_key: i16, api_version: i16 },
+    /// SASL has failed, or the client's session has expired.
+    Authentication(Box<AuthenticationFailure>),
     /// A known key in a version that is not served.
     UnsupportedVersion { api_key: i16, api_version: i16 },
     /// The request needs more memory than the requests that are being processed leave.

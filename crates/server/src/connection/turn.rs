@@ -202,6 +202,11 @@ impl<S: Service> Connection<S> {
                 Answer::Throttled { throttle_ms } => {
                     self.times.mute(Duration::from_millis(throttle_ms.into()))
                 }
+                Answer::Last(reply, reason) => {
+                    self.outgoing.push(reply);
+                    self.in_flight = InFlight::default();
+                    self.closing = Some(End::Refused(reason));
+                }
                 Answer::Close(reason) => {
                     self.in_flight = InFlight::default();
                     self.closing = Some(End::Refused(reason));

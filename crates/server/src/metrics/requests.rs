@@ -203,7 +203,9 @@ impl Meter {
         let (local, remote) = (first_step.micros_since(begun.at), answered.micros_since(first_step));
         let figures = &in_flight.meter.0;
         match &response {
-            Answer::Reply(reply) => figures.answered(begun, local, remote, &reply.errors),
+            Answer::Reply(reply) | Answer::Last(reply, _) => {
+                figures.answered(begun, local, remote, &reply.errors)
+            }
             Answer::NoReply | Answer::Throttled { .. } => figures.answered(begun, local, remote, &[]),
             Answer::Close(CloseReason::ProduceFailed { error }) => {
                 figures.answered(begun, local, remote, &[(error.code(), 1)]);

@@ -205,7 +205,7 @@ async fn steps(
     })
     .await?;
     let bytes = match &response {
-        Answer::Reply(reply) => reply.bytes.len(),
+        Answer::Reply(reply) | Answer::Last(reply, _) => reply.bytes.len(),
         Answer::NoReply | Answer::Throttled { .. } | Answer::Close(_) => 0,
     };
     Ok((response, pools.on_its_way(bytes)))

@@ -275,7 +275,9 @@ impl Network {
                         None => closed.push(*id),
                     },
                     Answer::Reply(_) | Answer::NoReply | Answer::Throttled { .. } => {}
-                    Answer::Close(reason) => panic!("node {node} closes a connection: {reason:?}"),
+                    Answer::Close(reason) | Answer::Last(_, reason) => {
+                        panic!("node {node} closes a connection: {reason:?}")
+                    }
                 }
             }
         }

@@ -56,7 +56,7 @@ pub async fn handle(broker: &Broker, context: &RequestContext, request: Envelope
             bytes.advance(size_of::<i32>());
             EnvelopeResponse { response_data: Some(bytes), ..EnvelopeResponse::default() }
         }
-        Answer::NoReply | Answer::Throttled { .. } | Answer::Close(_) => {
+        Answer::NoReply | Answer::Throttled { .. } | Answer::Close(_) | Answer::Last(..) => {
             refuse(ErrorCode::UnsupportedVersion)
         }
     }

@@ -224,6 +224,11 @@ impl QuorumController {
         (self.unclean_elections.load(Ordering::Relaxed), self.elections_from_elr.load(Ordering::Relaxed))
     }
 
+    /// The records with which the first active controller begins an empty log.
+    pub fn bootstrap(&self) -> &klamm_metadata::bootstrap::BootstrapMetadata {
+        &self.options.bootstrap
+    }
+
     pub fn is_active(&self) -> bool {
         self.active.lock().is_some()
     }
