@@ -291,7 +291,9 @@ fn unknown_names(file: &Properties) -> Vec<String> {
 fn names_without_effect(file: &Properties, values: &Values) -> Vec<String> {
     let without_effect = |name: &str| match table::broker().get(name) {
         Some(row) => row.status == Status::NoEffectYet && *values.get(name) != Value::default_of(row),
-        None if sockets::is_limit_of_a_listener(name) => false,
+        None if sockets::is_limit_of_a_listener(name) || security::authorization::is_read(name, values) => {
+            false
+        }
         None => {
             is_known_beside_the_table(name)
                 && synonyms::row_of(name).is_none_or(|row| row.status == Status::NoEffectYet)

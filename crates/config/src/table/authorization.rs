@@ -1,10 +1,13 @@
 //! Broker properties: authorization.
 
-use crate::definition::{Definition, string};
+use crate::definition::{Definition, int, string};
 
-pub(super) const ROWS: &[Definition] = &[string("authorizer.class.name", "")
-    .refused(
-        "authorizers are not supported, and without one every client could access all data",
-        "remove the line only if everyone who can connect may read, write and delete all data",
-    )
-    .doc("Java class that authorizes requests; empty allows every request.")];
+pub(super) const ROWS: &[Definition] = &[
+    string("authorizer.class.name", "").partly(
+        "other classes than `org.apache.kafka.metadata.authorizer.StandardAuthorizer` are refused",
+        "Authorizer that checks requests against the ACLs; empty allows every request.",
+    ),
+    int("klamm.max.acls", 1_000_000)
+        .at_least(0)
+        .works("Maximum number of ACLs of the cluster; more are refused."),
+];

@@ -3,16 +3,18 @@
 use std::sync::Arc;
 
 use klamm_base::Uuid;
+use klamm_security::acl::{Acl, AclIndex, Operation, PatternType, Permission, ResourcePattern, ResourceType};
 
 use super::SharedMap;
 use crate::record::VersionedRecord;
 use crate::records::{AccessControlEntryRecord, RemoveAccessControlEntryRecord};
 use crate::replay_fault::ReplayFault;
 
-/// Access control entries by their id.
+/// Access control entries by their id, and indexed for decisions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AclsImage {
     by_id: SharedMap<Uuid, Arc<AccessControlEntryRecord>>,
+    index: AclIndex,
 }
 
 impl AclsImage {
@@ -28,7 +30,19 @@ impl AclsImage {
         self.by_id.values()
     }
 
+    pub fn index(&self) -> &AclIndex {
+        &self.index
+    }
+
+    pub(crate) fn has_id(&self, id: Uuid) -> bool {
+        self.by_id.contains_key(&id)
+    }
+
     pub(crate) fn replay(&mut self, record: &AccessControlEntryRecord) {
+        self.remove(record.id);
+        if let Some(acl) = record.acl() {
+            self.index.insert(record.id, acl);
+        }
         self.by_id.insert_mut(record.id, Arc::new(record.clone()));
     }
 
@@ -36,13 +50,55 @@ impl AclsImage {
         &mut self,
         record: &RemoveAccessControlEntryRecord,
     ) -> Result<(), ReplayFault> {
-        match self.by_id.remove_mut(&record.id) {
+        match self.remove(record.id) {
             true => Ok(()),
             false => Err(ReplayFault::UnknownAcl { id: record.id }),
         }
     }
 
+    /// Returns whether there was an entry with this id.
+    fn remove(&mut self, id: Uuid) -> bool {
+        let Some(record) = self.by_id.get(&id) else { return false };
+        if let Some(acl) = record.acl() {
+            self.index.remove(id, acl);
+        }
+        self.by_id.remove_mut(&id)
+    }
+
     pub(crate) fn write(&self, out: &mut impl FnMut(VersionedRecord)) {
         self.iter().for_each(|acl| out(VersionedRecord::new((**acl).clone(), 0)));
+    }
+}
+
+impl AccessControlEntryRecord {
+    pub(crate) fn of(id: Uuid, acl: Acl<'_>) -> AccessControlEntryRecord {
+        AccessControlEntryRecord {
+            id,
+            resource_type: acl.pattern.resource_type.code(),
+            resource_name: acl.pattern.name.to_owned(),
+            pattern_type: acl.pattern.pattern_type.code(),
+            principal: acl.principal.to_owned(),
+            host: acl.host.to_owned(),
+            operation: acl.operation.code(),
+            permission_type: acl.permission.code(),
+        }
+    }
+
+    /// The ACL of the record; `None` for a type of resources that no request is about. Numbers of a later release
+    /// never allow anything: an unknown pattern or permission is read as the denial of a prefix.
+    fn acl(&self) -> Option<Acl<'_>> {
+        let pattern_type = PatternType::from_code(self.pattern_type);
+        let permission = pattern_type.and(Permission::from_code(self.permission_type));
+        Some(Acl {
+            pattern: ResourcePattern {
+                resource_type: ResourceType::from_code(self.resource_type)?,
+                pattern_type: pattern_type.unwrap_or(PatternType::Prefixed),
+                name: &self.resource_name,
+            },
+            principal: &self.principal,
+            host: &self.host,
+            operation: Operation::from_code(self.operation).unwrap_or(Operation::Unknown),
+            permission: permission.unwrap_or(Permission::Deny),
+        })
     }
 }

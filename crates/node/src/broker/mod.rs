@@ -5,14 +5,16 @@
 //! * [`replicas`] – partitions, log directories, replication
 //! * [`coordinators`] – groups and transactions
 //! * [`quotas`] – quotas of clients, and their usage
-//! * [`authorizer`] – rights of clients
+//! * [`authorizer`] – rights of clients; [`standard_authorizer`] – decides them by ACLs; `denial_log` – its log
 
 pub mod authorizer;
 pub mod common;
 pub mod coordinators;
+mod denial_log;
 pub mod metadata_manager;
 pub mod quotas;
 pub mod replicas;
+pub mod standard_authorizer;
 
 use std::sync::Arc;
 
