@@ -66,7 +66,11 @@ pub struct Host {
     pub loggers: Arc<Loggers>,
     /// Has a thread of its own.
     pub slow_work: SlowWorkQueue,
+    pub settings_check: OnceLock<SettingsCheck>,
 }
+
+/// Checks proposed settings in ways that need files, such as key stores. The error is the message for the client.
+pub type SettingsCheck = Box<dyn Fn(&Settings) -> Result<(), String> + Send + Sync>;
 
 impl Common {
     /// Epoch of this broker's registration; -1 before the registration.

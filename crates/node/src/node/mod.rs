@@ -51,6 +51,7 @@ use klamm_log::{Disk, LogFault};
 use crate::api::{RequestClass, classify, pipeline};
 use crate::broker::Broker;
 use crate::broker::authorizer::Authorizer;
+use crate::broker::common::SettingsCheck;
 use crate::host::answer::Answer;
 use crate::host::clock::WallClock;
 use crate::host::events::LogEvent;
@@ -146,6 +147,11 @@ impl Node {
     /// Sets the authorizer for the life of the node. Returns false if the node has one already.
     pub fn set_authorizer(&self, authorizer: Box<dyn Authorizer>) -> bool {
         self.broker.common.access.authorizer.set(authorizer).is_ok()
+    }
+
+    /// Lets the host refuse changes of this broker's dynamic settings. Only the first call has an effect.
+    pub fn set_settings_check(&self, check: SettingsCheck) {
+        self.broker.common.host.settings_check.get_or_init(|| check);
     }
 
     /// The current settings, including dynamic ones. They may change at any time, so get them for each use.

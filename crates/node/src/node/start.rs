@@ -153,6 +153,7 @@ impl Node {
                 events,
                 loggers: Arc::default(),
                 slow_work: SlowWorkQueue::default(),
+                settings_check: std::sync::OnceLock::new(),
             },
             is_stopping: AtomicBool::new(false),
         });
