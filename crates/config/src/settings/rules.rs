@@ -185,5 +185,5 @@ pub(super) fn refused_values(values: &Values) -> Vec<ConfigFault> {
         }
         _ => None,
     });
-    selector.into_iter().chain(refused).collect()
+    selector.into_iter().chain(super::security::authorization::refused(values)).chain(refused).collect()
 }

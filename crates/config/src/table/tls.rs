@@ -1,8 +1,11 @@
 //! Broker properties: TLS and principals.
 
-use crate::definition::{Definition, Kind, boolean, class, list, null, string};
+use crate::definition::{Definition, Kind, boolean, class, list, long, null, string};
 
 pub(super) const ROWS: &[Definition] = &[
+    long("klamm.authentication.max.ms", 10_000)
+        .at_least(1)
+        .works("Maximum time from a connection's start to the end of its TLS handshake and SASL authentication."),
     class(
         "principal.builder.class",
         "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
