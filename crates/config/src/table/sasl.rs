@@ -4,15 +4,17 @@ use crate::definition::{
     Bounds, Definition, Kind, boolean, class, double, int, list, long, null, short, string,
 };
 
+const OTHER_CLASSES: &str = "classes that are not a part of Kafka are refused";
+
 pub(super) const ROWS: &[Definition] = &[
     long("connections.max.reauth.ms", 0)
-        .doc("Maximum time after which a client must authenticate again; 0 disables it."),
+        .works("Maximum time after which a client must authenticate again; 0 disables it."),
     null("sasl.client.callback.handler.class", Kind::Class)
-        .doc("Java callback handler for SASL connections that this node opens."),
-    list("sasl.enabled.mechanisms", "GSSAPI").per_broker().doc("SASL mechanisms that clients may use."),
+        .partly(OTHER_CLASSES, "Java callback handler for SASL connections that this node opens."),
+    list("sasl.enabled.mechanisms", "GSSAPI").per_broker().works("SASL mechanisms that clients may use."),
     null("sasl.jaas.config", Kind::Password)
         .per_broker()
-        .doc("Login modules with their options, in the format of a JAAS file."),
+        .works("Login modules with their options, in the format of a JAAS file."),
     string("sasl.kerberos.kinit.cmd", "/usr/bin/kinit")
         .per_broker()
         .doc("Path of the Kerberos `kinit` command."),
@@ -31,33 +33,34 @@ pub(super) const ROWS: &[Definition] = &[
     double("sasl.kerberos.ticket.renew.window.factor", 0.8)
         .per_broker()
         .doc("Fraction of a Kerberos ticket's lifetime after which it is renewed."),
-    null("sasl.login.callback.handler.class", Kind::Class).doc("Java callback handler for logins."),
-    null("sasl.login.class", Kind::Class).doc("Java class that performs logins."),
-    null("sasl.login.connect.timeout.ms", Kind::Int).doc("Maximum time for connecting to a login service."),
-    null("sasl.login.read.timeout.ms", Kind::Int).doc("Maximum time for reading from a login service."),
+    null("sasl.login.callback.handler.class", Kind::Class)
+        .partly(OTHER_CLASSES, "Java callback handler for logins."),
+    null("sasl.login.class", Kind::Class).partly(OTHER_CLASSES, "Java class that performs logins."),
+    null("sasl.login.connect.timeout.ms", Kind::Int).works("Maximum time for connecting to a login service."),
+    null("sasl.login.read.timeout.ms", Kind::Int).works("Maximum time for reading from a login service."),
     short("sasl.login.refresh.buffer.seconds", 300)
         .per_broker()
-        .doc("Minimum time between the refresh of a credential and its expiry."),
+        .works("Minimum time between the refresh of a credential and its expiry."),
     short("sasl.login.refresh.min.period.seconds", 60)
         .per_broker()
-        .doc("Minimum time between two refreshes of a credential."),
+        .works("Minimum time between two refreshes of a credential."),
     double("sasl.login.refresh.window.factor", 0.8)
         .per_broker()
-        .doc("Fraction of a credential's lifetime after which it is refreshed."),
+        .works("Fraction of a credential's lifetime after which it is refreshed."),
     double("sasl.login.refresh.window.jitter", 0.05)
         .per_broker()
         .doc("Random fraction of a credential's lifetime that is added to the time until its refresh."),
-    long("sasl.login.retry.backoff.max.ms", 10_000).doc("Maximum time between two attempts to log in."),
-    long("sasl.login.retry.backoff.ms", 100).doc("Time between the first two attempts to log in."),
+    long("sasl.login.retry.backoff.max.ms", 10_000).works("Maximum time between two attempts to log in."),
+    long("sasl.login.retry.backoff.ms", 100).works("Time between the first two attempts to log in."),
     string("sasl.mechanism.controller.protocol", "GSSAPI")
-        .doc("SASL mechanism of connections to controllers."),
+        .works("SASL mechanism of connections to controllers."),
     string("sasl.mechanism.inter.broker.protocol", "GSSAPI")
         .per_broker()
-        .doc("SASL mechanism between brokers."),
+        .works("SASL mechanism between brokers."),
     boolean("sasl.oauthbearer.allow.unverified.audience", false)
-        .doc("Whether tokens are accepted without a check of their audience."),
+        .works("Whether tokens are accepted without a check of their audience."),
     boolean("sasl.oauthbearer.allow.unverified.issuer", false)
-        .doc("Whether tokens are accepted without a check of their issuer."),
+        .works("Whether tokens are accepted without a check of their issuer."),
     string("sasl.oauthbearer.assertion.algorithm", "RS256")
         .bounds(Bounds::OneOfIgnoringCase(&["ES256", "RS256"]))
         .doc("Algorithm that client assertions are signed with."),
@@ -80,35 +83,36 @@ pub(super) const ROWS: &[Definition] = &[
     null("sasl.oauthbearer.assertion.template.file", Kind::String)
         .doc("File with additional headers and claims of client assertions."),
     null("sasl.oauthbearer.client.credentials.client.id", Kind::String)
-        .doc("Client id for requesting tokens."),
+        .works("Client id for requesting tokens."),
     null("sasl.oauthbearer.client.credentials.client.secret", Kind::Password)
-        .doc("Client secret for requesting tokens."),
+        .works("Client secret for requesting tokens."),
     int("sasl.oauthbearer.clock.skew.seconds", 30)
-        .doc("Maximum difference between clocks when the times of a token are checked."),
-    list("sasl.oauthbearer.expected.audience", "").doc("Audiences of which a token must contain one."),
-    null("sasl.oauthbearer.expected.issuer", Kind::String).doc("Issuer that a token must have."),
+        .works("Maximum difference between clocks when the times of a token are checked."),
+    list("sasl.oauthbearer.expected.audience", "").works("Audiences of which a token must contain one."),
+    null("sasl.oauthbearer.expected.issuer", Kind::String).works("Issuer that a token must have."),
     long("sasl.oauthbearer.jwks.endpoint.refresh.ms", 3_600_000)
-        .doc("Interval at which the keys for checking tokens are fetched."),
+        .works("Interval at which the keys for checking tokens are fetched."),
     long("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", 10_000)
-        .doc("Maximum time before a failed fetch of the keys for checking tokens is retried."),
+        .works("Maximum time before a failed fetch of the keys for checking tokens is retried."),
     long("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", 100)
-        .doc("Time before a failed fetch of the keys for checking tokens is retried for the first time."),
-    null("sasl.oauthbearer.jwks.endpoint.url", Kind::String).doc("URL of the keys for checking tokens."),
+        .works("Time before a failed fetch of the keys for checking tokens is retried for the first time."),
+    null("sasl.oauthbearer.jwks.endpoint.url", Kind::String).works("URL of the keys for checking tokens."),
     class(
         "sasl.oauthbearer.jwt.retriever.class",
         "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
     )
-    .doc("Java class that requests tokens."),
+    .partly(OTHER_CLASSES, "Java class that requests tokens."),
     class(
         "sasl.oauthbearer.jwt.validator.class",
         "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
     )
-    .doc("Java class that checks tokens."),
-    null("sasl.oauthbearer.scope", Kind::String).doc("Scope of the requested tokens."),
-    string("sasl.oauthbearer.scope.claim.name", "scope").doc("Claim of a token that contains its scope."),
-    string("sasl.oauthbearer.sub.claim.name", "sub").doc("Claim of a token that contains its subject."),
-    null("sasl.oauthbearer.token.endpoint.url", Kind::String).doc("URL for requesting tokens."),
+    .partly(OTHER_CLASSES, "Java class that checks tokens."),
+    null("sasl.oauthbearer.scope", Kind::String).works("Scope of the requested tokens."),
+    string("sasl.oauthbearer.scope.claim.name", "scope").works("Claim of a token that contains its scope."),
+    string("sasl.oauthbearer.sub.claim.name", "sub").works("Claim of a token that contains its subject."),
+    null("sasl.oauthbearer.token.endpoint.url", Kind::String).works("URL for requesting tokens."),
     null("sasl.server.callback.handler.class", Kind::Class)
-        .doc("Java callback handler for SASL connections that this node accepts."),
-    int("sasl.server.max.receive.size", 524_288).doc("Maximum size of a message during SASL authentication."),
+        .partly(OTHER_CLASSES, "Java callback handler for SASL connections that this node accepts."),
+    int("sasl.server.max.receive.size", 524_288)
+        .works("Maximum size of a message during SASL authentication; 64 KiB unless it is set."),
 ];

@@ -26,6 +26,12 @@ impl ScramImage {
         self.by_user.get(&(mechanism, user.to_owned()))
     }
 
+    /// Of the users with this mechanism, the one whose name comes first.
+    pub fn first(&self, mechanism: i8) -> Option<&Arc<UserScramCredentialRecord>> {
+        let (_, user) = self.by_user.range((mechanism, String::new())..).next()?;
+        Some(user).filter(|user| user.mechanism == mechanism)
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = &Arc<UserScramCredentialRecord>> {
         self.by_user.values()
     }

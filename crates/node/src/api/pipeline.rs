@@ -1,4 +1,4 @@
-//! The path of every request: header, row of the API, forwarding, body, rights, handler, response.
+//! The path of every request: authentication, header, row of the API, forwarding, body, rights, handler, response.
 
 use std::sync::Arc;
 
@@ -19,6 +19,13 @@ const KEY_AND_VERSION: usize = 4;
 
 /// Serves one frame from the first byte behind its size.
 pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, now: Now) -> Answer {
+    if let Some(sasl) = &connection.sasl
+        && !sasl.is_open(now.mono)
+        && let Some(answer) =
+            Box::pin(connection::gate::stop(&broker.metadata, &connection, &frame, now)).await
+    {
+        return answer;
+    }
     // The active controller forwards no requests.
     let forwardable = (!broker.metadata.raft.leads()).then(|| frame.clone());
     match open(connection, frame, broker.common.access.request_memory.request_max, now) {

@@ -74,12 +74,6 @@ impl SaslSettings {
     }
 }
 
-/// Whether `name` is a setting of SASL for one listener that has an effect.
-pub fn is_read_for_a_listener(name: &str) -> bool {
-    name.starts_with(LISTENER_PREFIX)
-        && scope::definition_of(name).is_some_and(|row| row.status != crate::definition::Status::NoEffectYet)
-}
-
 /// Without values, because some are passwords.
 impl fmt::Debug for SaslSettings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -16,8 +16,6 @@ pub struct ListenerSaslSettings {
     pub name: String,
     /// One for each of `sasl.enabled.mechanisms`.
     pub mechanisms: Vec<MechanismSettings>,
-    /// Whether `sasl.enabled.mechanisms` has its default.
-    pub has_default_mechanisms: bool,
     pub frame_bytes_max: usize,
 }
 
@@ -64,7 +62,6 @@ impl ListenerSaslSettings {
         Ok(ListenerSaslSettings {
             name: listener.to_owned(),
             mechanisms: names.iter().map(read).collect::<Result<_, _>>()?,
-            has_default_mechanisms: scope.find("sasl.enabled.mechanisms").is_none(),
             frame_bytes_max,
         })
     }
