@@ -18,6 +18,7 @@ use crate::x509::name::Name;
 use crate::x509::trust::Trust;
 
 /// What connectors and acceptors are made of.
+#[derive(Clone)]
 pub struct Credentials {
     pub(super) options: TlsOptions,
     pub(super) suites: Suites,
@@ -58,6 +59,11 @@ impl Credentials {
             keys: Arc::new(Keys(keys.transpose()?.unwrap_or_default())),
             trust: trust.transpose()?.map(Arc::new),
         })
+    }
+
+    /// The same keys, with the trusted certificates of `other`.
+    pub fn with_trust_of(&self, other: &Credentials) -> Credentials {
+        Credentials { trust: other.trust.clone(), ..self.clone() }
     }
 
     pub fn options(&self) -> &TlsOptions {

@@ -10,6 +10,8 @@ use crate::stores::fault::StoreFault;
 #[derive(Debug)]
 pub enum TlsSetupFault {
     Store {
+        /// `ssl.keystore` or `ssl.truststore`.
+        store: &'static str,
         /// The setting, with the path if it names a file.
         setting: String,
         fault: StoreFault,
@@ -21,7 +23,7 @@ pub enum TlsSetupFault {
 impl TlsSetupFault {
     /// `store` is the prefix of the settings, `text` the rest of the name of the one with PEM text.
     pub(super) fn of_store(
-        store: &str,
+        store: &'static str,
         text: &str,
         source: &StoreSource,
         fault: StoreFault,
@@ -30,14 +32,28 @@ impl TlsSetupFault {
             Some(path) => format!("{store}.location={}", path.display()),
             None => format!("{store}.{text}"),
         };
-        TlsSetupFault::Store { setting, fault }
+        TlsSetupFault::Store { store, setting, fault }
     }
 }
 
 impl fmt::Display for TlsSetupFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            TlsSetupFault::Store { setting, fault } => write!(f, "{setting} {fault}"),
+            TlsSetupFault::Store {
+                store,
+                setting,
+                fault: fault @ (StoreFault::WrongPassword | StoreFault::NoPassword),
+            } => {
+                write!(f, "{setting} {fault} ({store}.password)")
+            }
+            TlsSetupFault::Store {
+                store,
+                setting,
+                fault: fault @ (StoreFault::IsPem | StoreFault::IsBinary),
+            } => {
+                write!(f, "{setting} {fault} ({store}.type)")
+            }
+            TlsSetupFault::Store { setting, fault, .. } => write!(f, "{setting} {fault}"),
             TlsSetupFault::Setting(message) => f.write_str(message),
         }
     }

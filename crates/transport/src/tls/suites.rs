@@ -9,6 +9,7 @@ use rustls::{SupportedCipherSuite, SupportedProtocolVersion};
 use super::setup_fault::TlsSetupFault;
 use crate::x509::signature::provider;
 
+#[derive(Clone)]
 pub struct Suites {
     pub provider: Arc<CryptoProvider>,
     /// Those for which a suite is left.

@@ -136,3 +136,36 @@ fn why_not_issued(last: &Certificate<'_>, anchor: &TrustAnchor<'_>, error: &webp
 fn invalid(certificate: &Certificate<'_>, why: String) -> CertificateFault {
     CertificateFault::Invalid { subject: certificate.subject.shown(), why }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::tls::{Issued, Profile};
+
+    const NOW_MS: i64 = 1_700_000_000_000;
+
+    fn bytes_of(issued: &Issued) -> Vec<u8> {
+        let text: String = issued.certificate_pem().lines().filter(|line| !line.starts_with('-')).collect();
+        klamm_base::base64::decode(&text).expect("base64")
+    }
+
+    #[test]
+    fn no_changed_or_shortened_certificate_is_trusted() {
+        let authority = Issued::self_signed(&Profile::authority("CA", NOW_MS)).expect("random numbers");
+        let trust = Trust::new(vec![bytes_of(&authority).into()]);
+        let now = UnixTime::since_unix_epoch(Duration::from_millis(NOW_MS.unsigned_abs()));
+        let is_trusted = |bytes: &[u8]| trust.check(&bytes.into(), &[], Purpose::Client, now).is_ok();
+        for is_version_1 in [false, true] {
+            let profile = Profile { is_version_1, ..Profile::new("ann", &["a", "::1"], NOW_MS) };
+            let bytes = bytes_of(&authority.issue(&profile).expect("random numbers"));
+            assert!(is_trusted(&bytes));
+            for at in 0..bytes.len() {
+                let mut changed = bytes.clone();
+                changed[at] ^= 1 << (at % 8);
+                assert!(!is_trusted(&changed) && !is_trusted(&bytes[..at]), "byte {at}");
+            }
+        }
+    }
+}
