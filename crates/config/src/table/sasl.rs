@@ -5,6 +5,7 @@ use crate::definition::{
 };
 
 const OTHER_CLASSES: &str = "classes that are not a part of Kafka are refused";
+const KERBEROS: &str = "needs a build with the feature `gssapi`";
 
 pub(super) const ROWS: &[Definition] = &[
     long("connections.max.reauth.ms", 0)
@@ -23,10 +24,10 @@ pub(super) const ROWS: &[Definition] = &[
         .doc("Minimum time between two renewals of a Kerberos ticket."),
     list("sasl.kerberos.principal.to.local.rules", "DEFAULT")
         .per_broker()
-        .doc("Rules that map Kerberos principals to short names."),
+        .partly(KERBEROS, "Rules that map Kerberos principals to short names."),
     null("sasl.kerberos.service.name", Kind::String)
         .per_broker()
-        .doc("Kerberos principal name of the brokers."),
+        .partly(KERBEROS, "Kerberos principal name of the brokers."),
     double("sasl.kerberos.ticket.renew.jitter", 0.05)
         .per_broker()
         .doc("Random fraction that is added to the time until a Kerberos ticket is renewed."),

@@ -17,10 +17,10 @@ pub const FILE_RETRIEVER: &str = "oauthbearer.FileJwtRetriever";
 const SECURED_PACKAGE: &str = "oauthbearer.secured.";
 
 const SERVER_HANDLERS: [&str; 5] = [
-    "plain.internals.PlainServerCallbackHandler",
-    "scram.internals.ScramServerCallbackHandler",
     SIGNED_VALIDATOR,
     UNSECURED_VALIDATOR,
+    "plain.internals.PlainServerCallbackHandler",
+    "scram.internals.ScramServerCallbackHandler",
     "authenticator.SaslServerCallbackHandler",
 ];
 const CLIENT_HANDLERS: [&str; 3] = [
@@ -41,7 +41,8 @@ const LOGINS: [&str; 3] = [
 const RETRIEVERS: [&str; 3] =
     ["oauthbearer.DefaultJwtRetriever", "oauthbearer.ClientCredentialsJwtRetriever", FILE_RETRIEVER];
 const SIGNATURE_VALIDATORS: [&str; 2] = ["oauthbearer.DefaultJwtValidator", "oauthbearer.BrokerJwtValidator"];
-const CLIENT_VALIDATORS: [&str; 2] = ["oauthbearer.DefaultJwtValidator", "oauthbearer.ClientJwtValidator"];
+const VALIDATORS: [&str; 3] =
+    [SIGNATURE_VALIDATORS[0], SIGNATURE_VALIDATORS[1], "oauthbearer.ClientJwtValidator"];
 
 /// The full name of a class of this module.
 pub fn full_name(short: &str) -> String {
@@ -58,7 +59,7 @@ fn check(setting: Option<&JavaClass>, known: &[&str]) -> Result<(), SetupFault> 
     match setting {
         Some(JavaClass { setting: name, class }) if !known.iter().any(|short| names(setting, short)) => {
             let known = Vec::from_iter(known.iter().map(|short| full_name(short))).join(", ");
-            let cause = format!("{class} is not supported: Klamm loads no Java classes");
+            let cause = format!("{class} is not supported here: Klamm loads no Java classes");
             Err(SetupFault::new(name, cause, format!("remove the setting, or use one of {known}")))
         }
         _ => Ok(()),
@@ -72,14 +73,22 @@ pub fn check_login(settings: &LoginSettings, mechanism: Mechanism) -> Result<(),
     check(settings.client_handler.as_ref(), &CLIENT_HANDLERS)?;
     if mechanism == Mechanism::OAuthBearer {
         check(settings.token_request.retriever.as_ref(), &RETRIEVERS)?;
-        check(settings.jwt_validator.as_ref(), &[SIGNATURE_VALIDATORS, CLIENT_VALIDATORS].concat()[1..])?;
+        check(settings.jwt_validator.as_ref(), &VALIDATORS)?;
     }
     Ok(())
 }
 
 /// Checks the classes with which a listener checks credentials.
-pub fn check_server(handler: Option<&JavaClass>, login: &LoginSettings) -> Result<(), SetupFault> {
-    check(handler, &SERVER_HANDLERS)?;
+pub fn check_server(
+    handler: Option<&JavaClass>,
+    login: &LoginSettings,
+    mechanism: Mechanism,
+) -> Result<(), SetupFault> {
+    // The handler of another mechanism must not select tokens without signatures.
+    match mechanism {
+        Mechanism::OAuthBearer => check(handler, &[SIGNED_VALIDATOR, UNSECURED_VALIDATOR])?,
+        _ => check(handler, &SERVER_HANDLERS)?,
+    }
     if names(handler, SIGNED_VALIDATOR) {
         check(login.jwt_validator.as_ref(), &SIGNATURE_VALIDATORS)?;
     }

@@ -58,7 +58,7 @@ impl SaslListener {
         };
         for own in &settings.mechanisms {
             let mechanism = kerberos::available(&own.login.mechanism, &setting, provided.kerberos)?;
-            classes::check_server(own.handler.as_ref(), &own.login)?;
+            classes::check_server(own.handler.as_ref(), &own.login, mechanism)?;
             classes::check_login(&own.login, mechanism)?;
             let context = Context::find(&own.login, provided.login_file)?;
             let acceptor = match (mechanism, provided.kerberos) {

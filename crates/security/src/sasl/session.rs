@@ -174,6 +174,11 @@ impl Session {
             State::Refusing(rejection) => return Err(self.fail(rejection)),
             _ => return Err(self.fail(Rejection::because("a token came without a handshake"))),
         };
+        // The host limits frames only before the first authentication.
+        if token.len() > self.listener.frame_bytes_max() {
+            let cause = format!("a token has {} bytes, more than sasl.server.max.receive.size", token.len());
+            return Err(self.fail(Rejection::because(cause)));
+        }
         match exchange.step(token, around).map_err(|rejection| self.fail(rejection))? {
             ServerStep::Challenge(challenge) => {
                 self.state = State::Exchanging { exchange, max_reauth_ms };

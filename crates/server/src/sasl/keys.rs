@@ -63,7 +63,9 @@ impl IssuerKeys {
         let keys = loop {
             match self.fetch().await {
                 Ok(keys) => break keys,
-                Err(Failure { is_retriable: true, .. }) if Instant::now() + backoff < end => sleep(backoff).await,
+                Err(Failure { is_retriable: true, .. }) if Instant::now() + backoff < end => {
+                    sleep(backoff).await
+                }
                 Err(Failure { cause, .. }) => {
                     let cause = format!("cannot get the keys of the token issuer: {cause}");
                     return Err(SetupFault::new(KeyEndpoint::SETTING, cause, "check that it serves a JWKS"));
@@ -119,7 +121,9 @@ impl IssuerKeys {
         let fetched = fetch.send().await.map_err(|fault| failure(fault.to_string(), fault.is_retriable()))?;
         match fetched.status {
             200 => Ok(fetched.body.to_vec()),
-            status => Err(failure(format!("the response has status {status}"), status == 429 || status >= 500)),
+            status => {
+                Err(failure(format!("the response has status {status}"), status == 429 || status >= 500))
+            }
         }
     }
 

@@ -25,7 +25,7 @@ pub use klamm_security::sasl::SetupFault as SaslFault;
 const LOGGER: &str = "org.apache.kafka.common.network.SaslChannelBuilder";
 
 /// See the module.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Sasl {
     login_file: Option<LoginFile>,
     listeners: BTreeMap<String, (ListenerSaslSettings, Arc<SaslListener>)>,
@@ -39,9 +39,7 @@ impl Sasl {
     /// A setting cannot be honoured, or the keys of an issuer cannot be fetched.
     pub async fn prepare(settings: &Settings) -> Result<Sasl, SaslFault> {
         let sasl = Sasl::check(settings)?;
-        for (name, (_, listener)) in &sasl.listeners {
-            listener.warnings().iter().for_each(|line| warn!(target: LOGGER, "listener {name}: {line}"));
-        }
+        sasl.listeners.keys().for_each(|name| sasl.warn_of(name));
         for name in settings.security.sasl.ignored_jaas_names() {
             warn!(target: LOGGER, "{name} has no effect: name it listener.name.LISTENER.MECHANISM.sasl.jaas.config");
         }
@@ -114,14 +112,27 @@ impl Sasl {
     /// # Errors
     /// A stored setting cannot be honoured.
     pub fn adopt(&mut self, settings: &Settings) -> Result<(), SaslFault> {
-        let issuers = self.issuers.len();
+        self.apply_stored(settings)?.iter().for_each(|name| self.warn_of(name));
+        Ok(())
+    }
+
+    /// Checks settings before the cluster stores them.
+    ///
+    /// # Errors
+    /// They would stop the next start.
+    pub fn check_change(&self, proposed: &Settings) -> Result<(), SaslFault> {
+        self.clone().apply_stored(proposed).map(drop)
+    }
+
+    /// Returns the names of the listeners that have changed.
+    fn apply_stored(&mut self, settings: &Settings) -> Result<Vec<String>, SaslFault> {
+        let (issuers, mut changed) = (self.issuers.len(), Vec::new());
         for name in settings.listeners.broker.iter().map(|endpoint| &endpoint.name) {
             let Some((before, _)) = self.listeners.get(name) else { continue };
             let stored = settings.security.sasl.of_listener(name)?;
             if stored != *before {
                 self.add_listener(stored)?;
-                let warnings = self.listeners[name].1.warnings();
-                warnings.iter().for_each(|line| warn!(target: LOGGER, "listener {name}: {line}"));
+                changed.push(name.clone());
             }
         }
         // Otherwise a client with the right to change settings could make the node read any file or URL.
@@ -129,7 +140,13 @@ impl Sasl {
             let cause = "the source of keys is changed by a setting that is stored in the cluster";
             return Err(SaslFault::new(KeyEndpoint::SETTING, cause, "put that setting into the node's file"));
         }
-        Ok(())
+        Ok(changed)
+    }
+
+    fn warn_of(&self, name: &str) {
+        for line in self.listener(name).iter().flat_map(|listener| listener.warnings()) {
+            warn!(target: LOGGER, "listener {name}: {line}");
+        }
     }
 
     /// The mechanisms of a listener; `None` if it has no SASL.

@@ -1,7 +1,7 @@
 //! Looks up a setting of SASL under the prefixes of a listener and a mechanism. Kafka: `ChannelBuilders`.
 
 use super::secret::Secret;
-use crate::definition::Definition;
+use crate::definition::{Definition, Kind};
 use crate::fault::ConfigFault;
 use crate::properties::Properties;
 use crate::table;
@@ -74,9 +74,13 @@ impl<'a> Scope<'a> {
 
     /// The name under which a setting is set, and its text. An empty text counts as not set.
     pub fn find(&self, name: &str) -> Option<(&'a str, &'a str)> {
+        self.find_any(name).filter(|(_, text)| !text.is_empty())
+    }
+
+    fn find_any(&self, name: &str) -> Option<(&'a str, &'a str)> {
         let mut names = self.prefixes.iter().map(|prefix| format!("{prefix}{name}"));
         let (name, text) = names.find_map(|name| self.texts.get_key_value(&name))?;
-        Some((name.as_str(), text.trim())).filter(|(_, text)| !text.is_empty())
+        Some((name.as_str(), text.trim()))
     }
 
     pub fn class(&self, name: &str) -> Option<JavaClass> {
@@ -85,7 +89,8 @@ impl<'a> Scope<'a> {
 
     fn value(&self, name: &str) -> Result<Value, ConfigFault> {
         let row = table::broker()[name];
-        self.find(name).map_or(Ok(Value::default_of(row)), |(_, text)| Value::parse(row, text))
+        let found = if row.kind == Kind::List { self.find_any(name) } else { self.find(name) };
+        found.map_or(Ok(Value::default_of(row)), |(_, text)| Value::parse(row, text))
     }
 
     pub fn text(&self, name: &str) -> Result<Option<String>, ConfigFault> {
