@@ -26,6 +26,10 @@ mod plain;
 pub mod scram;
 mod server;
 mod session;
+#[cfg(test)]
+mod testing;
+#[cfg(test)]
+mod tests;
 
 pub use client::{ClientExchange, ClientFault, ClientStep};
 pub use fault::SetupFault;

@@ -12,6 +12,8 @@ mod jwt;
 mod keys;
 mod login;
 mod signed;
+#[cfg(test)]
+mod tests;
 mod token;
 mod unsecured;
 
