@@ -7,9 +7,9 @@ use klamm_base::Now;
 use klamm_base::codec::{Message, Reader};
 use klamm_wire::{ApiKey, RequestHeader};
 
-use super::call::{Call, Handler, Response, Undecoded, encode};
-use super::partition::produce::Produced;
-use super::{Api, Cost, connection, find, forward, partition};
+use super::call::{Response, encode};
+use super::dispatch::{self, Body};
+use super::{Api, Cost, connection, find};
 use crate::broker::Broker;
 use crate::host::answer::{Answer, CloseReason};
 use crate::host::request::{Connection, RequestContext};
@@ -28,18 +28,10 @@ pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, n
     }
     // The active controller forwards no requests.
     let forwardable = (!broker.metadata.raft.leads()).then(|| frame.clone());
+    let frame_bytes = frame.len();
     match open(connection, frame, broker.common.access.request_memory.request_max, now) {
-        Ok((api, context, body)) => {
-            if let Some(frame) = forwardable
-                && forward::is_forwarded(&broker.metadata, api, &context)
-                && let Some(answer) = Box::pin(forward::frame(&broker.metadata, &context, frame)).await
-            {
-                return answer;
-            }
-            match dispatch(Call::new(broker, &context, api, body)).await {
-                Ok(answer) => answer,
-                Err(why) => Answer::Close(why.close_reason(api.key, context.api_version)),
-            }
+        Ok((api, context, reader)) => {
+            dispatch::answer(broker, api, &context, Body { reader, frame_bytes, forwardable }).await
         }
         Err(Refused::Close(reason)) => Answer::Close(reason),
         Err(Refused::UnknownApiVersions(correlation_id)) => {
@@ -103,26 +95,4 @@ fn memory_justified(cost: Cost, frame_bytes: usize) -> usize {
     const LEAST: usize = 64 * 1024;
     const MOST: usize = 1 << 20;
     if matches!(cost, Cost::Records) { frame_bytes.min(MOST) + LEAST } else { usize::MAX }
-}
-
-/// Decodes the body and calls the function of the API.
-async fn dispatch(mut call: Call<'_>) -> Result<Answer, Undecoded> {
-    let Call { broker, context, .. } = call;
-    match call.api.handler {
-        Handler::Produce => {
-            let produced = partition::produce::handle(&broker.replicas, context, call.decode()?).await;
-            Ok(match produced {
-                Produced::Response(message) => call.answer(message),
-                Produced::NoReply => Answer::NoReply,
-                Produced::Failed(error) => Answer::Close(CloseReason::ProduceFailed { error }),
-            })
-        }
-        Handler::Fetch => {
-            let (message, records) =
-                partition::fetch::handle(&broker.replicas, &broker.metadata, context, call.decode_charged()?)
-                    .await;
-            Ok(call.answer(Response { message, records }))
-        }
-        Handler::Boxed(handle) => handle(call).await,
-    }
 }

@@ -37,6 +37,7 @@ pub use figures::{
 };
 pub use in_sync::ReplicaSync;
 
+use core::net::IpAddr;
 use std::future::Future;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -47,6 +48,7 @@ use klamm_base::owned::Mutex;
 use klamm_base::rng::Rng;
 use klamm_config::Settings;
 use klamm_log::{Disk, LogFault};
+use klamm_security::quota::UsageFigures;
 
 use crate::api::{RequestClass, classify, pipeline};
 use crate::broker::Broker;
@@ -157,6 +159,21 @@ impl Node {
     /// The current settings, including dynamic ones. They may change at any time, so get them for each use.
     pub fn settings(&self) -> Arc<Settings> {
         self.broker.common.settings()
+    }
+
+    /// Counts a new connection against the `connection_creation_rate` of its address.
+    ///
+    /// # Errors
+    /// The connection exceeds it: the host closes it after this number of milliseconds, without reading from it.
+    pub fn admit_connection(&self, address: IpAddr) -> Result<(), i32> {
+        let common = &self.broker.common;
+        common.access.quotas.admit_connection(address, common.host.clock.mono())
+    }
+
+    /// What the clients with quotas have used, sorted by kind, user and client id.
+    pub fn quota_usage(&self) -> Vec<UsageFigures> {
+        let common = &self.broker.common;
+        common.access.quotas.figures(common.host.clock.mono())
     }
 
     /// The levels of the loggers, which clients can change.

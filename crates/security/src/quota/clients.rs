@@ -10,20 +10,44 @@ use super::limits::{Client, Limits, Sharing};
 use super::rate::Rate;
 use super::token_bucket::TokenBucket;
 
+/// The default length of the samples of Kafka's metrics.
+const THROTTLES_PERIOD_MS: i64 = 30_000;
+
 #[derive(Debug, Default)]
 struct Account {
     rate: Rate,
     /// Only for controller mutations.
     bucket: TokenBucket,
-    throttles: u64,
-    throttle_ms: u64,
+    /// The current period, and the one with throttle times before it.
+    throttles: [Throttles; 2],
+}
+
+/// The throttle times above 0 in one period.
+#[derive(Clone, Copy, Debug, Default)]
+struct Throttles {
+    period: i64,
+    count: u64,
+    sum_ms: u64,
 }
 
 impl Account {
-    fn note(&mut self, throttle_ms: i32) -> i32 {
-        self.throttles += u64::from(throttle_ms > 0);
-        self.throttle_ms += u64::from(throttle_ms.unsigned_abs());
+    fn note(&mut self, throttle_ms: i32, now: Mono) -> i32 {
+        if throttle_ms > 0 {
+            let period = ms(now) / THROTTLES_PERIOD_MS;
+            if self.throttles[0].period != period {
+                self.throttles = [Throttles { period, ..Throttles::default() }, self.throttles[0]];
+            }
+            self.throttles[0].count += 1;
+            self.throttles[0].sum_ms += u64::from(throttle_ms.unsigned_abs());
+        }
         throttle_ms
+    }
+
+    fn mean_throttle_ms(&self, now: Mono) -> f64 {
+        let recent = self.throttles.iter().filter(|of| of.period + 1 >= ms(now) / THROTTLES_PERIOD_MS);
+        let (count, sum_ms) =
+            recent.fold((0, 0), |(count, sum_ms), of| (count + of.count, sum_ms + of.sum_ms));
+        sum_ms as f64 / count.max(1) as f64
     }
 }
 
@@ -54,9 +78,8 @@ pub struct UsageFigures {
     pub sharing: Sharing,
     /// In the unit of the quota.
     pub rate: f64,
-    /// Number of throttle times above 0 since the account was opened, and their sum.
-    pub throttles: u64,
-    pub throttle_ms: u64,
+    /// Mean of the throttle times above 0 in the last 30 to 60 seconds; 0 without any.
+    pub throttle_ms: f64,
 }
 
 /// See the module. Clients without a quota have no account.
@@ -92,7 +115,7 @@ impl ClientQuotas {
         let Some((limit, account)) = self.open(client, now) else { return 0 };
         account.rate.record(window, bytes as f64, ms(now));
         let used = account.rate.measure(window, ms(now));
-        account.note(used.throttle_ms(limit))
+        account.note(used.throttle_ms(limit), now)
     }
 
     /// Counts the time of a request, and returns the throttle time. It is at most one sample, because a pause of the
@@ -102,7 +125,7 @@ impl ClientQuotas {
         let Some((limit, account)) = self.open(client, now) else { return 0 };
         account.rate.record(window, percent_seconds(micros), ms(now));
         let used = account.rate.measure(window, ms(now));
-        account.note(window.at_most_one_sample(used.throttle_ms(limit)))
+        account.note(window.at_most_one_sample(used.throttle_ms(limit)), now)
     }
 
     /// Counts time that was used after the throttle time was determined.
@@ -128,7 +151,7 @@ impl ClientQuotas {
         };
         account.rate.record(window, bytes, ms(now));
         let used = account.rate.measure(window, ms(now));
-        let throttle_ms = account.note(used.throttle_ms(limit));
+        let throttle_ms = account.note(used.throttle_ms(limit), now);
         let never_fits = bytes > limit * window.total_ms() as f64 / 1000.0;
         let is_admitted = !fetch.is_throttled && (throttle_ms == 0 || (never_fits && used.sum <= bytes));
         if !is_admitted {
@@ -149,12 +172,12 @@ impl ClientQuotas {
         let window = self.window;
         let Some((limit, account)) = self.open(client, now) else { return Admitted::AT_ONCE };
         if is_strict && let Some(debt_ms) = account.bucket.debt_ms(window, limit, ms(now)) {
-            return Admitted { is_admitted: false, throttle_ms: account.note(debt_ms) };
+            return Admitted { is_admitted: false, throttle_ms: account.note(debt_ms, now) };
         }
         account.rate.record(window, partitions as f64, ms(now));
         account.bucket.take(window, limit, partitions as f64, ms(now));
         let debt_ms = account.bucket.debt_ms(window, limit, ms(now)).filter(|_| !is_strict);
-        Admitted { is_admitted: true, throttle_ms: account.note(debt_ms.unwrap_or(0)) }
+        Admitted { is_admitted: true, throttle_ms: account.note(debt_ms.unwrap_or(0), now) }
     }
 
     /// The usage of all clients that have an account, in no particular order.
@@ -163,8 +186,7 @@ impl ClientQuotas {
             kind: self.kind,
             sharing: sharing.clone(),
             rate: account.rate.clone().measure(self.window, ms(now)).per_second(),
-            throttles: account.throttles,
-            throttle_ms: account.throttle_ms,
+            throttle_ms: account.mean_throttle_ms(now),
         })
     }
 

@@ -78,6 +78,7 @@ impl Acceptor {
     }
 
     fn let_in(&self, stream: Stream, address: SocketAddr, shards: &[Shard]) {
+        let Some(stream) = self.gate.within_quota(stream, address.ip().to_canonical()) else { return };
         let Some(ticket) = self.gate.ticket(address.ip().to_canonical()) else {
             if let Some(suppressed) = LINES.admit() {
                 let listener = &*self.listener.name;
