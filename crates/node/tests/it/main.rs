@@ -27,6 +27,7 @@ mod produce;
 mod producer_ids;
 mod quotas;
 mod restarts;
+mod sasl;
 mod scheduling;
 mod sessions;
 mod topics;
