@@ -110,33 +110,19 @@ pub async fn handle(
     }
     let replica = replica_of(version, &request);
     let is_follower = replica.replica_id >= 0 && is_node(&replicas.common, context);
-    let session = SessionRequest {
-        session_id: request.session_id,
-        epoch: request.session_epoch,
-        uses_topic_ids: version >= TOPIC_IDS,
-        is_follower: is_follower && is_other_broker(&replicas.common, replica.replica_id),
-        partitions_max: if context.connection.fetches_many() { usize::MAX } else { FEW_PARTITIONS },
-    };
-    let mut asked = asked(version, &request);
-    if asked.len() > FEW_PARTITIONS {
-        context.connection.note_fetches_many();
-    }
-    let now_ms = context.now.mono.0 / 1000;
-    // Before the lock, because all other fetches wait for it.
-    let forgotten = forgotten(version, std::mem::take(&mut request.forgotten_topics_data));
-    let begun = replicas.fetch_sessions.lock().begin(session, &mut asked, &forgotten, now_ms);
-    let mut session = match begun {
-        Ok(session) => session,
+    let quota = usage.and_then(|usage| FetchQuota::of(usage, is_follower));
+    let is_broker = is_follower && is_other_broker(&replicas.common, replica.replica_id);
+    let (mut session, asked) = match begin_session(replicas, context, &mut request, is_broker) {
+        Ok(begun) => begun,
         Err(error) => return (FetchResponse { error_code: error.code(), ..Default::default() }, Vec::new()),
     };
-    let quota = usage.and_then(|usage| FetchQuota::of(usage, is_follower));
     request.max_bytes = quota.as_ref().map_or(request.max_bytes, |quota| quota.limit(request.max_bytes));
     let fetch = Fetch::new((replicas, metadata), context, &request, replica, asked);
     // Waiting fetches have their own memory limit.
     drop(request);
     let (mut answers, for_memory_ms) = fetch.answers().await;
     let for_quota_ms = quota.map_or(0, |quota| quota.apply(replicas, version, &mut session, &mut answers));
-    let (session_id, error) = finish_session(replicas, session, &mut answers, now_ms);
+    let (session_id, error) = finish_session(replicas, context, session, &mut answers);
     let (response, slices) = respond(replicas, context, session_id, error, (is_follower, answers));
     (FetchResponse { throttle_time_ms: for_memory_ms.max(for_quota_ms), ..response }, slices)
 }
@@ -153,15 +139,41 @@ fn is_node(common: &Common, context: &RequestContext) -> bool {
     common.rights(context).quiet().allow(Operation::ClusterAction, Resource::Cluster)
 }
 
+/// Applies the request to its session. Returns all partitions that have to be read.
+fn begin_session(
+    replicas: &ReplicaManager,
+    context: &RequestContext,
+    request: &mut FetchRequest,
+    is_follower: bool,
+) -> Result<(FetchContext, Vec<(FetchKey, PartitionFetch)>), ErrorCode> {
+    let version = context.api_version;
+    let session = SessionRequest {
+        session_id: request.session_id,
+        epoch: request.session_epoch,
+        uses_topic_ids: version >= TOPIC_IDS,
+        is_follower,
+        partitions_max: if context.connection.fetches_many() { usize::MAX } else { FEW_PARTITIONS },
+    };
+    let mut asked = asked(version, request);
+    if asked.len() > FEW_PARTITIONS {
+        context.connection.note_fetches_many();
+    }
+    // Before the lock, because all other fetches wait for it.
+    let forgotten = forgotten(version, std::mem::take(&mut request.forgotten_topics_data));
+    let now_ms = context.now.mono.0 / 1000;
+    let session = replicas.fetch_sessions.lock().begin(session, &mut asked, &forgotten, now_ms)?;
+    Ok((session, asked))
+}
+
 /// Opens or updates the session, and removes the answers that it leaves out.
 fn finish_session(
     replicas: &ReplicaManager,
+    context: &RequestContext,
     session: FetchContext,
     answers: &mut Vec<Answer>,
-    now_ms: u64,
 ) -> (i32, ErrorCode) {
-    let (opened, mut rng) =
-        (SessionPartitions::opened_by(session, answers), replicas.common.host.rng.clone());
+    let (now_ms, mut rng) = (context.now.mono.0 / 1000, replicas.common.host.rng.clone());
+    let opened = SessionPartitions::opened_by(session, answers);
     replicas.fetch_sessions.lock().finish(session, opened, answers, now_ms, &mut rng)
 }
 
