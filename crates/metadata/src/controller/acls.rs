@@ -215,3 +215,17 @@ fn known_operation(code: i8) -> Option<Operation> {
 fn invalid(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidRequest, message)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn networks_need_their_metadata_version() {
+        let refusal = validate_host("10.0.0.0/8", MetadataVersion::V4_4_IV0).expect_err("too early");
+        let message = "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.";
+        assert_eq!(refusal, ApiError::new(ErrorCode::UnsupportedVersion, message));
+        assert_eq!(validate_host("10.0.0.0/8", MetadataVersion::V4_4_IV1), Ok(()));
+        assert_eq!(validate_host("10.0.0.1", MetadataVersion::MINIMUM), Ok(()));
+    }
+}

@@ -102,3 +102,45 @@ impl AccessControlEntryRecord {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::net::Ipv4Addr;
+
+    use klamm_security::acl::{Policy, Requester};
+
+    use super::*;
+
+    #[test]
+    fn numbers_of_a_later_release_allow_nothing_and_are_kept() {
+        let pattern = ResourcePattern {
+            resource_type: ResourceType::Topic,
+            pattern_type: PatternType::Literal,
+            name: "t",
+        };
+        let acl = Acl {
+            pattern,
+            principal: "User:a",
+            host: "*",
+            operation: Operation::Read,
+            permission: Permission::Allow,
+        };
+        let known = AccessControlEntryRecord::of(Uuid::ONE, acl);
+        let policy = Policy { allows_without_acl: true, ..Policy::default() };
+        let client = Requester { principal: acl.principal, address: Ipv4Addr::LOCALHOST.into() };
+        let mut image = AclsImage::default();
+        for (record, is_allowed) in [
+            (known.clone(), true),
+            (AccessControlEntryRecord { operation: 99, ..known.clone() }, false),
+            (AccessControlEntryRecord { pattern_type: 99, ..known.clone() }, false),
+            (AccessControlEntryRecord { permission_type: 99, ..known }, false),
+        ] {
+            image.replay(&record);
+            let rule = policy.decide(image.index(), client, Operation::Read, (ResourceType::Topic, "t"));
+            assert_eq!(rule.allows(), is_allowed, "{record:?}");
+            assert_eq!(image.iter().map(|kept| &**kept).collect::<Vec<_>>(), [&record]);
+        }
+        image.replay_remove(&RemoveAccessControlEntryRecord { id: Uuid::ONE }).expect("exists");
+        assert_eq!(image, AclsImage::default());
+    }
+}

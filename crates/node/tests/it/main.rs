@@ -1,5 +1,6 @@
 //! The node through encoded frames, on a simulated disk.
 
+mod acls;
 mod authorization;
 mod bounds;
 mod cluster_admin;

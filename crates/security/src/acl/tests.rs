@@ -42,6 +42,7 @@ fn a_denial_wins_whatever_its_pattern() {
         assert!(!allows(&[allowed, denied], Read, "orders"), "{denied}");
         assert!(!allows(&[allowed, Acl { principal: "User:*", ..denied }], Read, "orders"), "{denied}");
     }
+    assert!(!allows(&[acl(Allow, Read, Literal, "*a"), acl(Deny, Read, Literal, "*")], Read, "*a"));
     assert!(allows(&[allowed, acl(Deny, All, Prefixed, "*"), acl(Deny, All, Literal, "o")], Read, "orders"));
 }
 
