@@ -59,6 +59,8 @@ pub enum End {
     /// The client closed or reset it.
     Client,
     Idle,
+    /// The TLS handshake and SASL were not complete within `authentication_max`.
+    NotAuthenticated,
     /// The first request was not complete within `first_request_max`.
     NoRequest,
     /// A request was not complete within its time.
@@ -130,8 +132,13 @@ impl<S: Service> Connection<S> {
         }
     }
 
-    pub fn peer(&self) -> &Peer {
-        &self.peer
+    /// If the client has yet to authenticate itself: limits its frames until it has, and its time to `deadline`.
+    pub fn authenticated_by(mut self, deadline: Instant) -> Self {
+        if self.peer.connection.must_authenticate() {
+            self.times.await_authentication(deadline);
+            self.receive.set_frame_bytes_max(self.limits.unauthenticated_frame_bytes_max);
+        }
+        self
     }
 
     /// From now on, the connection waits only for other nodes.
