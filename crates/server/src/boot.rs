@@ -126,7 +126,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     open_listeners.open(controller_listeners, &settings, &security)?;
     start_tasks(&mut open_listeners.tasks, &work, &security);
     let started = tokio::select! {
-        started = start_broker(&work, &settings) => started.map_err(|fault| Some(fault.into())),
+        started = start_broker(&work, &settings) => started.map_err(|fault| Some(ServerFault::Start(fault))),
         _ = signals.next() => {
             info!(target: LOGGER, "[KafkaRaftServer nodeId={node_id}] stopping before the broker has started");
             Err(None)

@@ -4,7 +4,8 @@
 //!
 //! * [`boot`] – the order of starting and stopping
 //! * [`listener`] – binds addresses and accepts connections
-//! * `security` – TLS and SASL of the listeners and of connections to other nodes; `sasl` – the mechanisms
+//! * `security` – TLS and SASL of the listeners and of connections to other nodes; `sasl` – the mechanisms;
+//!   `tls_listener` – the handshake of a new connection
 //! * [`admission`] – limits on connections; `limits` – their values from the settings
 //! * [`shard`] – a thread with its share of the connections
 //! * [`connection`] – receives frames of a client and sends responses in order
@@ -48,6 +49,7 @@ pub mod shard;
 mod signals;
 mod start_threads;
 mod thread_dump;
+mod tls_listener;
 mod work;
 
 pub use boot::serve;

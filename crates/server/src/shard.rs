@@ -24,7 +24,7 @@ use crate::closed_connections;
 use crate::connection::{Connection, ConnectionLimits, Shared, evict};
 use crate::scheduling::BySender;
 use crate::scheduling::pool::Pools;
-use crate::security::handshake::TlsListener;
+use crate::tls_listener::TlsListener;
 
 /// Maximum time that a stopping shard waits for pending responses. Fetches may wait longer than that, but their clients
 /// continue with the next leader.

@@ -13,8 +13,8 @@ use klamm_transport::tls::{Credentials, PrincipalRules, check_handshake, check_r
 use klamm_transport::{TlsAcceptor, TlsConnector, TlsSetupFault};
 
 use super::files::Files;
-use super::handshake::TlsListener;
 use crate::clock::Clock;
+use crate::tls_listener::TlsListener;
 
 pub struct Certificates {
     usage: Usage,

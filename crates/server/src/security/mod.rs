@@ -3,13 +3,11 @@
 //!
 //! * `certificates` – the stores of one listener, and their replacement
 //! * `reload` – notices changed settings and `files`
-//! * [`handshake`] – the TLS handshake of a new connection
 //! * `summary` – the log line about each listener
 //! * `variables` – stores and passwords as Kafka's container image names them
 
 mod certificates;
 mod files;
-pub mod handshake;
 mod reload;
 mod summary;
 mod variables;
@@ -24,8 +22,8 @@ use klamm_security::sasl::Login;
 use crate::fault::ServerFault;
 use crate::peers::Caller;
 use crate::sasl::Sasl;
+use crate::tls_listener::TlsListener;
 use certificates::Certificates;
-use handshake::TlsListener;
 pub use variables::properties_of_variables;
 
 /// See the module.
@@ -67,7 +65,9 @@ impl NodeSecurity {
         let (settings, all) = (node.settings(), self.certificates.clone());
         all.iter().try_for_each(|certificates| certificates.adopt(&settings)).map_err(stored)?;
         self.sasl.adopt(&settings).map_err(|fault| stored(fault.to_string()))?;
+        let sasl = self.sasl.clone();
         node.set_settings_check(Box::new(move |proposed| {
+            sasl.check_change(proposed).map_err(|fault| fault.to_string())?;
             all.iter().try_for_each(|one| one.check_change(proposed))
         }));
         Ok(())

@@ -33,7 +33,7 @@ impl TlsListener {
     }
 
     /// New connections get the certificates and rules of `other`.
-    pub(super) fn replace(&self, other: &TlsListener) {
+    pub(crate) fn replace(&self, other: &TlsListener) {
         self.acceptor.replace(&other.acceptor);
         let rules = other.rules.lock().clone();
         *self.rules.lock() = rules;
