@@ -4,8 +4,7 @@
 //!
 //! * [`boot`] – the order of starting and stopping
 //! * [`listener`] – binds addresses and accepts connections
-//! * `security` – TLS and SASL of the listeners and of connections to other nodes; `sasl` – the mechanisms;
-//!   `tls_listener` – the handshake of a new connection
+//! * `security` – TLS and SASL of the listeners and of connections to other nodes; `sasl` – the mechanisms
 //! * [`admission`] – limits on connections; `limits` – their values from the settings
 //! * [`shard`] – a thread with its share of the connections
 //! * [`connection`] – receives frames of a client and sends responses in order
@@ -26,7 +25,6 @@ pub mod admission;
 pub mod answer;
 pub mod boot;
 mod clock;
-mod closed_connections;
 pub mod connection;
 mod controlled_shutdown;
 mod counting;
@@ -49,7 +47,6 @@ pub mod shard;
 mod signals;
 mod start_threads;
 mod thread_dump;
-mod tls_listener;
 mod work;
 
 pub use boot::serve;

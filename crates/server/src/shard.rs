@@ -20,11 +20,10 @@ use tokio::time::Instant;
 
 use crate::admission::Ticket;
 use crate::answer::{Peer, Service};
-use crate::closed_connections;
-use crate::connection::{Connection, ConnectionLimits, Shared, evict};
+use crate::connection::handshake::TlsListener;
+use crate::connection::{Connection, ConnectionLimits, Shared, closed, evict};
 use crate::scheduling::BySender;
 use crate::scheduling::pool::Pools;
-use crate::tls_listener::TlsListener;
 
 /// Maximum time that a stopping shard waits for pending responses. Fetches may wait longer than that, but their clients
 /// continue with the next leader.
@@ -145,7 +144,7 @@ async fn run<S: Service>(accepted: Accepted, state: Rc<State<S>>) {
     let deadline = Instant::now() + limits.authentication_max;
     let mut socket = match socket.attach() {
         Ok(socket) => socket,
-        Err(error) => return closed_connections::report_lost(&peer, &error),
+        Err(error) => return closed::report_lost(&peer, &error),
     };
     if let Some(tls) = tls {
         let queue = &state.handshakes[usize::from(peer.connection.role == ListenerRole::Controller)];
@@ -156,5 +155,5 @@ async fn run<S: Service>(accepted: Accepted, state: Rc<State<S>>) {
     let end = Connection::new(socket, peer.clone(), state.service.clone(), &state.shared, limits)
         .authenticated_by(deadline)
         .await;
-    closed_connections::report(&peer, &end);
+    closed::report(&peer, &end);
 }

@@ -3,6 +3,7 @@
 //! A turn reads from the socket, begins the requests that are complete, lets the service write what they appended, and
 //! sends all responses that are ready. Between turns the task sleeps until the socket or a response wakes it.
 //!
+//! * `handshake` – TLS before the first turn; `closed` – the log line after the last one
 //! * [`turn`] – the steps of a turn
 //! * [`receive`] – bytes to frames; [`buffers`] – receive buffers
 //! * [`in_flight`] – requests that are being answered
@@ -15,7 +16,9 @@
 //! `scheduling` has the order of the connections on a busy shard, and the memory limits.
 
 mod buffers;
+pub(crate) mod closed;
 mod eviction;
+pub(crate) mod handshake;
 mod in_flight;
 mod limits;
 mod memory_use;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use klamm_node::ListenerRole;
 use klamm_security::sasl::SaslListener;
 
-pub use crate::tls_listener::TlsListener;
+pub use crate::connection::handshake::TlsListener;
 pub use accept::{Acceptor, accept};
 pub use bind::{BindFault, Bound, bind};
 pub use machine::machine_name;

@@ -14,7 +14,7 @@ use klamm_transport::{TlsAcceptor, TlsConnector, TlsSetupFault};
 
 use super::files::Files;
 use crate::clock::Clock;
-use crate::tls_listener::TlsListener;
+use crate::connection::handshake::TlsListener;
 
 pub struct Certificates {
     usage: Usage,

@@ -19,10 +19,10 @@ use klamm_config::Settings;
 use klamm_node::Node;
 use klamm_security::sasl::Login;
 
+use crate::connection::handshake::TlsListener;
 use crate::fault::ServerFault;
 use crate::peers::Caller;
 use crate::sasl::Sasl;
-use crate::tls_listener::TlsListener;
 use certificates::Certificates;
 pub use variables::properties_of_variables;
 
