@@ -7,9 +7,10 @@
 //! - [`logs`]: directories of partitions; [`files`]: the small files of a log directory
 //! - [`properties`]: settings of all kinds; [`patterns`]: regular expressions of clients
 //! - [`words`]: what tools read of command lines, and heads of HTTP requests
-//! - [`sasl`]: tokens of SASL, OAuth tokens and keys, JAAS
+//! - [`sasl`]: tokens of SASL, OAuth tokens and keys, JAAS; [`certificates`]: X.509 certificates of TLS
 //! - [`node`]: a whole node, and frames to it
 
+pub mod certificates;
 pub mod compression;
 mod consumer_groups;
 pub mod files;
@@ -47,5 +48,6 @@ pub const ALL: &[Target] = &[
     sasl::TARGET,
     sasl::JWT_TARGET,
     sasl::JAAS_TARGET,
+    certificates::TARGET,
     node::TARGET,
 ];
