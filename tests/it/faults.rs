@@ -103,13 +103,9 @@ fn one_start_names_all_refused_settings() {
     ];
     let error = refused(&settings.join("\n"));
     assert!(error.contains(": 4 settings are refused:\n"), "{error}");
-    for word in [
-        "TLS needs a key",
-        "set ssl.keystore.location",
-        "authorizer.class.name",
-        "config.providers",
-        "many",
-    ] {
+    for word in
+        ["TLS needs a key", "set ssl.keystore.location", "authorizer.class.name", "config.providers", "many"]
+    {
         assert!(error.contains(word), "no {word} in {error}");
     }
 }

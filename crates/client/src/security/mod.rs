@@ -111,7 +111,7 @@ fn connector(properties: &Properties) -> Result<TlsConnector, SecurityFault> {
 fn login(properties: &Properties) -> Result<Login, SecurityFault> {
     let settings = LoginSettings::from_properties(properties)?;
     let file = if settings.needs_login_file() { login_file()? } else { None };
-    Login::new(&settings, file.as_ref()).map_err(SecurityFault::sasl)
+    Login::with_kerberos(&settings, file.as_ref(), klamm_gssapi::library()).map_err(SecurityFault::sasl)
 }
 
 /// The JAAS file that the environment names.

@@ -205,7 +205,10 @@ fn the_controller_gives_no_token_to_a_client_that_has_logged_in_with_one() {
         let alice =
             DefaultPrincipalData { r#type: "User".to_owned(), name: "alice".to_owned(), token_authenticated };
         let alice = [&[0, 0], &alice.to_bytes(0).expect("all fields")[..]].concat();
-        let sent = EnvelopeRequest { request_principal: Some(alice.into()), ..envelope(1, &CreateDelegationTokenRequest::default()) };
+        let sent = EnvelopeRequest {
+            request_principal: Some(alice.into()),
+            ..envelope(1, &CreateDelegationTokenRequest::default())
+        };
         let response: EnvelopeResponse = broker.call(sim, ApiKey::Envelope, 0, &sent);
         let body = response.response_data.expect("a response").slice(size_of::<i32>()..);
         let created = CreateDelegationTokenResponse::from_bytes(body, 1).expect("readable");

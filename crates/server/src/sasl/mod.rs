@@ -12,7 +12,6 @@ use std::sync::Arc;
 
 use klamm_config::Settings;
 use klamm_config::settings::security::sasl::{ListenerSaslSettings, LoginSettings};
-use klamm_security::sasl::kerberos::Kerberos;
 use klamm_security::sasl::oauth::{KeyEndpoint, KeySource};
 use klamm_security::sasl::{Login, LoginFile, Provided, SaslListener};
 use tokio::task::JoinSet;
@@ -86,7 +85,8 @@ impl Sasl {
             })
         };
         let login_file = self.login_file.as_ref();
-        let provided = &mut Provided { login_file, key_source: &mut key_source, kerberos: kerberos() };
+        let provided =
+            &mut Provided { login_file, key_source: &mut key_source, kerberos: klamm_gssapi::library() };
         let listener = Arc::new(SaslListener::new(&settings, provided)?);
         self.listeners.insert(settings.name.clone(), (settings, listener));
         Ok(())
@@ -103,7 +103,7 @@ impl Sasl {
             let remedy = format!("set it to one of {}", listener.mechanism_names().join(", "));
             return Err(SaslFault::new(setting, cause, remedy));
         }
-        Login::with_kerberos(&login, self.login_file.as_ref(), kerberos()).map(Some)
+        Login::with_kerberos(&login, self.login_file.as_ref(), klamm_gssapi::library()).map(Some)
     }
 
     /// Applies the settings of the broker's listeners that the cluster has stored. As in Kafka, they take effect when the
@@ -191,8 +191,4 @@ fn login_file() -> Result<Option<LoginFile>, SaslFault> {
         SaslFault::new("-Djava.security.auth.login.config", cause, "correct the path in KAFKA_OPTS")
     })?;
     LoginFile::parse(&path, &bytes).map(Some)
-}
-
-fn kerberos() -> Option<&'static dyn Kerberos> {
-    None
 }

@@ -51,10 +51,17 @@ const CRATES: [Entry; 22] = [
             "log",
         ],
     ),
+    with_io("gssapi", &["base", "config", "security"]),
     with_io("transport", &["base", "java", "config"]),
     with_io("http", &["transport"]),
-    with_io("client", &["base", "wire", "records", "config", "security", "java", "transport", "http"]),
-    with_io("server", &["base", "wire", "config", "security", "log", "node", "client", "transport", "http"]),
+    with_io(
+        "client",
+        &["base", "wire", "records", "config", "security", "gssapi", "java", "transport", "http"],
+    ),
+    with_io(
+        "server",
+        &["base", "wire", "config", "security", "gssapi", "log", "node", "client", "transport", "http"],
+    ),
     with_io(
         "tools",
         &[
