@@ -21,7 +21,7 @@ const fn with_io(name: &'static str, may_import: &'static [&'static str]) -> Ent
     Entry { name, may_import, is_pure: false }
 }
 
-const CRATES: [Entry; 22] = [
+const CRATES: [Entry; 23] = [
     pure("base", &[]),
     pure("java", &["base"]),
     with_io("wire-derive", &[]),
