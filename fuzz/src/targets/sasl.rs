@@ -236,7 +236,7 @@ fn jwt_seeds() -> Vec<Vec<u8>> {
         let mut seed = Vec::new();
         put_piece(&mut seed, header);
         put_piece(&mut seed, claims);
-        [&seed, signature].concat()
+        [&seed[..], signature].concat()
     };
     let decode = |part: &str| {
         let padded = part.replace('-', "+").replace('_', "/")
