@@ -55,29 +55,37 @@ fn started(more: &[(&str, &str)]) -> SimNode {
     sim
 }
 
-fn connect(sim: &SimNode, role: ListenerRole) -> Client {
+/// A client, and the node's side of its connection.
+struct Peer {
+    client: Client,
+    connection: Arc<Connection>,
+}
+
+fn connect(sim: &SimNode, role: ListenerRole) -> Peer {
     let settings = sim.node().settings().security.sasl.of_listener("PLAINTEXT").expect("valid settings");
     let provided =
         &mut Provided { login_file: None, key_source: &mut |_| unreachable!("no OAuth"), kerberos: None };
     let sasl = Arc::new(SaslListener::new(&settings, provided).expect("valid settings"));
-    Client::on(Arc::new(Connection::with_sasl(sasl, "PLAINTEXT".into(), role, Ipv4Addr::LOCALHOST.into())))
+    let connection =
+        Arc::new(Connection::with_sasl(sasl, "PLAINTEXT".into(), role, Ipv4Addr::LOCALHOST.into()));
+    Peer { client: Client::on(connection.clone()), connection }
 }
 
-fn handshake(sim: &mut SimNode, client: &mut Client, mechanism: &str, version: i16) -> i16 {
+fn handshake(sim: &mut SimNode, peer: &mut Peer, mechanism: &str, version: i16) -> i16 {
     let request = SaslHandshakeRequest { mechanism: mechanism.to_owned() };
-    client.call::<_, SaslHandshakeResponse>(sim, ApiKey::SaslHandshake, version, &request).error_code
+    peer.client.call::<_, SaslHandshakeResponse>(sim, ApiKey::SaslHandshake, version, &request).error_code
 }
 
 /// The last response.
-fn log_in(sim: &mut SimNode, client: &mut Client, login: &Login) -> SaslAuthenticateResponse {
-    assert_eq!(handshake(sim, client, login.mechanism().name(), 1), 0);
+fn log_in(sim: &mut SimNode, peer: &mut Peer, login: &Login) -> SaslAuthenticateResponse {
+    assert_eq!(handshake(sim, peer, login.mechanism().name(), 1), 0);
     let mut exchange =
         login.begin(Beginning { host: "", token: None, rng: &mut SeededRng::new(1) }).expect("a client");
     let mut response = SaslAuthenticateResponse::default();
     while response.error_code == 0
         && let ClientStep::Send(token) = exchange.step(&response.auth_bytes).expect("a valid token")
     {
-        let pending = client.send(
+        let pending = peer.client.send(
             sim,
             ApiKey::SaslAuthenticate,
             2,
@@ -86,7 +94,7 @@ fn log_in(sim: &mut SimNode, client: &mut Client, login: &Login) -> SaslAuthenti
         if sim.is_waiting(pending.task) {
             wait_out_delay(sim, pending.task);
         }
-        response = client.receive(sim, pending).expect("an answer").expect("a response");
+        response = peer.client.receive(sim, pending).expect("an answer").expect("a response");
     }
     response
 }
@@ -97,9 +105,9 @@ fn wait_out_delay(sim: &mut SimNode, task: klamm_sim::executor::TaskId) {
     sim.advance(1);
 }
 
-fn metadata(sim: &mut SimNode, client: &mut Client) -> Result<(), String> {
+fn metadata(sim: &mut SimNode, peer: &mut Peer) -> Result<(), String> {
     let response =
-        client.try_call::<_, MetadataResponse>(sim, ApiKey::Metadata, 1, &MetadataRequest::default());
+        peer.client.try_call::<_, MetadataResponse>(sim, ApiKey::Metadata, 1, &MetadataRequest::default());
     response.map(drop).map_err(|reason| match reason {
         CloseReason::Authentication(failure) => failure.to_string(),
         other => panic!("{other:?}"),
@@ -117,18 +125,18 @@ fn no_other_api_is_served_in_any_state_before_the_authentication() {
             if allowed.contains(&key) {
                 continue;
             }
-            let mut client = connect(&sim, role);
+            let mut peer = connect(&sim, role);
             if is_exchanging {
-                assert_eq!(handshake(&mut sim, &mut client, "PLAIN", 1), 0);
+                assert_eq!(handshake(&mut sim, &mut peer, "PLAIN", 1), 0);
             }
             let frame = [&key.to_be_bytes()[..], &version.to_be_bytes(), &[0; 32]].concat();
-            let task = sim.send(&client.connection, frame.into());
+            let task = sim.send(&peer.connection, frame.into());
             let answer = sim.answer(task);
             assert!(
                 matches!(answer, Some(Answer::Close(CloseReason::Authentication(_)))),
                 "{key}: {answer:?}"
             );
-            assert!(client.connection.must_authenticate() && !client.connection.is_of_node());
+            assert!(peer.connection.must_authenticate() && !peer.connection.is_of_node());
         }
     }
 }
@@ -136,9 +144,13 @@ fn no_other_api_is_served_in_any_state_before_the_authentication() {
 #[test]
 fn failures_are_answered_after_the_delay_and_close_the_connection() {
     let mut sim = started(&[]);
-    let mut client = connect(&sim, ListenerRole::Broker);
-    let pending =
-        client.send(&mut sim, ApiKey::SaslHandshake, 1, &SaslHandshakeRequest { mechanism: "GSSAPI".into() });
+    let mut peer = connect(&sim, ListenerRole::Broker);
+    let pending = peer.client.send(
+        &mut sim,
+        ApiKey::SaslHandshake,
+        1,
+        &SaslHandshakeRequest { mechanism: "GSSAPI".into() },
+    );
     wait_out_delay(&mut sim, pending.task);
     let Some(Answer::Last(reply, _)) = sim.answer(pending.task) else { panic!("no last response") };
     assert_eq!(reply.errors, [(ErrorCode::UnsupportedSaslMechanism.code(), 1)]);
@@ -148,13 +160,13 @@ fn failures_are_answered_after_the_delay_and_close_the_connection() {
         Login::scram(Hash::Sha256, "carol", "b"),
         Login::scram(Hash::Sha256, "x", "b"),
     ] {
-        let (mut client, before) = (connect(&sim, ListenerRole::Broker), sim.now.mono);
+        let (mut peer, before) = (connect(&sim, ListenerRole::Broker), sim.now.mono);
         assert_eq!(
-            log_in(&mut sim, &mut client, &login).error_code,
+            log_in(&mut sim, &mut peer, &login).error_code,
             ErrorCode::SaslAuthenticationFailed.code()
         );
         assert_eq!(sim.now.mono.ms_since(before), DELAY_MS);
-        assert!(metadata(&mut sim, &mut client).is_err());
+        assert!(metadata(&mut sim, &mut peer).is_err());
     }
 }
 
@@ -162,30 +174,30 @@ fn failures_are_answered_after_the_delay_and_close_the_connection() {
 fn after_a_handshake_of_version_0_frames_are_tokens() {
     let mut sim = started(&[]);
     for (token, is_right) in [("\0alice\0a", true), ("\0alice\0b", false), ("", false)] {
-        let mut client = connect(&sim, ListenerRole::Broker);
-        assert_eq!(handshake(&mut sim, &mut client, "PLAIN", 0), 0);
-        let task = sim.send(&client.connection, token.into());
+        let mut peer = connect(&sim, ListenerRole::Broker);
+        assert_eq!(handshake(&mut sim, &mut peer, "PLAIN", 0), 0);
+        let task = sim.send(&peer.connection, token.into());
         sim.advance(DELAY_MS);
         match sim.answer(task) {
             Some(Answer::Reply(reply)) if is_right => assert_eq!(reply.bytes[..], [0; 4]),
             Some(Answer::Close(CloseReason::Authentication(_))) if !is_right => {}
             other => panic!("{token:?}: {other:?}"),
         }
-        assert_eq!(metadata(&mut sim, &mut client).is_ok(), is_right);
+        assert_eq!(metadata(&mut sim, &mut peer).is_ok(), is_right);
     }
 }
 
 #[test]
 fn a_session_without_an_end_refuses_handshakes_and_continues() {
     let mut sim = started(&[]);
-    let mut client = connect(&sim, ListenerRole::Broker);
-    assert_eq!(log_in(&mut sim, &mut client, &Login::plain("alice", "a")).session_lifetime_ms, 0);
-    assert_eq!(handshake(&mut sim, &mut client, "PLAIN", 1), ErrorCode::IllegalSaslState.code());
+    let mut peer = connect(&sim, ListenerRole::Broker);
+    assert_eq!(log_in(&mut sim, &mut peer, &Login::plain("alice", "a")).session_lifetime_ms, 0);
+    assert_eq!(handshake(&mut sim, &mut peer, "PLAIN", 1), ErrorCode::IllegalSaslState.code());
     let token = SaslAuthenticateRequest { auth_bytes: "\0bob\0b".into() };
-    let response: SaslAuthenticateResponse = client.call(&mut sim, ApiKey::SaslAuthenticate, 2, &token);
+    let response: SaslAuthenticateResponse = peer.client.call(&mut sim, ApiKey::SaslAuthenticate, 2, &token);
     assert_eq!(response.error_code, ErrorCode::IllegalSaslState.code());
     assert_eq!(
-        (metadata(&mut sim, &mut client), client.connection.principal()),
+        (metadata(&mut sim, &mut peer), peer.connection.principal()),
         (Ok(()), Principal::user("alice"))
     );
 }
@@ -194,9 +206,9 @@ fn a_session_without_an_end_refuses_handshakes_and_continues() {
 fn a_session_ends_unless_the_same_user_authenticates_again() {
     let mut sim = started(&[("connections.max.reauth.ms", "2000")]);
     let [mut late, mut again, mut other, mut halfway] = [(); 4].map(|()| {
-        let mut client = connect(&sim, ListenerRole::Broker);
-        assert_eq!(log_in(&mut sim, &mut client, &Login::plain("alice", "a")).session_lifetime_ms, 2_000);
-        client
+        let mut peer = connect(&sim, ListenerRole::Broker);
+        assert_eq!(log_in(&mut sim, &mut peer, &Login::plain("alice", "a")).session_lifetime_ms, 2_000);
+        peer
     });
     sim.advance(1_999);
     assert_eq!(metadata(&mut sim, &mut late), Ok(()));
@@ -214,8 +226,8 @@ fn a_session_ends_unless_the_same_user_authenticates_again() {
 fn a_voter_without_a_leader_knows_the_users_of_its_format_and_then_those_of_its_log() {
     let voters = [("controller.quorum.voters", "1@localhost:9093,2@b:9093,3@c:9093")];
     let accepts_carol = |sim: &mut SimNode| {
-        let mut client = connect(sim, ListenerRole::Controller);
-        log_in(sim, &mut client, &Login::scram(Hash::Sha256, "carol", "c")).error_code == 0
+        let mut peer = connect(sim, ListenerRole::Controller);
+        log_in(sim, &mut peer, &Login::scram(Hash::Sha256, "carol", "c")).error_code == 0
     };
     let mut sim = formatted(&voters);
     sim.machine.start(SeededRng::new(1), sim.now).expect("a start");
@@ -237,9 +249,9 @@ fn a_voter_without_a_leader_knows_the_users_of_its_format_and_then_those_of_its_
 #[test]
 fn a_delegation_token_acts_as_its_owner_but_gets_no_further_token() {
     let mut sim = started(&[]);
-    let create = |sim: &mut SimNode, client: &mut Client| -> CreateDelegationTokenResponse {
+    let create = |sim: &mut SimNode, peer: &mut Peer| -> CreateDelegationTokenResponse {
         let request = CreateDelegationTokenRequest { max_lifetime_ms: 60_000, ..Default::default() };
-        client.call(sim, ApiKey::CreateDelegationToken, 2, &request)
+        peer.client.call(sim, ApiKey::CreateDelegationToken, 2, &request)
     };
     let (mut owner, mut holder) = (connect(&sim, ListenerRole::Broker), connect(&sim, ListenerRole::Broker));
     log_in(&mut sim, &mut owner, &Login::plain("bob", "b"));
