@@ -207,3 +207,31 @@ fn kafka_configs_changes_the_key_store_also_for_the_next_start() {
     let mut node = Node::spawn(&mut files.serve(""));
     assert_has(&node.line_with("listener SSL (SSL)"), "valid until 2100-01-02");
 }
+
+/// The listener `SSL` with SASL instead of TLS.
+const SASL: &str = "listener.security.protocol.map=SSL:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\n\
+    sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN\n\
+    listener.name.ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
+    username=\"ann\" password=\"secret\" user_ann=\"secret\";\n";
+
+#[test]
+fn size_and_time_are_limited_until_sasl_is_complete() {
+    let files = Files::new();
+    let mut node = Node::serve(&mut files.serve(SASL));
+    let mut stranger = node.connect();
+    stranger.socket.write_all(&65_537u32.to_be_bytes()).expect("open");
+    assert!(stranger.ended());
+    node.line_with("larger than the 65536 bytes that are allowed before the authentication");
+
+    let mut client = node.connect();
+    assert_eq!(client.ask(17, 1, b"\0\x05PLAIN").expect("a handshake")[..2], [0, 0]);
+    assert_eq!(client.ask(36, 0, b"\0\0\0\x0b\0ann\0secret").expect("a login")[..2], [0, 0]);
+    // DescribeGroups with 100 KB of names.
+    let group = [&[0, 248][..], &[b'g'; 248]].concat();
+    assert!(client.ask(15, 0, &[&400u32.to_be_bytes()[..], &group.repeat(400)].concat()).is_some());
+    drop(node);
+
+    let mut node = Node::serve(&mut files.serve(&format!("{SASL}klamm.authentication.max.ms=1")));
+    assert!(node.connect().ended());
+    node.line_with("has not authenticated itself within klamm.authentication.max.ms");
+}
