@@ -67,12 +67,12 @@ fn lay_out(dir: &Path, klamm: &Path) -> Result<String, CommandFault> {
     ));
     for (name, text) in config::FILES {
         let path = dir.join("config").join(name);
-        let said = match write(&path, text).map_err(|source| fault(&path, source))? {
+        let message = match write(&path, text).map_err(|source| fault(&path, source))? {
             Done::Made => "created",
             Done::Unchanged => "unchanged",
             Done::Kept => "not changed, because it has other content",
         };
-        report.push_str(&format!("{}: {said}\n", path.display()));
+        report.push_str(&format!("{}: {message}\n", path.display()));
     }
     Ok(report)
 }

@@ -5,9 +5,9 @@ use std::process::{Command, Stdio};
 
 #[test]
 fn what_is_lost_and_repeated_follows_from_the_semantics() {
-    let folder = Path::new(env!("CARGO_BIN_EXE_klamm")).parent().expect("a folder").join("examples");
+    let directory = Path::new(env!("CARGO_BIN_EXE_klamm")).parent().expect("a folder").join("examples");
     // Without `CARGO` the example does not build the broker, which is there.
-    let mut example = Command::new(folder.join("delivery_semantics"));
+    let mut example = Command::new(directory.join("delivery_semantics"));
     let done = example.env_remove("CARGO").stdin(Stdio::null()).output().expect("the example runs");
     let table = String::from_utf8_lossy(&done.stdout);
     assert!(done.status.success(), "{table}{}", String::from_utf8_lossy(&done.stderr));

@@ -3,7 +3,7 @@
 mod check;
 mod clients;
 mod cluster;
-mod door;
+mod command_line;
 mod earlier;
 mod examples;
 mod failing;

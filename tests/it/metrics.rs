@@ -19,10 +19,10 @@ pub fn get(port: u16, path: &str) -> (u16, String) {
     let mut socket = TcpStream::connect(("127.0.0.1", port)).expect("the node listens");
     let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
     socket.write_all(request.as_bytes()).expect("a request");
-    let mut answer = String::new();
-    socket.read_to_string(&mut answer).expect("text");
-    let status = answer.split(' ').nth(1).and_then(|status| status.parse().ok()).expect("a status");
-    let (_, body) = answer.split_once("\r\n\r\n").expect("a body");
+    let mut response = String::new();
+    socket.read_to_string(&mut response).expect("text");
+    let status = response.split(' ').nth(1).and_then(|status| status.parse().ok()).expect("a status");
+    let (_, body) = response.split_once("\r\n\r\n").expect("a body");
     (status, body.to_owned())
 }
 

@@ -86,7 +86,7 @@ impl<F: Fn() -> Command> Offer<F> {
 
     /// Adds what a running node offers: APIs, settings, metrics.
     fn add_node(&mut self) {
-        let folder = TempDir::new().expect("a folder");
+        let directory = TempDir::new().expect("a folder");
         let http = free_port();
         let mut command = (self.klamm)();
         command.args([
@@ -97,7 +97,7 @@ impl<F: Fn() -> Command> Offer<F> {
             &format!("klamm.http.listener=127.0.0.1:{http}"),
             "--dir",
         ]);
-        let node = Node::start(command.arg(folder.path()));
+        let node = Node::start(command.arg(directory.path()));
         let server = format!("localhost:{}", node.port);
         let broker = ["kafka-topics", "--bootstrap-server", &server];
         self.said(&[&broker[..], &["--create", "--topic", "t"]].concat());
@@ -140,8 +140,8 @@ fn metrics(port: u16) -> String {
     socket
         .write_all(b"GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
         .expect("a request");
-    let mut answer = String::new();
-    socket.read_to_string(&mut answer).expect("text");
-    assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
-    answer
+    let mut response = String::new();
+    socket.read_to_string(&mut response).expect("text");
+    assert!(response.starts_with("HTTP/1.1 200"), "{response}");
+    response
 }

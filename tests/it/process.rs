@@ -174,17 +174,18 @@ impl Client {
 
     /// Sends ApiVersions 0; returns key, first and last version of each API, or `None` if the connection is closed.
     pub fn api_versions(&mut self) -> Option<Vec<[i16; 3]>> {
-        let answer = self.ask(18, 0, &[])?;
-        assert_eq!(answer[..2], [0, 0], "no error");
+        let response = self.ask(18, 0, &[])?;
+        assert_eq!(response[..2], [0, 0], "no error");
         let number = |at: &[u8]| i16::from_be_bytes([at[0], at[1]]);
-        let apis = answer[6..].chunks_exact(6).map(|api| [number(api), number(&api[2..]), number(&api[4..])]);
+        let apis =
+            response[6..].chunks_exact(6).map(|api| [number(api), number(&api[2..]), number(&api[4..])]);
         Some(apis.collect())
     }
 
     /// Sends Metadata 0 for all topics; returns hosts and ports of the brokers, or `None` if the connection is closed.
     pub fn brokers(&mut self) -> Option<Vec<(String, u16)>> {
-        let answer = self.ask(3, 0, &[0, 0, 0, 0])?;
-        let mut rest = &answer[..];
+        let response = self.ask(3, 0, &[0, 0, 0, 0])?;
+        let mut rest = &response[..];
         let mut take = |count: usize| {
             let (taken, left) = rest.split_at(count);
             rest = left;
@@ -208,10 +209,10 @@ impl Client {
         self.socket.write_all(&[&size.to_be_bytes()[..], &header, body].concat()).ok()?;
         let mut size = [0; 4];
         self.socket.read_exact(&mut size).ok()?;
-        let mut answer = vec![0; u32::from_be_bytes(size) as usize];
-        self.socket.read_exact(&mut answer).ok()?;
-        assert_eq!(answer[..4], [0, 0, 0, 7], "correlation id");
-        Some(answer.split_off(4))
+        let mut response = vec![0; u32::from_be_bytes(size) as usize];
+        self.socket.read_exact(&mut response).ok()?;
+        assert_eq!(response[..4], [0, 0, 0, 7], "correlation id");
+        Some(response.split_off(4))
     }
 
     pub fn ended(&mut self) -> bool {

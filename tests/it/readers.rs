@@ -78,10 +78,10 @@ fn a_consumer_ends_when_its_reader_closes_the_pipe() {
     let closed = std::io::pipe().expect("a pipe").1;
     let Output { status, stderr, .. } =
         klamm().args(words).stdout(closed).stderr(Stdio::piped()).output().expect("the program runs");
-    let said = String::from_utf8_lossy(&stderr).into_owned();
+    let text = String::from_utf8_lossy(&stderr).into_owned();
     assert!(
-        status.success() && said.contains("Unable to write to standard out, closing consumer."),
-        "{said}"
+        status.success() && text.contains("Unable to write to standard out, closing consumer."),
+        "{text}"
     );
 }
 
@@ -128,9 +128,9 @@ fn lost_output_is_a_failure() {
     let full = std::fs::File::options().write(true).open("/dev/full").expect("every Linux has it");
     let output = klamm().args(["kafka-storage", "random-uuid"]).stdout(full).stderr(Stdio::piped()).output();
     let Output { status, stderr, .. } = output.expect("the program runs");
-    let said = String::from_utf8_lossy(&stderr).into_owned();
+    let text = String::from_utf8_lossy(&stderr).into_owned();
     assert!(
-        status.code() == Some(1) && said.starts_with("klamm: cannot write to standard output: No space left"),
-        "{said}"
+        status.code() == Some(1) && text.starts_with("klamm: cannot write to standard output: No space left"),
+        "{text}"
     );
 }

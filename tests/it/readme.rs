@@ -9,8 +9,8 @@ use crate::process::Node;
 
 #[test]
 fn the_readmes_commands_write_and_read_a_record() {
-    let folder = TempDir::new().expect("a folder");
-    let node = Node::dev(folder.path());
+    let directory = TempDir::new().expect("a folder");
+    let node = Node::dev(directory.path());
     let readme = include_str!("../../README.md");
     let commands: Vec<_> = readme.lines().filter(|line| line.contains("klamm kafka-console-")).collect();
     assert_eq!(commands.len(), 2, "{commands:?}");

@@ -14,10 +14,10 @@ fn text(path: &Path) -> &str {
 }
 
 fn installed() -> TempDir {
-    let folder = TempDir::new().expect("a folder");
-    let output = run(&["install-links", text(folder.path())]);
+    let directory = TempDir::new().expect("a folder");
+    let output = run(&["install-links", text(directory.path())]);
     assert!(output.status.success(), "{output:?}");
-    folder
+    directory
 }
 
 /// Exit code, standard output and standard error of `bin/NAME`.

@@ -98,8 +98,8 @@ const CONSUME: &str = "kafka-console-consumer --topic t --from-beginning --max-m
 
 #[test]
 fn a_node_admits_only_its_clients_and_keeps_their_keys() {
-    let folder = TempDir::new().expect("a folder");
-    let dir = &folder.path().join("my d\u{e4}ta");
+    let directory = TempDir::new().expect("a folder");
+    let dir = &directory.path().join("my d\u{e4}ta");
     let (admin, app) = (User::of(dir, "client"), User::of(dir, "app"));
     let node = Node::start(dev(dir).arg("--secure"));
     let mode = |path: &Path| fs::metadata(path).expect("exists").permissions().mode() & 0o777;
@@ -171,8 +171,8 @@ fn plant_secrets(admin: &User) -> Vec<String> {
 
 #[test]
 fn a_cluster_replicates_and_shows_no_secret_at_the_most_verbose_level() {
-    let folder = TempDir::new().expect("a folder");
-    let (dir, admin) = (folder.path(), User::of(folder.path(), "client"));
+    let directory = TempDir::new().expect("a folder");
+    let (dir, admin) = (directory.path(), User::of(directory.path(), "client"));
     let cluster = Node::start(dev(dir).args(["--secure", "--nodes", "2"]));
     admin.runs("kafka-topics --create --topic t --config min.insync.replicas=2", "");
     admin.runs(PRODUCE, "replicated\n");

@@ -54,8 +54,8 @@ fn cluster_of(dir: &Path) -> String {
 
 #[test]
 fn a_container_formats_once_and_serves_each_listener_with_its_own_address() {
-    let folder = TempDir::new().expect("a folder");
-    let data = folder.path().join("data");
+    let directory = TempDir::new().expect("a folder");
+    let data = directory.path().join("data");
     let mut command = container(&data);
     let node = Node::serve(&mut command);
     let ports = node.listening();
@@ -84,8 +84,8 @@ fn a_container_formats_once_and_serves_each_listener_with_its_own_address() {
 
 #[test]
 fn a_cluster_id_of_the_user_counts() {
-    let folder = TempDir::new().expect("a folder");
-    let (one, two) = (folder.path().join("one"), folder.path().join("two"));
+    let directory = TempDir::new().expect("a folder");
+    let (one, two) = (directory.path().join("one"), directory.path().join("two"));
     let mut command = container(&one);
     command.env("KAFKA_LOG_DIRS", format!("{},{}", text(&one), text(&two))).env("CLUSTER_ID", CLUSTER);
     let node = Node::serve(&mut command);
@@ -95,8 +95,8 @@ fn a_cluster_id_of_the_user_counts() {
 
 #[test]
 fn a_volume_that_was_formatted_by_hand_is_left_as_it_is() {
-    let folder = TempDir::new().expect("a folder");
-    let data = folder.path().join("data");
+    let directory = TempDir::new().expect("a folder");
+    let data = directory.path().join("data");
     let mut command = container(&data);
     Node::serve(command.env("CLUSTER_ID", CLUSTER)).signal("TERM");
     command.env_remove("CLUSTER_ID");
@@ -107,10 +107,10 @@ fn a_volume_that_was_formatted_by_hand_is_left_as_it_is() {
 
 #[test]
 fn variables_win_over_a_file_and_a_file_is_formatted_only_when_asked() {
-    let folder = TempDir::new().expect("a folder");
-    let data = folder.path().join("data");
+    let directory = TempDir::new().expect("a folder");
+    let data = directory.path().join("data");
     let (port, controller) = (free_port(), free_port());
-    let file = folder.path().join("server.properties");
+    let file = directory.path().join("server.properties");
     let content = format!(
         "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
          controller.quorum.voters=1@localhost:{controller}\nlog.dirs={}\n\
@@ -139,28 +139,28 @@ fn variables_win_over_a_file_and_a_file_is_formatted_only_when_asked() {
 
 #[test]
 fn what_is_missing_is_named_by_its_variable() {
-    let folder = TempDir::new().expect("a folder");
-    let line = refusal_of(container(folder.path()).env_remove("KAFKA_CONTROLLER_LISTENER_NAMES"));
+    let directory = TempDir::new().expect("a folder");
+    let line = refusal_of(container(directory.path()).env_remove("KAFKA_CONTROLLER_LISTENER_NAMES"));
     assert!(line.contains("KAFKA_* variables: ") && line.contains("controller.listener.names"), "{line}");
-    let mut command = container(folder.path());
+    let mut command = container(directory.path());
     command.env_remove("KAFKA_CONTROLLER_QUORUM_VOTERS");
     let line = refusal_of(command.env("KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS", "localhost:9093"));
     assert!(line.contains("KAFKA_CONTROLLER_QUORUM_VOTERS") && line.contains("--standalone"), "{line}");
-    let line = refusal_of(container(folder.path()).env("KAFKA_PROCESS_ROLES", "controller"));
+    let line = refusal_of(container(directory.path()).env("KAFKA_PROCESS_ROLES", "controller"));
     assert!(line.contains("KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller"), "{line}");
 }
 
 #[test]
 fn a_relative_directory_is_known_by_its_whole_path() {
-    let folder = TempDir::new().expect("a folder");
+    let directory = TempDir::new().expect("a folder");
     let relative = || {
         let mut command = container(Path::new("data//"));
-        command.current_dir(folder.path());
+        command.current_dir(directory.path());
         command
     };
     let node = Node::serve(&mut relative());
-    assert_eq!(cluster_of(&folder.path().join("data")), DEFAULT_CLUSTER);
+    assert_eq!(cluster_of(&directory.path().join("data")), DEFAULT_CLUSTER);
     let line = refusal_of(&mut relative());
-    assert!(line.contains(&format!("{} is in use", text(&folder.path().join("data")))), "{line}");
+    assert!(line.contains(&format!("{} is in use", text(&directory.path().join("data")))), "{line}");
     drop(node);
 }

@@ -1,6 +1,6 @@
 //! The error codes that answers carry, with Kafka's numbers and names.
 //!
-//! Messages hold them as plain `i16`, because an answer of a newer server may carry a number
+//! Messages hold them as plain `i16`, because a response of a newer server may carry a number
 //! that is not listed here. Kafka: `org.apache.kafka.common.protocol.Errors`.
 
 use std::fmt;

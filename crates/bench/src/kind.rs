@@ -17,7 +17,7 @@ pub enum Kind {
     Before(PathBuf),
     /// Path of the binary.
     Klamm(PathBuf),
-    /// The folder with the jars of the broker.
+    /// The directory with the jars of the broker.
     Kafka(PathBuf),
 }
 
@@ -27,7 +27,7 @@ pub struct Place<'a> {
     pub ports: &'a [u16],
     /// Index of the node.
     pub index: usize,
-    /// The node's own folder.
+    /// The node's own directory.
     pub dir: &'a Path,
 }
 
@@ -41,7 +41,7 @@ impl Kind {
         }
     }
 
-    /// Prepares the folder of a new node.
+    /// Prepares the directory of a new node.
     pub fn prepare(&self, place: &Place<'_>) -> io::Result<()> {
         let file = place.file();
         let mut format = match self {
@@ -62,7 +62,7 @@ impl Kind {
         }
     }
 
-    /// The command that serves a prepared folder.
+    /// The command that serves a prepared directory.
     pub fn command(&self, place: &Place<'_>) -> io::Result<Command> {
         let port = place.ports[place.index].to_string();
         Ok(match self {

@@ -46,7 +46,7 @@ struct Options {
     klamm: PathBuf,
     before: Option<PathBuf>,
     nodes: usize,
-    /// The folder with the jars of Kafka's broker.
+    /// The directory with the jars of Kafka's broker.
     kafka: Option<PathBuf>,
     cases: Vec<&'static Case>,
     rounds: usize,
@@ -115,7 +115,7 @@ fn options(arguments: &[String]) -> Option<Options> {
         match argument.as_str() {
             "--klamm" => options.klamm = arguments.next()?.into(),
             "--before" => options.before = Some(arguments.next()?.into()),
-            // `cargo xtask bench` adds the folder.
+            // `cargo xtask bench` adds the directory.
             "--kafka" => options.kafka = Some(arguments.next()?.into()),
             "--dir" => options.dir = arguments.next()?.into(),
             "--nodes" => options.nodes = arguments.next()?.parse().ok().filter(|nodes| *nodes > 0)?,
@@ -141,7 +141,7 @@ fn options(arguments: &[String]) -> Option<Options> {
     fits.then_some(options)
 }
 
-/// Runs all servers at the same time, with their data in one folder that is deleted at the end. True if no ratio is
+/// Runs all servers at the same time, with their data in one directory that is deleted at the end. True if no ratio is
 /// above its limit.
 fn run(options: &Options) -> io::Result<bool> {
     let home = options.dir.join(format!("klamm-bench-{}", std::process::id()));

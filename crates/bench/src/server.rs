@@ -63,7 +63,7 @@ impl Server {
         self.nodes.iter().map(|node| node.port).collect()
     }
 
-    /// Ends all nodes and starts others with empty folders.
+    /// Ends all nodes and starts others with empty directories.
     pub fn restart(&mut self) -> io::Result<()> {
         let ended = std::mem::take(&mut self.nodes);
         let count = ended.len();
@@ -71,12 +71,12 @@ impl Server {
         self.begin(count)
     }
 
-    /// Starts nodes with empty folders, and waits until they respond.
+    /// Starts nodes with empty directories, and waits until they respond.
     fn begin(&mut self, count: usize) -> io::Result<()> {
         self.starts += 1;
         let ports = free_ports(count)?;
-        let folder = |index| self.home.join(format!("{}-{}-{}", self.name(), self.starts, index + 1));
-        let dirs: Vec<PathBuf> = (0..count).map(folder).collect();
+        let directory = |index| self.home.join(format!("{}-{}-{}", self.name(), self.starts, index + 1));
+        let dirs: Vec<PathBuf> = (0..count).map(directory).collect();
         for (index, dir) in dirs.iter().enumerate() {
             fs::create_dir_all(dir)?;
             self.kind.prepare(&Place { ports: &ports, index, dir })?;

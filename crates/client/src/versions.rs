@@ -25,14 +25,14 @@ impl ApiRanges {
         ApiRanges::default()
     }
 
-    pub(crate) fn of(answer: &ApiVersionsResponse) -> ApiRanges {
-        let rows = answer.api_keys.iter();
+    pub(crate) fn of(response: &ApiVersionsResponse) -> ApiRanges {
+        let rows = response.api_keys.iter();
         let rows = rows.map(|row| (row.api_key, Versions { min: row.min_version, max: row.max_version }));
         ApiRanges {
             ranges: rows.collect(),
-            supported_features: answer.supported_features.clone(),
-            finalized_features: answer.finalized_features.clone(),
-            finalized_features_epoch: answer.finalized_features_epoch,
+            supported_features: response.supported_features.clone(),
+            finalized_features: response.finalized_features.clone(),
+            finalized_features_epoch: response.finalized_features_epoch,
         }
     }
 

@@ -95,7 +95,7 @@ mod tests {
         for text in ["abcdefghijklmnopqrstuv", "abcdefghijklmnopqrstug", "abcdefghijklmnopqrstug=="] {
             assert_eq!(kafka_uuid(text).expect("16 bytes").to_string(), "abcdefghijklmnopqrstug", "{text}");
         }
-        for (text, said) in [
+        for (text, message) in [
             (
                 "abc",
                 "Input string `abc` decoded as 2 bytes, which is not equal to the expected 16 bytes of a \
@@ -112,7 +112,7 @@ mod tests {
             ("abcd=", "Input byte array has wrong 4-byte ending unit"),
             ("abc=d", "Input byte array has incorrect ending byte at 4"),
         ] {
-            assert_eq!(kafka_uuid(text).expect_err(text), said);
+            assert_eq!(kafka_uuid(text).expect_err(text), message);
         }
     }
 

@@ -38,7 +38,7 @@ pub mod snapshot;
 pub mod topic_name;
 
 pub use controller::{
-    ApiError, Controller, ControllerOptions, Decision, ElectionsOutsideIsr, FeaturesUpdated, Room,
+    ApiError, Controller, ControllerOptions, Decision, ElectionsOutsideIsr, FeaturesUpdated, ResponseBudget,
     TopicRights, UncleanElection, update_failed,
 };
 pub use delta::{Changes, ImageHistory, LogBatch, Published};

@@ -8,7 +8,7 @@ pub const MAX_NAME_LENGTH: usize = 249;
 /// The topic that holds the metadata log.
 pub const CLUSTER_METADATA: &str = "__cluster_metadata";
 
-/// What is wrong with a name. The text is Kafka's answer to the client.
+/// What is wrong with a name. The text is Kafka's response to the client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TopicNameFault<'a> {
     Empty,
@@ -50,7 +50,7 @@ pub fn validate(name: &str) -> Result<(), TopicNameFault<'_>> {
     }
 }
 
-/// A name as an answer may cite it for each of its partitions: what is too long for a topic is cut.
+/// A name as a response may cite it for each of its partitions: what is too long for a topic is cut.
 pub(crate) fn cited(name: &str) -> &str {
     &name[..name.floor_char_boundary(MAX_NAME_LENGTH)]
 }

@@ -1,7 +1,7 @@
 //! The broker without a network: requests come in as frames, answers go out as bytes with gaps for records.
 //!
 //! ```text
-//! server, sim or test ──► Node::handle(connection, frame, now) ──► Answer
+//! server, sim or test ──► Node::handle(connection, frame, now) ──► RequestOutcome
 //!                         Node::advance(now), next_deadline()      time comes from outside
 //!                         Node::write_turn(dir, now), sync_turn    the disk work, on the caller's thread
 //! ```
@@ -34,11 +34,11 @@ mod replication;
 mod waiting;
 
 pub use broker::authorizer::{Authorizer, Operation, Resource, ResourceType};
-pub use host::answer::{Answer, CloseReason, RecordsGap, Reply};
 pub use host::clock::WallClock;
 pub use host::events::{LogEvent, MetadataEvent, Severity};
 pub use host::fault::{LoadFault, NodeFault, RegistrationFault, StartFault};
 pub use host::loggers::{LogLevel, Loggers, ROOT as ROOT_LOGGER};
+pub use host::outcome::{CloseReason, RecordsGap, Reply, RequestOutcome};
 pub use host::peers::{
     Channel, FetcherId, Outgoing, Peer, PeerFault, PeerResponse, Peers, Recipient, Traffic,
 };

@@ -24,7 +24,7 @@ pub enum Action {
 /// What the quorum has to say to other controllers. Nothing depends on whether it arrives: the quorum repeats it.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ToControllers {
-    /// Ask these voters for their votes (Vote). The answers come back as [`Event::Voted`](crate::Event::Voted).
+    /// Ask these voters for their votes (Vote). The responses come back as [`Event::Voted`](crate::Event::Voted).
     AskForVotes { epoch: i32, is_pre_vote: bool, voters: Vec<i32> },
     /// Tell these voters that this node leads `epoch` (BeginQuorumEpoch).
     BeginEpoch { epoch: i32, voters: Vec<i32> },

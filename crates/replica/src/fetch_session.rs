@@ -1,4 +1,4 @@
-//! Incremental fetches: what a session remembers, and what an answer may leave out (KIP-227; Kafka: `FetchSession`,
+//! Incremental fetches: what a session remembers, and what a response may leave out (KIP-227; Kafka: `FetchSession`,
 //! `FetchContext`, `FetchManager`).
 //!
 //! ```text
@@ -67,12 +67,12 @@ pub struct SessionRequest {
     pub partitions_max: usize,
 }
 
-/// How the answer of a request has to be made.
+/// How the response of a request has to be made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FetchContext {
     /// Everything asked is answered, nothing remembered.
     Sessionless,
-    /// As sessionless, and a session is made from the answer.
+    /// As sessionless, and a session is made from the response.
     Full { uses_topic_ids: bool, is_follower: bool },
     /// Only what changed is answered. `epoch` is the one the session must still expect then.
     Incremental { session_id: i32, epoch: i32 },
@@ -89,7 +89,7 @@ pub struct PartitionNews {
     pub must_tell: bool,
 }
 
-/// One partition's answer on its way through [`FetchSessionCache::finish`].
+/// One partition's response on its way through [`FetchSessionCache::finish`].
 pub trait Answered {
     fn key(&self) -> &FetchKey;
     fn fetch(&self) -> &PartitionFetch;

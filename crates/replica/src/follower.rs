@@ -1,4 +1,4 @@
-//! A follower: what it asks its leader, and what it does with the answers (Kafka: `AbstractFetcherThread`,
+//! A follower: what it asks its leader, and what it does with the responses (Kafka: `AbstractFetcherThread`,
 //! `ReplicaFetcherThread`, `PartitionFetchState`).
 //!
 //! ```text
@@ -12,7 +12,7 @@
 //! EarliestOffset   it does not                             Fetching, later  -
 //! any              FENCED_LEADER_EPOCH                     Fenced           -
 //! any              another error                           same, later      -
-//! any              an answer to another step               same             -
+//! any              a response to another step               same             -
 //! any              a new leader epoch                      Fetching         -
 //! ```
 //! *Later* means after a pause, which grows with each failure up to `replica.fetch.backoff.ms`. The first ones are short,
@@ -69,9 +69,9 @@ pub struct FetchedOffsets {
     pub last: i64,
 }
 
-/// The leader's answer to a [`Step`].
+/// The leader's response to a [`Step`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LeaderAnswer {
+pub enum LeaderResponse {
     Fetched {
         /// `None`: nothing new.
         records: Option<FetchedOffsets>,
@@ -91,7 +91,7 @@ pub enum LeaderAnswer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FollowerAction {
     Nothing,
-    /// Append the batches of the answer, but none of a later epoch than `leader_epoch`: the leader may have read them
+    /// Append the batches of the response, but none of a later epoch than `leader_epoch`: the leader may have read them
     /// after the epoch of the request (KAFKA-18723).
     Append {
         leader_epoch: i32,
@@ -121,7 +121,7 @@ pub struct Follower {
     retry_at: Option<Mono>,
     /// Number of failures in a row.
     failures: u32,
-    /// High watermark and log start of the leader, as of its last answer to a fetch.
+    /// High watermark and log start of the leader, as of its last response to a fetch.
     leader_high_watermark: Option<i64>,
     leader_log_start: i64,
 }
@@ -152,7 +152,7 @@ impl Follower {
         self.retry_at
     }
 
-    /// `None` before the leader's first answer in its epoch.
+    /// `None` before the leader's first response in its epoch.
     pub fn leader_high_watermark(&self) -> Option<i64> {
         self.leader_high_watermark
     }
@@ -178,17 +178,17 @@ impl Follower {
         }
     }
 
-    /// Takes the answer to the step that is due now. After a failure the next one is due in `backoff_ms` at the latest.
+    /// Takes the response to the step that is due now. After a failure the next one is due in `backoff_ms` at the latest.
     pub(crate) fn answered(
         &mut self,
-        answer: LeaderAnswer,
+        response: LeaderResponse,
         log: &dyn LocalLog,
         log_start: i64,
         now: Mono,
         backoff_ms: i64,
     ) -> FollowerAction {
         self.retry_at = None;
-        let action = self.apply(answer, log, log_start);
+        let action = self.apply(response, log, log_start);
         if action.is_none() {
             let pause_ms = (FIRST_PAUSE_MS << self.failures.min(20)).min(backoff_ms);
             self.retry_at = Some(now.plus_ms(pause_ms));
@@ -200,36 +200,46 @@ impl Follower {
     }
 
     /// `None` when the step has failed, and must be repeated.
-    fn apply(&mut self, answer: LeaderAnswer, log: &dyn LocalLog, log_start: i64) -> Option<FollowerAction> {
-        Some(match (self.phase, answer) {
+    fn apply(
+        &mut self,
+        response: LeaderResponse,
+        log: &dyn LocalLog,
+        log_start: i64,
+    ) -> Option<FollowerAction> {
+        Some(match (self.phase, response) {
             // The leader does not know the offset.
-            (_, LeaderAnswer::Diverging { end_offset: ..0, .. } | LeaderAnswer::Offset(..0)) => return None,
-            (Phase::Fetching, LeaderAnswer::Fetched { records, high_watermark, log_start: leader_start }) => {
+            (_, LeaderResponse::Diverging { end_offset: ..0, .. } | LeaderResponse::Offset(..0)) => {
+                return None;
+            }
+            (
+                Phase::Fetching,
+                LeaderResponse::Fetched { records, high_watermark, log_start: leader_start },
+            ) => {
                 let action = self.append(records, log.log_end(), log_start)?;
                 (self.leader_high_watermark, self.leader_log_start) = (Some(high_watermark), leader_start);
                 action
             }
-            (Phase::Fetching, LeaderAnswer::Diverging { epoch, end_offset }) => {
+            (Phase::Fetching, LeaderResponse::Diverging { epoch, end_offset }) => {
                 FollowerAction::TruncateTo(common_end(epoch, end_offset, log))
             }
-            (Phase::Fetching, LeaderAnswer::Failed(ErrorCode::OffsetOutOfRange)) => {
+            (Phase::Fetching, LeaderResponse::Failed(ErrorCode::OffsetOutOfRange)) => {
                 self.phase = Phase::LatestOffset;
                 FollowerAction::Nothing
             }
-            (Phase::LatestOffset, LeaderAnswer::Offset(latest)) if latest < log.log_end() => {
+            (Phase::LatestOffset, LeaderResponse::Offset(latest)) if latest < log.log_end() => {
                 self.phase = Phase::Fetching;
                 FollowerAction::TruncateTo(latest)
             }
-            (Phase::LatestOffset, LeaderAnswer::Offset(_)) => {
+            (Phase::LatestOffset, LeaderResponse::Offset(_)) => {
                 self.phase = Phase::EarliestOffset;
                 FollowerAction::Nothing
             }
-            (Phase::EarliestOffset, LeaderAnswer::Offset(earliest)) => {
+            (Phase::EarliestOffset, LeaderResponse::Offset(earliest)) => {
                 self.phase = Phase::Fetching;
                 let is_behind = earliest > log.log_end();
                 return is_behind.then_some(FollowerAction::TruncateFullyAndStartAt(earliest));
             }
-            (_, LeaderAnswer::Failed(ErrorCode::FencedLeaderEpoch)) => {
+            (_, LeaderResponse::Failed(ErrorCode::FencedLeaderEpoch)) => {
                 self.phase = Phase::Fenced;
                 FollowerAction::Nothing
             }

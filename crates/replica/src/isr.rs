@@ -1,5 +1,5 @@
 //! The ISR of a leader and its changes, which the controller decides (Kafka: `PartitionState`, `PendingExpandIsr`,
-//! `PendingShrinkIsr`, the answers of AlterPartition in `Partition`).
+//! `PendingShrinkIsr`, the responses of AlterPartition in `Partition`).
 //!
 //! ```text
 //! from        on                                                  to
@@ -10,7 +10,7 @@
 //! Pending     an error of the partition's state (see `is_final`)  Pending until new metadata
 //! Pending     any other error                                     Pending, the request is repeated
 //! any         newer metadata                                      Committed, the ISR of the metadata
-//! any         the answer to another proposal                      same
+//! any         the response to another proposal                      same
 //! ```
 //! While a change is pending, the larger of both ISRs moves the high watermark: it is right whichever one the controller
 //! has (KIP-497).
@@ -33,7 +33,7 @@ impl IsrProposal {
     pub const LEADER_RECOVERY_STATE: i8 = 0;
 }
 
-/// The controller's answer to an [`IsrProposal`].
+/// The controller's response to an [`IsrProposal`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IsrDecision {
     pub leader_epoch: i32,
@@ -104,14 +104,14 @@ impl Isr {
         proposal
     }
 
-    /// Takes the controller's answer to `proposal`. Returns the proposal if it has to be sent again.
+    /// Takes the controller's response to `proposal`. Returns the proposal if it has to be sent again.
     pub(crate) fn answered(
         &mut self,
         proposal: &IsrProposal,
-        answer: Result<IsrDecision, ErrorCode>,
+        response: Result<IsrDecision, ErrorCode>,
     ) -> Option<IsrProposal> {
         let pending = self.pending.take_if(|pending| pending.proposal == *proposal)?;
-        match answer {
+        match response {
             Ok(decision)
                 if decision.leader_epoch == proposal.leader_epoch
                     && decision.partition_epoch >= self.partition_epoch =>

@@ -43,7 +43,7 @@ pub struct LeaderTerm {
 pub struct LeaderChange {
     /// The high watermark or the low watermark has moved: [`crate::PartitionState::tell_readers`] is due.
     pub has_moved: bool,
-    /// To be sent to the controller. The answer goes to [`crate::PartitionState::isr_answered`].
+    /// To be sent to the controller. The response goes to [`crate::PartitionState::isr_answered`].
     pub proposal: Option<IsrProposal>,
 }
 
@@ -106,7 +106,7 @@ impl Leader {
     /// begun.
     pub(crate) fn update(&mut self, term: LeaderTerm, log_end: i64, now: Mono) -> bool {
         let is_new_epoch = term.leader_epoch > self.leader_epoch;
-        // The controller's answer may have come before the metadata. A change that was proposed since must stay pending.
+        // The controller's response may have come before the metadata. A change that was proposed since must stay pending.
         if !is_new_epoch && term.partition_epoch <= self.isr.partition_epoch() {
             return false;
         }
@@ -196,13 +196,13 @@ impl Leader {
         LeaderChange { has_moved, proposal }
     }
 
-    /// The controller's answer to `proposal`.
+    /// The controller's response to `proposal`.
     pub(crate) fn isr_answered(
         &mut self,
         proposal: &IsrProposal,
-        answer: Result<IsrDecision, ErrorCode>,
+        response: Result<IsrDecision, ErrorCode>,
     ) -> LeaderChange {
-        let proposal = self.isr.answered(proposal, answer);
+        let proposal = self.isr.answered(proposal, response);
         LeaderChange { has_moved: self.maybe_increment_high_watermark(), proposal }
     }
 

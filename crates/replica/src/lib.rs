@@ -31,7 +31,7 @@ pub mod throttle;
 pub use append_waiters::AppendWaiters;
 pub use brokers::{Brokers, IsrContext};
 pub use fetch_waiters::{FetchWaiter, FetchWaiters, NewBytes, ReadBound};
-pub use follower::{FetchedOffsets, Follower, FollowerAction, FollowerTerm, LeaderAnswer, LocalLog, Step};
+pub use follower::{FetchedOffsets, Follower, FollowerAction, FollowerTerm, LeaderResponse, LocalLog, Step};
 pub use isr::{Isr, IsrDecision, IsrProposal};
 pub use leader::{Acknowledge, Leader, LeaderChange, LeaderTerm};
 pub use log_offset::LogOffsetMetadata;

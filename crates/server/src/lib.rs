@@ -8,7 +8,7 @@
 //! * [`admission`] – limits on connections; `limits` – their values from the settings
 //! * [`shard`] – a thread with its share of the connections
 //! * [`connection`] – receives frames of a client and sends responses in order
-//! * [`answer`] – the interface between a connection and the service that answers it; `service` – the node as that
+//! * [`handler`] – the interface between a connection and the service that answers it; `service` – the node as that
 //!   service
 //! * [`scheduling`] – which requests wait for which others: classes, run queue, memory limits, threads for long requests
 //! * `work` – threads and timers for the node's writes, syncs and background work
@@ -22,7 +22,6 @@
 
 mod activity;
 pub mod admission;
-pub mod answer;
 pub mod boot;
 mod clock;
 pub mod connection;
@@ -30,6 +29,7 @@ mod controlled_shutdown;
 mod counting;
 mod descriptors;
 pub mod fault;
+pub mod handler;
 mod http;
 mod limits;
 pub mod listener;

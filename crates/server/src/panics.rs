@@ -11,7 +11,7 @@ use klamm_base::owned;
 use tracing::error;
 
 use crate::activity::answering;
-use crate::answer::RequestKind;
+use crate::handler::RequestKind;
 use crate::logging::RateLimit;
 
 const LOGGER: &str = "kafka.server.KafkaRequestHandler";
@@ -24,7 +24,7 @@ static LINES: RateLimit = RateLimit::per_second(5);
 pub struct Panicked;
 
 /// Runs a step of answering a request.
-pub fn in_answer<R>(kind: RequestKind, step: impl FnOnce() -> R) -> Result<R, Panicked> {
+pub fn in_handler<R>(kind: RequestKind, step: impl FnOnce() -> R) -> Result<R, Panicked> {
     answering::set(Some(kind));
     let result = catch_unwind(AssertUnwindSafe(step));
     answering::set(None);
@@ -74,8 +74,8 @@ mod tests {
     #[test]
     fn a_panic_in_an_answer_is_an_error() {
         let kind = RequestKind { api_key: 3, api_version: 12 };
-        assert!(in_answer(kind, || -> u32 { panic!("planted") }).is_err());
-        assert_eq!(in_answer(kind, || 7).ok(), Some(7));
+        assert!(in_handler(kind, || -> u32 { panic!("planted") }).is_err());
+        assert_eq!(in_handler(kind, || 7).ok(), Some(7));
         assert_eq!(answering::get(), None);
     }
 
@@ -91,7 +91,7 @@ mod tests {
         assert_ends_process(NAME, || {
             log_panics();
             let state = owned::Mutex::new(0);
-            let _ = in_answer(RequestKind { api_key: 0, api_version: 9 }, || {
+            let _ = in_handler(RequestKind { api_key: 0, api_version: 9 }, || {
                 *state.lock() = 1;
                 let _held = state.lock();
                 panic!("planted");

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use klamm_node::api::RequestClass;
 use klamm_wire::ApiKey;
 
-use crate::answer::{Answering, Peer, RequestKind, Service};
+use crate::handler::{Answering, Peer, RequestKind, Service};
 use crate::metrics::requests::{Begun, Meter};
 use crate::scheduling::request_threads::RequestThreads;
 use crate::work::Work;

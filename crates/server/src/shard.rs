@@ -19,9 +19,9 @@ use tokio::task::LocalSet;
 use tokio::time::Instant;
 
 use crate::admission::Ticket;
-use crate::answer::{Peer, Service};
 use crate::connection::handshake::TlsListener;
 use crate::connection::{Connection, ConnectionLimits, Shared, closed, evict};
+use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
 use crate::scheduling::pool::Pools;
 

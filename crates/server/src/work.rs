@@ -23,11 +23,11 @@ use klamm_log::Writes;
 use klamm_node::{Node, PeerResponse, Phase, Recipient, StartFault, Traffic};
 use tokio::sync::Notify;
 
-use crate::answer::RequestKind;
 use crate::clock::Clock;
 use crate::counting::Histogram;
+use crate::handler::RequestKind;
 use crate::node_events;
-use crate::panics::{in_answer, in_owned_state};
+use crate::panics::{in_handler, in_owned_state};
 use crate::scheduling::priority::lower_priority;
 
 /// Maximum time that a shard writes appended records, in microseconds: its connections wait meanwhile.
@@ -317,7 +317,7 @@ impl Work {
             };
             let kind = RequestKind { api_key: work.api_key.key(), api_version: work.api_version };
             // The panic has been logged, and the request fails.
-            let _ = in_answer(kind, || work.run());
+            let _ = in_handler(kind, || work.run());
         }
     }
 

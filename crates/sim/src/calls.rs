@@ -37,9 +37,9 @@ pub fn create_topic(
         ..CreatableTopic::default()
     };
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 1000, ..Default::default() };
-    let answer: CreateTopicsResponse = client.call(sim, ApiKey::CreateTopics, 7, &request);
-    assert_eq!(answer.topics[0].error_code, 0, "{answer:?}");
-    answer.topics[0].topic_id
+    let response: CreateTopicsResponse = client.call(sim, ApiKey::CreateTopics, 7, &request);
+    assert_eq!(response.topics[0].error_code, 0, "{response:?}");
+    response.topics[0].topic_id
 }
 
 /// Returns an id for an idempotent producer.
@@ -50,9 +50,9 @@ pub fn new_producer(sim: &mut SimNode, client: &mut Client) -> i64 {
         producer_epoch: -1,
         ..Default::default()
     };
-    let answer: InitProducerIdResponse = client.call(sim, ApiKey::InitProducerId, 4, &request);
-    assert_eq!(answer.error_code, 0, "a producer id is given");
-    answer.producer_id
+    let response: InitProducerIdResponse = client.call(sim, ApiKey::InitProducerId, 4, &request);
+    assert_eq!(response.error_code, 0, "a producer id is given");
+    response.producer_id
 }
 
 /// Sends one batch, waits for its acknowledgement, and returns its base offset.
@@ -79,9 +79,9 @@ pub fn try_produce(
 ) -> Result<i64, i16> {
     let batch = requests::batch_at(sim.now.wall_ms, options, values);
     let request = requests::produce(topic, &[(index, batch)]);
-    let answer: ProduceResponse = client.call(sim, ApiKey::Produce, 12, &request);
-    let answer = &answer.responses[0].partition_responses[0];
-    if answer.error_code == 0 { Ok(answer.base_offset) } else { Err(answer.error_code) }
+    let response: ProduceResponse = client.call(sim, ApiKey::Produce, 12, &request);
+    let response = &response.responses[0].partition_responses[0];
+    if response.error_code == 0 { Ok(response.base_offset) } else { Err(response.error_code) }
 }
 
 /// Appends one batch to a partition with acks=all, and returns the error code of the response.
@@ -100,8 +100,8 @@ pub fn produce_to(
 pub fn delete_topic(sim: &mut SimNode, client: &mut Client, name: &str) {
     let request =
         DeleteTopicsRequest { topic_names: vec![name.to_owned()], timeout_ms: 1000, ..Default::default() };
-    let answer: DeleteTopicsResponse = client.call(sim, ApiKey::DeleteTopics, 4, &request);
-    assert_eq!(answer.responses[0].error_code, 0, "{answer:?}");
+    let response: DeleteTopicsResponse = client.call(sim, ApiKey::DeleteTopics, 4, &request);
+    assert_eq!(response.responses[0].error_code, 0, "{response:?}");
 }
 
 /// Sets one setting of a topic.
@@ -113,9 +113,9 @@ pub fn set_topic_config(sim: &mut SimNode, client: &mut Client, topic: &str, nam
     let resource =
         AlterConfigsResource { resource_type: TOPIC, resource_name: topic.to_owned(), configs: vec![config] };
     let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
-    let answer: IncrementalAlterConfigsResponse =
+    let response: IncrementalAlterConfigsResponse =
         client.call(sim, ApiKey::IncrementalAlterConfigs, 1, &request);
-    assert_eq!(answer.responses[0].error_code, 0, "{answer:?}");
+    assert_eq!(response.responses[0].error_code, 0, "{response:?}");
 }
 
 /// Moves the start of a partition; returns its low watermark after that.
@@ -137,18 +137,18 @@ pub fn delete_records(
     sim.run();
     sim.background();
     sim.run();
-    let answer = client.receive::<DeleteRecordsResponse>(sim, pending).expect("the start has moved");
-    let answer = answer.expect("it is answered");
-    let answer = &answer.topics[0].partitions[0];
-    assert_eq!(answer.error_code, 0, "{topic}-{partition_index}: {answer:?}");
-    answer.low_watermark
+    let response = client.receive::<DeleteRecordsResponse>(sim, pending).expect("the start has moved");
+    let response = response.expect("it is answered");
+    let response = &response.topics[0].partitions[0];
+    assert_eq!(response.error_code, 0, "{topic}-{partition_index}: {response:?}");
+    response.low_watermark
 }
 
 /// Names of all topics.
 pub fn topics(sim: &mut SimNode, client: &mut Client) -> Vec<String> {
     let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
-    let answer: MetadataResponse = client.call(sim, ApiKey::Metadata, 9, &request);
-    answer.topics.into_iter().filter_map(|topic| topic.name).collect()
+    let response: MetadataResponse = client.call(sim, ApiKey::Metadata, 9, &request);
+    response.topics.into_iter().filter_map(|topic| topic.name).collect()
 }
 
 /// What has been read of a partition.
@@ -220,7 +220,7 @@ fn fetch_from(
     from: i64,
 ) -> (i16, Records) {
     let request = FetchRequest { max_wait_ms: 0, ..requests::fetch(topic, &[(partition, from)]) };
-    let mut answer: FetchResponse = client.call(sim, ApiKey::Fetch, 12, &request);
-    let partition = answer.responses.swap_remove(0).partitions.swap_remove(0);
+    let mut response: FetchResponse = client.call(sim, ApiKey::Fetch, 12, &request);
+    let partition = response.responses.swap_remove(0).partitions.swap_remove(0);
     (partition.error_code, partition.records)
 }

@@ -147,20 +147,20 @@ impl Run {
         self.next_value += count;
         let place = (self.topics[topic].name, partition as i32);
         let options = BatchOptions::default();
-        let answer = calls::try_produce(&mut self.sim, &mut self.client, place, options, &values);
-        self.trace.note(&format!("{place:?} {answer:?}"));
+        let response = calls::try_produce(&mut self.sim, &mut self.client, place, options, &values);
+        self.trace.note(&format!("{place:?} {response:?}"));
         let Topic { syncs, partitions, .. } = &mut self.topics[topic];
         let known = &mut partitions[partition];
         let expected = known.values.len() as i64;
         known.values.extend(values);
-        if let Ok(base) = answer {
+        if let Ok(base) = response {
             assert_eq!(base, expected, "the offset of a batch for {place:?}");
             known.acked = known.values.len();
             if *syncs {
                 known.settled = known.values.len();
             }
         } else {
-            assert!(self.sim.node().fault().is_some(), "{place:?} answers {answer:?} on a good disk");
+            assert!(self.sim.node().fault().is_some(), "{place:?} answers {response:?} on a good disk");
         }
     }
 
@@ -273,7 +273,7 @@ impl Run {
     fn compare(&mut self, topic: usize, partition: usize, end: End) {
         let known = &self.topics[topic].partitions[partition];
         let (acked, settled) = (known.acked, known.settled);
-        // If a log was never synced, its folder may be missing.
+        // If a log was never synced, its directory may be missing.
         if end == End::PowerCut && settled == 0 {
             let start = self.start_of(topic, partition);
             let known = &mut self.topics[topic].partitions[partition];

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::{Buf, Bytes, BytesMut};
 use klamm_base::codec::{Message, Reader, Writer};
-use klamm_node::{Answer, CloseReason, Connection, Reply};
+use klamm_node::{CloseReason, Connection, Reply, RequestOutcome};
 use klamm_wire::{ApiKey, RequestHeader, ResponseHeader};
 
 use crate::SimNode;
@@ -57,15 +57,17 @@ impl Client {
 
     /// The decoded response to a request, if it has arrived.
     pub fn receive<R: Message>(&self, sim: &mut SimNode, pending: Pending) -> Option<Result<R, CloseReason>> {
-        sim.answer(pending.task).map(|answer| match answer {
-            Answer::Reply(reply) | Answer::Last(reply, _) => Ok(pending.decode(&reply)),
-            Answer::Close(reason) => Err(reason),
-            Answer::NoReply | Answer::Throttled { .. } => panic!("{} was not answered", pending.key),
+        sim.answer(pending.task).map(|outcome| match outcome {
+            RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _) => Ok(pending.decode(&reply)),
+            RequestOutcome::Close(reason) => Err(reason),
+            RequestOutcome::NoReply | RequestOutcome::Throttled { .. } => {
+                panic!("{} was not answered", pending.key)
+            }
         })
     }
 
     /// The response to a request, if it has arrived.
-    pub fn outcome(&self, sim: &mut SimNode, pending: Pending) -> Option<Answer> {
+    pub fn outcome(&self, sim: &mut SimNode, pending: Pending) -> Option<RequestOutcome> {
         sim.answer(pending.task)
     }
 

@@ -16,8 +16,8 @@ use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_log::{Disk, LogDir, MetaProperties, MetadataDir, SnapshotId, Writes};
 use klamm_metadata::bootstrap::{Format, FormatQuorum};
 use klamm_node::{
-    Answer, Connection, Node, NodeFault, NodeOptions, OneWorker, PeerResponse, Phase, Recipient, SlowWork,
-    StartFault, WallClock,
+    Connection, Node, NodeFault, NodeOptions, OneWorker, PeerResponse, Phase, Recipient, RequestOutcome,
+    SlowWork, StartFault, WallClock,
 };
 
 use crate::executor::{Executor, TaskId};
@@ -116,7 +116,7 @@ impl Clocks {
 
 struct Process {
     node: Arc<Node>,
-    executor: Executor<Answer>,
+    executor: Executor<RequestOutcome>,
     /// Set during a controlled shutdown: when the process stops without the controller's permission.
     stop_at: Option<Mono>,
 }
@@ -306,7 +306,7 @@ impl Machine {
     }
 
     /// The response to a request, if it is complete.
-    pub fn take_answer(&mut self, task: TaskId) -> Option<Answer> {
+    pub fn take_outcome(&mut self, task: TaskId) -> Option<RequestOutcome> {
         self.process.as_mut()?.executor.take(task)
     }
 

@@ -12,7 +12,7 @@ use klamm_base::{Mono, Now};
 use klamm_config::Settings;
 use klamm_log::disk::sim::SimDisk;
 use klamm_metadata::bootstrap::FormatQuorum;
-use klamm_node::{Answer, Connection, ListenerRole, Node, Phase, Principal, StartFault};
+use klamm_node::{Connection, ListenerRole, Node, Phase, Principal, RequestOutcome, StartFault};
 
 use crate::executor::TaskId;
 use crate::machine::{Clocks, DIR, Machine, WALL_MS};
@@ -159,8 +159,8 @@ impl SimNode {
     }
 
     /// The response to a request; `None` while it is pending.
-    pub fn answer(&mut self, task: TaskId) -> Option<Answer> {
-        self.machine.take_answer(task)
+    pub fn answer(&mut self, task: TaskId) -> Option<RequestOutcome> {
+        self.machine.take_outcome(task)
     }
 
     pub fn is_waiting(&self, task: TaskId) -> bool {

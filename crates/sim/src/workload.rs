@@ -231,15 +231,16 @@ impl Run {
     }
 
     fn answered(&mut self, flight: &InFlight) {
-        let answer: Result<ProduceResponse, CloseReason> =
+        let response: Result<ProduceResponse, CloseReason> =
             self.client.receive(&mut self.sim, flight.pending).expect("it does not wait");
-        let answer = &answer.expect("a produce with acks is answered").responses[0].partition_responses[0];
-        self.trace.note(&format!("{} {answer:?}", flight.producer));
+        let response =
+            &response.expect("a produce with acks is answered").responses[0].partition_responses[0];
+        self.trace.note(&format!("{} {response:?}", flight.producer));
         let Sent { partition, base_offset, count, .. } = flight.sent;
-        match answer.error_code {
+        match response.error_code {
             0 => {
                 assert_eq!(
-                    answer.base_offset, base_offset,
+                    response.base_offset, base_offset,
                     "partition {partition}, repeat {}",
                     flight.is_repeat
                 );
@@ -286,11 +287,11 @@ impl Run {
             }],
             ..FetchRequest::default()
         };
-        let answer: FetchResponse = self.client.call(&mut self.sim, ApiKey::Fetch, 11, &request);
-        let answer = &answer.responses[0].partitions[0];
-        assert_eq!(answer.error_code, 0, "fetch of partition {partition} from {from}");
-        let (first, ids) = record_ids(&answer.records, from);
-        (ids, first, answer.high_watermark)
+        let response: FetchResponse = self.client.call(&mut self.sim, ApiKey::Fetch, 11, &request);
+        let response = &response.responses[0].partitions[0];
+        assert_eq!(response.error_code, 0, "fetch of partition {partition} from {from}");
+        let (first, ids) = record_ids(&response.records, from);
+        (ids, first, response.high_watermark)
     }
 
     fn pass_time(&mut self) {
@@ -385,14 +386,14 @@ impl Run {
             producer_epoch: -1,
             ..Default::default()
         };
-        let answer: InitProducerIdResponse =
+        let response: InitProducerIdResponse =
             self.client.call(&mut self.sim, ApiKey::InitProducerId, 4, &request);
-        assert_eq!(answer.error_code, 0, "a producer id is given");
+        assert_eq!(response.error_code, 0, "a producer id is given");
         let partitions = TOPICS.len() * PARTITIONS as usize;
-        let known = self.producers.iter().any(|producer| producer.id == answer.producer_id);
-        assert!(!known, "producer id {} is given twice", answer.producer_id);
+        let known = self.producers.iter().any(|producer| producer.id == response.producer_id);
+        assert!(!known, "producer id {} is given twice", response.producer_id);
         Producer {
-            id: answer.producer_id,
+            id: response.producer_id,
             next_sequence: vec![0; partitions],
             remembered: vec![Vec::new(); partitions],
         }
@@ -417,8 +418,8 @@ fn create_topic(sim: &mut SimNode, client: &mut Client, name: &str, configs: &[(
         ..CreatableTopic::default()
     };
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 1000, ..Default::default() };
-    let answer: CreateTopicsResponse = client.call(sim, ApiKey::CreateTopics, 5, &request);
-    assert_eq!(answer.topics[0].error_code, 0, "{answer:?}");
+    let response: CreateTopicsResponse = client.call(sim, ApiKey::CreateTopics, 5, &request);
+    assert_eq!(response.topics[0].error_code, 0, "{response:?}");
 }
 
 /// The key of each record is its id; the value is random.
@@ -431,7 +432,7 @@ fn batch(options: BatchOptions, ids: std::ops::Range<RecordId>, size: usize, now
     builder.build(&mut Scratch::new())
 }
 
-/// Ids of the whole batches in an answer, and the offset of the first record.
+/// Ids of the whole batches in a response, and the offset of the first record.
 fn record_ids(records: &Records, from: i64) -> (i64, Vec<RecordId>) {
     let Records::Bytes(bytes) = records else { return (from, Vec::new()) };
     let (mut rest, mut first, mut ids) = (&bytes[..], None, Vec::new());

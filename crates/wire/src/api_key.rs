@@ -221,7 +221,7 @@ impl ApiKey {
         if self.api().request.flexible.contains(version) { 2 } else { 1 }
     }
 
-    /// The version of the header before an answer of this version; always 0 for ApiVersions, so that
+    /// The version of the header before a response of this version; always 0 for ApiVersions, so that
     /// clients can read its refusal.
     pub fn response_header_version(self, version: i16) -> i16 {
         let flexible = self.api().response.flexible.contains(version);

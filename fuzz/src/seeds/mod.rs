@@ -14,15 +14,15 @@ use std::path::Path;
 /// # Panics
 /// When the folder or a file in it cannot be written.
 pub fn write_if_asked(target: &Target) {
-    let Some(folder) = std::env::var_os("KLAMM_FUZZ_SEEDS") else { return };
-    let folder = Path::new(&folder);
+    let Some(directory) = std::env::var_os("KLAMM_FUZZ_SEEDS") else { return };
+    let directory = Path::new(&directory);
     let write = || -> std::io::Result<()> {
-        std::fs::create_dir_all(folder)?;
+        std::fs::create_dir_all(directory)?;
         for (number, seed) in (target.seeds)().iter().enumerate() {
-            std::fs::write(folder.join(format!("seed-{number:05}")), seed)?;
+            std::fs::write(directory.join(format!("seed-{number:05}")), seed)?;
         }
         Ok(())
     };
-    write().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    write().unwrap_or_else(|error| panic!("{}: {error}", directory.display()));
     std::process::exit(0);
 }

@@ -63,11 +63,11 @@ fn rows(properties: &Properties) {
         ] {
             let Some(row) = table.get(name.as_str()) else { continue };
             let Ok(value) = Value::parse(row, text) else { continue };
-            let Some(said) = value.to_text() else { continue };
-            let again = Value::parse(row, &said);
+            let Some(message) = value.to_text() else { continue };
+            let again = Value::parse(row, &message);
             assert!(
-                again.as_ref().is_ok_and(|again| again.to_text() == Some(said.clone())),
-                "{name}={text:?}: {value:?} is {said:?} and {again:?}"
+                again.as_ref().is_ok_and(|again| again.to_text() == Some(message.clone())),
+                "{name}={text:?}: {value:?} is {message:?} and {again:?}"
             );
         }
     }

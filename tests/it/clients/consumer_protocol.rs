@@ -73,9 +73,9 @@ fn leave_as(node: &Node, member_id: &str) {
     let (leave, not_set) = ((-1_i32).to_be_bytes(), (-1_i32).to_be_bytes());
     // Tagged fields of the header; group, member, epoch; no instance id, rack, timeout, topics, assignor, partitions.
     let body = [&[0], &*text("g"), &*text(member_id), &leave, &[0, 0], &not_set, &[0, 0, 0], &[0]].concat();
-    let answer = node.connect().ask(CONSUMER_GROUP_HEARTBEAT, 0, &body).expect("an answer");
+    let response = node.connect().ask(CONSUMER_GROUP_HEARTBEAT, 0, &body).expect("an answer");
     // Tagged fields of the header and the throttle time come before the error code.
-    assert_eq!(answer[5..7], [0, 0]);
+    assert_eq!(response[5..7], [0, 0]);
 }
 
 /// The group removes a member whose process was stopped. Here another client leaves in its name.

@@ -124,7 +124,7 @@ async fn administrators_see_and_change_topics() {
     create(&cluster, "seen", 2).await;
     write_numbers(&cluster, "seen", 2, 10).await;
     let names = ["seen".to_owned(), "missing".to_owned()];
-    // One partition an answer: the rest comes with the next.
+    // One partition a response: the rest comes with the next.
     let described = describe_topics(&cluster, &names, 1).await.expect("an answer");
     let seen = described["seen"].as_ref().expect("a topic");
     assert_eq!(seen.partitions.iter().map(|partition| partition.index).collect::<Vec<_>>(), [0, 1]);

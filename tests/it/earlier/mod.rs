@@ -37,20 +37,20 @@ fn a_directory_of_a_killed_node_is_complete() {
 }
 
 fn check_directory(commit: &str, name: &str) {
-    let folder = TempDir::new().expect("a folder");
+    let directory = TempDir::new().expect("a folder");
     let archive = archives(commit).join(format!("{name}.tar.gz"));
-    let tar = Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(folder.path()).status();
+    let tar = Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(directory.path()).status();
     assert!(tar.expect("tar runs").success());
-    renew_producers(&folder.path().join("gzip-0"));
+    renew_producers(&directory.path().join("gzip-0"));
     // Compaction would remove tombstones, which expire.
-    let node = serve(klamm(), folder.path(), &["log.cleaner.enable=false"]);
+    let node = serve(klamm(), directory.path(), &["log.cleaner.enable=false"]);
     let before =
         fs::read_to_string(archives(commit).join(format!("{name}.txt"))).expect("the output at that time");
     for part in before.split("$ ").skip(1) {
         let (command, output) = part.split_once('\n').expect("output");
         assert_eq!(said(klamm(), &node, command), output, "{commit}: {command}");
     }
-    repeat_last_batch(&node, folder.path());
+    repeat_last_batch(&node, directory.path());
 }
 
 /// Gives the producers in the snapshots of a partition the current time: they expire after a day.
@@ -110,10 +110,10 @@ fn repeat_last_batch(node: &Node, dir: &Path) {
         [&[255, 255, 255, 255, 0, 0, 117, 48, 0, 0, 0, 1, 0, 4][..], b"gzip", &[0, 0, 0, 1, 0, 0, 0, 0]]
             .concat();
     let size = (batch.len() as u32).to_be_bytes();
-    let answer = Client::to("localhost", node.port)
+    let response = Client::to("localhost", node.port)
         .ask(0, 3, &[&head, &size[..], &batch].concat())
         .expect("an answer");
     // One topic, its name, one partition, its number.
-    let acknowledged = answer[18..28].split_at(2);
+    let acknowledged = response[18..28].split_at(2);
     assert_eq!(acknowledged, (&[0, 0][..], offset), "error and offset");
 }

@@ -30,16 +30,16 @@ fn klamm() -> Command {
 
 fn archives() -> PathBuf {
     let commit = std::env::var("KLAMM_WRITER_COMMIT").expect("KLAMM_WRITER_COMMIT names the folder");
-    let folder = super::archives(&commit);
-    fs::create_dir_all(&folder).expect("a folder");
-    folder
+    let directory = super::archives(&commit);
+    fs::create_dir_all(&directory).expect("a folder");
+    directory
 }
 
 #[test]
 #[ignore = "writes the test data"]
 fn write() {
-    let folder = TempDir::new().expect("a folder");
-    let dir = folder.path();
+    let directory = TempDir::new().expect("a folder");
+    let dir = directory.path();
     let writer = Writer::start(dir);
     writer.fill();
     writer.keep_answers("stopped");
@@ -134,8 +134,9 @@ impl Writer {
             "kafka-consumer-groups --describe --all-groups",
             &format!("{READ} --max-messages {records}"),
         ];
-        let answers = commands.map(|command| format!("$ {command}\n{}", said(klamm(), &self.node, command)));
-        fs::write(archives().join(format!("{name}.txt")), answers.concat()).expect("a file");
+        let responses =
+            commands.map(|command| format!("$ {command}\n{}", said(klamm(), &self.node, command)));
+        fs::write(archives().join(format!("{name}.txt")), responses.concat()).expect("a file");
     }
 }
 

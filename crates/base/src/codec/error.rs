@@ -27,7 +27,7 @@ pub enum DecodeFault {
     /// A known tag in a version that does not know it.
     UnexpectedTag(u32),
     /// A tagged field whose value is longer or shorter than announced.
-    BadTaggedSize { said: u32, read: usize },
+    BadTaggedSize { declared: u32, read: usize },
     /// The values would take more memory than the frame justifies.
     BudgetExceeded { needed: usize, left: usize },
     /// A varint of more bytes or bits than its type has.
@@ -50,8 +50,8 @@ impl fmt::Display for DecodeError {
             DecodeFault::TooManyElements(count) => write!(f, "an array of {count} elements"),
             DecodeFault::TooManyTaggedFields(count) => write!(f, "{count} tagged fields"),
             DecodeFault::UnexpectedTag(tag) => write!(f, "unexpected tag {tag} in this version"),
-            DecodeFault::BadTaggedSize { said, read } => {
-                write!(f, "a tagged field of {said} bytes took {read}")
+            DecodeFault::BadTaggedSize { declared, read } => {
+                write!(f, "a tagged field of {declared} bytes took {read}")
             }
             DecodeFault::BudgetExceeded { needed, left } => {
                 write!(f, "{needed} bytes of memory needed, but only {left} are allowed")

@@ -316,14 +316,14 @@ impl Reader {
         }
         for _ in 0..count {
             let tag = self.unsigned_varint()?;
-            let said = self.unsigned_varint()?;
-            self.need(said as usize)?;
+            let declared = self.unsigned_varint()?;
+            self.need(declared as usize)?;
             let start = self.at;
             if !known(self, tag)? {
-                self.skip(said as usize)?;
-            } else if self.at - start != said as usize {
+                self.skip(declared as usize)?;
+            } else if self.at - start != declared as usize {
                 let read = self.at - start;
-                return Err(self.error(DecodeFault::BadTaggedSize { said, read }));
+                return Err(self.error(DecodeFault::BadTaggedSize { declared, read }));
             }
         }
         Ok(())

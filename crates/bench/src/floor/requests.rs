@@ -19,7 +19,7 @@ pub struct Broker {
     made: Mutex<u64>,
 }
 
-/// Where an answer is.
+/// Where a response is.
 pub enum Reply {
     /// In the buffer, to be sent with others.
     Put,

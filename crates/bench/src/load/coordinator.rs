@@ -38,9 +38,9 @@ pub fn repeated<T>(
     read: impl Fn(&mut Take<'_>) -> io::Result<(i16, T)>,
 ) -> io::Result<T> {
     loop {
-        let (code, said) = read(&mut connection.ask(frame)?)?;
+        let (code, text) = read(&mut connection.ask(frame)?)?;
         if !RETRIABLE.contains(&code) {
-            return check(code).map(|()| said);
+            return check(code).map(|()| text);
         }
         thread::sleep(PAUSE);
     }

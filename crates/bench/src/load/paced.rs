@@ -26,14 +26,14 @@ pub fn end_to_end(
 ) -> io::Result<Vec<Duration>> {
     assert_eq!(batch.records, 1, "one record per batch");
     let producer = Connection::open(port)?;
-    let answers = producer.try_clone()?;
+    let responses = producer.try_clone()?;
     let consumer = Connection::open(port)?;
     let began = Instant::now();
     thread::scope(|scope| {
         let sending = scope.spawn(|| send(producer, topic, batch, began, every, count));
         let acknowledged = scope.spawn(move || {
-            let mut answers = answers;
-            (0..count).try_for_each(|_| answers.produced())
+            let mut responses = responses;
+            (0..count).try_for_each(|_| responses.produced())
         });
         let latencies = receive(consumer, topic, batch.bytes.len(), first, began, count);
         sending.join().expect("no load panics")?;

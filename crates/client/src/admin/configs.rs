@@ -80,11 +80,11 @@ pub async fn describe_configs(
             include_synonyms: true,
             include_documentation: false,
         };
-        let answer = match node_id {
+        let response = match node_id {
             Some(node_id) => cluster.ask_node(node_id, &request).await?,
             None => cluster.ask_any(&request).await?,
         };
-        for (resource, told) in resources.into_iter().zip(answer.results) {
+        for (resource, told) in resources.into_iter().zip(response.results) {
             let checked = ClientFault::check(told.error_code, told.error_message);
             found.insert(resource, checked.map(|()| told.configs));
         }
@@ -113,16 +113,16 @@ pub async fn alter_configs(
             validate_only,
         };
         let error_of = |code: Option<i16>| code.unwrap_or(ErrorCode::None.code());
-        let answer = match node_id {
+        let response = match node_id {
             Some(node_id) => cluster.ask_node(node_id, &request).await?,
             None => {
-                let ask = cluster.ask_controller(&request, |answer| {
-                    error_of(answer.responses.first().map(|told| told.error_code))
+                let ask = cluster.ask_controller(&request, |response| {
+                    error_of(response.responses.first().map(|told| told.error_code))
                 });
                 ask.await?
             }
         };
-        for told in answer.responses {
+        for told in response.responses {
             let is_meant = |resource: &&Resource| {
                 resource.kind as i8 == told.resource_type && resource.name == told.resource_name
             };
@@ -165,10 +165,10 @@ pub async fn list_config_resources(
             false => kinds.iter().map(|kind| *kind as i8).collect(),
         },
     };
-    let answer = cluster.ask_any(&request).await?;
-    ClientFault::check(answer.error_code, None)?;
+    let response = cluster.ask_any(&request).await?;
+    ClientFault::check(response.error_code, None)?;
     let known = |code: i8| kinds.iter().copied().find(|kind| *kind as i8 == code);
-    let resources = answer
+    let resources = response
         .config_resources
         .into_iter()
         .filter_map(|told| Some(Resource { kind: known(told.resource_type)?, name: told.resource_name }));

@@ -105,20 +105,20 @@ async fn round(
         }
     }
     for ((node_id, as_classic), group_ids) in by_coordinator {
-        let answers = match as_classic {
+        let responses = match as_classic {
             true => ask_classic(cluster, node_id, &group_ids).await,
             false => ask_new(cluster, node_id, &group_ids).await,
         };
-        match answers {
-            Ok(answers) => {
-                for (group_id, answer) in answers {
-                    settle(cluster, open, described, &mut retriable, group_id, answer);
+        match responses {
+            Ok(responses) => {
+                for (group_id, response) in responses {
+                    settle(cluster, open, described, &mut retriable, group_id, response);
                 }
             }
             Err(fault) => {
                 for group_id in group_ids {
-                    let answer = Err(fault.clone().into());
-                    settle(cluster, open, described, &mut retriable, group_id, answer);
+                    let response = Err(fault.clone().into());
+                    settle(cluster, open, described, &mut retriable, group_id, response);
                 }
             }
         }
@@ -126,17 +126,17 @@ async fn round(
     retriable
 }
 
-/// Applies an answer: the group has its result, or is asked for as a classic group, or once more.
+/// Applies a response: the group has its result, or is asked for as a classic group, or once more.
 fn settle(
     cluster: &Cluster,
     open: &mut BTreeMap<String, Asked>,
     described: &mut BTreeMap<String, Described>,
     retriable: &mut Option<ClientFault>,
     group_id: String,
-    answer: Described,
+    response: Described,
 ) {
     let Some(asked) = open.get_mut(&group_id) else { return };
-    let answer = match answer {
+    let response = match response {
         Err(DescribeFault::Client(fault)) if !asked.as_classic && may_be_classic(&fault) => {
             asked.as_classic = true;
             if let ClientFault::Refused { error: ErrorCode::GroupIdNotFound, message } = fault {
@@ -156,7 +156,7 @@ fn settle(
         settled => settled,
     };
     open.remove(&group_id);
-    described.insert(group_id, answer);
+    described.insert(group_id, response);
 }
 
 /// Whether the group may be a classic one: it is not found in the new protocol, or the broker does not support that.
@@ -178,7 +178,7 @@ async fn ask_new(
 ) -> Result<Vec<(String, Described)>, ClientFault> {
     let request =
         ConsumerGroupDescribeRequest { group_ids: group_ids.to_vec(), include_authorized_operations: false };
-    let answer = cluster.node(node_id).await?.call(&request).await?;
+    let response = cluster.node(node_id).await?.call(&request).await?;
     let coordinator = node_of(cluster, node_id).await?;
     let group = |group: consumer_group_describe::DescribedGroup| {
         let group_id = group.group_id.clone();
@@ -186,7 +186,7 @@ async fn ask_new(
         let described = checked.map(|()| new_group(group, coordinator.clone())).map_err(DescribeFault::from);
         (group_id, described)
     };
-    Ok(answer.groups.into_iter().map(group).collect())
+    Ok(response.groups.into_iter().map(group).collect())
 }
 
 fn new_group(group: consumer_group_describe::DescribedGroup, coordinator: Node) -> GroupDescription {
@@ -227,12 +227,12 @@ async fn ask_classic(
     group_ids: &[String],
 ) -> Result<Vec<(String, Described)>, ClientFault> {
     let request = DescribeGroupsRequest { groups: group_ids.to_vec(), include_authorized_operations: false };
-    let answer = cluster.node(node_id).await?.call(&request).await?;
+    let response = cluster.node(node_id).await?.call(&request).await?;
     let coordinator = node_of(cluster, node_id).await?;
     let group = |group: describe_groups::DescribedGroup| {
         (group.group_id.clone(), classic_group(group, coordinator.clone()))
     };
-    Ok(answer.groups.into_iter().map(group).collect())
+    Ok(response.groups.into_iter().map(group).collect())
 }
 
 fn classic_group(group: describe_groups::DescribedGroup, coordinator: Node) -> Described {
@@ -321,8 +321,8 @@ mod tests {
         };
         let mut open = BTreeMap::from([("g".to_owned(), Asked::default())]);
         let (mut described, mut retriable) = (BTreeMap::new(), None);
-        let mut tell = |answer, open: &mut BTreeMap<String, Asked>| {
-            settle(&cluster, open, &mut described, &mut retriable, "g".to_owned(), answer);
+        let mut tell = |response, open: &mut BTreeMap<String, Asked>| {
+            settle(&cluster, open, &mut described, &mut retriable, "g".to_owned(), response);
         };
         tell(refused(ErrorCode::CoordinatorLoadInProgress, "wait"), &mut open);
         assert!(!open["g"].as_classic);

@@ -35,9 +35,9 @@ pub async fn elect_leaders(
         topic_partitions: partitions.map(by_topic),
         timeout_ms: i32::try_from(timeout_ms).unwrap_or(i32::MAX),
     };
-    let answer = cluster.ask_any(&request).await?;
-    ClientFault::check(answer.error_code, None)?;
-    let results = answer.replica_election_results.into_iter().flat_map(|found| {
+    let response = cluster.ask_any(&request).await?;
+    ClientFault::check(response.error_code, None)?;
+    let results = response.replica_election_results.into_iter().flat_map(|found| {
         let topic = found.topic;
         found.partition_result.into_iter().map(move |result| {
             let partition = TopicPartition::new(topic.as_str(), result.partition_id);

@@ -36,20 +36,20 @@ pub async fn describe_features(cluster: &Cluster, node_id: Option<i32>) -> Resul
         client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
         ..ApiVersionsRequest::default()
     };
-    let answer = match node_id {
+    let response = match node_id {
         Some(node_id) => cluster.ask_node(node_id, &request).await?,
         None if cluster.options().role == Role::Controllers => {
-            cluster.ask_controller(&request, |answer| answer.error_code).await?
+            cluster.ask_controller(&request, |response| response.error_code).await?
         }
         None => cluster.ask_any(&request).await?,
     };
-    ClientFault::check(answer.error_code, None)?;
-    let supported = answer.supported_features.into_iter();
-    let finalized = answer.finalized_features.into_iter();
+    ClientFault::check(response.error_code, None)?;
+    let supported = response.supported_features.into_iter();
+    let finalized = response.finalized_features.into_iter();
     Ok(Features {
         supported: supported.map(|it| (it.name, (it.min_version, it.max_version))).collect(),
         finalized: finalized.map(|it| (it.name, it.max_version_level)).collect(),
-        epoch: Some(answer.finalized_features_epoch).filter(|epoch| *epoch >= 0),
+        epoch: Some(response.finalized_features_epoch).filter(|epoch| *epoch >= 0),
     })
 }
 
@@ -74,6 +74,6 @@ pub async fn update_features(
         feature_updates: updates.iter().map(update).collect(),
         validate_only,
     };
-    let answer = cluster.ask_quorum(&request, |answer| answer.error_code).await?;
-    ClientFault::check(answer.error_code, answer.error_message)
+    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    ClientFault::check(response.error_code, response.error_message)
 }

@@ -72,23 +72,23 @@ pub async fn list_groups(
     cluster: &Cluster,
     filter: &GroupFilter,
 ) -> Result<Vec<(Node, Result<Vec<GroupListing>, ClientFault>)>, ClientFault> {
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     for node in cluster.nodes().await? {
         let ask = || async {
             let connection = cluster.node(node.id).await?;
             let version = connection.ranges().version_of(ApiKey::ListGroups, i16::MAX)?;
-            let answer = connection.call(&filter.request(version)?).await?;
-            ClientFault::check(answer.error_code, None)?;
-            Ok(answer)
+            let response = connection.call(&filter.request(version)?).await?;
+            ClientFault::check(response.error_code, None)?;
+            Ok(response)
         };
-        let answer = cluster.retry(ask).await.map(|answer| listings_of(answer).collect());
-        answers.push((node, answer));
+        let response = cluster.retry(ask).await.map(|response| listings_of(response).collect());
+        responses.push((node, response));
     }
-    Ok(answers)
+    Ok(responses)
 }
 
-fn listings_of(answer: ListGroupsResponse) -> impl Iterator<Item = GroupListing> {
-    answer.groups.into_iter().map(|group| GroupListing {
+fn listings_of(response: ListGroupsResponse) -> impl Iterator<Item = GroupListing> {
+    response.groups.into_iter().map(|group| GroupListing {
         state: (!group.group_state.is_empty()).then(|| GroupState::parse(&group.group_state)),
         kind: (!group.group_type.is_empty()).then(|| GroupType::parse(&group.group_type)),
         group_id: group.group_id,
@@ -96,7 +96,7 @@ fn listings_of(answer: ListGroupsResponse) -> impl Iterator<Item = GroupListing>
     })
 }
 
-/// Removes groups that have no members; each has its own answer.
+/// Removes groups that have no members; each has its own response.
 pub async fn delete_groups(
     cluster: &Cluster,
     group_ids: &[String],
@@ -104,13 +104,13 @@ pub async fn delete_groups(
     let mut results = Vec::new();
     for group_id in group_ids {
         let request = DeleteGroupsRequest { groups_names: vec![group_id.clone()] };
-        let answer = cluster
-            .ask_coordinator(CoordinatorType::Group, group_id, &request, |answer| {
-                answer.results.first().map_or(0, |result| result.error_code)
+        let response = cluster
+            .ask_coordinator(CoordinatorType::Group, group_id, &request, |response| {
+                response.results.first().map_or(0, |result| result.error_code)
             })
             .await;
-        let result = answer.and_then(|answer| {
-            let code = answer.results.first().map_or(0, |result| result.error_code);
+        let result = response.and_then(|response| {
+            let code = response.results.first().map_or(0, |result| result.error_code);
             ClientFault::check(code, None)
         });
         results.push((group_id.clone(), result));
@@ -174,10 +174,10 @@ pub async fn delete_offsets(
     }
     let request = OffsetDeleteRequest { group_id: group_id.to_owned(), topics };
     let kind = CoordinatorType::Group;
-    let answer = cluster.ask_coordinator(kind, group_id, &request, |answer| answer.error_code).await?;
-    ClientFault::check(answer.error_code, None)?;
+    let response = cluster.ask_coordinator(kind, group_id, &request, |response| response.error_code).await?;
+    ClientFault::check(response.error_code, None)?;
     let mut codes = BTreeMap::new();
-    for topic in answer.topics {
+    for topic in response.topics {
         for partition in topic.partitions {
             let place = TopicPartition::new(topic.name.as_str(), partition.partition_index);
             codes.insert(place, ErrorCode::from_code(partition.error_code));

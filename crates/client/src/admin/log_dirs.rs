@@ -41,12 +41,12 @@ pub async fn describe_log_dirs(
     cluster: &Cluster,
     node_id: i32,
 ) -> Result<Vec<LogDirDescription>, ClientFault> {
-    let answer = cluster.ask_node(node_id, &DescribeLogDirsRequest { topics: None }).await?;
-    if answer.results.is_empty() {
-        ClientFault::check(answer.error_code, None)?;
+    let response = cluster.ask_node(node_id, &DescribeLogDirsRequest { topics: None }).await?;
+    if response.results.is_empty() {
+        ClientFault::check(response.error_code, None)?;
         return Err(ClientFault::refused(ErrorCode::ClusterAuthorizationFailed));
     }
-    let directories = answer.results.into_iter().map(|directory| {
+    let directories = response.results.into_iter().map(|directory| {
         let topics = directory.topics.into_iter();
         let replicas = topics.flat_map(|topic| {
             let name = topic.name;

@@ -45,25 +45,25 @@ pub async fn describe_cluster(
         include_fenced_brokers: include_fenced,
         ..DescribeClusterRequest::default()
     };
-    let answer = cluster.ask_any(&request).await?;
-    ClientFault::check(answer.error_code, answer.error_message)?;
-    let nodes = answer.brokers.into_iter().filter_map(|node| {
+    let response = cluster.ask_any(&request).await?;
+    ClientFault::check(response.error_code, response.error_message)?;
+    let nodes = response.brokers.into_iter().filter_map(|node| {
         let address = Address { host: node.host, port: u16::try_from(node.port).ok()? };
         Some(Node { id: node.broker_id, address, rack: node.rack, is_fenced: node.is_fenced })
     });
     let mut nodes: Vec<Node> = nodes.collect();
     nodes.sort_by_key(|node| node.id);
-    let controller_id = (answer.controller_id >= 0).then_some(answer.controller_id);
-    Ok(ClusterDescription { cluster_id: Some(answer.cluster_id), controller_id, nodes })
+    let controller_id = (response.controller_id >= 0).then_some(response.controller_id);
+    Ok(ClusterDescription { cluster_id: Some(response.cluster_id), controller_id, nodes })
 }
 
 /// For brokers older than DescribeCluster.
 async fn describe_by_metadata(cluster: &Cluster) -> Result<ClusterDescription, ClientFault> {
     let nothing = MetadataRequest { topics: Some(Vec::new()), ..MetadataRequest::default() };
-    let answer = cluster.retry(|| cluster.metadata(&nothing)).await?;
+    let response = cluster.retry(|| cluster.metadata(&nothing)).await?;
     Ok(ClusterDescription {
-        cluster_id: answer.cluster_id,
-        controller_id: (answer.controller_id >= 0).then_some(answer.controller_id),
+        cluster_id: response.cluster_id,
+        controller_id: (response.controller_id >= 0).then_some(response.controller_id),
         nodes: cluster.nodes().await?,
     })
 }
@@ -75,8 +75,8 @@ async fn describe_by_metadata(cluster: &Cluster) -> Result<ClusterDescription, C
 pub async fn unregister_broker(cluster: &Cluster, broker_id: i32) -> Result<(), ClientFault> {
     let request = UnregisterBrokerRequest { broker_id };
     let ask = || async {
-        let answer = cluster.ask_quorum(&request, |answer| answer.error_code).await?;
-        ClientFault::check(answer.error_code, answer.error_message)
+        let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+        ClientFault::check(response.error_code, response.error_message)
     };
     retry_timeouts(cluster, ask).await
 }
@@ -88,13 +88,13 @@ pub async fn unregister_broker(cluster: &Cluster, broker_id: i32) -> Result<(), 
 pub async fn unregister_controller(cluster: &Cluster, controller_id: i32) -> Result<(), ClientFault> {
     let request = UnregisterControllerRequest { controller_id };
     let ask = || async {
-        let answer = cluster.ask_quorum(&request, |answer| answer.error_code).await?;
-        ClientFault::check(answer.error_code, answer.error_message)
+        let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+        ClientFault::check(response.error_code, response.error_message)
     };
     retry_timeouts(cluster, ask).await
 }
 
-/// Of the codes of an answer only REQUEST_TIMED_OUT is worth another try.
+/// Of the codes of a response only REQUEST_TIMED_OUT is worth another try.
 async fn retry_timeouts<F: Future<Output = Result<(), ClientFault>>>(
     cluster: &Cluster,
     mut ask: impl FnMut() -> F,

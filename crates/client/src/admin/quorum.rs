@@ -77,8 +77,8 @@ pub async fn add_voter(
         listeners: endpoints.iter().map(listener).collect(),
         ..AddRaftVoterRequest::default()
     };
-    let answer = cluster.ask_quorum(&request, |answer| answer.error_code).await?;
-    ClientFault::check(answer.error_code, answer.error_message)
+    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    ClientFault::check(response.error_code, response.error_message)
 }
 
 /// Takes the vote of a controller.
@@ -87,6 +87,6 @@ pub async fn add_voter(
 /// [`ClientFault`]
 pub async fn remove_voter(cluster: &Cluster, id: i32, directory_id: Uuid) -> Result<(), ClientFault> {
     let request = RemoveRaftVoterRequest { cluster_id: None, voter_id: id, voter_directory_id: directory_id };
-    let answer = cluster.ask_quorum(&request, |answer| answer.error_code).await?;
-    ClientFault::check(answer.error_code, answer.error_message)
+    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    ClientFault::check(response.error_code, response.error_message)
 }

@@ -25,9 +25,9 @@ pub async fn list_reassignments(
     cluster: &Cluster,
 ) -> Result<BTreeMap<TopicPartition, Reassignment>, ClientFault> {
     let request = ListPartitionReassignmentsRequest { timeout_ms: timeout_ms(cluster), topics: None };
-    let answer = cluster.ask_quorum(&request, |answer| answer.error_code).await?;
-    ClientFault::check(answer.error_code, answer.error_message)?;
-    let partitions = answer.topics.into_iter().flat_map(|topic| {
+    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    ClientFault::check(response.error_code, response.error_message)?;
+    let partitions = response.topics.into_iter().flat_map(|topic| {
         let name = topic.name;
         topic.partitions.into_iter().map(move |partition| {
             let reassignment = Reassignment {
@@ -66,9 +66,9 @@ pub async fn alter_reassignments(
         allow_replication_factor_change: allow_other_factor,
         topics,
     };
-    let answer = cluster.ask_quorum(&request, |answer| answer.error_code).await?;
-    ClientFault::check(answer.error_code, answer.error_message)?;
-    let results = answer.responses.into_iter().flat_map(|topic| {
+    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    ClientFault::check(response.error_code, response.error_message)?;
+    let results = response.responses.into_iter().flat_map(|topic| {
         let name = topic.name;
         topic.partitions.into_iter().map(move |partition| {
             let result = ClientFault::check(partition.error_code, partition.error_message);

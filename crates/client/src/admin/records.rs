@@ -15,9 +15,9 @@ pub async fn delete_records(cluster: &Cluster, before: &BTreeMap<TopicPartition,
     let timeout_ms = cluster.options().connection.request_timeout.as_millis();
     let timeout_ms = i32::try_from(timeout_ms).unwrap_or(i32::MAX);
     let ask = |connection: Connection, partitions: BTreeSet<TopicPartition>| async move {
-        let answer = connection.call(&request(&partitions, before, timeout_ms)).await?;
+        let response = connection.call(&request(&partitions, before, timeout_ms)).await?;
         let mut starts = BTreeMap::new();
-        for topic in answer.topics {
+        for topic in response.topics {
             for told in topic.partitions {
                 let place = TopicPartition::new(topic.name.as_str(), told.partition_index);
                 starts.insert(place, ClientFault::check(told.error_code, None).map(|()| told.low_watermark));

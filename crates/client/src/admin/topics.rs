@@ -56,16 +56,16 @@ pub struct PartitionDescription {
 pub async fn list_topics(cluster: &Cluster) -> Result<Vec<TopicListing>, ClientFault> {
     let all =
         MetadataRequest { topics: None, allow_auto_topic_creation: false, ..MetadataRequest::default() };
-    let answer = cluster.retry(|| cluster.metadata(&all)).await?;
+    let response = cluster.retry(|| cluster.metadata(&all)).await?;
     let listing = |topic: MetadataResponseTopic| {
         Some(TopicListing { name: topic.name?, id: topic.topic_id, is_internal: topic.is_internal })
     };
-    let mut topics: Vec<TopicListing> = answer.topics.into_iter().filter_map(listing).collect();
+    let mut topics: Vec<TopicListing> = response.topics.into_iter().filter_map(listing).collect();
     topics.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(topics)
 }
 
-/// Describes topics in answers of at most `partitions_per_answer` partitions (KIP-966); of brokers that do not know
+/// Describes topics in answers of at most `partitions_per_response` partitions (KIP-966); of brokers that do not know
 /// such answers, in one. Kafka's default is 2000.
 ///
 /// # Errors
@@ -73,7 +73,7 @@ pub async fn list_topics(cluster: &Cluster) -> Result<Vec<TopicListing>, ClientF
 pub async fn describe_topics(
     cluster: &Cluster,
     names: &[String],
-    partitions_per_answer: i32,
+    partitions_per_response: i32,
 ) -> Result<ByTopic<TopicDescription>, ClientFault> {
     if names.is_empty() {
         return Ok(BTreeMap::new());
@@ -89,18 +89,18 @@ pub async fn describe_topics(
     let topics: Vec<TopicRequest> = names.into_iter().map(|name| TopicRequest { name }).collect();
     let mut request = DescribeTopicPartitionsRequest {
         topics,
-        response_partition_limit: partitions_per_answer,
+        response_partition_limit: partitions_per_response,
         cursor: None,
     };
     let mut found = BTreeMap::new();
     loop {
-        let answer = cluster.ask_any(&request).await?;
-        for topic in answer.topics {
+        let response = cluster.ask_any(&request).await?;
+        for topic in response.topics {
             add_described(&mut found, topic);
         }
-        let Some(next) = answer.next_cursor else { return Ok(found) };
+        let Some(next) = response.next_cursor else { return Ok(found) };
         let at = (next.topic_name, next.partition_index);
-        // An answer that does not get on would be asked for without end.
+        // A response that does not get on would be asked for without end.
         let before = request.cursor.take().map(|cursor| (cursor.topic_name, cursor.partition_index));
         if before.is_some_and(|before| at <= before) {
             return Err(ClientFault::refused(ErrorCode::UnknownServerError));
@@ -132,7 +132,7 @@ fn add_described(
         let (id, is_internal) = (topic.topic_id, topic.is_internal);
         Ok(TopicDescription { name: name.clone(), id, is_internal, partitions: Vec::new() })
     };
-    // The rest of a topic comes with the next answer.
+    // The rest of a topic comes with the next response.
     if let Ok(description) = found.entry(name.clone()).or_insert_with(fresh) {
         description.partitions.extend(partitions);
         description.partitions.sort_by_key(|partition| partition.index);
@@ -166,8 +166,8 @@ async fn describe_by_metadata(
         allow_auto_topic_creation: false,
         ..MetadataRequest::default()
     };
-    let answer = cluster.retry(|| cluster.metadata(&request)).await?;
-    let described = answer.topics.into_iter().map(|topic| {
+    let response = cluster.retry(|| cluster.metadata(&request)).await?;
+    let described = response.topics.into_iter().map(|topic| {
         let name = topic.name.clone().unwrap_or_else(|| topic.topic_id.to_string());
         let checked = ClientFault::check(topic.error_code, None);
         (name.clone(), checked.map(|()| description_of(name, topic)))
@@ -201,12 +201,12 @@ pub async fn create_topics(
 ) -> Result<ByTopic<CreatableTopicResult>, ClientFault> {
     let request = CreateTopicsRequest { topics, timeout_ms: timeout_ms(cluster), validate_only };
     let error_of = |topics: &[CreatableTopicResult]| topics.first().map_or(0, |topic| topic.error_code);
-    let answer = cluster.ask_controller(&request, |answer| error_of(&answer.topics)).await?;
+    let response = cluster.ask_controller(&request, |response| error_of(&response.topics)).await?;
     let result = |topic: CreatableTopicResult| {
         let checked = ClientFault::check(topic.error_code, topic.error_message.clone());
         (topic.name.clone(), checked.map(|()| topic))
     };
-    Ok(answer.topics.into_iter().map(result).collect())
+    Ok(response.topics.into_iter().map(result).collect())
 }
 
 /// Gives topics more partitions; `count` is what they have then.
@@ -219,10 +219,10 @@ pub async fn create_partitions(
     validate_only: bool,
 ) -> Result<ByTopic<()>, ClientFault> {
     let request = CreatePartitionsRequest { topics, timeout_ms: timeout_ms(cluster), validate_only };
-    let answer = cluster
-        .ask_controller(&request, |answer| answer.results.first().map_or(0, |topic| topic.error_code))
+    let response = cluster
+        .ask_controller(&request, |response| response.results.first().map_or(0, |topic| topic.error_code))
         .await?;
-    let results = answer.results.into_iter();
+    let results = response.results.into_iter();
     Ok(results.map(|topic| (topic.name, ClientFault::check(topic.error_code, topic.error_message))).collect())
 }
 
@@ -240,10 +240,10 @@ pub async fn delete_topics(cluster: &Cluster, names: &[String]) -> Result<ByTopi
         topic_names: if has_states { Vec::new() } else { names.to_vec() },
         timeout_ms: timeout_ms(cluster),
     };
-    let answer = cluster
-        .ask_controller(&request, |answer| answer.responses.first().map_or(0, |topic| topic.error_code))
+    let response = cluster
+        .ask_controller(&request, |response| response.responses.first().map_or(0, |topic| topic.error_code))
         .await?;
-    let results = answer.responses.into_iter();
+    let results = response.responses.into_iter();
     let named = results
         .filter_map(|topic| Some((topic.name?, ClientFault::check(topic.error_code, topic.error_message))));
     Ok(named.collect())

@@ -35,7 +35,7 @@ struct Asked {
 }
 
 /// The response for one partition.
-pub enum Answer {
+pub enum PartitionResponse {
     Read(Read),
     /// Read from this replica instead (KIP-392).
     Nearby(i32),
@@ -61,7 +61,7 @@ impl Fetch {
 
     /// # Errors
     /// [`ClientFault`] of the whole request.
-    pub async fn run(self, connection: Connection) -> Result<ByPartition<Answer>, ClientFault> {
+    pub async fn run(self, connection: Connection) -> Result<ByPartition<PartitionResponse>, ClientFault> {
         let has_ids = self.partitions.values().all(|asked| asked.topic_id != Uuid::ZERO);
         let version_max = if has_ids { i16::MAX } else { FIRST_VERSION_WITH_IDS - 1 };
         let timeout = self.request_timeout + self.options.fetch_max_wait;
@@ -133,16 +133,16 @@ impl Fetch {
         offset: i64,
         data: PartitionData,
         nodes: &[Node],
-    ) -> Result<Answer, ClientFault> {
+    ) -> Result<PartitionResponse, ClientFault> {
         if let Err(fault) = ClientFault::check(data.error_code, None) {
             let (leader, leader_epoch) = (data.current_leader.leader_id, data.current_leader.leader_epoch);
             return match leader >= 0 && leader_epoch >= 0 {
-                true => Ok(Answer::Moved { fault, leader, leader_epoch, nodes: nodes.to_vec() }),
+                true => Ok(PartitionResponse::Moved { fault, leader, leader_epoch, nodes: nodes.to_vec() }),
                 false => Err(fault),
             };
         }
         if data.preferred_read_replica >= 0 {
-            return Ok(Answer::Nearby(data.preferred_read_replica));
+            return Ok(PartitionResponse::Nearby(data.preferred_read_replica));
         }
         let bytes = match data.records {
             Records::Bytes(bytes) => bytes,
@@ -152,7 +152,7 @@ impl Fetch {
             IsolationLevel::ReadCommitted => data.aborted_transactions.unwrap_or_default(),
             IsolationLevel::ReadUncommitted => Vec::new(),
         };
-        read_batches(partition, offset, &bytes, aborted, self.options.check_crcs).map(Answer::Read)
+        read_batches(partition, offset, &bytes, aborted, self.options.check_crcs).map(PartitionResponse::Read)
     }
 }
 

@@ -37,7 +37,7 @@ use crate::clock::{bound, bounded};
 use crate::cluster::{SILENT_AFTER, TopicsByName};
 use crate::{ClientFault, Cluster, Topic};
 use buffer::Buffer;
-use fetch::{Answer, Fetch};
+use fetch::{Fetch, PartitionResponse};
 use leader::{Answered, Asked, AskedPartitions, Kind};
 use position::{Leader, Need, Position};
 use refresh::Refresh;
@@ -127,7 +127,7 @@ enum Event {
     Metadata(Result<TopicsByName, ClientFault>),
     Found(Answered<FoundOffset>),
     Validated(Answered<Option<EpochEnd>>),
-    Fetched(Answered<Answer>),
+    Fetched(Answered<PartitionResponse>),
 }
 
 impl Consumer {
@@ -422,9 +422,9 @@ impl Consumer {
     fn take(&mut self, ended: Result<Event, tokio::task::JoinError>) {
         match ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic())) {
             Event::Metadata(told) => self.take_metadata(told),
-            Event::Found(answered) => self.take_answers(Kind::Find, answered, Consumer::found),
-            Event::Validated(answered) => self.take_answers(Kind::Validate, answered, Consumer::validated),
-            Event::Fetched(answered) => self.take_answers(Kind::Fetch, answered, Consumer::fetched),
+            Event::Found(answered) => self.take_responses(Kind::Find, answered, Consumer::found),
+            Event::Validated(answered) => self.take_responses(Kind::Validate, answered, Consumer::validated),
+            Event::Fetched(answered) => self.take_responses(Kind::Fetch, answered, Consumer::fetched),
         }
     }
 
@@ -456,7 +456,7 @@ impl Consumer {
     }
 
     /// Applies the results for partitions whose positions have not changed since the request.
-    fn take_answers<T>(
+    fn take_responses<T>(
         &mut self,
         kind: Kind,
         answered: Answered<T>,
@@ -464,10 +464,10 @@ impl Consumer {
     ) {
         let Answered { node, asked, result } = answered;
         self.in_flight.remove(&(kind, node));
-        let (mut answers, missing) = match result {
+        let (mut responses, missing) = match result {
             // A throttled Fetch response is empty.
-            Ok(answers) if kind == Kind::Fetch => (answers, None),
-            Ok(answers) => (answers, Some(ClientFault::refused(ErrorCode::UnknownServerError))),
+            Ok(responses) if kind == Kind::Fetch => (responses, None),
+            Ok(responses) => (responses, Some(ClientFault::refused(ErrorCode::UnknownServerError))),
             Err(fault) => (BTreeMap::new(), Some(fault)),
         };
         for (partition, asked) in asked {
@@ -475,9 +475,9 @@ impl Consumer {
             if position.is_none_or(|position| position.version() != asked.version) {
                 continue;
             }
-            let answer = answers.remove(&partition).or_else(|| missing.clone().map(Err));
-            let Some(answer) = answer else { continue };
-            let taken = answer.and_then(|answer| take(self, &partition, answer));
+            let response = responses.remove(&partition).or_else(|| missing.clone().map(Err));
+            let Some(response) = response else { continue };
+            let taken = response.and_then(|response| take(self, &partition, response));
             if let Err(fault) = taken
                 && let Err(fault) = self.refused(&partition, asked.leader, fault)
             {
@@ -515,20 +515,24 @@ impl Consumer {
         Ok(())
     }
 
-    fn fetched(&mut self, partition: &TopicPartition, answer: Answer) -> Result<(), ClientFault> {
+    fn fetched(
+        &mut self,
+        partition: &TopicPartition,
+        response: PartitionResponse,
+    ) -> Result<(), ClientFault> {
         let Some(position) = self.positions.get_mut(partition) else { return Ok(()) };
-        match answer {
-            Answer::Read(read) => {
+        match response {
+            PartitionResponse::Read(read) => {
                 if position.next_offset().is_some_and(|offset| offset < read.next_offset) {
                     self.reads += 1;
                     position.read(self.reads);
                 }
                 self.buffer.add(partition.clone(), read, position);
             }
-            Answer::Nearby(node) => {
+            PartitionResponse::Nearby(node) => {
                 position.prefer(node, Instant::now() + self.cluster.options().metadata_max_age);
             }
-            Answer::Moved { fault, leader, leader_epoch, nodes } => {
+            PartitionResponse::Moved { fault, leader, leader_epoch, nodes } => {
                 self.cluster.learn_leader(partition, leader, leader_epoch, nodes);
                 return Err(fault);
             }

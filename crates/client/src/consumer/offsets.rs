@@ -92,17 +92,17 @@ pub async fn find(
     isolation_level: IsolationLevel,
     timeout_ms: i32,
 ) -> Result<ByPartition<FoundOffset>, ClientFault> {
-    let (mut known, mut answers) = (Vec::new(), BTreeMap::new());
+    let (mut known, mut responses) = (Vec::new(), BTreeMap::new());
     for (partition, spec) in wanted {
         match connection.ranges().at_least(ApiKey::ListOffsets, spec.first_version()) {
             Ok(()) => known.push((partition, spec)),
-            Err(fault) => drop(answers.insert(partition, Err(fault))),
+            Err(fault) => drop(responses.insert(partition, Err(fault))),
         }
     }
     if !known.is_empty() {
-        answers.extend(ask_leader(&connection, &known, isolation_level, timeout_ms).await?);
+        responses.extend(ask_leader(&connection, &known, isolation_level, timeout_ms).await?);
     }
-    Ok(answers)
+    Ok(responses)
 }
 
 async fn ask_leader(
@@ -127,9 +127,9 @@ async fn ask_leader(
     }
     let isolation_level = isolation_level as i8;
     let request = ListOffsetsRequest { replica_id: -1, isolation_level, topics, timeout_ms };
-    let answer = connection.call(&request).await?;
+    let response = connection.call(&request).await?;
     let mut found = BTreeMap::new();
-    for topic in answer.topics {
+    for topic in response.topics {
         for told in topic.partitions {
             let offset = FoundOffset {
                 offset: told.offset,

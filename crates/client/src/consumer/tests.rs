@@ -23,7 +23,7 @@ async fn a_response_for_an_earlier_assignment_is_ignored() {
     consumer.take(Ok(Event::Fetched(Answered {
         node: 0,
         asked: [(partition.clone(), asked)].into(),
-        result: Ok([(partition.clone(), Ok(Answer::Read(read)))].into()),
+        result: Ok([(partition.clone(), Ok(PartitionResponse::Read(read)))].into()),
     })));
     assert_eq!(consumer.positions()[&partition], Some(100));
 }

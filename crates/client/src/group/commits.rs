@@ -122,19 +122,19 @@ pub async fn commit(
         topics,
         ..OffsetCommitRequest::default()
     };
-    let answer = cluster
+    let response = cluster
         .ask_coordinator_at_most(
             CoordinatorType::Group,
             &request.group_id,
             &request,
             ids.version_max(),
-            |answer| {
-                let mut all = answer.topics.iter().flat_map(|topic| &topic.partitions);
+            |response| {
+                let mut all = response.topics.iter().flat_map(|topic| &topic.partitions);
                 all.next().map_or(0, |partition| partition.error_code)
             },
         )
         .await?;
-    let topics = answer.topics.into_iter();
+    let topics = response.topics.into_iter();
     let partitions = topics.flat_map(|topic| {
         let name = ids.name_of(topic.name, topic.topic_id);
         topic.partitions.into_iter().map(move |partition| {

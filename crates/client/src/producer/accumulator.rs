@@ -11,7 +11,7 @@ use klamm_base::rng::Rng;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
-use super::batch::{Answers, Batch};
+use super::batch::{Batch, BatchResults};
 use super::queue::{Backoff, Ended, Queue, Response, Which};
 use super::sequences::ProducerId;
 use super::transactional::Transactional;
@@ -52,7 +52,7 @@ struct TopicQueues {
 
 /// Where a record was appended.
 pub struct Placed {
-    pub answers: Arc<Answers>,
+    pub answers: Arc<BatchResults>,
     pub place: usize,
     pub partition: i32,
 }

@@ -27,7 +27,7 @@ pub struct Batch {
     pub leader_epoch: i32,
     pub created: Instant,
     body: Body,
-    answers: Arc<Answers>,
+    answers: Arc<BatchResults>,
     /// Indexes in `answers` of the batch's records: one range, unless the broker has refused records between them.
     places: Vec<Range<usize>>,
     /// Shared by the parts of a batch that was split.
@@ -47,7 +47,7 @@ enum Body {
 
 /// Results of the records of a batch, shared by their callers.
 #[derive(Default)]
-pub struct Answers {
+pub struct BatchResults {
     told: Mutex<Vec<Told>>,
     arrived: Notify,
 }
@@ -74,7 +74,7 @@ impl Appended {
     }
 }
 
-impl Answers {
+impl BatchResults {
     fn told(&self) -> MutexGuard<'_, Vec<Told>> {
         self.told.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
@@ -160,7 +160,7 @@ impl Batch {
     ///
     /// # Panics
     /// For a sealed batch, and for one that would exceed 2 GiB: [`Batch::has_room`] is false for both.
-    pub fn append(&mut self, record: &RecordRef<'_>, timestamp_ms: i64) -> (Arc<Answers>, usize) {
+    pub fn append(&mut self, record: &RecordRef<'_>, timestamp_ms: i64) -> (Arc<BatchResults>, usize) {
         let Body::Open(builder) = &mut self.body else { panic!("a record for a batch that was sent") };
         builder
             .append(timestamp_ms, record.key, record.value, record.headers)

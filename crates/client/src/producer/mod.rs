@@ -41,7 +41,7 @@ pub use transactions::{Operation, State, TransactionFault};
 use crate::clock::{bound, now_ms};
 use crate::{Cluster, ClusterOptions, Topic};
 use accumulator::{Accumulator, NeedsMemory, Placed};
-use batch::Answers;
+use batch::BatchResults;
 use queue::Backoff;
 use sender::Sender;
 use transactional::Transactional;
@@ -140,7 +140,7 @@ struct Shared {
 
 /// A record without a result yet.
 pub struct Delivery {
-    answers: Arc<Answers>,
+    answers: Arc<BatchResults>,
     place: usize,
     partition: i32,
     timestamp_ms: i64,

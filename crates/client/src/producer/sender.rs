@@ -26,7 +26,7 @@ use tokio::time::Instant;
 use super::accumulator::Due;
 use super::queue::{Response, Which};
 use super::sequences::ProducerId;
-use super::transactions::{Answer, Protocol, Refusal, Support};
+use super::transactions::{CoordinatorResponse, Protocol, Refusal, Support};
 use super::{Acks, Shared};
 use crate::{ClientFault, Connection, PartitionLeader, Topic};
 use missing::Missing;
@@ -59,7 +59,7 @@ enum Event {
     Responded { node: i32, sent: Vec<Sent>, result: Responded },
     Fetched(Missing),
     ProducerId(Result<ProducerId, ClientFault>),
-    Coordinated(Option<Support>, Result<Answer, Refusal>),
+    Coordinated(Option<Support>, Result<CoordinatorResponse, Refusal>),
 }
 
 /// A waiting batch, with its partition's leader epoch.

@@ -88,14 +88,14 @@ pub struct Next {
 
 /// A response.
 #[derive(Clone, Debug)]
-pub enum Answer {
+pub enum CoordinatorResponse {
     /// The id and epoch to use from now on; `None` where the response has none.
     Done(Option<ProducerId>),
     /// The result of each partition.
     Partitions(Vec<(TopicPartition, ErrorCode)>),
 }
 
-/// Why a request has no [`Answer`].
+/// Why a request has no [`CoordinatorResponse`].
 #[derive(Clone, Debug)]
 pub enum Refusal {
     /// FindCoordinator has failed.
@@ -312,7 +312,7 @@ impl Transactions {
     }
 
     /// Applies the result of the request in flight.
-    pub fn answered(&mut self, support: Option<Support>, result: Result<Answer, Refusal>) {
+    pub fn answered(&mut self, support: Option<Support>, result: Result<CoordinatorResponse, Refusal>) {
         let Some(ask) = self.asked.take() else { return };
         if let Some(support) = support
             && self.support.is_none_or(|known| support.features_epoch >= known.features_epoch)
@@ -327,7 +327,9 @@ impl Transactions {
                 };
                 self.refused(&ask, verdict, fault);
             }
-            (Ask::ProducerId { .. }, Ok(Answer::Done(Some(producer)))) => self.initialized(producer),
+            (Ask::ProducerId { .. }, Ok(CoordinatorResponse::Done(Some(producer)))) => {
+                self.initialized(producer)
+            }
             (Ask::AddOffsets { .. }, Ok(_)) => {
                 self.is_open = true;
                 if let Some((_, stage)) = self.offsets.front_mut() {
@@ -337,9 +339,9 @@ impl Transactions {
                     self.offsets.pop_front();
                 }
             }
-            (Ask::End { .. }, Ok(Answer::Done(producer))) => self.end(producer),
-            (ask, Ok(Answer::Partitions(results))) => self.answered_partitions(&ask, results),
-            (_, Ok(Answer::Done(_))) => {}
+            (Ask::End { .. }, Ok(CoordinatorResponse::Done(producer))) => self.end(producer),
+            (ask, Ok(CoordinatorResponse::Partitions(results))) => self.answered_partitions(&ask, results),
+            (_, Ok(CoordinatorResponse::Done(_))) => {}
         }
     }
 

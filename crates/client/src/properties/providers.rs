@@ -268,8 +268,8 @@ mod tests {
 
     #[test]
     fn variables_of_files_and_directories() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let place = |name: &str| folder.path().join(name).display().to_string();
+        let directory = tempfile::tempdir().expect("a folder");
+        let place = |name: &str| directory.path().join(name).display().to_string();
         std::fs::write(place("a.properties"), "k=v\nname = \u{17c}\u{f3}\\\u{142}w").expect("written");
         std::fs::create_dir(place("open")).expect("created");
         std::fs::write(place("open/token"), "t\n").expect("written");

@@ -33,12 +33,12 @@ impl Asked {
     }
 
     pub fn answer<M: Message>(&self, message: &M) -> Reply {
-        Reply::Answer(message.to_bytes(self.version).expect("an answer of this version"))
+        Reply::Response(message.to_bytes(self.version).expect("an answer of this version"))
     }
 }
 
 pub enum Reply {
-    Answer(Bytes),
+    Response(Bytes),
     /// The broker closes the connection without a response.
     HangUp,
     /// No response; the connection stays open.
@@ -136,7 +136,7 @@ async fn serve(
         match reply {
             Reply::HangUp => return,
             Reply::Silence => {}
-            Reply::Answer(body) => {
+            Reply::Response(body) => {
                 let frame = framed(&asked, correlation_id, &body);
                 if stream.write_all(&frame).await.is_err() {
                     return;

@@ -121,11 +121,11 @@ async fn only_records_for_a_partition_without_a_leader_wait_for_it() {
     let (port, looks) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
     let (own_port, looked) = (port.clone(), looks.clone());
     let broker = broker(move |request| {
-        let answer = || {
+        let response = || {
             let leader = if looked.fetch_add(1, Ordering::Relaxed) < 30 { -1 } else { 0 };
             metadata(request, own_port.load(Ordering::Relaxed) as u16, &[leader, 0])
         };
-        (request.api == ApiKey::Metadata).then(answer)
+        (request.api == ApiKey::Metadata).then(response)
     })
     .await;
     port.store(broker.port.into(), Ordering::Relaxed);

@@ -111,8 +111,8 @@ async fn poll_until_assigned(member: &mut GroupConsumer, partitions: usize) {
 
 /// A broker that answers each RemoveRaftVoter with this error.
 async fn forwarding_broker(error: ErrorCode) -> Broker {
-    let answer = RemoveRaftVoterResponse { error_code: error.code(), ..RemoveRaftVoterResponse::default() };
-    Broker::start(&[], move |asked| (asked.api == ApiKey::RemoveRaftVoter).then(|| asked.answer(&answer)))
+    let response = RemoveRaftVoterResponse { error_code: error.code(), ..RemoveRaftVoterResponse::default() };
+    Broker::start(&[], move |asked| (asked.api == ApiKey::RemoveRaftVoter).then(|| asked.answer(&response)))
         .await
 }
 

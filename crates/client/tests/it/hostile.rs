@@ -21,7 +21,7 @@ fn impatient(broker: &Broker) -> Cluster {
     Cluster::new(options)
 }
 
-/// Bytes that look like an answer now and then: few values, among them the largest counts.
+/// Bytes that look like a response now and then: few values, among them the largest counts.
 fn noise(rng: &mut SeededRng) -> Bytes {
     let values = [0, 0, 0, 1, 2, 0x7f, 0x80, 0xff, b't'];
     let length = rng.next_u64() % 200;
@@ -38,7 +38,7 @@ async fn noise_is_no_answer_and_no_panic() {
         let broker = Broker::start(&[("t", 1)], move |asked| {
             let usual = [ApiKey::ApiVersions, ApiKey::Metadata, ApiKey::FindCoordinator];
             let is_usual = is_polite && usual.contains(&asked.api) && !rng.next_u64().is_multiple_of(4);
-            (!is_usual).then(|| Reply::Answer(noise(&mut rng)))
+            (!is_usual).then(|| Reply::Response(noise(&mut rng)))
         })
         .await;
         let cluster = impatient(&broker);
@@ -54,7 +54,7 @@ async fn noise_is_no_answer_and_no_panic() {
     }
 }
 
-/// An answer that is announced and never comes costs what has come.
+/// A response that is announced and never comes costs what has come.
 #[tokio::test]
 async fn an_announced_gigabyte_is_not_taken() {
     let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");

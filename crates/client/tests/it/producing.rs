@@ -22,14 +22,14 @@ enum Next {
 }
 
 /// A leader with these first responses; it accepts all later requests. Each response adds 100 to the offset.
-async fn leader(mut answers: Vec<Next>) -> Broker {
+async fn leader(mut responses: Vec<Next>) -> Broker {
     let mut offset = 0;
     Broker::start(&[("t", 1)], move |asked| match asked.api {
         ApiKey::InitProducerId => Some(
             asked.answer(&InitProducerIdResponse { producer_id: 7, ..InitProducerIdResponse::default() }),
         ),
         ApiKey::Produce => {
-            let next = if answers.is_empty() { Next::Code(ErrorCode::None) } else { answers.remove(0) };
+            let next = if responses.is_empty() { Next::Code(ErrorCode::None) } else { responses.remove(0) };
             Some(match next {
                 Next::Code(error) => {
                     offset += 100;

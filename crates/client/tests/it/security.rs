@@ -154,8 +154,8 @@ async fn a_disagreement_about_tls_names_the_setting() {
 
 #[test]
 fn security_is_taken_from_the_properties_with_its_variables() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let file = folder.path().join("secrets");
+    let directory = tempfile::tempdir().expect("a folder");
+    let file = directory.path().join("secrets");
     std::fs::write(&file, "mechanism=SCRAM-SHA-256\n").expect("writable");
     let mut given = given(&[
         ("bootstrap.servers", "localhost:9092"),
@@ -250,8 +250,8 @@ async fn a_refusal_of_the_endpoint_is_not_retried() {
 
 #[tokio::test]
 async fn a_token_file_is_read_for_each_authentication() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let file = folder.path().join("token");
+    let directory = tempfile::tempdir().expect("a folder");
+    let file = directory.path().join("token");
     let url = format!("file:{}", file.display());
     assert!(oauth(&url).expect_err("no file").contains("sasl.oauthbearer.token.endpoint.url"));
     std::fs::write(&file, jwt(0, LATE) + "\r\n").expect("writable");

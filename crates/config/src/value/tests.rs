@@ -1,4 +1,4 @@
-//! Reading doubles, durations and long lists; the rest is compared with Kafka's own answers in `tests/it`.
+//! Reading doubles, durations and long lists; the rest is compared with Kafka's own responses in `tests/it`.
 
 use super::*;
 use crate::table;

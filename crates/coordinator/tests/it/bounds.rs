@@ -57,8 +57,8 @@ fn join_with(
 }
 
 fn error(result: &GroupResult) -> ErrorCode {
-    let [(_, GroupResponse::Join(answer))] = result.responses.as_slice() else { panic!("{result:?}") };
-    ErrorCode::from_code(answer.error_code)
+    let [(_, GroupResponse::Join(response))] = result.responses.as_slice() else { panic!("{result:?}") };
+    ErrorCode::from_code(response.error_code)
 }
 
 fn commit(shard: &mut GroupShard, group_id: &str) -> ErrorCode {
@@ -78,8 +78,8 @@ fn commit(shard: &mut GroupShard, group_id: &str) -> ErrorCode {
 
 fn commit_error(result: &GroupResult) -> ErrorCode {
     match result.responses.first() {
-        Some((_, GroupResponse::OffsetCommit(answer))) => {
-            ErrorCode::from_code(answer.topics[0].partitions[0].error_code)
+        Some((_, GroupResponse::OffsetCommit(response))) => {
+            ErrorCode::from_code(response.topics[0].partitions[0].error_code)
         }
         _ => ErrorCode::None,
     }
@@ -203,8 +203,8 @@ fn an_assignment_that_is_too_much_is_refused_for_a_while_and_the_next_is_taken()
     let mut shard = GroupShard::default();
     let roomy = GroupLimits { initial_rebalance_delay_ms: 0, ..GroupLimits::default() };
     let result = join_with(&mut shard, 1, "a", 10, "", &roomy);
-    let [(_, GroupResponse::Join(answer))] = result.responses.as_slice() else { panic!("{result:?}") };
-    let member_id = answer.member_id.clone();
+    let [(_, GroupResponse::Join(response))] = result.responses.as_slice() else { panic!("{result:?}") };
+    let member_id = response.member_id.clone();
     let _ = join_with(&mut shard, 2, "a", 10, &member_id, &roomy);
     while shard.advance(&roomy, NOW).is_some() {}
     let full = GroupLimits { memory_max: shard.memory().kept + 1_000, ..roomy };
@@ -225,8 +225,8 @@ fn an_assignment_that_is_too_much_is_refused_for_a_while_and_the_next_is_taken()
         result
     };
     let result = sync(1_001);
-    let [(_, GroupResponse::Sync(answer))] = result.responses.as_slice() else { panic!("{result:?}") };
-    assert_eq!(ErrorCode::from_code(answer.error_code), ErrorCode::CoordinatorNotAvailable);
+    let [(_, GroupResponse::Sync(response))] = result.responses.as_slice() else { panic!("{result:?}") };
+    assert_eq!(ErrorCode::from_code(response.error_code), ErrorCode::CoordinatorNotAvailable);
     assert!(result.records.is_empty());
     let stored = sync(200);
     assert!(matches!(stored.records.as_slice(), [GroupRecord::GroupMetadata(..)]), "{stored:?}");
@@ -245,13 +245,13 @@ fn a_consumer_that_names_fewer_topics_is_taken_however_full_it_is() {
         let limits = GroupLimits { memory_max, ..GroupLimits::default() };
         let result = shard.join(RequestId(1), &caller(4), &join, &limits, &mut SeededRng::new(1), NOW);
         shard.validate();
-        let refused = result.responses.into_iter().find_map(|(_, answer)| match answer {
-            GroupResponse::Join(answer) if answer.error_code != ErrorCode::RebalanceInProgress.code() => {
-                Some(answer)
+        let refused = result.responses.into_iter().find_map(|(_, response)| match response {
+            GroupResponse::Join(response) if response.error_code != ErrorCode::RebalanceInProgress.code() => {
+                Some(response)
             }
             _ => None,
         });
-        refused.map(|answer| (ErrorCode::from_code(answer.error_code), answer.member_id))
+        refused.map(|response| (ErrorCode::from_code(response.error_code), response.member_id))
     };
     let (required, id) = join(0..100, "", 10_000).expect("it is given its id");
     assert_eq!(required, ErrorCode::MemberIdRequired);
@@ -297,8 +297,8 @@ fn no_more_tombstones_are_decided_than_fit_a_batch() {
     }
     let limits = GroupLimits { records_bytes_max: 1_000, ..limits() };
     let group = shard.delete_groups(RequestId(1), &["g".to_owned()], &limits);
-    let [(_, GroupResponse::Delete(answer))] = group.responses.as_slice() else { panic!("{group:?}") };
-    assert_eq!(answer.results[0].error_code, ErrorCode::UnknownServerError.code());
+    let [(_, GroupResponse::Delete(response))] = group.responses.as_slice() else { panic!("{group:?}") };
+    assert_eq!(response.results[0].error_code, ErrorCode::UnknownServerError.code());
     let mut delete = |partitions: std::ops::Range<i32>| {
         let partition = |partition_index| OffsetDeleteRequestPartition { partition_index };
         let topic = OffsetDeleteRequestTopic {
@@ -310,10 +310,10 @@ fn no_more_tombstones_are_decided_than_fit_a_batch() {
     };
     assert_eq!(delete(0..50).records.len(), 50);
     let refused = delete(0..100);
-    let [(_, GroupResponse::OffsetDelete(answer))] = refused.responses.as_slice() else {
+    let [(_, GroupResponse::OffsetDelete(response))] = refused.responses.as_slice() else {
         panic!("{refused:?}")
     };
-    assert_eq!((answer.error_code, refused.records.len()), (ErrorCode::UnknownServerError.code(), 0));
+    assert_eq!((response.error_code, refused.records.len()), (ErrorCode::UnknownServerError.code(), 0));
 }
 
 #[test]
@@ -376,10 +376,10 @@ fn who_names_too_many_topics_may_read_every_one() {
         };
         let delete = OffsetDeleteRequest { group_id: "g".to_owned(), topics: vec![topic("t"), topic("u")] };
         let result = shard.delete_offsets(RequestId(2), &delete, &limits);
-        let [(_, GroupResponse::OffsetDelete(answer))] = result.responses.as_slice() else {
+        let [(_, GroupResponse::OffsetDelete(response))] = result.responses.as_slice() else {
             panic!("{result:?}")
         };
-        let errors = answer.topics.iter().map(|topic| ErrorCode::from_code(topic.partitions[0].error_code));
+        let errors = response.topics.iter().map(|topic| ErrorCode::from_code(topic.partitions[0].error_code));
         assert_eq!(errors.collect::<Vec<_>>(), [ErrorCode::GroupSubscribedToTopic, error], "{named}");
     }
 }

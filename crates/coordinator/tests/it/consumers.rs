@@ -80,7 +80,7 @@ impl GroupMetadata for Topics {
 }
 
 impl Conversation {
-    pub fn about_consumers(&mut self, command: &str, words: &Words<'_>, said: &mut Vec<String>) {
+    pub fn about_consumers(&mut self, command: &str, words: &Words<'_>, message: &mut Vec<String>) {
         let group_id = words.text("group").unwrap_or("g").to_owned();
         match command {
             "topics" => {
@@ -94,13 +94,13 @@ impl Conversation {
                 self.limits.consumer.migration_policy =
                     MigrationPolicy::by_name(words.plain[0]).expect("a policy");
             }
-            "beat" => self.beat(group_id, words, said),
-            "match" => self.match_topics(&group_id, said),
-            _ => self.members(&group_id, said),
+            "beat" => self.beat(group_id, words, message),
+            "match" => self.match_topics(&group_id, message),
+            _ => self.members(&group_id, message),
         }
     }
 
-    fn beat(&mut self, group_id: String, words: &Words<'_>, said: &mut Vec<String>) {
+    fn beat(&mut self, group_id: String, words: &Words<'_>, message: &mut Vec<String>) {
         let request = self.request();
         let member_epoch = words.number("epoch", 0);
         let joins = member_epoch == 0;
@@ -137,10 +137,10 @@ impl Conversation {
         let caller = caller(words.plain[0], words.number("v", 1));
         let (limits, now) = (self.limits.clone(), self.now());
         let result = self.shard.consumer_heartbeat(request, &caller, &heartbeat, &limits, &mut self.rng, now);
-        self.carry_out(result, said);
+        self.carry_out(result, message);
     }
 
-    fn match_topics(&mut self, group_id: &str, said: &mut Vec<String>) {
+    fn match_topics(&mut self, group_id: &str, text: &mut Vec<String>) {
         let request = self.request();
         let (version, timestamp) = (self.topics.version, self.now().wall_ms);
         let matches = std::mem::take(&mut self.to_match).into_iter().map(|expression| {
@@ -150,23 +150,23 @@ impl Conversation {
         });
         let matches = matches.collect();
         let result = self.shard.matched(request, group_id, matches, &self.limits);
-        self.carry_out(result, said);
+        self.carry_out(result, text);
     }
 
-    fn members(&self, group_id: &str, said: &mut Vec<String>) {
+    fn members(&self, group_id: &str, text: &mut Vec<String>) {
         let group = self.shard.describe_consumer(group_id, &self.limits);
         let error = ErrorCode::from_code(group.error_code);
         if error != ErrorCode::None {
-            return said.push(format!("{} {}", error.name(), group.error_message.unwrap_or_default()));
+            return text.push(format!("{} {}", error.name(), group.error_message.unwrap_or_default()));
         }
         let (state, epoch, target, assignor) =
             (group.group_state, group.group_epoch, group.assignment_epoch, group.assignor_name);
-        said.push(format!("{state} epoch={epoch} target={target} assignor={assignor}"));
+        text.push(format!("{state} epoch={epoch} target={target} assignor={assignor}"));
         for member in group.members {
             let kind = if member.member_type == 0 { " classic" } else { "" };
             let (id, epoch) = (member.member_id, member.member_epoch);
             let (has, target) = (described(&member.assignment), described(&member.target_assignment));
-            said.push(format!("{id}{kind} epoch={epoch} has=[{has}] target=[{target}]"));
+            text.push(format!("{id}{kind} epoch={epoch} has=[{has}] target=[{target}]"));
         }
     }
 }

@@ -171,31 +171,31 @@ impl Conversation {
         let real = self.with_real_names(line);
         let (command, rest) = real.split_once(' ').unwrap_or((&real, ""));
         let words = Words::of(rest);
-        let mut said = Vec::new();
+        let mut text = Vec::new();
         match command {
-            "join" | "sync" | "heartbeat" | "leave" => self.membership(command, &words, &mut said),
+            "join" | "sync" | "heartbeat" | "leave" => self.membership(command, &words, &mut text),
             "commit" | "fetch" | "delete-offsets" | "delete" | "expire" | "gone" | "pending" | "end" => {
-                self.offsets(command, &words, &mut said);
+                self.offsets(command, &words, &mut text);
             }
             "topics" | "policy" | "beat" | "match" | "members" => {
-                self.about_consumers(command, &words, &mut said);
+                self.about_consumers(command, &words, &mut text);
             }
-            "describe" => said.push(self.describe(&words)),
-            "list" => said.extend(self.list(&words)),
+            "describe" => text.push(self.describe(&words)),
+            "list" => text.extend(self.list(&words)),
             "left" => self.left(&words),
-            "time" => self.pass_time(words.plain[0].parse().expect("seconds"), &mut said),
+            "time" => self.pass_time(words.plain[0].parse().expect("seconds"), &mut text),
             "hold" => self.held = Some(Vec::new()),
-            "store" => self.settle(Ok(()), &mut said),
-            "late" => self.settle(Err(code(words.plain[0])), &mut said),
+            "store" => self.settle(Ok(()), &mut text),
+            "late" => self.settle(Err(code(words.plain[0])), &mut text),
             "refuse" => self.refused = Some(code(words.plain[0])),
             "limit" => self.limit(&words),
-            "restart" => self.restart(&mut said),
+            "restart" => self.restart(&mut text),
             other => panic!("{other} is no command"),
         }
         let is_asked = !["restart", "left", "pending", "end"].contains(&command);
         self.check_memory(is_asked);
         self.check();
-        said.iter().map(|line| self.with_short_names(line)).collect()
+        text.iter().map(|line| self.with_short_names(line)).collect()
     }
 
     /// What must hold after each command: also that a coordinator that replays the log has the same state.
@@ -258,7 +258,7 @@ impl Conversation {
         shard
     }
 
-    fn membership(&mut self, command: &str, words: &Words<'_>, said: &mut Vec<String>) {
+    fn membership(&mut self, command: &str, words: &Words<'_>, message: &mut Vec<String>) {
         let request = self.request();
         let group_id = words.text("group").unwrap_or("g").to_owned();
         let generation_id = words.number("generation", -1);
@@ -305,10 +305,10 @@ impl Conversation {
                 self.shard.leave(request, &caller("", words.number("v", 5)), &leave, &limits, now)
             }
         };
-        self.carry_out(result, said);
+        self.carry_out(result, message);
     }
 
-    fn offsets(&mut self, command: &str, words: &Words<'_>, said: &mut Vec<String>) {
+    fn offsets(&mut self, command: &str, words: &Words<'_>, message: &mut Vec<String>) {
         let group_id = words.text("group").unwrap_or("g").to_owned();
         let request = self.request();
         // Ids of members have dashes too, but are followed by nothing.
@@ -342,7 +342,7 @@ impl Conversation {
             "fetch" => {
                 let mut fetch = fetch_request(group_id, &places);
                 fetch.member_id = words.text("member").map(str::to_owned);
-                return self.fetch(request, &fetch, words.plain.contains(&"stable"), said);
+                return self.fetch(request, &fetch, words.plain.contains(&"stable"), message);
             }
             "delete-offsets" => {
                 let delete = OffsetDeleteRequest { group_id, topics: places.iter().map(deleted).collect() };
@@ -357,7 +357,7 @@ impl Conversation {
                 }
                 while !sweep.is_over() {
                     let result = self.shard.sweep(&mut sweep, &limits, now);
-                    self.carry_out(result, said);
+                    self.carry_out(result, message);
                 }
                 return;
             }
@@ -380,7 +380,7 @@ impl Conversation {
                 return self.log_entry((Some(producer_id), Entry::End { is_commit }));
             }
         };
-        self.carry_out(result, said);
+        self.carry_out(result, message);
     }
 
     fn fetch(
@@ -388,13 +388,13 @@ impl Conversation {
         request: RequestId,
         fetch: &OffsetFetchRequestGroup,
         is_stable: bool,
-        said: &mut Vec<String>,
+        text: &mut Vec<String>,
     ) {
         if is_stable {
             let result = self.shard.fetch_stable_offsets(request, fetch);
-            return self.carry_out(result, said);
+            return self.carry_out(result, text);
         }
-        said.push(shown::fetched(&self.shard.fetch_offsets(fetch)));
+        text.push(shown::fetched(&self.shard.fetch_offsets(fetch)));
     }
 
     fn describe(&self, words: &Words<'_>) -> String {
@@ -460,29 +460,29 @@ impl Conversation {
     }
 
     /// What a result says; its records go to the log.
-    pub fn carry_out(&mut self, result: GroupResult, said: &mut Vec<String>) {
+    pub fn carry_out(&mut self, result: GroupResult, text: &mut Vec<String>) {
         let mut answers = result.responses;
         answers.sort_by_key(|(request, _)| *request);
-        for (_, answer) in &answers {
-            if let GroupResponse::ConsumerHeartbeat(heartbeat) = answer {
+        for (_, response) in &answers {
+            if let GroupResponse::ConsumerHeartbeat(heartbeat) = response {
                 self.to_match.clone_from(&heartbeat.to_match);
             }
         }
-        said.extend(
-            answers.iter().map(|(request, answer)| format!("{}: {}", request.0, shown::answer(answer))),
+        text.extend(
+            answers.iter().map(|(request, response)| format!("{}: {}", request.0, shown::answer(response))),
         );
         if !result.records.is_empty()
             && let Some(error) = self.refused.take()
         {
             self.log_is_behind.extend(result.records.iter().filter_map(group_of));
-            return self.follow(result.after, Err(error), said);
+            return self.follow(result.after, Err(error), text);
         }
         for record in result.records {
             if let Some(group_id) = group_of(&record) {
                 self.log_is_behind.remove(&group_id);
                 self.on_its_way.insert(group_id);
             }
-            said.push(shown::record(&record));
+            text.push(shown::record(&record));
             // What is written must be readable, and say the same.
             let (key, value) = record.encode();
             assert_eq!(GroupRecord::decode(Some(&key), value.as_ref()), Ok(record.clone()));
@@ -497,7 +497,7 @@ impl Conversation {
             None => {
                 self.on_its_way.clear();
                 self.shard.commit(self.log.len() as i64);
-                self.follow(result.after, Ok(()), said);
+                self.follow(result.after, Ok(()), text);
             }
         }
     }
@@ -512,25 +512,25 @@ impl Conversation {
         }
     }
 
-    fn settle(&mut self, outcome: Result<(), ErrorCode>, said: &mut Vec<String>) {
+    fn settle(&mut self, outcome: Result<(), ErrorCode>, text: &mut Vec<String>) {
         let held = self.held.take().expect("the log holds nothing back");
         let groups = std::mem::take(&mut self.on_its_way);
         match outcome {
             Ok(()) => self.shard.commit(self.log.len() as i64),
             Err(_) => self.log_is_behind.extend(groups),
         }
-        self.follow(held, outcome, said);
+        self.follow(held, outcome, text);
     }
 
-    fn follow(&mut self, after: Vec<GroupAfter>, outcome: Result<(), ErrorCode>, said: &mut Vec<String>) {
+    fn follow(&mut self, after: Vec<GroupAfter>, outcome: Result<(), ErrorCode>, text: &mut Vec<String>) {
         for after in after {
             let (limits, now) = (self.limits.clone(), self.now());
             let result = self.shard.after(after, outcome, &limits, now);
-            self.carry_out(result, said);
+            self.carry_out(result, text);
         }
     }
 
-    fn pass_time(&mut self, seconds: u64, said: &mut Vec<String>) {
+    fn pass_time(&mut self, seconds: u64, text: &mut Vec<String>) {
         let end = self.now_s + seconds;
         while let Some(due) =
             self.shard.next_due().map(|due| due.0.div_ceil(1_000_000)).filter(|due| *due <= end)
@@ -539,8 +539,8 @@ impl Conversation {
             let (limits, now) = (self.limits.clone(), self.now());
             while let Some(result) = self.shard.advance(&limits, now) {
                 if !result.is_empty() {
-                    said.push(format!("at {} s", self.now_s));
-                    self.carry_out(result, said);
+                    text.push(format!("at {} s", self.now_s));
+                    self.carry_out(result, text);
                 }
             }
         }
@@ -559,7 +559,7 @@ impl Conversation {
         limits.uncommitted_max = words.number("uncommitted", limits.uncommitted_max);
     }
 
-    fn restart(&mut self, said: &mut Vec<String>) {
+    fn restart(&mut self, text: &mut Vec<String>) {
         let mut shard = self.read_log();
         shard.commit(self.log.len() as i64);
         self.log_is_behind.clear();
@@ -570,10 +570,10 @@ impl Conversation {
             |after: &GroupAfter| matches!(after, GroupAfter::Respond(..) | GroupAfter::Member { .. });
         self.held.iter_mut().for_each(|held| held.retain(answers));
         let responses = std::mem::replace(&mut self.shard, shard).unload(Vec::new());
-        self.carry_out(GroupResult { responses, ..GroupResult::default() }, said);
+        self.carry_out(GroupResult { responses, ..GroupResult::default() }, text);
         let (limits, now) = (self.limits.clone(), self.now());
         let result = self.shard.loaded(&limits, now);
-        self.carry_out(result, said);
+        self.carry_out(result, text);
     }
 
     fn with_real_names(&self, line: &str) -> String {

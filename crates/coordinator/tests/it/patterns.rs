@@ -1,4 +1,4 @@
-//! Regular expressions against the answers of re2j, which `interop/golden` records.
+//! Regular expressions against the responses of re2j, which `interop/golden` records.
 
 use klamm_coordinator::re2::{Alphabet, Pattern};
 

@@ -62,29 +62,29 @@ proptest! {
     #[test]
     fn any_conversation_ends_well(commands in proptest::collection::vec(command(), 1..60), hold_at in 0..60_usize, was_left in any::<bool>()) {
         let mut conversation = Conversation::new();
-        let mut said = Vec::new();
+        let mut text = Vec::new();
         let mut asked = 0;
         if was_left {
             conversation.say("left consumer");
         }
         for (index, command) in commands.iter().enumerate() {
             if index == hold_at {
-                said.extend(conversation.say("hold"));
+                text.extend(conversation.say("hold"));
             }
             if index == hold_at + 3 {
                 let end = if index % 2 == 0 { "store" } else { "late REQUEST_TIMED_OUT" };
-                said.extend(conversation.say(end));
+                text.extend(conversation.say(end));
             }
             asked += usize::from(asks(command));
-            said.extend(conversation.say(command));
+            text.extend(conversation.say(command));
         }
         if (hold_at..hold_at + 3).contains(&(commands.len() - 1)) {
-            said.extend(conversation.say("store"));
+            text.extend(conversation.say("store"));
         }
         let live = conversation.say("describe");
         let members = conversation.say("members");
         let is_stable = live[0].starts_with("Stable");
-        said.extend(conversation.say("restart"));
+        text.extend(conversation.say("restart"));
         if is_stable {
             prop_assert_eq!(live, conversation.say("describe"), "what was read from the log");
         }
@@ -94,13 +94,13 @@ proptest! {
             prop_assert_eq!(members, conversation.say("members"), "what was read from the log");
         }
         // Requests that still wait are answered when the members' sessions expire.
-        said.extend(conversation.say("time 10000"));
-        let mut answered: Vec<u64> = said.iter().filter_map(|line| line.split_once(": ")?.0.parse().ok()).collect();
+        text.extend(conversation.say("time 10000"));
+        let mut answered: Vec<u64> = text.iter().filter_map(|line| line.split_once(": ")?.0.parse().ok()).collect();
         let count = answered.len();
         answered.sort_unstable();
         answered.dedup();
-        prop_assert_eq!(count, answered.len(), "a request was answered twice: {:?}", &said);
-        prop_assert_eq!(count, asked, "requests without an answer: {:?}", &said);
+        prop_assert_eq!(count, answered.len(), "a request was answered twice: {:?}", &text);
+        prop_assert_eq!(count, asked, "requests without an answer: {:?}", &text);
     }
 }
 

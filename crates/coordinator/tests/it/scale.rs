@@ -64,27 +64,27 @@ impl Crowd {
     /// All members send SyncGroup, the leader last. Returns the number of bytes of all assignments.
     fn sync(&mut self, group_id: &str, joined: &[JoinGroupResponse]) -> usize {
         let mut sizes = 0;
-        let leader = joined.iter().filter(|answer| answer.member_id == answer.leader);
-        let others = joined.iter().filter(|answer| answer.member_id != answer.leader);
-        for answer in others.chain(leader) {
+        let leader = joined.iter().filter(|response| response.member_id == response.leader);
+        let others = joined.iter().filter(|response| response.member_id != response.leader);
+        for response in others.chain(leader) {
             let assignment = |member_id: &str| SyncGroupRequestAssignment {
                 member_id: member_id.to_owned(),
                 assignment: Bytes::from_static(b"part"),
             };
             let sync = SyncGroupRequest {
                 group_id: group_id.to_owned(),
-                generation_id: answer.generation_id,
-                member_id: answer.member_id.clone(),
-                assignments: answer.members.iter().map(|member| assignment(&member.member_id)).collect(),
+                generation_id: response.generation_id,
+                member_id: response.member_id.clone(),
+                assignments: response.members.iter().map(|member| assignment(&member.member_id)).collect(),
                 ..SyncGroupRequest::default()
             };
             let request = self.request();
             let result = self.shard.sync(request, &sync, &limits(), self.now);
             for after in result.after {
                 let stored = self.shard.after(after, Ok(()), &limits(), self.now);
-                for (_, answer) in stored.responses {
-                    let GroupResponse::Sync(answer) = answer else { panic!("{answer:?} to a sync") };
-                    sizes += answer.assignment.len();
+                for (_, response) in stored.responses {
+                    let GroupResponse::Sync(response) = response else { panic!("{response:?} to a sync") };
+                    sizes += response.assignment.len();
                 }
             }
         }
@@ -94,8 +94,8 @@ impl Crowd {
 
 fn joins(steps: Vec<GroupResult>) -> Vec<JoinGroupResponse> {
     let answers = steps.into_iter().flat_map(|result| result.responses);
-    let joins = answers.map(|(_, answer)| match answer {
-        GroupResponse::Join(answer) => answer,
+    let joins = answers.map(|(_, response)| match response {
+        GroupResponse::Join(response) => response,
         other => panic!("{other:?} to a join"),
     });
     joins.collect()
@@ -112,13 +112,13 @@ fn only_the_leader_is_told_of_all() {
     let mut joined = joins(crowd.pass(1));
     for generation in 1..4 {
         assert_eq!(joined.len(), MEMBERS);
-        assert!(joined.iter().all(|answer| answer.generation_id == generation));
-        assert_eq!(joined.iter().map(|answer| answer.members.len()).sum::<usize>(), MEMBERS);
+        assert!(joined.iter().all(|response| response.generation_id == generation));
+        assert_eq!(joined.iter().map(|response| response.members.len()).sum::<usize>(), MEMBERS);
         assert_eq!(crowd.sync("g", &joined), MEMBERS * b"part".len());
         // The leader begins the next generation, and all members join.
         let members = std::mem::take(&mut joined);
         let leader = members[0].leader.clone();
-        let again = members.iter().map(|answer| answer.member_id.as_str());
+        let again = members.iter().map(|response| response.member_id.as_str());
         let again = std::iter::once(leader.as_str()).chain(again.filter(|id| *id != leader));
         joined = again.flat_map(|id| joins(vec![crowd.join("g", id)])).collect();
     }
@@ -134,7 +134,7 @@ fn nothing_is_due_in_groups_that_are_settled() {
     }
     let joined = joins(crowd.pass(1));
     assert_eq!(joined.len(), GROUPS);
-    assert!(joined.iter().all(|answer| (answer.generation_id, answer.members.len()) == (1, 1)));
+    assert!(joined.iter().all(|response| (response.generation_id, response.members.len()) == (1, 1)));
     let begin = crowd.now.mono;
     assert_eq!(crowd.shard.next_due(), Some(begin.plus_ms(SESSION_MS)));
     assert!(crowd.pass(SESSION_MS - 1).is_empty());

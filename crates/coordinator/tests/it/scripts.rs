@@ -27,9 +27,9 @@ fn transactions_end_as_written() {
 }
 
 /// Plays all scripts of a folder, each with a new state.
-fn play_all(folder: &str, at_least: usize, new: impl Fn() -> Say) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(folder);
-    let mut scripts: Vec<_> = fs::read_dir(&folder)
+fn play_all(directory: &str, at_least: usize, new: impl Fn() -> Say) {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(directory);
+    let mut scripts: Vec<_> = fs::read_dir(&directory)
         .expect("the folder of scripts")
         .map(|entry| entry.expect("an entry").path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "txt"))
@@ -43,17 +43,17 @@ fn play_all(folder: &str, at_least: usize, new: impl Fn() -> Say) {
 /// Runs one script; false when it went otherwise than written.
 fn holds(script: &Path, say: Say) -> bool {
     let written = fs::read_to_string(script).expect("a script");
-    let said = play(&written, say);
+    let text = play(&written, say);
     if std::env::var_os("UPDATE").is_some() {
-        fs::write(script, said).expect("a script can be written");
+        fs::write(script, text).expect("a script can be written");
         return true;
     }
-    if said != written {
-        let pairs = written.lines().zip(said.lines()).enumerate();
-        let first = pairs.into_iter().find(|(_, (written, said))| written != said);
-        eprintln!("{}: {first:?}\nin full:\n{said}", script.display());
+    if text != written {
+        let pairs = written.lines().zip(text.lines()).enumerate();
+        let first = pairs.into_iter().find(|(_, (written, text))| written != text);
+        eprintln!("{}: {first:?}\nin full:\n{text}", script.display());
     }
-    said == written
+    text == written
 }
 
 /// The script with what was really said below each command. A command is a line that begins in the first column.
@@ -66,8 +66,8 @@ fn play(script: &str, mut say: Say) -> String {
         out.push_str(line);
         out.push('\n');
         if !line.is_empty() && !line.starts_with('#') {
-            for said in say(line) {
-                out.push_str(&format!("  {said}\n"));
+            for text in say(line) {
+                out.push_str(&format!("  {text}\n"));
             }
         }
     }

@@ -63,26 +63,26 @@ impl Default for Transactions {
 
 impl Transactions {
     pub fn say(&mut self, line: &str) -> Vec<String> {
-        let mut said = Vec::new();
+        let mut text = Vec::new();
         let words: Vec<&str> = line.split_whitespace().collect();
         match words[..] {
             ["left", id, status, ..] => self.log.push(left(id, status, &words[3..])),
-            ["restart"] => self.restart(&mut said),
-            ["time", seconds] => self.pass_time(seconds.parse().expect("seconds"), &mut said),
+            ["restart"] => self.restart(&mut text),
+            ["time", seconds] => self.pass_time(seconds.parse().expect("seconds"), &mut text),
             ["version", level] => self.settings.transaction_version = level.parse().expect("a level"),
             ["refuse", error] => self.refused = Some(code(error)),
             ["hold"] => self.held = Some(Vec::new()),
-            ["store"] => self.settle(Ok(()), &mut said),
-            ["late"] => self.settle(Err(ErrorCode::RequestTimedOut), &mut said),
+            ["store"] => self.settle(Ok(()), &mut text),
+            ["late"] => self.settle(Err(ErrorCode::RequestTimedOut), &mut text),
             ["written", id, ..] => {
                 let refused = words[2..].iter().map(|word| refused(word)).collect();
                 let producer = self.shard.get(id).expect("a known id").value.producer();
                 let result = self.shard.markers_written(id, producer, refused, self.now());
-                self.carry_out(result, &mut said);
+                self.carry_out(result, &mut text);
             }
-            _ => self.ask(&words, &mut said),
+            _ => self.ask(&words, &mut text),
         }
-        said
+        text
     }
 
     /// The state of each transactional id, after a check that the log gives the same state.
@@ -96,15 +96,15 @@ impl Transactions {
     }
 
     /// Sends a request, and repeats it with a new producer id if it needs one.
-    fn ask(&mut self, words: &[&str], said: &mut Vec<String>) {
+    fn ask(&mut self, words: &[&str], text: &mut Vec<String>) {
         let result = self.decide(words, None);
         let needs_id = TransactionAfter::Respond(RequestId(0), TransactionResponse::NeedsProducerId);
         if !result.after.contains(&needs_id) {
-            return self.carry_out(result, said);
+            return self.carry_out(result, text);
         }
         self.next_id += 1;
         let result = self.decide(words, Some(self.next_id - 1));
-        self.carry_out(result, said);
+        self.carry_out(result, text);
     }
 
     fn decide(&mut self, words: &[&str], new_id: Option<i64>) -> TransactionResult {
@@ -145,11 +145,11 @@ impl Transactions {
         Now { mono: Mono(1).plus_ms(self.now_s * 1_000), wall_ms: self.now_s * 1_000 }
     }
 
-    fn restart(&mut self, said: &mut Vec<String>) {
+    fn restart(&mut self, text: &mut Vec<String>) {
         self.held.iter_mut().for_each(Vec::clear);
         self.shard = self.read_log();
         let result = self.shard.loaded(&self.settings, self.now());
-        self.carry_out(result, said);
+        self.carry_out(result, text);
     }
 
     fn read_log(&self) -> TransactionShard {
@@ -166,52 +166,52 @@ impl Transactions {
         shard
     }
 
-    fn pass_time(&mut self, seconds: i64, said: &mut Vec<String>) {
+    fn pass_time(&mut self, seconds: i64, text: &mut Vec<String>) {
         for _ in 0..seconds {
             self.now_s += 1;
             while let Some(result) = self.shard.advance(&self.settings, self.now()) {
                 if !result.is_empty() {
-                    said.push(format!("at {} s", self.now_s));
+                    text.push(format!("at {} s", self.now_s));
                 }
-                self.carry_out(result, said);
+                self.carry_out(result, text);
             }
         }
     }
 
-    fn carry_out(&mut self, result: TransactionResult, said: &mut Vec<String>) {
+    fn carry_out(&mut self, result: TransactionResult, text: &mut Vec<String>) {
         if !result.records.is_empty()
             && let Some(error) = self.refused.take()
         {
-            return self.follow(result.after, Err(error), said);
+            return self.follow(result.after, Err(error), text);
         }
         assert!(result.records.is_empty() || result.is_replayed, "only records change the state");
         for record in result.records {
-            said.push(shown(&record));
+            text.push(shown(&record));
             self.log.push(record.clone());
             self.shard.replay(self.log.len() as i64 - 1, None, record, self.now().wall_ms);
         }
-        said.extend(result.tasks.iter().map(task));
-        said.extend(result.responses.iter().map(|(_, response)| answer(response)));
+        text.extend(result.tasks.iter().map(task));
+        text.extend(result.responses.iter().map(|(_, response)| answer(response)));
         match &mut self.held {
             Some(held) => held.extend(result.after),
-            None => self.follow(result.after, Ok(()), said),
+            None => self.follow(result.after, Ok(()), text),
         }
     }
 
-    fn settle(&mut self, outcome: Result<(), ErrorCode>, said: &mut Vec<String>) {
+    fn settle(&mut self, outcome: Result<(), ErrorCode>, text: &mut Vec<String>) {
         let held = self.held.take().expect("the log holds nothing back");
-        self.follow(held, outcome, said);
+        self.follow(held, outcome, text);
     }
 
     fn follow(
         &mut self,
         after: Vec<TransactionAfter>,
         outcome: Result<(), ErrorCode>,
-        said: &mut Vec<String>,
+        text: &mut Vec<String>,
     ) {
         for after in after {
             let result = self.shard.after(after, outcome, &self.settings, self.now());
-            self.carry_out(result, said);
+            self.carry_out(result, text);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Bytes that rot, one file after the other: a directory in good order and one after a kill, every kind of file in
 //! them, every kind of damage.
 //!
-//! What can be rebuilt is rebuilt: the answers are those of the undamaged directory. The rest is refused with the
+//! What can be rebuilt is rebuilt: the responses are those of the undamaged directory. The rest is refused with the
 //! file's name. No batch is given out that is not what was appended, and nothing unreadable is deleted: its bytes are
 //! still somewhere in the directory, except behind the recovery point after a crash, where the log ends at the first bad
 //! batch.
@@ -18,7 +18,7 @@ use klamm_log::disk::sim::{Damage, SimDisk};
 use klamm_log::{Checkpoint, Log, LogDir, LogFault, ReadError};
 use klamm_records::BatchHeader;
 
-use crate::crash::checks::{AllAnswers, all_answers};
+use crate::crash::checks::{AllResponses, all_responses};
 use crate::crash::explorer::{Effort, Explorer};
 use crate::crash::house::House;
 use crate::crash::memory::Memory;
@@ -84,7 +84,7 @@ struct Subject {
     clean: bool,
     files: BTreeMap<Kind, Vec<PathBuf>>,
     /// What it answers undamaged.
-    answers: AllAnswers,
+    answers: AllResponses,
     /// By the names of directories.
     recovery_points: BTreeMap<String, i64>,
 }
@@ -102,7 +102,7 @@ impl Subject {
                 files.entry(kind).or_default().push(path);
             }
         }
-        let answers = all_answers(&House::start(&disk.fork(), &memory).expect("undamaged it opens"));
+        let answers = all_responses(&House::start(&disk.fork(), &memory).expect("undamaged it opens"));
         let dir = LogDir::open(Arc::new(disk.fork()), DIR).expect("it was opened before");
         let points = dir.read_checkpoint(Checkpoint::RecoveryPoint).expect("undamaged it is read");
         let recovery_points = points.into_iter().map(|(name, point)| (name.to_string(), point)).collect();
@@ -113,7 +113,7 @@ impl Subject {
 /// What came of a case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Outcome {
-    /// All answers are those of the undamaged directory.
+    /// All responses are those of the undamaged directory.
     Repaired,
     /// The directory or the partition is not opened, and the file is named.
     Refused,
@@ -175,7 +175,7 @@ impl Case<'_> {
             return Outcome::Partly;
         }
         let expected = &self.subject.answers;
-        if all_answers(house) == *expected {
+        if all_responses(house) == *expected {
             return Outcome::Repaired;
         }
         let is_shorter = |name: &klamm_base::TopicPartition, log: &Log| {

@@ -83,7 +83,7 @@ fn mixed_codecs_are_read_as_kafka_reads_them() {
         assert_eq!(recovery.truncated, None);
         assert_eq!(log.ends().written.offset, 200);
         assert_eq!(log.segment_base_offsets().collect::<Vec<_>>(), [0, 40, 80, 120, 160]);
-        let answers = [
+        let responses = [
             (1700000000000, Some(0)),
             (1700000000033, Some(5)),
             (1700000000049, Some(7)),
@@ -95,7 +95,7 @@ fn mixed_codecs_are_read_as_kafka_reads_them() {
             (1700000008040, Some(166)),
             (1700000008050, None),
         ];
-        for (timestamp, offset) in answers {
+        for (timestamp, offset) in responses {
             assert_eq!(offset_at(&log, timestamp), offset, "at {timestamp}");
         }
         assert_eq!(log.view().max_timestamp().unwrap().map(|found| found.offset), Some(167));

@@ -1,4 +1,4 @@
-//! Indexes are accelerators: present, absent, or wrong, the answers are the same (invariant 19).
+//! Indexes are accelerators: present, absent, or wrong, the responses are the same (invariant 19).
 
 use klamm_log::disk::OpenMode;
 use klamm_log::{Disk, LogConfig, LogView, OpenLog, ReadError};
@@ -28,17 +28,22 @@ fn written(shapes: &[Shape], config: &LogConfig) -> Subject {
 
 /// Everything a reader can ask.
 fn answers(view: &LogView) -> Result<Vec<String>, ReadError> {
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     for offset in view.log_start()..view.written().offset {
         let read = view.read(offset, 100, view.written(), true)?;
         let bytes = bytes_of(&read);
-        answers.push(format!("{:?} {} {:08x}", read.start, bytes.len(), klamm_records::crc::crc32c(&bytes)));
+        responses.push(format!(
+            "{:?} {} {:08x}",
+            read.start,
+            bytes.len(),
+            klamm_records::crc::crc32c(&bytes)
+        ));
     }
     for timestamp in (0..2010).step_by(67) {
-        answers.push(format!("{:?}", view.offset_for_timestamp(NOW_MS + timestamp)?));
+        responses.push(format!("{:?}", view.offset_for_timestamp(NOW_MS + timestamp)?));
     }
-    answers.push(format!("{:?}", view.max_timestamp()?));
-    Ok(answers)
+    responses.push(format!("{:?}", view.max_timestamp()?));
+    Ok(responses)
 }
 
 proptest! {

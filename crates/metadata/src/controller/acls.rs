@@ -13,7 +13,9 @@ use klamm_wire::create_acls::{AclCreation, AclCreationResult};
 use klamm_wire::delete_acls::{DeleteAclsFilter, DeleteAclsFilterResult, DeleteAclsMatchingAcl};
 use klamm_wire::{CreateAclsRequest, CreateAclsResponse, DeleteAclsRequest, DeleteAclsResponse};
 
-use super::decision::{ApiError, Decision, MAX_RECORDS_PER_BATCH, Room, check_fits_one_batch, too_large};
+use super::decision::{
+    ApiError, Decision, MAX_RECORDS_PER_BATCH, ResponseBudget, check_fits_one_batch, too_large,
+};
 use super::view::View;
 use crate::MetadataVersion;
 use crate::record::VersionedRecord;
@@ -130,7 +132,7 @@ pub(super) fn delete(
     request: &DeleteAclsRequest,
 ) -> Result<Decision<DeleteAclsResponse>, ApiError> {
     let (mut ids, mut filter_results) = (BTreeSet::new(), Vec::new());
-    let mut room = Room::new(view.settings.limits.response);
+    let mut budget = ResponseBudget::new(view.settings.limits.response);
     for filter in &request.filters {
         let mut result =
             DeleteAclsFilterResult { error_code: 0, error_message: None, matching_acls: Vec::new() };
@@ -146,7 +148,8 @@ pub(super) fn delete(
                         )));
                     }
                     // Each filter may repeat the ACLs of the others.
-                    if !room.take(MATCH_BYTES + acl.pattern.name.len() + acl.principal.len() + acl.host.len())
+                    if !budget
+                        .take(MATCH_BYTES + acl.pattern.name.len() + acl.principal.len() + acl.host.len())
                     {
                         return Err(too_large());
                     }

@@ -13,7 +13,7 @@ use klamm_wire::{CreateTopicsRequest, CreateTopicsResponse};
 
 use super::assignment::{self, NewPartitions};
 use super::configs;
-use super::decision::{ApiError, Decision, Room, check_fits_one_batch};
+use super::decision::{ApiError, Decision, ResponseBudget, check_fits_one_batch};
 use super::rights::TopicRights;
 use super::view::View;
 use crate::placement::PlacementSpec;
@@ -48,10 +48,10 @@ pub(super) fn decide(
     let mut response = CreateTopicsResponse::default();
     let mut records = Vec::new();
     let mut partitions = 0;
-    // The rest of the answer is for names and messages.
-    let mut room = Room::new(view.settings.limits.response / 4 * 3);
+    // The rest of the response is for names and messages.
+    let mut budget = ResponseBudget::new(view.settings.limits.response / 4 * 3);
     for topic in topics {
-        let created = create(view, rights, topic, &mut room, rng).and_then(|new| {
+        let created = create(view, rights, topic, &mut budget, rng).and_then(|new| {
             check_cluster_size(view, partitions + new.partitions)?;
             rights.check_quota(new.partitions)?;
             Ok(new)
@@ -77,7 +77,7 @@ fn create(
     view: &View<'_>,
     rights: &TopicRights<'_>,
     topic: &CreatableTopic,
-    room: &mut Room,
+    budget: &mut ResponseBudget,
     rng: &mut dyn Rng,
 ) -> Result<NewTopic, ApiError> {
     check_name(view, &topic.name)?;
@@ -93,12 +93,12 @@ fn create(
     };
     if !(rights.may_describe_configs)(&topic.name) {
         result.topic_config_error_code = ErrorCode::TopicAuthorizationFailed.code();
-    } else if room.is_full() {
+    } else if budget.is_full() {
         // The broker's settings are repeated in the response for each topic, and may be long.
         result.topic_config_error_code = ErrorCode::PolicyViolation.code();
     } else {
         describe(view, &configs, &partitions, &mut result);
-        room.take(size_of_configs(&result));
+        budget.take(size_of_configs(&result));
     }
     let mut records = vec![VersionedRecord::new(TopicRecord { name: topic.name.clone(), topic_id }, 0)];
     records.extend(config_records);

@@ -8,7 +8,7 @@ use crate::record::VersionedRecord;
 /// Most records one request may lead to, and most records in one batch.
 pub const MAX_RECORDS_PER_BATCH: usize = 10_000;
 
-/// Longest text of a record or an answer, in bytes. What requests bring is never longer, but what is made of it may be.
+/// Longest text of a record or a response, in bytes. What requests bring is never longer, but what is made of it may be.
 pub(super) const MAX_TEXT_BYTES: usize = i16::MAX as usize;
 
 /// What a record needs in a batch besides its value, at most.
@@ -20,12 +20,12 @@ pub(super) fn check_fits_one_batch(records: &[VersionedRecord]) -> Result<(), Ap
     if records.len() > MAX_RECORDS_PER_BATCH || bytes > MAX_BATCH_BYTES { Err(too_large()) } else { Ok(()) }
 }
 
-/// The answer to a request that would need more than one batch.
+/// The response to a request that would need more than one batch.
 pub(super) fn too_large() -> ApiError {
     ApiError::new(ErrorCode::PolicyViolation, "Unable to perform excessively large batch operation.")
 }
 
-/// An answer of "no" with the text the client gets.
+/// A response of "no" with the text the client gets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiError {
     pub error: ErrorCode,
@@ -34,7 +34,7 @@ pub struct ApiError {
 }
 
 impl ApiError {
-    /// A message that no answer could hold, as it may be when it cites the request, is cut.
+    /// A message that no response could hold, as it may be when it cites the request, is cut.
     pub fn new(error: ErrorCode, message: impl Into<String>) -> ApiError {
         let mut message = message.into();
         message.truncate(message.floor_char_boundary(MAX_TEXT_BYTES));
@@ -46,19 +46,19 @@ impl ApiError {
     }
 }
 
-/// What an answer may still grow by. For answers that can be much larger than their request: what does not fit is
+/// What a response may still grow by. For responses that can be much larger than their request: what does not fit is
 /// refused instead of being built.
 #[derive(Debug)]
-pub struct Room {
+pub struct ResponseBudget {
     left: usize,
 }
 
-impl Room {
-    pub fn new(bytes: usize) -> Room {
-        Room { left: bytes }
+impl ResponseBudget {
+    pub fn new(bytes: usize) -> ResponseBudget {
+        ResponseBudget { left: bytes }
     }
 
-    /// Takes the room for a part of the answer that is there already; false when that was more than there was, and
+    /// Takes the room for a part of the response that is there already; false when that was more than there was, and
     /// from then on.
     pub fn take(&mut self, bytes: usize) -> bool {
         self.left = self.left.saturating_sub(bytes);

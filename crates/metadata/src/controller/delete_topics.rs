@@ -23,10 +23,10 @@ struct Named {
     duplicate_ids: BTreeSet<Uuid>,
 }
 
-/// The answer being put together.
-struct Answers(Vec<DeletableTopicResult>);
+/// The response being put together.
+struct Responses(Vec<DeletableTopicResult>);
 
-impl Answers {
+impl Responses {
     fn push(&mut self, name: Option<&str>, topic_id: Uuid, error: ApiError) {
         self.0.push(DeletableTopicResult {
             name: name.map(str::to_owned),
@@ -56,7 +56,7 @@ pub(super) fn decide(
             _ => ApiError::bare(ErrorCode::TopicDeletionDisabled),
         });
     }
-    let mut answers = Answers(Vec::new());
+    let mut answers = Responses(Vec::new());
     let named = named(request, &mut answers);
     let mut doomed = by_id(committed, rights, &named, &mut answers);
     by_name(committed, rights, &named, &mut doomed, &mut answers);
@@ -89,26 +89,28 @@ fn denied() -> ApiError {
     ApiError::new(ErrorCode::TopicAuthorizationFailed, "Not allowed for this topic.")
 }
 
-fn named(request: &DeleteTopicsRequest, answers: &mut Answers) -> Named {
+fn named(request: &DeleteTopicsRequest, responses: &mut Responses) -> Named {
     let mut names = Vec::new();
     let mut ids = Vec::new();
     for topic in &request.topics {
         match (&topic.name, topic.topic_id) {
             (None, Uuid::ZERO) => {
-                answers.invalid(None, Uuid::ZERO, "Neither topic name nor id were specified.");
+                responses.invalid(None, Uuid::ZERO, "Neither topic name nor id were specified.");
             }
             (None, id) => ids.push(id),
             (Some(name), Uuid::ZERO) => names.push(name.clone()),
             (Some(name), id) => {
-                answers.invalid(Some(name), id, "You may not specify both topic name and topic id.");
+                responses.invalid(Some(name), id, "You may not specify both topic name and topic id.");
             }
         }
     }
     names.extend(request.topic_names.iter().cloned());
     let (names, duplicate_names) = once_and_more(names);
     let (ids, duplicate_ids) = once_and_more(ids);
-    duplicate_names.iter().for_each(|name| answers.invalid(Some(name), Uuid::ZERO, "Duplicate topic name."));
-    duplicate_ids.iter().for_each(|&id| answers.invalid(None, id, "Duplicate topic id."));
+    duplicate_names
+        .iter()
+        .for_each(|name| responses.invalid(Some(name), Uuid::ZERO, "Duplicate topic name."));
+    duplicate_ids.iter().for_each(|&id| responses.invalid(None, id, "Duplicate topic id."));
     Named { names, ids, duplicate_ids }
 }
 
@@ -124,15 +126,15 @@ fn by_id(
     committed: &TopicsImage,
     rights: &TopicRights<'_>,
     named: &Named,
-    answers: &mut Answers,
+    responses: &mut Responses,
 ) -> BTreeMap<Uuid, Arc<str>> {
     let mut doomed = BTreeMap::new();
     for &id in &named.ids {
         match committed.name(id) {
-            None => answers.push(None, id, unknown_id()),
+            None => responses.push(None, id, unknown_id()),
             Some(name) if !(rights.may_change)(name) => {
                 let shown = (rights.may_describe)(name).then_some(&**name);
-                answers.push(shown, id, denied());
+                responses.push(shown, id, denied());
             }
             Some(name) => {
                 doomed.insert(id, name.clone());
@@ -147,27 +149,31 @@ fn by_name(
     rights: &TopicRights<'_>,
     named: &Named,
     doomed: &mut BTreeMap<Uuid, Arc<str>>,
-    answers: &mut Answers,
+    responses: &mut Responses,
 ) {
     let mut supplied_twice = named.duplicate_ids.clone();
     for name in &named.names {
         if !(rights.may_describe)(name) {
-            answers.push(Some(name), Uuid::ZERO, denied());
+            responses.push(Some(name), Uuid::ZERO, denied());
             continue;
         }
         let Some(topic) = committed.by_name(name) else {
             let message = "There is no topic with this name.";
-            answers.push(Some(name), Uuid::ZERO, ApiError::new(ErrorCode::UnknownTopicOrPartition, message));
+            responses.push(
+                Some(name),
+                Uuid::ZERO,
+                ApiError::new(ErrorCode::UnknownTopicOrPartition, message),
+            );
             continue;
         };
         if !(rights.may_change)(name) {
-            answers.push(Some(name), Uuid::ZERO, denied());
+            responses.push(Some(name), Uuid::ZERO, denied());
         } else if supplied_twice.contains(&topic.id) || doomed.insert(topic.id, topic.name.clone()).is_some()
         {
             supplied_twice.insert(topic.id);
             doomed.remove(&topic.id);
             let message = "The provided topic name maps to an ID that was already supplied.";
-            answers.invalid(Some(name), topic.id, message);
+            responses.invalid(Some(name), topic.id, message);
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::record::VersionedRecord;
 use crate::topic_name::cited;
 
 impl Controller {
-    /// ElectLeaders. `Err` is the answer for all partitions of the request.
+    /// ElectLeaders. `Err` is the response for all partitions of the request.
     pub fn elect_leaders(
         &self,
         request: &ElectLeadersRequest,

@@ -60,7 +60,7 @@ use klamm_config::Settings;
 
 pub use acls::read_filter as read_acl_filter;
 pub use activation::ActivationFault;
-pub use decision::{ApiError, Decision, MAX_RECORDS_PER_BATCH, Room};
+pub use decision::{ApiError, Decision, MAX_RECORDS_PER_BATCH, ResponseBudget};
 pub use elections_outside_isr::{ElectionsOutsideIsr, UncleanElection};
 pub use features::{FeaturesUpdated, update_failed};
 pub use producer_ids::BLOCK_SIZE as PRODUCER_ID_BLOCK_SIZE;

@@ -31,7 +31,7 @@ use crate::record::VersionedRecord;
 use crate::topic_name::cited;
 
 impl Controller {
-    /// AlterPartitionReassignments. `Err` is the answer for all partitions of the request.
+    /// AlterPartitionReassignments. `Err` is the response for all partitions of the request.
     pub fn alter_partition_reassignments(
         &self,
         request: &AlterPartitionReassignmentsRequest,

@@ -25,7 +25,7 @@ use super::{
 };
 
 impl Controller {
-    /// CreateTopics. `Err` is the answer for all topics of the request.
+    /// CreateTopics. `Err` is the response for all topics of the request.
     pub fn create_topics(
         &self,
         rights: &TopicRights<'_>,
@@ -35,7 +35,7 @@ impl Controller {
         create_topics::decide(&self.view(), rights, request, rng)
     }
 
-    /// DeleteTopics in `version`. `Err` is the answer for all topics of the request.
+    /// DeleteTopics in `version`. `Err` is the response for all topics of the request.
     pub fn delete_topics(
         &self,
         rights: &TopicRights<'_>,
@@ -115,7 +115,7 @@ impl Controller {
         alter_partition::decide(&self.view(), request)
     }
 
-    /// AlterClientQuotas. `Err` is the answer for all entities of the request.
+    /// AlterClientQuotas. `Err` is the response for all entities of the request.
     pub fn alter_client_quotas(
         &self,
         request: &AlterClientQuotasRequest,
@@ -123,7 +123,7 @@ impl Controller {
         client_quotas::decide(&self.view(), request)
     }
 
-    /// AlterUserScramCredentials. `Err` is the answer for all users of the request.
+    /// AlterUserScramCredentials. `Err` is the response for all users of the request.
     pub fn alter_user_scram_credentials(
         &self,
         request: &AlterUserScramCredentialsRequest,
@@ -131,7 +131,7 @@ impl Controller {
         scram::decide(&self.view(), request)
     }
 
-    /// CreateAcls. `Err` is the answer for all ACLs of the request.
+    /// CreateAcls. `Err` is the response for all ACLs of the request.
     pub fn create_acls(
         &self,
         request: &CreateAclsRequest,
@@ -140,12 +140,12 @@ impl Controller {
         acls::create(&self.view(), request, rng)
     }
 
-    /// DeleteAcls. `Err` is the answer for all filters of the request.
+    /// DeleteAcls. `Err` is the response for all filters of the request.
     pub fn delete_acls(&self, request: &DeleteAclsRequest) -> Result<Decision<DeleteAclsResponse>, ApiError> {
         acls::delete(&self.view(), request)
     }
 
-    /// CreatePartitions. `Err` is the answer for all topics of the request.
+    /// CreatePartitions. `Err` is the response for all topics of the request.
     pub fn create_partitions(
         &self,
         rights: &TopicRights<'_>,

@@ -144,7 +144,7 @@ impl Cluster {
         self.apply(first).1
     }
 
-    /// Appends, replays and commits; returns the answer and the records as lines.
+    /// Appends, replays and commits; returns the response and the records as lines.
     pub fn apply<R>(&mut self, decision: Decision<R>) -> (R, Vec<String>) {
         self.append_only(&decision);
         self.commit();

@@ -55,7 +55,7 @@ fn resource(kind: i8, name: &str, ops: &[Op<'_>]) -> incremental_alter_configs::
     }
 }
 
-/// Code and message of each answer, and the records as `name=value`.
+/// Code and message of each response, and the records as `name=value`.
 type Outcome = (Vec<(i16, Option<String>)>, Vec<String>);
 
 fn alter(cluster: &mut Cluster, resources: Vec<incremental_alter_configs::AlterConfigsResource>) -> Outcome {
@@ -72,16 +72,16 @@ fn alter_one(cluster: &mut Cluster, kind: i8, name: &str, ops: &[Op<'_>]) -> Out
 
 /// What one resource's change led to, if it was taken.
 fn taken(cluster: &mut Cluster, kind: i8, name: &str, ops: &[Op<'_>]) -> Vec<String> {
-    let (answers, records) = alter_one(cluster, kind, name, ops);
-    assert_eq!(answers, [(0, None)], "{ops:?}");
+    let (responses, records) = alter_one(cluster, kind, name, ops);
+    assert_eq!(responses, [(0, None)], "{ops:?}");
     records
 }
 
 /// The message of a refusal, which leaves no record.
 fn refused(cluster: &mut Cluster, kind: i8, name: &str, ops: &[Op<'_>]) -> (ErrorCode, String) {
-    let (answers, records) = alter_one(cluster, kind, name, ops);
+    let (responses, records) = alter_one(cluster, kind, name, ops);
     assert_eq!(records, [""; 0], "{ops:?}");
-    let (code, message) = answers.into_iter().next().expect("one answer");
+    let (code, message) = responses.into_iter().next().expect("one answer");
     (ErrorCode::from_code(code), message.expect("a message"))
 }
 
@@ -146,7 +146,7 @@ fn a_new_minimum_in_sync_makes_eligibility_worthless() {
 #[test]
 fn a_resource_is_changed_as_a_whole_or_not_at_all() {
     let mut cluster = with_topic();
-    let (answers, records) = alter(
+    let (responses, records) = alter(
         &mut cluster,
         vec![
             resource(TOPIC, "t", &[("flush.ms", SET, Some("1")), ("retention.ms", SET, Some("x"))]),
@@ -157,7 +157,7 @@ fn a_resource_is_changed_as_a_whole_or_not_at_all() {
             resource(BROKER, "7", &[("log.flush.interval.ms", SET, Some("1"))]),
         ],
     );
-    let codes: Vec<ErrorCode> = answers.iter().map(|(code, _)| ErrorCode::from_code(*code)).collect();
+    let codes: Vec<ErrorCode> = responses.iter().map(|(code, _)| ErrorCode::from_code(*code)).collect();
     assert_eq!(
         codes,
         [
@@ -177,8 +177,8 @@ fn a_resource_is_changed_as_a_whole_or_not_at_all() {
 fn two_of_one_name_are_one_too_many() {
     let mut cluster = with_topic();
     let one = || resource(TOPIC, "t", &[("flush.ms", SET, Some("1"))]);
-    let (answers, records) = alter(&mut cluster, vec![one(), one(), one()]);
-    assert_eq!(answers, [(ErrorCode::InvalidRequest.code(), Some("Duplicate resource.".to_owned()))]);
+    let (responses, records) = alter(&mut cluster, vec![one(), one(), one()]);
+    assert_eq!(responses, [(ErrorCode::InvalidRequest.code(), Some("Duplicate resource.".to_owned()))]);
     assert_eq!(records, [""; 0]);
 }
 
@@ -227,9 +227,9 @@ fn throttles_of_all_topics_are_deleted_at_once_however_many_there_are() {
     let ops = throttles.map(|name| (name, DELETE, None));
     let mut resources: Vec<_> = names.iter().map(|name| resource(TOPIC, name, &ops)).collect();
     resources.push(resource(TOPIC, "t", &ops));
-    let (answers, records) = alter(&mut cluster, resources.clone());
-    assert_eq!((answers.len(), records.len()), (10_001, 0));
-    assert!(answers.iter().all(|answer| *answer == (0, None)));
+    let (responses, records) = alter(&mut cluster, resources.clone());
+    assert_eq!((responses.len(), records.len()), (10_001, 0));
+    assert!(responses.iter().all(|response| *response == (0, None)));
     resources.push(resource(GROUP, "g", &[]));
     let request = IncrementalAlterConfigsRequest { resources, validate_only: false };
     let refused = cluster.controller.incremental_alter_configs(&request, true).expect_err("too much");
@@ -275,15 +275,16 @@ fn groups_and_subscriptions_with_settings_are_few_but_those_that_are_there_go_on
     let policy = ErrorCode::PolicyViolation.code();
     let metrics = resource(METRICS, "m", &[("interval.ms", SET, Some("1000"))]);
     assert_eq!(codes(alter(&mut cluster, vec![group("a"), metrics])), [0, 0]);
-    let answers = codes(alter(&mut cluster, vec![group("b"), group("c")]));
-    assert_eq!(answers.iter().filter(|code| **code == 0).count(), 1, "{answers:?}: one of two has room");
-    assert!(answers.contains(&policy));
+    let responses = codes(alter(&mut cluster, vec![group("b"), group("c")]));
+    assert_eq!(responses.iter().filter(|code| **code == 0).count(), 1, "{responses:?}: one of two has room");
+    assert!(responses.contains(&policy));
     let (error, message) =
         refused(&mut cluster, GROUP, "d", &[("consumer.heartbeat.interval.ms", SET, Some("6000"))]);
     assert_eq!(error, ErrorCode::PolicyViolation);
     assert!(message.contains("klamm.max.config.resources"), "{message}");
-    let (answers, _) = replace(&mut cluster, GROUP, "d", &[("consumer.heartbeat.interval.ms", Some("6000"))]);
-    assert_eq!(answers[0].0, policy);
+    let (responses, _) =
+        replace(&mut cluster, GROUP, "d", &[("consumer.heartbeat.interval.ms", Some("6000"))]);
+    assert_eq!(responses[0].0, policy);
     taken(&mut cluster, GROUP, "a", &[("consumer.heartbeat.interval.ms", SET, Some("7000"))]);
     taken(&mut cluster, BROKER, "", &[("log.retention.ms", SET, Some("1000"))]);
     taken(&mut cluster, GROUP, "a", &[("consumer.heartbeat.interval.ms", DELETE, None)]);
@@ -366,14 +367,14 @@ fn replace(cluster: &mut Cluster, kind: i8, name: &str, configs: &[(&str, Option
 fn replacing_drops_what_is_not_mentioned() {
     let mut cluster = with_topic();
     taken(&mut cluster, TOPIC, "t", &[("flush.ms", SET, Some("1")), ("retention.ms", SET, Some("2"))]);
-    let (answers, records) =
+    let (responses, records) =
         replace(&mut cluster, TOPIC, "t", &[("retention.ms", Some("2")), ("segment.ms", Some("3"))]);
-    assert_eq!(answers, [(0, None)]);
+    assert_eq!(responses, [(0, None)]);
     assert_eq!(records, ["segment.ms=3", "flush.ms=-"]);
-    let (answers, records) = replace(&mut cluster, BROKER, "", &[]);
+    let (responses, records) = replace(&mut cluster, BROKER, "", &[]);
     assert_eq!(records, [""; 0]);
     let removed = "Cluster-level min.insync.replicas cannot be removed while ELR is enabled.";
-    assert_eq!(answers, [(ErrorCode::InvalidConfig.code(), Some(removed.to_owned()))]);
+    assert_eq!(responses, [(ErrorCode::InvalidConfig.code(), Some(removed.to_owned()))]);
 }
 
 #[test]
@@ -387,8 +388,8 @@ fn settings_of_another_version_are_kept_and_block_no_change() {
     };
     cluster.apply(Decision::atomic(vec![VersionedRecord::new(foreign, 0)], ()));
     taken(&mut cluster, TOPIC, "t", &[("flush.ms", SET, Some("1"))]);
-    let (answers, records) = replace(&mut cluster, TOPIC, "t", &[]);
-    assert_eq!((answers, records), (vec![(0, None)], vec!["flush.ms=-".to_owned()]));
+    let (responses, records) = replace(&mut cluster, TOPIC, "t", &[]);
+    assert_eq!((responses, records), (vec![(0, None)], vec!["flush.ms=-".to_owned()]));
     assert_eq!(cluster.image().configs.topic("t")["from.the.future"], "1");
 }
 
@@ -420,8 +421,8 @@ proptest! {
         let mut expected: BTreeMap<String, String> = BTreeMap::new();
         for ops in &requests {
             let ops: Vec<Op<'_>> = ops.iter().map(|(name, op, value)| (name.as_str(), *op, value.as_deref())).collect();
-            let (answers, records) = alter_one(&mut cluster, TOPIC, "t", &ops);
-            let is_taken = answers[0].0 == 0;
+            let (responses, records) = alter_one(&mut cluster, TOPIC, "t", &ops);
+            let is_taken = responses[0].0 == 0;
             prop_assert!(is_taken || records.is_empty());
             for record in records {
                 let (name, value) = record.split_once('=').expect("name and value");

@@ -51,7 +51,7 @@ fn send_with(
     cluster.apply(decision)
 }
 
-/// The answer for the only topic of a request that changes nothing.
+/// The response for the only topic of a request that changes nothing.
 fn refused(cluster: &mut Cluster, topic: CreatableTopic) -> (ErrorCode, String) {
     let (response, lines) = send(cluster, &request(vec![topic]));
     assert_eq!(lines, [""; 0]);

@@ -32,15 +32,15 @@ const NO_NAME: &str = "There is no topic with this name.";
 const NO_ID: &str = "There is no topic with this id.";
 const DENIED: &str = "Not allowed for this topic.";
 
-/// Name, code and message of one topic's answer.
-type Answer = (Option<String>, ErrorCode, Option<String>);
+/// Name, code and message of one topic's response.
+type Response = (Option<String>, ErrorCode, Option<String>);
 
 /// Answers sorted by name and code, and the records.
 fn send(
     cluster: &mut Cluster,
     rights: &TopicRights<'_>,
     request: &DeleteTopicsRequest,
-) -> (Vec<Answer>, Vec<String>) {
+) -> (Vec<Response>, Vec<String>) {
     let decision = cluster.controller.delete_topics(rights, request, 6, &mut cluster.rng).expect("accepted");
     let names = cluster.lines(&decision.records);
     let (response, _) = cluster.apply(decision);
@@ -52,7 +52,7 @@ fn send(
     (answers, names)
 }
 
-fn answer(name: Option<&str>, code: ErrorCode, message: &str) -> Answer {
+fn answer(name: Option<&str>, code: ErrorCode, message: &str) -> Response {
     (name.map(str::to_owned), code, (!message.is_empty()).then(|| message.to_owned()))
 }
 
@@ -64,8 +64,8 @@ fn by_name_and_by_id() {
         topics: vec![state(Some("a"), Uuid::ZERO), state(None, id)],
         ..Default::default()
     };
-    let (answers, mut lines) = send(&mut cluster, &TopicRights::ALL, &request);
-    assert_eq!(answers, [answer(Some("a"), ErrorCode::None, ""), answer(Some("b"), ErrorCode::None, "")]);
+    let (responses, mut lines) = send(&mut cluster, &TopicRights::ALL, &request);
+    assert_eq!(responses, [answer(Some("a"), ErrorCode::None, ""), answer(Some("b"), ErrorCode::None, "")]);
     lines.sort();
     assert_eq!(lines, [r#"RemoveTopic v0 {"topicId":"<a>"}"#, r#"RemoveTopic v0 {"topicId":"<b>"}"#]);
     let left: Vec<_> = cluster.image().topics.iter().map(|topic| topic.name.to_string()).collect();
@@ -77,9 +77,9 @@ fn old_requests_name_topics_in_a_list() {
     let mut cluster = with_topics(&[], &["a"]);
     let request =
         DeleteTopicsRequest { topic_names: vec!["a".to_owned(), "nope".to_owned()], ..Default::default() };
-    let (answers, lines) = send(&mut cluster, &TopicRights::ALL, &request);
+    let (responses, lines) = send(&mut cluster, &TopicRights::ALL, &request);
     assert_eq!(
-        answers,
+        responses,
         [
             answer(Some("a"), ErrorCode::None, ""),
             answer(Some("nope"), ErrorCode::UnknownTopicOrPartition, NO_NAME)
@@ -128,10 +128,10 @@ fn what_makes_no_sense_is_refused_one_by_one() {
         ],
         ..Default::default()
     };
-    let (answers, lines) = send(&mut cluster, &TopicRights::ALL, &request);
+    let (responses, lines) = send(&mut cluster, &TopicRights::ALL, &request);
     let invalid = ErrorCode::InvalidRequest;
     assert_eq!(
-        answers,
+        responses,
         [
             answer(None, invalid, "Duplicate topic id."),
             answer(None, invalid, "Neither topic name nor id were specified."),
@@ -151,9 +151,9 @@ fn a_name_and_its_own_id_are_one_topic_too_many() {
         topics: vec![state(Some("a"), Uuid::ZERO), state(None, id)],
         ..Default::default()
     };
-    let (answers, lines) = send(&mut cluster, &TopicRights::ALL, &request);
+    let (responses, lines) = send(&mut cluster, &TopicRights::ALL, &request);
     let message = "The provided topic name maps to an ID that was already supplied.";
-    assert_eq!(answers, [answer(Some("a"), ErrorCode::InvalidRequest, message)]);
+    assert_eq!(responses, [answer(Some("a"), ErrorCode::InvalidRequest, message)]);
     assert_eq!(lines, [""; 0]);
 }
 
@@ -171,14 +171,14 @@ fn rights_hide_names_behind_ids() {
         topics: vec![state(None, id(&cluster, "hidden")), state(None, id(&cluster, "seen"))],
         ..Default::default()
     };
-    let (answers, _) = send(&mut cluster, &rights, &request);
-    assert_eq!(answers, [answer(None, denied, DENIED), answer(Some("seen"), denied, DENIED)]);
+    let (responses, _) = send(&mut cluster, &rights, &request);
+    assert_eq!(responses, [answer(None, denied, DENIED), answer(Some("seen"), denied, DENIED)]);
 
     let names = ["hidden", "seen", "mine", "nope"].map(|name| state(Some(name), Uuid::ZERO));
     let request = DeleteTopicsRequest { topics: names.to_vec(), ..Default::default() };
-    let (answers, lines) = send(&mut cluster, &rights, &request);
+    let (responses, lines) = send(&mut cluster, &rights, &request);
     assert_eq!(
-        answers,
+        responses,
         [
             answer(Some("hidden"), denied, DENIED),
             answer(Some("mine"), ErrorCode::None, ""),

@@ -12,7 +12,7 @@ use super::usage::{Usage, throttle_field};
 use super::{Api, Authorisation};
 use crate::broker::Broker;
 use crate::broker::authorizer::{Denied, Resource};
-use crate::host::answer::{Answer, CloseReason, RecordsGap, Reply};
+use crate::host::outcome::{CloseReason, RecordsGap, Reply, RequestOutcome};
 use crate::host::request::RequestContext;
 use crate::waiting::request_memory::{Charged, Held};
 
@@ -23,11 +23,11 @@ pub enum Handler {
     Produce,
     Fetch,
     /// A future in a box, so that the API does not make the future of every request larger. See [`handler!`].
-    Boxed(for<'a> fn(Call<'a>) -> BoxedAnswer<'a>),
+    Boxed(for<'a> fn(Call<'a>) -> BoxedOutcome<'a>),
 }
 
 /// Future of a [`Handler::Boxed`].
-pub type BoxedAnswer<'a> = Pin<Box<dyn Future<Output = Result<Answer, Undecoded>> + Send + 'a>>;
+pub type BoxedOutcome<'a> = Pin<Box<dyn Future<Output = Result<RequestOutcome, Undecoded>> + Send + 'a>>;
 
 /// Makes the [`Handler`] of a row from the owners of the state that it uses, which are fields of [`Broker`], and a closure
 /// that returns the response. The type of `request` follows from its use; `request: Charged<_>` is for functions that wait
@@ -151,7 +151,7 @@ impl<'a> Call<'a> {
     }
 
     /// Encodes the response, with the throttle time of the client's quotas unless it has a longer one.
-    pub fn answer<M: Message>(&self, response: impl Into<Response<M>>) -> Answer {
+    pub fn answer<M: Message>(&self, response: impl Into<Response<M>>) -> RequestOutcome {
         let RequestContext { api_version, correlation_id, .. } = *self.context;
         let (key, max) = (self.api.key, self.broker.common.access.response_max);
         let mut response = response.into();
@@ -162,12 +162,12 @@ impl<'a> Call<'a> {
         {
             *field = throttle_ms.max(*field);
         }
-        let mut answer = encode(key, api_version, correlation_id, response).bounded(max, key, api_version);
+        let mut outcome = encode(key, api_version, correlation_id, response).bounded(max, key, api_version);
         // The connection is muted even if the response cannot tell the client.
-        if let Answer::Reply(reply) = &mut answer {
+        if let RequestOutcome::Reply(reply) = &mut outcome {
             reply.throttle_ms = reply.throttle_ms.max(throttle_ms.unsigned_abs());
         }
-        answer
+        outcome
     }
 }
 
@@ -195,7 +195,7 @@ pub fn encode<M: Message>(
     version: i16,
     correlation_id: i32,
     mut response: Response<M>,
-) -> Answer {
+) -> RequestOutcome {
     let mut writer = Writer::new();
     writer.i32(0);
     let header = ResponseHeader { correlation_id };
@@ -206,12 +206,12 @@ pub fn encode<M: Message>(
         Ok(()) => {}
         Err(EncodeError::TooLong { len }) => {
             let (api_key, api_version) = (key.key(), version);
-            return Answer::Close(CloseReason::TextTooLong { api_key, api_version, len });
+            return RequestOutcome::Close(CloseReason::TextTooLong { api_key, api_version, len });
         }
         Err(error) => panic!("the response of {key} v{version} cannot be encoded: {error}"),
     }
     let size = writer.total_len() - size_of::<i32>();
-    // A response of this size is not sent, see `Answer::bounded`.
+    // A response of this size is not sent, see `RequestOutcome::bounded`.
     let size = i32::try_from(size).unwrap_or(i32::MAX);
     (&mut writer.buf[..size_of::<i32>()]).put_i32(size);
     assert_eq!(writer.gaps.len(), response.records.len(), "gaps and records in a response of {key}");
@@ -219,5 +219,5 @@ pub fn encode<M: Message>(
     let gaps = gaps.map(|(gap, slice)| RecordsGap { at: gap.at, slice }).collect();
     let throttle_ms = response.message.throttle_time_ms().map_or(0, |time| time.unsigned_abs());
     let bytes = writer.buf.freeze();
-    Answer::Reply(Reply { bytes, gaps, throttle_ms, errors: writer.errors })
+    RequestOutcome::Reply(Reply { bytes, gaps, throttle_ms, errors: writer.errors })
 }

@@ -10,7 +10,7 @@ use super::partition::produce::Produced;
 use super::usage::{Usage, throttle_field};
 use super::{Api, forward, partition};
 use crate::broker::Broker;
-use crate::host::answer::{Answer, CloseReason};
+use crate::host::outcome::{CloseReason, RequestOutcome};
 use crate::host::request::RequestContext;
 
 /// What follows the header.
@@ -22,18 +22,23 @@ pub struct Body {
     pub forwardable: Option<Bytes>,
 }
 
-pub async fn answer(broker: &Broker, api: &'static Api, context: &RequestContext, body: Body) -> Answer {
+pub async fn answer(
+    broker: &Broker,
+    api: &'static Api,
+    context: &RequestContext,
+    body: Body,
+) -> RequestOutcome {
     let usage = Usage::begin(&broker.common, context, api, body.frame_bytes);
     let usage = usage.as_deref();
     let answering = pin!(async {
         if let Some(frame) = body.forwardable
             && forward::is_forwarded(&broker.metadata, api, context)
-            && let Some(answer) = Box::pin(forward::frame(&broker.metadata, context, frame)).await
+            && let Some(outcome) = Box::pin(forward::frame(&broker.metadata, context, frame)).await
         {
-            return throttle_forwarded(answer, api, context, usage);
+            return throttle_forwarded(outcome, api, context, usage);
         }
-        let answer = handle(Call::new(broker, context, api, body.reader, usage)).await;
-        answer.unwrap_or_else(|why| Answer::Close(why.close_reason(api.key, context.api_version)))
+        let outcome = handle(Call::new(broker, context, api, body.reader, usage)).await;
+        outcome.unwrap_or_else(|why| RequestOutcome::Close(why.close_reason(api.key, context.api_version)))
     });
     match usage {
         Some(usage) => usage.measure(answering).await,
@@ -42,7 +47,7 @@ pub async fn answer(broker: &Broker, api: &'static Api, context: &RequestContext
 }
 
 /// Decodes the body and calls the function of the API.
-async fn handle(mut call: Call<'_>) -> Result<Answer, Undecoded> {
+async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
     let Call { broker, context, usage, .. } = call;
     match call.api.handler {
         Handler::Produce => {
@@ -51,13 +56,13 @@ async fn handle(mut call: Call<'_>) -> Result<Answer, Undecoded> {
             Ok(match produced {
                 Produced::Response(message) => call.answer(message),
                 Produced::NoReply => match throttle_ms() {
-                    0 => Answer::NoReply,
-                    throttle_ms => Answer::Throttled { throttle_ms },
+                    0 => RequestOutcome::NoReply,
+                    throttle_ms => RequestOutcome::Throttled { throttle_ms },
                 },
                 Produced::Failed(error) => {
                     // Other partitions may have taken their records.
                     throttle_ms();
-                    Answer::Close(CloseReason::ProduceFailed { error })
+                    RequestOutcome::Close(CloseReason::ProduceFailed { error })
                 }
             })
         }
@@ -73,12 +78,12 @@ async fn handle(mut call: Call<'_>) -> Result<Answer, Undecoded> {
 /// The client is connected to this node, so this node throttles it: for the time in the controller's response, or for its
 /// own if that is longer (Kafka: `RequestHandlerHelper.sendForwardedResponse`).
 fn throttle_forwarded(
-    answer: Answer,
+    outcome: RequestOutcome,
     api: &Api,
     context: &RequestContext,
     usage: Option<&Usage<'_>>,
-) -> Answer {
-    let Answer::Reply(mut reply) = answer else { return answer };
+) -> RequestOutcome {
+    let RequestOutcome::Reply(mut reply) = outcome else { return outcome };
     let own_ms = usage.map_or(0, Usage::throttle_ms);
     reply.throttle_ms = own_ms.unsigned_abs();
     if let Some(at) = throttle_offset(api, context.api_version, &reply.bytes)
@@ -92,7 +97,7 @@ fn throttle_forwarded(
             }
         }
     }
-    Answer::Reply(reply)
+    RequestOutcome::Reply(reply)
 }
 
 /// Where the throttle time is in a response frame that begins with it, behind size, correlation id and no tagged fields.

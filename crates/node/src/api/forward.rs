@@ -13,7 +13,7 @@ use klamm_wire::{DefaultPrincipalData, EnvelopeRequest, Request, RequestHeader, 
 
 use crate::api::{Api, Owner};
 use crate::broker::{Common, MetadataManager};
-use crate::host::answer::{Answer, Reply};
+use crate::host::outcome::{Reply, RequestOutcome};
 use crate::host::peers::{Channel, PeerFault, REQUEST_TIMEOUT_MS};
 use crate::host::request::{Connection, ListenerRole, RequestContext};
 use crate::waiting::gather::Gather;
@@ -31,12 +31,21 @@ pub fn is_forwarded(metadata: &MetadataManager, api: &Api, context: &RequestCont
 }
 
 /// Forwards the frame of a request; `None` when no controller has responded.
-pub async fn frame(metadata: &MetadataManager, context: &RequestContext, frame: Bytes) -> Option<Answer> {
-    let answer = send_envelope(metadata, context, frame).await?;
-    let mut bytes = BytesMut::with_capacity(size_of::<i32>() + answer.len());
-    bytes.put_i32(i32::try_from(answer.len()).ok()?);
-    bytes.extend_from_slice(&answer);
-    Some(Answer::Reply(Reply { bytes: bytes.freeze(), gaps: Vec::new(), throttle_ms: 0, errors: Vec::new() }))
+pub async fn frame(
+    metadata: &MetadataManager,
+    context: &RequestContext,
+    frame: Bytes,
+) -> Option<RequestOutcome> {
+    let outcome = send_envelope(metadata, context, frame).await?;
+    let mut bytes = BytesMut::with_capacity(size_of::<i32>() + outcome.len());
+    bytes.put_i32(i32::try_from(outcome.len()).ok()?);
+    bytes.extend_from_slice(&outcome);
+    Some(RequestOutcome::Reply(Reply {
+        bytes: bytes.freeze(),
+        gaps: Vec::new(),
+        throttle_ms: 0,
+        errors: Vec::new(),
+    }))
 }
 
 /// Forwards the rest of a request of which the broker has handled a part ([`Owner::ControllerAfterBroker`]); `None` on the

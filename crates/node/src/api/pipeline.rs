@@ -11,20 +11,20 @@ use super::call::{Response, encode};
 use super::dispatch::{self, Body};
 use super::{Api, Cost, connection, find};
 use crate::broker::Broker;
-use crate::host::answer::{Answer, CloseReason};
+use crate::host::outcome::{CloseReason, RequestOutcome};
 use crate::host::request::{Connection, RequestContext};
 
 /// Bytes of API key and API version at the start of every request.
 const KEY_AND_VERSION: usize = 4;
 
 /// Serves one frame from the first byte behind its size.
-pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, now: Now) -> Answer {
+pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, now: Now) -> RequestOutcome {
     if let Some(sasl) = &connection.sasl
         && !sasl.is_open(now.mono)
-        && let Some(answer) =
+        && let Some(outcome) =
             Box::pin(connection::gate::stop(&broker.metadata, &connection, &frame, now)).await
     {
-        return answer;
+        return outcome;
     }
     // The active controller forwards no requests.
     let forwardable = (!broker.metadata.raft.leads()).then(|| frame.clone());
@@ -33,7 +33,7 @@ pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, n
         Ok((api, context, reader)) => {
             dispatch::answer(broker, api, &context, Body { reader, frame_bytes, forwardable }).await
         }
-        Err(Refused::Close(reason)) => Answer::Close(reason),
+        Err(Refused::Close(reason)) => RequestOutcome::Close(reason),
         Err(Refused::UnknownApiVersions(correlation_id)) => {
             let response = connection::api_versions::unsupported();
             encode(ApiKey::ApiVersions, 0, correlation_id, Response::from(response))

@@ -68,7 +68,7 @@ impl<'a> Usage<'a> {
     /// Runs a request and measures its steps. Time after the throttle time was determined, such as for encoding the
     /// response, counts for the client's next request.
     pub async fn measure<F: Future>(&self, mut answering: Pin<&mut F>) -> F::Output {
-        let answer = poll_fn(|cx| {
+        let response = poll_fn(|cx| {
             if self.is_timed() {
                 self.measured_until.store(self.now().0, Ordering::Relaxed);
             }
@@ -83,7 +83,7 @@ impl<'a> Usage<'a> {
         if micros > 0 && self.is_timed() {
             self.with(QuotaKind::Request, |quotas, client, now| quotas.add_time(client, micros, now));
         }
-        answer
+        response
     }
 
     /// Counts a request whose response is about to be encoded, and returns the throttle time.

@@ -192,8 +192,8 @@ fn read_bytes(slice: &FileSlice, partition: &Partition) -> Result<Vec<u8>, DiskF
     let mut bytes = vec![0; slice.len as usize];
     let read = slice.source.open()?.read_exact_at(&mut bytes, slice.position);
     read.map_err(|source| {
-        let folder = partition.directory.path().join(partition.name().to_string());
-        DiskFault::new(DiskOp::Read, folder, source)
+        let dir = partition.directory.path().join(partition.name().to_string());
+        DiskFault::new(DiskOp::Read, dir, source)
     })?;
     Ok(bytes)
 }

@@ -1,16 +1,16 @@
 //! The interfaces between the node and its host: the server, the simulator or a test.
 //!
-//! * [`request`], [`answer`], [`fault`], [`events`] – requests, responses, faults, log lines
+//! * [`request`], [`outcome`], [`fault`], [`events`] – requests, responses, faults, log lines
 //! * [`sasl_state`] – the authentication of a connection
 //! * [`peers`] – requests to other nodes, which the host sends
 //! * [`clock`], [`random`], [`workers`] – wall clock, randomness, threads of the host
 //! * [`loggers`] – levels of log lines
 
-pub mod answer;
 pub mod clock;
 pub mod events;
 pub mod fault;
 pub mod loggers;
+pub mod outcome;
 pub mod peers;
 pub mod random;
 pub mod request;

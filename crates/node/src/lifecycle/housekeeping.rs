@@ -20,7 +20,7 @@ pub enum Job {
     ExpireOffsets,
     /// Compacts the dirtiest log of each directory, then deletes old segments of compacted logs.
     Clean,
-    /// Removes deleted segments and the folders of deleted partitions.
+    /// Removes deleted segments and the directories of deleted partitions.
     RemoveDeleted,
 }
 

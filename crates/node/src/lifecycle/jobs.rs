@@ -18,7 +18,7 @@ use crate::waiting::gather::Wakes;
 /// A directory that failed, and why.
 pub type Failed = (Arc<Directory>, LogFault);
 
-/// Files of one log that one turn removes; the folder is listed each time.
+/// Files of one log that one turn removes; the directory is listed each time.
 const FILES_AT_A_TIME: usize = 1_000;
 
 /// Runs a job; true when it has more to do. What it hands to the writers still has to be written.

@@ -54,11 +54,11 @@ use crate::api::{RequestClass, classify, pipeline};
 use crate::broker::Broker;
 use crate::broker::authorizer::Authorizer;
 use crate::broker::common::SettingsCheck;
-use crate::host::answer::Answer;
 use crate::host::clock::WallClock;
 use crate::host::events::LogEvent;
 use crate::host::fault::{NodeFault, StartFault};
 use crate::host::loggers::Loggers;
+use crate::host::outcome::RequestOutcome;
 use crate::host::peers::PeerResponse;
 use crate::host::request::Connection;
 use crate::host::workers::Workers;
@@ -125,7 +125,7 @@ impl Node {
         connection: &Arc<Connection>,
         frame: Bytes,
         now: Now,
-    ) -> impl Future<Output = Answer> + Send + 'static {
+    ) -> impl Future<Output = RequestOutcome> + Send + 'static {
         let (broker, connection) = (self.broker.clone(), connection.clone());
         async move { pipeline::serve(&broker, connection, frame, now).await }
     }

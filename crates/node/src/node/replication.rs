@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use klamm_base::Now;
 use klamm_log::{AppendOrigin, Checkpoint};
-use klamm_replica::LeaderAnswer;
+use klamm_replica::LeaderResponse;
 use klamm_wire::ApiKey;
 
 use super::Node;
@@ -35,7 +35,7 @@ impl Node {
                 let throttles = &broker.replicas.fetchers.throttles;
                 throttles.copied(&partition, broker.common.node_id, records.len(), settings, now.mono);
             }
-            if let FromLeader::Answer(LeaderAnswer::Failed(error)) = answer {
+            if let FromLeader::Response(LeaderResponse::Failed(error)) = answer {
                 broker
                     .common
                     .log_if_denied(if is_fetch { ApiKey::Fetch } else { ApiKey::ListOffsets }, error);

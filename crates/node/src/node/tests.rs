@@ -296,8 +296,10 @@ fn a_replica_that_is_reassigned_to_another_broker_is_deleted() {
     commit(&node, vec![VersionedRecord::new(reassignment, 1)]);
     assert!(partitions.by_id(topic_id, 0).is_none(), "the broker still has the partition");
     let folders = node.directories[0].log_dir.partition_dirs().expect("the disk works");
-    let kinds =
-        folders.iter().filter(|folder| &*folder.topic_partition.topic == "t").map(|folder| folder.kind);
+    let kinds = folders
+        .iter()
+        .filter(|directory| &*directory.topic_partition.topic == "t")
+        .map(|directory| directory.kind);
     assert_eq!(kinds.collect::<Vec<_>>(), [DirKind::Delete]);
 }
 

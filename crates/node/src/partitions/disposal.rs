@@ -11,7 +11,7 @@ use crate::host::fault::is_out_of_descriptors;
 use crate::partitions::Directory;
 
 enum Waste {
-    /// The folder of a partition whose topic was deleted.
+    /// The directory of a partition whose topic was deleted.
     Folder(PartitionDir),
     /// Old segments of a log.
     Segments(DeletedSegments),
@@ -87,7 +87,7 @@ impl Disposal {
         self.0.lock().began = now;
     }
 
-    /// Removes one due entry: a folder, or the deleted segments of a log. False when some are left after `files` files,
+    /// Removes one due entry: a directory, or the deleted segments of a log. False when some are left after `files` files,
     /// since a log may have 100,000; `None` when nothing is due.
     pub fn turn(&self, now: Mono, files: usize) -> Option<Result<bool, (Arc<Directory>, LogFault)>> {
         let undated = std::mem::take(&mut self.0.lock().undated);

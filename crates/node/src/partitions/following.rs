@@ -12,7 +12,7 @@ use bytes::Bytes;
 use klamm_base::{ErrorCode, Mono, Now};
 use klamm_log::{AppendContext, AppendError, AppendOrigin, Appended, DeletedSegments, Log, LogFault};
 use klamm_records::{AnyBatch, BatchFault, BatchHeader};
-use klamm_replica::{Acknowledge, FetchedOffsets, FollowerAction, LeaderAnswer, LocalLog, Role, Step};
+use klamm_replica::{Acknowledge, FetchedOffsets, FollowerAction, LeaderResponse, LocalLog, Role, Step};
 
 use super::partition::{Counters, State, acknowledged_end, tell};
 use super::{LogOwner, Partition};
@@ -27,7 +27,7 @@ pub enum NextStep {
     Due {
         step: Step,
         log_start: i64,
-        /// Number of committed records that this replica lacks; `None` before the leader's first answer.
+        /// Number of committed records that this replica lacks; `None` before the leader's first response.
         lag: Option<i64>,
     },
     At(Mono),
@@ -39,7 +39,7 @@ pub enum NextStep {
     None,
 }
 
-/// A leader's answer to a [`Step`].
+/// A leader's response to a [`Step`].
 #[derive(Clone, Debug)]
 pub enum FromLeader {
     Records {
@@ -48,7 +48,7 @@ pub enum FromLeader {
         log_start: i64,
     },
     /// Every other answer.
-    Answer(LeaderAnswer),
+    Response(LeaderResponse),
 }
 
 /// A follower's log must be truncated: first the recovery-point checkpoint has to be written, then
@@ -119,33 +119,33 @@ impl Partition {
         }
     }
 
-    /// Applies the leader's answer to `step`.
+    /// Applies the leader's response to `step`.
     ///
     /// # Errors
     /// The leader's batches do not fit. Nothing is copied until the next leader epoch.
     pub fn copy(
         self: &Arc<Self>,
         step: Step,
-        answer: FromLeader,
+        response: FromLeader,
         copying: Copying,
         wakes: &mut Wakes,
     ) -> Result<Option<Truncation>, AppendError> {
         let Copying { origin, backoff_ms, now } = copying;
-        let (answer, batches) = examine(answer);
+        let (response, batches) = examine(response);
         let mut guard = self.lock();
         let state = &mut *guard;
         if state.check_log().is_err() {
             return Ok(None);
         }
-        let may_truncate = matches!(answer, LeaderAnswer::Diverging { .. } | LeaderAnswer::Offset(_));
-        let (answer, backoff_ms) = match may_truncate && state.keeps_segments {
+        let may_truncate = matches!(response, LeaderResponse::Diverging { .. } | LeaderResponse::Offset(_));
+        let (response, backoff_ms) = match may_truncate && state.keeps_segments {
             true => {
                 self.end_cleaning();
-                (LeaderAnswer::Failed(ErrorCode::OperationNotAttempted), CLEANER_PAUSE_MS)
+                (LeaderResponse::Failed(ErrorCode::OperationNotAttempted), CLEANER_PAUSE_MS)
             }
-            false => (answer, backoff_ms),
+            false => (response, backoff_ms),
         };
-        let action = state.replica.leader_answered(step, answer, &Local(&state.log), now.mono, backoff_ms);
+        let action = state.replica.leader_answered(step, response, &Local(&state.log), now.mono, backoff_ms);
         let mut appended = Ok(());
         let cut = match action {
             FollowerAction::Nothing => None,
@@ -265,10 +265,10 @@ fn recovery_bound(log: &Log, cut: &Cut) -> i64 {
 }
 
 /// Splits records into batches and checks them. A batch that is cut off at the end comes whole with the next fetch.
-fn examine(answer: FromLeader) -> (LeaderAnswer, Vec<Batch>) {
-    let (records, high_watermark, log_start) = match answer {
+fn examine(response: FromLeader) -> (LeaderResponse, Vec<Batch>) {
+    let (records, high_watermark, log_start) = match response {
         FromLeader::Records { records, high_watermark, log_start } => (records, high_watermark, log_start),
-        FromLeader::Answer(answer) => return (answer, Vec::new()),
+        FromLeader::Response(response) => return (response, Vec::new()),
     };
     match batches_of(records) {
         Some(batches) => {
@@ -277,9 +277,9 @@ fn examine(answer: FromLeader) -> (LeaderAnswer, Vec<Batch>) {
                 first: first.base_offset,
                 last: last.last_offset(),
             });
-            (LeaderAnswer::Fetched { records, high_watermark, log_start }, batches)
+            (LeaderResponse::Fetched { records, high_watermark, log_start }, batches)
         }
-        None => (LeaderAnswer::Failed(ErrorCode::CorruptMessage), Vec::new()),
+        None => (LeaderResponse::Failed(ErrorCode::CorruptMessage), Vec::new()),
     }
 }
 
@@ -371,9 +371,9 @@ mod tests {
         }
     }
 
-    fn copy(follower: &Arc<Partition>, answer: FromLeader) -> Option<Truncation> {
+    fn copy(follower: &Arc<Partition>, response: FromLeader) -> Option<Truncation> {
         let step = step(follower);
-        follower.copy(step, answer, test_partition::COPYING, &mut Wakes::default()).expect("batches fit")
+        follower.copy(step, response, test_partition::COPYING, &mut Wakes::default()).expect("batches fit")
     }
 
     fn follower(leader_epoch: i32) -> Arc<Partition> {
@@ -396,9 +396,9 @@ mod tests {
     #[test]
     fn messages_of_before_kafka_0_11_stay_as_they_are() {
         let (follower, messages) = (follower(3), [old_message(0, b"a"), old_message(1, b"bc")].concat());
-        let answer =
+        let response =
             FromLeader::Records { records: messages.clone().into(), high_watermark: 2, log_start: 0 };
-        assert!(copy(&follower, answer).is_none());
+        assert!(copy(&follower, response).is_none());
         write(&follower);
         let fetch = Step::Fetch { offset: 2, current_leader_epoch: 3, last_fetched_epoch: -1 };
         assert_eq!(step(&follower), fetch);
@@ -415,8 +415,8 @@ mod tests {
         };
         let mut damaged = records.to_vec();
         *damaged.last_mut().expect("not empty") ^= 1;
-        let answer = FromLeader::Records { records: damaged.into(), high_watermark, log_start };
-        assert!(copy(&follower, answer).is_none());
+        let response = FromLeader::Records { records: damaged.into(), high_watermark, log_start };
+        assert!(copy(&follower, response).is_none());
         assert_eq!(follower.next_step(NOW.mono), NextStep::At(NOW.mono.plus_ms(10)));
         assert_eq!(follower.log_ends().assigned.offset, 0);
     }
@@ -427,7 +427,7 @@ mod tests {
         copy(&follower, records(&old, 0));
         write(&follower);
         follow(&follower, 5);
-        let diverging = || FromLeader::Answer(LeaderAnswer::Diverging { epoch: 3, end_offset: 1 });
+        let diverging = || FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 1 });
         {
             let _kept = follower.keep_segments();
             assert!(copy(&follower, diverging()).is_none(), "the cleaner works on the log");
@@ -457,7 +457,7 @@ mod tests {
         let (old, follower) = (leader(&[3, 3]), follower(3));
         copy(&follower, records(&old, 0));
         write(&follower);
-        let diverging = FromLeader::Answer(LeaderAnswer::Diverging { epoch: 3, end_offset: 1 });
+        let diverging = FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 1 });
         let truncation = copy(&follower, diverging).expect("the log diverges");
         lead(&follower, 6);
         truncation.carry_out(NOW, &mut Wakes::default()).expect("a good disk");

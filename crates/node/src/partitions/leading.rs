@@ -44,15 +44,15 @@ impl Partition {
         self.lock().replica.leader(-1).map_or(0, |leader| leader.isr().committed().len())
     }
 
-    /// The controller's answer to a proposal.
+    /// The controller's response to a proposal.
     pub fn isr_answered(
         &self,
         proposal: &IsrProposal,
-        answer: Result<IsrDecision, ErrorCode>,
+        response: Result<IsrDecision, ErrorCode>,
         wakes: &mut Wakes,
     ) -> LeaderChange {
         let mut state = self.lock();
-        let change = state.replica.isr_answered(proposal, answer);
+        let change = state.replica.isr_answered(proposal, response);
         state.tell_change(&change, wakes);
         change
     }

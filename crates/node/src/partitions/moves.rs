@@ -2,9 +2,9 @@
 //!
 //! ```text
 //! AlterReplicaLogDirs ─► wanted ─► background thread: the copy follows the log ─► no role for some milliseconds
-//!   ─► the copy gets the partition's name ─► a new Partition takes its role ─► the old folder is deleted
+//!   ─► the copy gets the partition's name ─► a new Partition takes its role ─► the old directory is deleted
 //! ```
-//! A restart begins the copy again. When a process ends between the last two steps, both folders have the partition's name
+//! A restart begins the copy again. When a process ends between the last two steps, both directories have the partition's name
 //! and its records; the next start takes the one in the directory that the metadata names.
 
 use std::collections::BTreeMap;
@@ -32,7 +32,7 @@ pub struct Moves {
     wanted: Mutex<BTreeMap<TopicIdPartition, Wanted>>,
     /// Used by the background thread only.
     pub(crate) copies: Mutex<BTreeMap<TopicIdPartition, Copy>>,
-    /// Folders of moves that an earlier process has begun.
+    /// Directories of moves that an earlier process has begun.
     left: Mutex<Vec<(Arc<Directory>, PartitionDir)>>,
     pub(crate) throttle: Mutex<Throttle>,
     /// The partition of the last step: the next one is that of another.
@@ -95,7 +95,7 @@ impl Moves {
         self.wanted.lock().remove(&id);
     }
 
-    /// The start has found the folder of a move that was not complete.
+    /// The start has found the directory of a move that was not complete.
     pub fn found(&self, directory: Arc<Directory>, dir: PartitionDir) {
         self.left.lock().push((directory, dir));
     }

@@ -134,7 +134,7 @@ impl Copy {
         Ok(self.log)
     }
 
-    /// Gives the copy up; its folder is to be removed.
+    /// Gives the copy up; its directory is to be removed.
     ///
     /// # Errors
     /// The target's disk.

@@ -36,7 +36,7 @@ pub struct ListOffset {
     pub bound: ReadBound,
 }
 
-/// An answer: -1 in all fields when nothing was found.
+/// A response: -1 in all fields when nothing was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FoundOffset {
     pub timestamp: i64,

@@ -173,7 +173,7 @@ impl Partition {
         self.lock().replica.fail(|released| tell(released, wakes));
     }
 
-    /// The topic is deleted, or this broker is no longer a replica: gives up the log and renames its folder, unless the
+    /// The topic is deleted, or this broker is no longer a replica: gives up the log and renames its directory, unless the
     /// directory has failed.
     pub fn delete(&self, unique: Uuid, wakes: &mut Wakes) -> Result<Option<PartitionDir>, LogFault> {
         let given_up = {

@@ -19,7 +19,7 @@ use klamm_base::owned::Mutex;
 use klamm_base::{ErrorCode, Mono, Now, TopicIdPartition};
 use klamm_config::Settings;
 use klamm_config::settings::ReplicationSettings;
-use klamm_replica::{LeaderAnswer, Step};
+use klamm_replica::{LeaderResponse, Step};
 use klamm_wire::{FetchRequest, ListOffsetsRequest};
 
 use super::fetcher::{Fetcher, FetcherRequest};
@@ -175,8 +175,8 @@ impl Fetchers {
         let mut listed = requests::listed(response);
         let part = |(partition, step): (Arc<Partition>, Step)| {
             let answer = listed.remove(&(partition.topic.to_string(), partition.id.partition));
-            let answer = answer.unwrap_or(LeaderAnswer::Failed(ErrorCode::UnknownServerError));
-            Part { partition, step, answer: FromLeader::Answer(answer) }
+            let answer = answer.unwrap_or(LeaderResponse::Failed(ErrorCode::UnknownServerError));
+            Part { partition, step, answer: FromLeader::Response(answer) }
         };
         fetcher.take_offsets().into_iter().map(part).collect()
     }

@@ -14,8 +14,8 @@ use crate::waiting::scheduled::{HasDeadline, Scheduled};
 /// Pause after a request without a valid response (Kafka: `DefaultAlterPartitionManager`).
 const RETRY_MS: i64 = 50;
 
-/// Answer of the controller to one proposal.
-pub type IsrAnswer = Result<IsrDecision, ErrorCode>;
+/// Response of the controller to one proposal.
+pub type IsrResponse = Result<IsrDecision, ErrorCode>;
 
 /// Numbers of changes since the start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -40,10 +40,10 @@ struct State {
 }
 
 impl IsrChanges {
-    /// Counts the answer to a change of an ISR that had `members`.
-    pub fn count(&self, members: usize, answer: &IsrAnswer) {
+    /// Counts the response to a change of an ISR that had `members`.
+    pub fn count(&self, members: usize, response: &IsrResponse) {
         let mut counts = self.counts.lock();
-        match answer {
+        match response {
             Ok(decision) if decision.isr.len() < members => counts.shrinks += 1,
             Ok(decision) if decision.isr.len() > members => counts.expands += 1,
             Ok(_) => {}
@@ -92,13 +92,13 @@ impl IsrChanges {
         Some(AlterPartitionRequest { broker_id, broker_epoch, topics })
     }
 
-    /// Takes the response, `None` when there is none. Returns the answer to each proposal. Without a valid response, the
+    /// Takes the response, `None` when there is none. Returns the response to each proposal. Without a valid response, the
     /// request is repeated.
     pub fn answered(
         &self,
         response: Option<&AlterPartitionResponse>,
         now: Mono,
-    ) -> Vec<(TopicIdPartition, IsrProposal, IsrAnswer)> {
+    ) -> Vec<(TopicIdPartition, IsrProposal, IsrResponse)> {
         let mut state = self.state.lock();
         let in_flight = std::mem::take(&mut state.in_flight);
         let valid = response.filter(|response| response.error_code == 0);
@@ -145,7 +145,7 @@ fn partition_data(partition_index: i32, proposal: &IsrProposal) -> PartitionData
     }
 }
 
-fn answers(response: &AlterPartitionResponse) -> BTreeMap<TopicIdPartition, IsrAnswer> {
+fn answers(response: &AlterPartitionResponse) -> BTreeMap<TopicIdPartition, IsrResponse> {
     let topics = response.topics.iter();
     let parts = topics.flat_map(|topic| topic.partitions.iter().map(|data| (topic.topic_id, data)));
     let parts = parts.map(|(topic_id, data)| {
@@ -230,7 +230,7 @@ mod tests {
         // The controller leaves out 0, and refuses 1.
         let refused =
             changes.answered(Some(&response(&[(1, ErrorCode::IneligibleReplica.code())])), Mono(50_000));
-        let told = |(id, proposal, answer): (TopicIdPartition, IsrProposal, IsrAnswer)| {
+        let told = |(id, proposal, answer): (TopicIdPartition, IsrProposal, IsrResponse)| {
             (id.partition, proposal.partition_epoch, answer.err())
         };
         let refused: Vec<_> = refused.into_iter().map(told).collect();

@@ -8,7 +8,7 @@ use klamm_base::codec::Records;
 use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
 use klamm_config::settings::ReplicationSettings;
 use klamm_replica::fetch_session::{NextFetch, PartitionFetch};
-use klamm_replica::{LeaderAnswer, Step};
+use klamm_replica::{LeaderResponse, Step};
 use klamm_wire::fetch::{FetchPartition, FetchTopic, ForgottenTopic, PartitionData, ReplicaState};
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::{FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse};
@@ -101,11 +101,11 @@ pub fn fetched(response: FetchResponse) -> impl Iterator<Item = (TopicIdPartitio
 fn from_leader(data: PartitionData) -> FromLeader {
     let error = ErrorCode::from_code(data.error_code);
     if !error.is_none() {
-        return FromLeader::Answer(LeaderAnswer::Failed(error));
+        return FromLeader::Response(LeaderResponse::Failed(error));
     }
     if data.diverging_epoch.epoch >= 0 {
         let (epoch, end_offset) = (data.diverging_epoch.epoch, data.diverging_epoch.end_offset);
-        return FromLeader::Answer(LeaderAnswer::Diverging { epoch, end_offset });
+        return FromLeader::Response(LeaderResponse::Diverging { epoch, end_offset });
     }
     let records = match data.records {
         Records::Bytes(bytes) => bytes,
@@ -129,14 +129,14 @@ pub fn list_offsets(replica: Replica, steps: &[(Arc<Partition>, Step)]) -> ListO
     ListOffsetsRequest { replica_id: replica.id, topics: topics.collect(), ..ListOffsetsRequest::default() }
 }
 
-/// Answers by topic name and partition.
-pub fn listed(response: ListOffsetsResponse) -> HashMap<(String, i32), LeaderAnswer> {
+/// Responses by topic name and partition.
+pub fn listed(response: ListOffsetsResponse) -> HashMap<(String, i32), LeaderResponse> {
     let parts = response.topics.into_iter().flat_map(|topic| {
         let name = topic.name;
         topic.partitions.into_iter().map(move |answer| {
             let offset = match ErrorCode::from_code(answer.error_code) {
-                ErrorCode::None => LeaderAnswer::Offset(answer.offset),
-                error => LeaderAnswer::Failed(error),
+                ErrorCode::None => LeaderResponse::Offset(answer.offset),
+                error => LeaderResponse::Failed(error),
             };
             ((name.clone(), answer.partition_index), offset)
         })

@@ -586,8 +586,8 @@ fn every_version_can_be_refused() {
     for api in TABLE {
         let client = if api.listeners.broker { &mut node.broker } else { &mut node.controller };
         for version in api.versions.clone() {
-            let answer = every_version::ask(&mut node.sim, client, api.key, version);
-            assert_eq!(answer, Ok(()), "{} v{version}", api.key);
+            let response = every_version::ask(&mut node.sim, client, api.key, version);
+            assert_eq!(response, Ok(()), "{} v{version}", api.key);
         }
     }
 }

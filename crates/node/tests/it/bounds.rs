@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use klamm_base::ErrorCode;
 use klamm_base::codec::{DecodeFault, Message};
-use klamm_node::{Answer, CloseReason};
+use klamm_node::{CloseReason, RequestOutcome};
 use klamm_records::{BatchBuilder, BatchOptions, Compression, CompressionType, Scratch};
 use klamm_sim::calls::{create_topic, produce_to};
 use klamm_sim::requests::{batch, fetch, produce};
@@ -54,7 +54,7 @@ fn answers_are_not_larger_than_the_setting() {
     let mut sim = SimNode::started(2, &[("klamm.max.response.bytes", "65536")]);
     assert!(metadata(&mut sim, 1_000).is_ok());
     let refused = metadata(&mut sim, 10_000).expect_err("the answer is too large");
-    assert!(matches!(refused, CloseReason::AnswerTooLarge { .. }), "{refused:?}");
+    assert!(matches!(refused, CloseReason::ResponseTooLarge { .. }), "{refused:?}");
 }
 
 #[test]
@@ -95,7 +95,9 @@ fn waiting(count: i32) -> FetchRequest {
 fn throttled(sim: &mut SimNode, client: &mut Client, count: i32) -> Option<i32> {
     let pending = client.send(sim, ApiKey::Fetch, 11, &waiting(count));
     sim.run();
-    let Answer::Reply(reply) = client.outcome(sim, pending)? else { panic!("{count} partitions: closed") };
+    let RequestOutcome::Reply(reply) = client.outcome(sim, pending)? else {
+        panic!("{count} partitions: closed")
+    };
     // After the size and the correlation id.
     let told = i32::from_be_bytes(*reply.bytes[8..].first_chunk().expect("a whole answer"));
     assert_eq!(
@@ -238,8 +240,8 @@ fn a_fetch_with_an_impossible_topic_name_gets_no_session() {
         let gone = ForgottenTopic { topic: "x".repeat(forgotten), partitions: vec![0], ..Default::default() };
         let request =
             FetchRequest { max_wait_ms: 0, session_epoch: 0, forgotten_topics_data: vec![gone], ..asked };
-        let answer: FetchResponse = client.call(&mut sim, ApiKey::Fetch, 11, &request);
-        (answer.error_code, answer.responses[0].partitions[0].error_code, answer.session_id != 0)
+        let response: FetchResponse = client.call(&mut sim, ApiKey::Fetch, 11, &request);
+        (response.error_code, response.responses[0].partitions[0].error_code, response.session_id != 0)
     };
     let unknown = ErrorCode::UnknownTopicOrPartition.code();
     assert_eq!(fetch(249, 249), (0, unknown, true));
@@ -262,8 +264,8 @@ fn a_frame_with_a_wrong_array_length_is_refused_before_memory_is_allocated() {
     let connection = sim.connect();
     let task = sim.send(&connection, Bytes::from(frame));
     sim.run();
-    let answer = sim.answer(task);
-    assert!(matches!(answer, Some(Answer::Close(CloseReason::Malformed { .. }))), "{answer:?}");
+    let outcome = sim.answer(task);
+    assert!(matches!(outcome, Some(RequestOutcome::Close(CloseReason::Malformed { .. }))), "{outcome:?}");
 }
 
 /// A batch with one codec and a single record, which has a value of `zeros` zeros.
@@ -291,8 +293,8 @@ fn log_append_time_follows_the_order_of_the_log() {
     sim.now.wall_ms += 5_000;
     sim.run();
     let mut landed = |client: &Client, pending| {
-        let answer: ProduceResponse = client.receive(&mut sim, pending).expect("answered").expect("open");
-        let partition = &answer.responses[0].partition_responses[0];
+        let response: ProduceResponse = client.receive(&mut sim, pending).expect("answered").expect("open");
+        let partition = &response.responses[0].partition_responses[0];
         (partition.base_offset, partition.log_append_time_ms - start)
     };
     let landed = [landed(&quick, second), landed(&slow, first), landed(&slow, behind_it)];
@@ -313,8 +315,9 @@ fn a_batch_that_decompresses_to_a_large_size_is_slow_work_and_keeps_its_order() 
         assert!(sim.node().slow_work(), "{codec:?}");
         sim.run();
         let mut offset = |client: &Client, pending| {
-            let answer: ProduceResponse = client.receive(&mut sim, pending).expect("answered").expect("open");
-            let partition = &answer.responses[0].partition_responses[0];
+            let response: ProduceResponse =
+                client.receive(&mut sim, pending).expect("answered").expect("open");
+            let partition = &response.responses[0].partition_responses[0];
             assert_eq!(partition.error_code, 0, "{codec:?}");
             partition.base_offset
         };
@@ -330,9 +333,10 @@ fn batches_of_one_request_keep_their_order_when_one_is_slow_work() {
     let mut client = Client::new(&sim);
     create_topic(&mut sim, &mut client, "t", 1, &[]);
     let request = produce("t", &[(0, bomb(CompressionType::Zstd, 10 << 20)), (0, batch(&["behind it"]))]);
-    let answer: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
-    let answers = &answer.responses[0].partition_responses;
-    let offsets: Vec<_> = answers.iter().map(|answer| (answer.error_code, answer.base_offset)).collect();
+    let response: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
+    let answers = &response.responses[0].partition_responses;
+    let offsets: Vec<_> =
+        answers.iter().map(|response| (response.error_code, response.base_offset)).collect();
     assert_eq!(offsets, [(0, 0), (0, 1)]);
 }
 
@@ -365,8 +369,8 @@ fn the_batches_of_a_request_share_one_limit_of_work_on_a_shard() {
         let pending = client.send(&mut sim, ApiKey::Produce, 9, &produce(topic, &batches));
         assert_eq!(sim.node().slow_work(), is_elsewhere, "{topic}: {} batches", batches.len());
         sim.run();
-        let answer: ProduceResponse = client.receive(&mut sim, pending).expect("answered").expect("open");
-        assert!(answer.responses[0].partition_responses.iter().all(|partition| partition.error_code == 0));
+        let response: ProduceResponse = client.receive(&mut sim, pending).expect("answered").expect("open");
+        assert!(response.responses[0].partition_responses.iter().all(|partition| partition.error_code == 0));
     }
 }
 
@@ -396,8 +400,9 @@ fn a_search_by_time_is_slow_work_and_log_ends_are_sent_at_once() {
         let pending = client.send(&mut sim, ApiKey::ListOffsets, 7, &ask(timestamps));
         assert_eq!(sim.node().slow_work(), is_elsewhere, "{timestamps:?}");
         sim.run();
-        let answer: ListOffsetsResponse = client.receive(&mut sim, pending).expect("answered").expect("open");
-        let partitions = answer.topics.into_iter().flat_map(|topic| topic.partitions);
+        let response: ListOffsetsResponse =
+            client.receive(&mut sim, pending).expect("answered").expect("open");
+        let partitions = response.topics.into_iter().flat_map(|topic| topic.partitions);
         partitions.map(|found| (found.partition_index, found.error_code, found.offset)).collect::<Vec<_>>()
     };
     assert_eq!(told(&[(0, -1), (1, -2)], false), [(0, 0, 1), (1, 0, 0)]);
@@ -414,8 +419,8 @@ fn decompressed_batches_are_limited_by_the_setting() {
     create_topic(&mut sim, &mut client, "again", 1, &[("compression.type", "uncompressed")]);
     let mut error = |topic: &str, zeros| {
         let request = produce(topic, &[(0, bomb(CompressionType::Zstd, zeros))]);
-        let answer: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
-        ErrorCode::from_code(answer.responses[0].partition_responses[0].error_code)
+        let response: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
+        ErrorCode::from_code(response.responses[0].partition_responses[0].error_code)
     };
     assert_eq!(error("t", 4_000_000), ErrorCode::None);
     assert_eq!(error("t", 5_000_000), ErrorCode::InvalidRecord);
@@ -439,8 +444,8 @@ fn commit_text(sim: &mut SimNode, client: &mut Client, group_id: &str, text: usi
         }],
         ..Default::default()
     };
-    let answer: OffsetCommitResponse = client.call(sim, ApiKey::OffsetCommit, 8, &commit);
-    ErrorCode::from_code(answer.topics[0].partitions[0].error_code)
+    let response: OffsetCommitResponse = client.call(sim, ApiKey::OffsetCommit, 8, &commit);
+    ErrorCode::from_code(response.topics[0].partitions[0].error_code)
 }
 
 #[test]
@@ -456,18 +461,21 @@ fn groups_of_all_partitions_share_one_memory_limit() {
     let errors = |sim: &mut SimNode, client: &mut Client, numbers: std::ops::Range<usize>| {
         numbers.map(|number| commit_text(sim, client, &name(number), 4 * KIB)).collect::<Vec<_>>()
     };
-    let answers = errors(&mut sim, &mut client, 0..300);
-    let taken = answers.iter().filter(|error| **error == ErrorCode::None).count();
+    let responses = errors(&mut sim, &mut client, 0..300);
+    let taken = responses.iter().filter(|error| **error == ErrorCode::None).count();
     // A quarter is reserved for uncommitted offsets, and a group takes more memory than its text.
     assert!((100..768 / 4).contains(&taken), "{taken} groups of 4 KiB in 768 KiB");
-    assert!(answers[taken..].iter().all(|error| *error == ErrorCode::InvalidCommitOffsetSize), "{answers:?}");
+    assert!(
+        responses[taken..].iter().all(|error| *error == ErrorCode::InvalidCommitOffsetSize),
+        "{responses:?}"
+    );
     assert_eq!(commit_text(&mut sim, &mut client, "g0", 4 * KIB), ErrorCode::None, "it takes no more");
     let delete = klamm_wire::DeleteGroupsRequest { groups_names: (0..10).map(name).collect() };
     let deleted: klamm_wire::DeleteGroupsResponse = client.call(&mut sim, ApiKey::DeleteGroups, 2, &delete);
     assert!(deleted.results.iter().all(|result| result.error_code == 0), "{deleted:?}");
-    let answers = errors(&mut sim, &mut client, 300..320);
-    let again = answers.iter().filter(|error| **error == ErrorCode::None).count();
-    assert!((10..=11).contains(&again), "{answers:?}");
+    let responses = errors(&mut sim, &mut client, 300..320);
+    let again = responses.iter().filter(|error| **error == ErrorCode::None).count();
+    assert!((10..=11).contains(&again), "{responses:?}");
 }
 
 #[test]
@@ -479,8 +487,8 @@ fn large_messages_are_accepted_by_topics_with_compaction_or_a_codec() {
     {
         create_topic(&mut sim, &mut client, topic, 1, &[("max.message.bytes", "30000000"), setting]);
         let request = produce(topic, &[(0, bomb(CompressionType::None, 20_000_000))]);
-        let answer: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
-        assert_eq!(answer.responses[0].partition_responses[0].error_code, 0, "{topic}");
+        let response: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
+        assert_eq!(response.responses[0].partition_responses[0].error_code, 0, "{topic}");
     }
 }
 
@@ -497,8 +505,8 @@ fn limits_that_kafka_does_not_have_are_named_in_the_log() {
         (3_000_000, ErrorCode::InvalidRecord, "klamm.max.decompressed.batch.bytes"),
     ] {
         let request = sent(bomb(CompressionType::Gzip, zeros));
-        let answer: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
-        assert_eq!(answer.responses[0].partition_responses[0].error_code, error.code());
+        let response: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
+        assert_eq!(response.responses[0].partition_responses[0].error_code, error.code());
         let events: Vec<String> = sim.node().take_log_events().iter().map(ToString::to_string).collect();
         assert_eq!(events, [format!("refused a batch for t-0: a limit is reached, see {setting}")]);
     }

@@ -44,8 +44,8 @@ fn update(sim: &mut SimNode, client: &mut Client, feature: &str, level: i16, kin
         ..Default::default()
     };
     let request = UpdateFeaturesRequest { feature_updates: vec![update], ..Default::default() };
-    let answer: UpdateFeaturesResponse = client.call(sim, ApiKey::UpdateFeatures, 2, &request);
-    answer.error_code
+    let response: UpdateFeaturesResponse = client.call(sim, ApiKey::UpdateFeatures, 2, &request);
+    response.error_code
 }
 
 /// The finalized levels by name.
@@ -55,8 +55,8 @@ fn level(sim: &mut SimNode, client: &mut Client, feature: &str) -> Option<i16> {
         client_software_version: "1".to_owned(),
         ..Default::default()
     };
-    let answer: ApiVersionsResponse = client.call(sim, ApiKey::ApiVersions, 4, &request);
-    let found = answer.finalized_features.into_iter().find(|one| one.name == feature);
+    let response: ApiVersionsResponse = client.call(sim, ApiKey::ApiVersions, 4, &request);
+    let found = response.finalized_features.into_iter().find(|one| one.name == feature);
     found.map(|feature| feature.max_version_level)
 }
 
@@ -73,19 +73,19 @@ fn quorum(sim: &mut SimNode, client: &mut Client) -> (response::PartitionData, V
 #[test]
 fn new_partitions_accept_records_at_once_and_keep_them() {
     let mut script = Script::with_topic("t", 1);
-    let answer = grow(&mut script, 3);
-    assert_eq!(answer.results[0].error_code, 0);
-    let answer = script.produce(&produce("t", &[(2, batch(&["a"]))]));
-    assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
+    let response = grow(&mut script, 3);
+    assert_eq!(response.results[0].error_code, 0);
+    let response = script.produce(&produce("t", &[(2, batch(&["a"]))]));
+    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
     script.sim.stop();
     script.sim.start().expect("starts after a stop");
-    let answer = script.fetch(&fetch("t", &[(2, 0)]));
-    assert_eq!(records(&answer.responses[0].partitions[0].records), [(0, "a".into())]);
+    let response = script.fetch(&fetch("t", &[(2, 0)]));
+    assert_eq!(records(&response.responses[0].partitions[0].records), [(0, "a".into())]);
     let asked = MetadataRequestTopic { name: Some("t".to_owned()), ..Default::default() };
     let request = MetadataRequest { topics: Some(vec![asked]), ..Default::default() };
-    let answer: MetadataResponse = script.client.call(&mut script.sim, ApiKey::Metadata, 13, &request);
-    assert_eq!(answer.topics[0].partitions.len(), 3);
-    assert!(answer.topics[0].partitions.iter().all(|partition| partition.leader_id == 1));
+    let response: MetadataResponse = script.client.call(&mut script.sim, ApiKey::Metadata, 13, &request);
+    assert_eq!(response.topics[0].partitions.len(), 3);
+    assert!(response.topics[0].partitions.iter().all(|partition| partition.leader_id == 1));
 }
 
 #[test]
@@ -141,8 +141,8 @@ fn voters_are_written_to_the_log_and_survive_a_restart() {
         assert_eq!(level(&mut script.sim, &mut client, "kraft.version"), Some(1));
         assert_eq!(update(&mut script.sim, &mut client, "kraft.version", 0, 3), 95);
     }
-    let answer = script.fetch(&fetch("t", &[(0, 0)]));
-    assert_eq!(records(&answer.responses[0].partitions[0].records), [(0, "a".into())]);
+    let response = script.fetch(&fetch("t", &[(0, 0)]));
+    assert_eq!(records(&response.responses[0].partitions[0].records), [(0, "a".into())]);
 }
 
 /// A disk formatted at an older level.
@@ -163,8 +163,8 @@ fn formatted_at(version: &str) -> SimNode {
 fn controllers(sim: &mut SimNode) -> (i16, usize) {
     let mut client = controller_client(sim);
     let request = DescribeClusterRequest { endpoint_type: 2, ..Default::default() };
-    let answer: DescribeClusterResponse = client.call(sim, ApiKey::DescribeCluster, 1, &request);
-    (answer.error_code, answer.brokers.len())
+    let response: DescribeClusterResponse = client.call(sim, ApiKey::DescribeCluster, 1, &request);
+    (response.error_code, response.brokers.len())
 }
 
 #[test]
@@ -181,8 +181,8 @@ fn a_higher_metadata_version_makes_the_node_register_again() {
     create_topic(&mut sim, &mut client, "u", 1, &[]);
     for topic in ["t", "u"] {
         let request = produce(topic, &[(0, batch(&["a"]))]);
-        let answer: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 12, &request);
-        assert_eq!(answer.responses[0].partition_responses[0].error_code, 0, "{topic}");
+        let response: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 12, &request);
+        assert_eq!(response.responses[0].partition_responses[0].error_code, 0, "{topic}");
     }
     sim.kill();
     sim.start().expect("starts at the newest level");
@@ -196,8 +196,9 @@ fn blocks_of_producer_ids_are_never_given_twice() {
     let mut client = controller_client(&sim);
     let ask = |sim: &mut SimNode, client: &mut Client, broker_epoch| {
         let request = AllocateProducerIdsRequest { broker_id: 1, broker_epoch };
-        let answer: AllocateProducerIdsResponse = client.call(sim, ApiKey::AllocateProducerIds, 0, &request);
-        (answer.error_code, answer.producer_id_start, answer.producer_id_len)
+        let response: AllocateProducerIdsResponse =
+            client.call(sim, ApiKey::AllocateProducerIds, 0, &request);
+        (response.error_code, response.producer_id_start, response.producer_id_len)
     };
     let refused = ask(&mut sim, &mut client, -1);
     assert_eq!(refused, (STALE_BROKER_EPOCH, 0, 0));
@@ -218,15 +219,15 @@ fn an_unregistered_broker_registers_at_its_next_start() {
     let mut script = Script::with_topic("t", 1);
     script.produce(&produce("t", &[(0, batch(&["a"]))]));
     let request = UnregisterBrokerRequest { broker_id: 1 };
-    let answer: UnregisterBrokerResponse =
+    let response: UnregisterBrokerResponse =
         script.client.call(&mut script.sim, ApiKey::UnregisterBroker, 0, &request);
-    assert_eq!(answer.error_code, 0);
+    assert_eq!(response.error_code, 0);
     script.sim.advance(20_000);
-    let answer = script.produce(&produce("t", &[(0, batch(&["b"]))]));
-    assert_ne!(answer.responses[0].partition_responses[0].error_code, 0, "no leader");
+    let response = script.produce(&produce("t", &[(0, batch(&["b"]))]));
+    assert_ne!(response.responses[0].partition_responses[0].error_code, 0, "no leader");
     script.sim.stop();
     script.sim.start().expect("starts with a new registration");
     script.produce(&produce("t", &[(0, batch(&["c"]))]));
-    let answer = script.fetch(&fetch("t", &[(0, 0)]));
-    assert_eq!(records(&answer.responses[0].partitions[0].records), [(0, "a".into()), (1, "c".into())]);
+    let response = script.fetch(&fetch("t", &[(0, 0)]));
+    assert_eq!(records(&response.responses[0].partitions[0].records), [(0, "a".into()), (1, "c".into())]);
 }

@@ -26,8 +26,8 @@ fn keyed(key: &str, value: Option<&str>) -> Bytes {
 }
 
 fn send(script: &mut Script, key: &str, value: Option<&str>) {
-    let answer = script.produce(&produce("t", &[(0, keyed(key, value))]));
-    assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
+    let response = script.produce(&produce("t", &[(0, keyed(key, value))]));
+    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
 }
 
 /// Offsets and values of all records, without their padding.
@@ -109,8 +109,8 @@ fn a_log_that_cannot_be_read_is_skipped_and_stays_online() {
     let about_it = lines.iter().filter(|line| line.starts_with("t-0 is not compacted until the next start"));
     assert_eq!(about_it.count(), 1, "{lines:?}");
     assert!(script.sim.is_running());
-    let answer = script.fetch(&fetch("t", &[(0, 9)]));
-    assert_eq!(answer.responses[0].partitions[0].error_code, 0, "undamaged records are served");
+    let response = script.fetch(&fetch("t", &[(0, 9)]));
+    assert_eq!(response.responses[0].partitions[0].error_code, 0, "undamaged records are served");
 }
 
 #[test]
@@ -123,8 +123,8 @@ fn a_compacted_log_expires_with_the_rounds_of_the_cleaner() {
     script.sim.advance(15_000);
     script.sim.background();
     script.sim.run();
-    let answer = script.fetch(&FetchRequest { max_wait_ms: 0, ..fetch("t", &[(0, 1)]) });
-    assert_eq!(answer.responses[0].partitions[0].log_start_offset, 1);
+    let response = script.fetch(&FetchRequest { max_wait_ms: 0, ..fetch("t", &[(0, 1)]) });
+    assert_eq!(response.responses[0].partitions[0].log_start_offset, 1);
 }
 
 #[test]

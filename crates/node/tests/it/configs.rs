@@ -1,4 +1,4 @@
-//! Settings that change while it runs: they count from the answer on, and are told with where they come from. Kafka's
+//! Settings that change while it runs: they count from the response on, and are told with where they come from. Kafka's
 //! answers, field by field, are the business of the suite `interop/configs`.
 
 use klamm_base::ErrorCode;
@@ -164,10 +164,10 @@ fn stored_settings_that_are_invalid_are_ignored() {
     assert_eq!(alter(&mut sim, &mut controller, BROKER, "1", key, Some("x")), ErrorCode::None);
     let mut client = Client::new(&sim);
     assert_eq!(told(&mut sim, &mut client, BROKER, "1", key), ("1073741824".to_owned(), vec![5]));
-    let said: Vec<String> = sim.node().take_log_events().iter().map(ToString::to_string).collect();
+    let text: Vec<String> = sim.node().take_log_events().iter().map(ToString::to_string).collect();
     assert!(
-        said.iter().any(|line| line.contains("Invalid value x for configuration log.segment.bytes")),
-        "{said:?}"
+        text.iter().any(|line| line.contains("Invalid value x for configuration log.segment.bytes")),
+        "{text:?}"
     );
     assert_eq!(alter(&mut sim, &mut client, BROKER, "1", key, Some("x")), ErrorCode::InvalidRequest);
     sim.stop();
@@ -223,10 +223,10 @@ fn resources_with_settings_are_listed() {
     }
     let mut list = |version, resource_types: Vec<i8>| -> Vec<(i8, String)> {
         let request = ListConfigResourcesRequest { resource_types };
-        let answer: ListConfigResourcesResponse =
+        let response: ListConfigResourcesResponse =
             client.call(&mut sim, ApiKey::ListConfigResources, version, &request);
-        assert_eq!(answer.error_code, 0);
-        answer.config_resources.into_iter().map(|r| (r.resource_type, r.resource_name)).collect()
+        assert_eq!(response.error_code, 0);
+        response.config_resources.into_iter().map(|r| (r.resource_type, r.resource_name)).collect()
     };
     let owned = |kind, name: &str| (kind, name.to_owned());
     assert_eq!(list(0, vec![]), [owned(METRICS, "m")]);

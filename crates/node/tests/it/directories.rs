@@ -1,4 +1,4 @@
-//! Several log directories: where partitions are, what the metadata says about it, and folders in the wrong place.
+//! Several log directories: where partitions are, what the metadata says about it, and directories in the wrong place.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -37,18 +37,18 @@ pub fn format(sim: &SimNode, dir: &str, id: Uuid) {
     disk.sync_dir(Path::new("/")).expect("synced");
 }
 
-/// Names of the folders in a log directory that hold files.
+/// Names of the directories in a log directory that hold files.
 pub fn folders(sim: &SimNode, dir: &str) -> Vec<String> {
     let image = sim.machine.disk.image(Path::new(dir));
-    let folder = |path: &PathBuf| {
+    let directory = |path: &PathBuf| {
         let inside = path.strip_prefix(dir).expect("an image holds what lies below");
         let mut parts = inside.components();
         let first = parts.next()?.as_os_str().to_string_lossy().into_owned();
         parts.next().map(|_| first)
     };
-    let mut folders: Vec<String> = image.keys().filter_map(folder).collect();
-    folders.dedup();
-    folders
+    let mut directories: Vec<String> = image.keys().filter_map(directory).collect();
+    directories.dedup();
+    directories
 }
 
 fn places(sim: &SimNode) -> Vec<Vec<String>> {
@@ -98,7 +98,7 @@ fn the_metadata_has_the_directory_of_each_replica() {
     assert_eq!(leaders(&mut sim, &mut client, "t"), [1, -1, -1]);
 }
 
-/// Copies the files of a folder, durably.
+/// Copies the files of a directory, durably.
 fn copy_folder(sim: &SimNode, from: &str, to: &str) {
     let disk: Arc<dyn Disk> = Arc::new(sim.machine.disk.clone());
     disk.create_dir(Path::new(to)).expect("made");

@@ -26,8 +26,8 @@ fn with_flush_messages_1_an_acknowledged_record_survives_a_power_cut() {
         script.produce(&produce("t", &[(0, batch(&["b"]))]));
         script.sim.power_cut();
         script.sim.start().expect("starts after a power cut");
-        let answer = script.fetch(&fetch("t", &[(0, 0)]));
-        let found = records(&answer.responses[0].partitions[0].records);
+        let response = script.fetch(&fetch("t", &[(0, 0)]));
+        let found = records(&response.responses[0].partitions[0].records);
         assert_eq!(found, [(0, "a".into()), (1, "b".into())], "seed {seed}");
     }
 }
@@ -54,6 +54,6 @@ fn an_append_is_acknowledged_although_its_topic_requires_syncs_since_then() {
     // The disk of the metadata is quicker.
     while node.write_turn(metadata, Writes::All, sim.now) | node.sync_turn(metadata, sim.now) {}
     sim.run();
-    let answer: ProduceResponse = other.receive(&mut sim, pending).expect("answered").expect("open");
-    assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
+    let response: ProduceResponse = other.receive(&mut sim, pending).expect("answered").expect("open");
+    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
 }

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use klamm_base::codec::Message;
 use klamm_base::rng::Rng;
 use klamm_node::api::TABLE;
-use klamm_node::{Answer, CloseReason, ListenerRole};
+use klamm_node::{CloseReason, ListenerRole, RequestOutcome};
 use klamm_sim::client::frame;
 use klamm_sim::{Client, SimNode};
 use klamm_wire::api_versions::ApiVersion;
@@ -236,10 +236,10 @@ fn request_about_security(key: ApiKey) -> Ask {
 }
 
 fn advertised(sim: &mut SimNode, client: &mut Client) -> Vec<ApiVersion> {
-    let answer: ApiVersionsResponse =
+    let response: ApiVersionsResponse =
         client.call(sim, ApiKey::ApiVersions, 2, &ApiVersionsRequest::default());
-    assert_eq!(answer.error_code, 0);
-    answer.api_keys
+    assert_eq!(response.error_code, 0);
+    response.api_keys
 }
 
 #[test]
@@ -255,15 +255,15 @@ fn advertised_versions_are_answered() {
             // Produce is advertised from 0 and served from 3 (KAFKA-18659).
             let first = if key == ApiKey::Produce { 3 } else { range.min_version };
             for version in first..=range.max_version {
-                let answer = ask(&mut sim, &mut client, key, version);
-                assert_eq!(answer, Ok(()), "{key} v{version} on {listener}");
+                let response = ask(&mut sim, &mut client, key, version);
+                assert_eq!(response, Ok(()), "{key} v{version} on {listener}");
             }
         }
     }
 }
 
-/// The answer to a header without a body.
-fn bare(sim: &mut SimNode, role: ListenerRole, api_key: i16, api_version: i16) -> Answer {
+/// The response to a header without a body.
+fn bare(sim: &mut SimNode, role: ListenerRole, api_key: i16, api_version: i16) -> RequestOutcome {
     let listener = if role == ListenerRole::Broker { "PLAINTEXT" } else { "CONTROLLER" };
     let connection = sim.connect_to(listener, role);
     let mut bytes = Vec::new();
@@ -292,8 +292,11 @@ fn other_versions_close_the_connection() {
                 None => (0, -1),
             };
             for api_version in [i16::MIN, -1, min - 1, max + 1, i16::MAX] {
-                let answer = bare(&mut sim, role, api_key, api_version);
-                assert!(matches!(answer, Answer::Close(_)), "key {api_key} v{api_version}: {answer:?}");
+                let outcome = bare(&mut sim, role, api_key, api_version);
+                assert!(
+                    matches!(outcome, RequestOutcome::Close(_)),
+                    "key {api_key} v{api_version}: {outcome:?}"
+                );
             }
         }
     }
@@ -304,7 +307,8 @@ fn an_unknown_version_of_api_versions_is_told_the_range() {
     let mut sim = SimNode::started(1, &[]);
     for role in [ListenerRole::Broker, ListenerRole::Controller] {
         for version in [i16::MIN, -1, 6, 100, i16::MAX] {
-            let Answer::Reply(reply) = bare(&mut sim, role, ApiKey::ApiVersions.key(), version) else {
+            let RequestOutcome::Reply(reply) = bare(&mut sim, role, ApiKey::ApiVersions.key(), version)
+            else {
                 panic!("version {version} is not answered");
             };
             let range = ApiVersion { api_key: ApiKey::ApiVersions.key(), min_version: 0, max_version: 5 };
@@ -446,8 +450,8 @@ fn damaged_requests_are_answered_or_close_the_connection() {
             let task = sim.send(&connection, damaged.clone().into());
             sim.run();
             match sim.answer(task) {
-                Some(Answer::Reply(_)) => answered += 1,
-                Some(Answer::Close(_)) => closed += 1,
+                Some(RequestOutcome::Reply(_)) => answered += 1,
+                Some(RequestOutcome::Close(_)) => closed += 1,
                 other => panic!("{damaged:?} led to {other:?}"),
             }
         }

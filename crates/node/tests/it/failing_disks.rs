@@ -356,7 +356,7 @@ fn a_process_without_descriptors_has_no_failed_disk_and_goes_on_when_it_has_some
     let value = "x".repeat(60_000);
     assert_eq!(produce_to(&mut sim, &mut client, "t", 1, &[&value]), 0);
     sim.machine.disk.set_out_of_descriptors(true);
-    // The next record needs a new segment, and a new topic a new folder.
+    // The next record needs a new segment, and a new topic a new directory.
     assert_eq!(produce_to(&mut sim, &mut client, "t", 1, &[&value]), STORAGE_ERROR);
     create_topic(&mut sim, &mut client, "u", 1, &[]);
     assert_ne!(produce_to(&mut sim, &mut client, "u", 0, &["a"]), 0);

@@ -29,8 +29,8 @@ fn two_partitions() -> Script {
 
 /// Both partitions are fetched from their second record on: the first one's error, the other's records.
 fn fetch_both(script: &mut Script) -> (i16, Vec<(i64, String)>) {
-    let answer = script.fetch(&fetch("t", &[(0, 1), (1, 1)]));
-    let partitions = &answer.responses[0].partitions;
+    let response = script.fetch(&fetch("t", &[(0, 1), (1, 1)]));
+    let partitions = &response.responses[0].partitions;
     assert_eq!((partitions[0].partition_index, partitions[1].error_code), (0, 0));
     assert_eq!(partitions[0].records.size_in_bytes(), 0);
     (partitions[0].error_code, records(&partitions[1].records))
@@ -42,8 +42,8 @@ fn offsets(script: &mut Script) -> Vec<(i16, i64)> {
         |partition_index| ListOffsetsPartition { partition_index, timestamp: 1, ..Default::default() };
     let topic = ListOffsetsTopic { name: "t".to_owned(), partitions: vec![partition(0), partition(1)] };
     let request = ListOffsetsRequest { replica_id: -1, topics: vec![topic], ..Default::default() };
-    let answer: ListOffsetsResponse = script.client.call(&mut script.sim, ApiKey::ListOffsets, 5, &request);
-    answer.topics[0].partitions.iter().map(|p| (p.error_code, p.offset)).collect()
+    let response: ListOffsetsResponse = script.client.call(&mut script.sim, ApiKey::ListOffsets, 5, &request);
+    response.topics[0].partitions.iter().map(|p| (p.error_code, p.offset)).collect()
 }
 
 #[test]
@@ -65,8 +65,8 @@ fn a_file_that_cannot_be_read() {
     assert_eq!(offsets(&mut script), [(KAFKA_STORAGE_ERROR, -1), (0, 0)]);
     script.sim.machine.disk.set_faults(Faults::default());
     assert_eq!(offsets(&mut script), [(0, 0), (0, 0)], "the disk has come back");
-    let answer = script.produce(&produce("t", &[(0, batch(&["c"]))]));
-    assert_eq!(answer.responses[0].partition_responses[0].error_code, 0, "reading takes nothing offline");
+    let response = script.produce(&produce("t", &[(0, batch(&["c"]))]));
+    assert_eq!(response.responses[0].partition_responses[0].error_code, 0, "reading takes nothing offline");
 }
 
 #[test]

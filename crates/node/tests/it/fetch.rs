@@ -13,7 +13,7 @@ fn send(script: &mut Script, request: &FetchRequest) -> Pending {
 }
 
 fn answer(script: &mut Script, pending: Pending) -> Option<FetchResponse> {
-    script.client.receive(&mut script.sim, pending).map(|answer| answer.expect("a fetch is answered"))
+    script.client.receive(&mut script.sim, pending).map(|response| response.expect("a fetch is answered"))
 }
 
 #[test]
@@ -25,8 +25,8 @@ fn what_is_produced_is_fetched() {
     assert_eq!(offsets, [(0, 0), (0, 0)]);
     script.produce(&produce("t", &[(0, batch(&["d"]))]));
 
-    let answer = script.fetch(&fetch("t", &[(0, 0), (1, 0)]));
-    let partitions = &answer.responses[0].partitions;
+    let response = script.fetch(&fetch("t", &[(0, 0), (1, 0)]));
+    let partitions = &response.responses[0].partitions;
     assert_eq!(records(&partitions[0].records), [(0, "a".into()), (1, "b".into()), (2, "d".into())]);
     assert_eq!(records(&partitions[1].records), [(0, "c".into())]);
     assert_eq!((partitions[0].high_watermark, partitions[0].last_stable_offset), (3, 3));
@@ -36,8 +36,8 @@ fn what_is_produced_is_fetched() {
 fn an_offset_inside_a_batch_gives_the_whole_batch() {
     let mut script = Script::with_topic("t", 1);
     script.produce(&produce("t", &[(0, batch(&["a", "b", "c"]))]));
-    let answer = script.fetch(&fetch("t", &[(0, 2)]));
-    assert_eq!(records(&answer.responses[0].partitions[0].records).len(), 3);
+    let response = script.fetch(&fetch("t", &[(0, 2)]));
+    assert_eq!(records(&response.responses[0].partitions[0].records).len(), 3);
 }
 
 #[test]
@@ -51,8 +51,8 @@ fn the_first_batch_comes_whole_and_the_rest_keeps_to_the_limits() {
         let mut request = fetch("t", &[(0, 0), (1, 0)]);
         request.max_bytes = max_bytes;
         request.topics[0].partitions.iter_mut().for_each(|p| p.partition_max_bytes = partition_max_bytes);
-        let answer = script.fetch(&request);
-        let partitions = answer.responses[0].partitions.iter();
+        let response = script.fetch(&request);
+        let partitions = response.responses[0].partitions.iter();
         partitions.map(|p| p.records.size_in_bytes()).collect::<Vec<_>>()
     };
     let one = batch(&[&value]).len();

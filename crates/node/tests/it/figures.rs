@@ -1,6 +1,6 @@
 //! The figures of a node: counters and current sizes, also after deletions.
 
-use klamm_node::{Answer, RegistrationState};
+use klamm_node::{RegistrationState, RequestOutcome};
 use klamm_sim::Client;
 use klamm_sim::Script;
 use klamm_sim::calls::create_topic;
@@ -66,7 +66,7 @@ fn the_error_codes_of_a_response_are_counted() {
         let pending = script.client.send(&mut script.sim, ApiKey::Produce, 12, &produce(topic, &batches));
         script.sim.run();
         match script.client.outcome(&mut script.sim, pending) {
-            Some(Answer::Reply(reply)) => reply.errors,
+            Some(RequestOutcome::Reply(reply)) => reply.errors,
             other => panic!("{other:?} instead of an answer"),
         }
     };

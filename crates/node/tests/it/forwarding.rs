@@ -12,7 +12,7 @@ use klamm_base::{ErrorCode, Mono};
 use klamm_metadata::bootstrap::FormatQuorum;
 use klamm_node::api::find;
 use klamm_node::{
-    Answer, Connection, ListenerRole, Node, Operation, PeerFault, Phase, Principal, Recipient, Reply,
+    Connection, ListenerRole, Node, Operation, PeerFault, Phase, Principal, Recipient, Reply, RequestOutcome,
     ResourceType, Traffic,
 };
 use klamm_sim::client::{frame, whole};
@@ -76,7 +76,7 @@ impl Broker {
         connection: &Arc<Connection>,
         version: i16,
         request: &Q,
-    ) -> Pin<Box<dyn Future<Output = Answer>>> {
+    ) -> Pin<Box<dyn Future<Output = RequestOutcome>>> {
         let frame = frame(Q::KEY, version, &header(Q::KEY, version), request);
         Box::pin(self.node().handle(connection, frame, self.sim.now))
     }
@@ -97,7 +97,7 @@ impl Broker {
                 controller.advance(LONG_POLL_MS);
             }
             let response = match controller.answer(task) {
-                Some(Answer::Reply(reply)) => Ok((body(&reply, outgoing.key, version), version)),
+                Some(RequestOutcome::Reply(reply)) => Ok((body(&reply, outgoing.key, version), version)),
                 _ => Err(PeerFault::TimedOut),
             };
             self.node().deliver(outgoing.recipient, response, self.sim.now);
@@ -205,7 +205,7 @@ fn a_broker_without_contact_to_the_controller_does_not_say_that_an_offset_is_mis
     let topic = FetchTopic { topic: "t".to_owned(), partitions: vec![partition], ..FetchTopic::default() };
     let fetch = FetchRequest { max_bytes: 1, topics: vec![topic], ..FetchRequest::default() };
     let error = |broker: &Broker| {
-        let Poll::Ready(Answer::Reply(reply)) = poll(&mut broker.send(&consumer, 12, &fetch)) else {
+        let Poll::Ready(RequestOutcome::Reply(reply)) = poll(&mut broker.send(&consumer, 12, &fetch)) else {
             panic!("no response")
         };
         let response = FetchResponse::from_bytes(body(&reply, ApiKey::Fetch, 12), 12).expect("readable");
@@ -285,7 +285,7 @@ fn body(reply: &Reply, key: ApiKey, version: i16) -> bytes::Bytes {
     whole(reply).slice(4 + usize::from(key.response_header_version(version) > 0)..)
 }
 
-fn poll(future: &mut Pin<Box<dyn Future<Output = Answer>>>) -> Poll<Answer> {
+fn poll(future: &mut Pin<Box<dyn Future<Output = RequestOutcome>>>) -> Poll<RequestOutcome> {
     future.as_mut().poll(&mut Context::from_waker(Waker::noop()))
 }
 
@@ -311,7 +311,7 @@ fn the_controller_checks_the_rights_of_the_brokers_client() {
     let mut response = broker.send(&client, 0, &UnregisterBrokerRequest { broker_id: 9 });
     assert!(poll(&mut response).is_pending());
     broker.exchange(&mut controller);
-    let Poll::Ready(Answer::Reply(reply)) = poll(&mut response) else { panic!("no response") };
+    let Poll::Ready(RequestOutcome::Reply(reply)) = poll(&mut response) else { panic!("no response") };
     let body = body(&reply, ApiKey::UnregisterBroker, 0);
     let response = UnregisterBrokerResponse::from_bytes(body, 0).expect("readable");
     assert_eq!(response.error_code, 31, "CLUSTER_AUTHORIZATION_FAILED");
@@ -332,7 +332,7 @@ fn not_controller_in_the_inner_response_becomes_the_error_of_the_envelope() {
     };
     let quorum = DescribeQuorumRequest { topics: vec![topic] };
     for request in [envelope(7, &topics), envelope(2, &quorum)] {
-        let Poll::Ready(Answer::Reply(reply)) = poll(&mut broker.send(&peer, 0, &request)) else {
+        let Poll::Ready(RequestOutcome::Reply(reply)) = poll(&mut broker.send(&peer, 0, &request)) else {
             panic!("no response")
         };
         let response = EnvelopeResponse::from_bytes(body(&reply, ApiKey::Envelope, 0), 0).expect("readable");
@@ -355,7 +355,7 @@ fn forwarded<Q: Request>(
         broker.send(&connection("alice", "PLAINTEXT", ListenerRole::Broker), version, request);
     assert!(poll(&mut answering).is_pending());
     broker.exchange(controller);
-    let Poll::Ready(Answer::Reply(reply)) = poll(&mut answering) else { panic!("no response") };
+    let Poll::Ready(RequestOutcome::Reply(reply)) = poll(&mut answering) else { panic!("no response") };
     (Q::Response::from_bytes(body(&reply, Q::KEY, version), version).expect("readable"), reply.throttle_ms)
 }
 

@@ -61,16 +61,16 @@ impl Age {
         client.send(&mut self.groups.sim, ApiKey::JoinGroup, self.join, &request)
     }
 
-    /// A new member's join, past the answer that gives it an id.
+    /// A new member's join, past the response that gives it an id.
     fn enter(&mut self, client: &mut Client) -> Pending {
         let first = self.ask_to_join(client, "");
         if self.join < FIRST_WITH_REQUIRED_ID {
             return first;
         }
         self.sim().run();
-        let answer: JoinGroupResponse = self.received(client, first);
-        assert_eq!(answer.error_code, ErrorCode::MemberIdRequired.code());
-        self.ask_to_join(client, &answer.member_id)
+        let response: JoinGroupResponse = self.received(client, first);
+        assert_eq!(response.error_code, ErrorCode::MemberIdRequired.code());
+        self.ask_to_join(client, &response.member_id)
     }
 
     fn sync(&mut self, client: &mut Client, joined: &JoinGroupResponse, given: &[(&str, &str)]) -> Pending {
@@ -100,9 +100,9 @@ impl Age {
             ..HeartbeatRequest::default()
         };
         let version = self.version(0, 4);
-        let answer: HeartbeatResponse =
+        let response: HeartbeatResponse =
             client.call(&mut self.groups.sim, ApiKey::Heartbeat, version, &request);
-        ErrorCode::from_code(answer.error_code)
+        ErrorCode::from_code(response.error_code)
     }
 
     fn commit(&mut self, client: &mut Client, joined: &JoinGroupResponse, offset: i64) -> ErrorCode {
@@ -125,9 +125,9 @@ impl Age {
             topics: vec![topic],
             ..OffsetCommitRequest::default()
         };
-        let answer: OffsetCommitResponse =
+        let response: OffsetCommitResponse =
             client.call(&mut self.groups.sim, ApiKey::OffsetCommit, version, &request);
-        ErrorCode::from_code(answer.topics[0].partitions[0].error_code)
+        ErrorCode::from_code(response.topics[0].partitions[0].error_code)
     }
 
     /// The committed offset of partition 1.
@@ -150,15 +150,15 @@ impl Age {
                 ..OffsetFetchRequest::default()
             }
         };
-        let answer: OffsetFetchResponse =
+        let response: OffsetFetchResponse =
             client.call(&mut self.groups.sim, ApiKey::OffsetFetch, version, &request);
         match version {
             8.. => {
-                let partition = &answer.groups[0].topics[0].partitions[0];
-                assert_eq!((answer.groups[0].error_code, partition.error_code), (0, 0));
+                let partition = &response.groups[0].topics[0].partitions[0];
+                assert_eq!((response.groups[0].error_code, partition.error_code), (0, 0));
                 partition.committed_offset
             }
-            _ => answer.topics[0].partitions[0].committed_offset,
+            _ => response.topics[0].partitions[0].committed_offset,
         }
     }
 
@@ -172,15 +172,15 @@ impl Age {
                 _ => vec![MemberIdentity { member_id: member_id.to_owned(), ..MemberIdentity::default() }],
             },
         };
-        let answer: LeaveGroupResponse =
+        let response: LeaveGroupResponse =
             client.call(&mut self.groups.sim, ApiKey::LeaveGroup, version, &request);
-        let member = answer.members.first().map_or(0, |member| member.error_code);
-        ErrorCode::from_code(if answer.error_code == 0 { member } else { answer.error_code })
+        let member = response.members.first().map_or(0, |member| member.error_code);
+        ErrorCode::from_code(if response.error_code == 0 { member } else { response.error_code })
     }
 
     fn received<R: klamm_base::codec::Message>(&mut self, client: &Client, pending: Pending) -> R {
-        let answer = client.receive(&mut self.groups.sim, pending);
-        answer.expect("answered by now").expect("an answer")
+        let response = client.receive(&mut self.groups.sim, pending);
+        response.expect("answered by now").expect("an answer")
     }
 
     /// Two members complete a rebalance; the leader sends first.
@@ -303,8 +303,8 @@ fn offsets_of_what_is_read_are_not_deleted() {
     };
     let topics = vec![topic("own", &[1, 9]), topic("t", &[0]), topic("unknown", &[0])];
     let request = OffsetDeleteRequest { group_id: "g".to_owned(), topics };
-    let answer: OffsetDeleteResponse = client.call(&mut age.groups.sim, ApiKey::OffsetDelete, 0, &request);
-    let told = answer.topics.iter().flat_map(|topic| {
+    let response: OffsetDeleteResponse = client.call(&mut age.groups.sim, ApiKey::OffsetDelete, 0, &request);
+    let told = response.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|p| (topic.name.as_str(), p.partition_index, p.error_code))
     });
     let mut told: Vec<(&str, i32, i16)> = told.collect();

@@ -22,9 +22,9 @@ fn ask(
     };
     let topics = topics.map(|topics| topics.iter().map(topic).collect());
     let request = DescribeLogDirsRequest { topics };
-    let answer: DescribeLogDirsResponse = client.call(sim, ApiKey::DescribeLogDirs, 5, &request);
-    assert_eq!(answer.error_code, 0);
-    answer.results
+    let response: DescribeLogDirsResponse = client.call(sim, ApiKey::DescribeLogDirs, 5, &request);
+    assert_eq!(response.error_code, 0);
+    response.results
 }
 
 /// Partitions of a directory with their sizes.

@@ -39,11 +39,11 @@ fn send_delete(script: &mut Script, topic: &str, offsets: &[(i32, i64)]) -> Pend
     pending
 }
 
-/// Partition, low watermark and error of every partition of the answer, if there is one.
+/// Partition, low watermark and error of every partition of the response, if there is one.
 fn deleted(script: &mut Script, pending: Pending) -> Option<Vec<(i32, i64, i16)>> {
-    let answer = script.client.receive::<DeleteRecordsResponse>(&mut script.sim, pending)?;
-    let answer = answer.expect("answered");
-    let topics = answer.topics.into_iter().flat_map(|topic| topic.partitions);
+    let response = script.client.receive::<DeleteRecordsResponse>(&mut script.sim, pending)?;
+    let response = response.expect("answered");
+    let topics = response.topics.into_iter().flat_map(|topic| topic.partitions);
     Some(topics.map(|p| (p.partition_index, p.low_watermark, p.error_code)).collect())
 }
 
@@ -59,14 +59,14 @@ fn earliest(script: &mut Script, topic: &str) -> i64 {
         ListOffsetsPartition { partition_index: 0, timestamp: -2, ..ListOffsetsPartition::default() };
     let topic = ListOffsetsTopic { name: topic.to_owned(), partitions: vec![partition] };
     let request = ListOffsetsRequest { replica_id: -1, topics: vec![topic], ..Default::default() };
-    let answer: ListOffsetsResponse = script.client.call(&mut script.sim, ApiKey::ListOffsets, 5, &request);
-    answer.topics[0].partitions[0].offset
+    let response: ListOffsetsResponse = script.client.call(&mut script.sim, ApiKey::ListOffsets, 5, &request);
+    response.topics[0].partitions[0].offset
 }
 
 /// Names of the files of partition 0, of one kind (part of the name).
 fn files(sim: &SimNode, topic: &str, kind: &str) -> Vec<String> {
-    let folder = Path::new(DIR).join(format!("{topic}-0"));
-    let image = sim.machine.disk.image(&folder);
+    let directory = Path::new(DIR).join(format!("{topic}-0"));
+    let image = sim.machine.disk.image(&directory);
     let names = image.keys().map(|path| path.file_name().expect("a file").to_string_lossy().into_owned());
     names.filter(|name| name.contains(kind)).collect()
 }
@@ -104,8 +104,8 @@ fn deleted_records_are_out_of_range_also_after_a_kill() {
     for _ in 0..2 {
         assert_eq!(earliest(&mut script, "t"), 2);
         assert_eq!(fetch_error(&mut script, 1), OFFSET_OUT_OF_RANGE);
-        let answer = script.fetch(&fetch("t", &[(0, 2)]));
-        let partition = &answer.responses[0].partitions[0];
+        let response = script.fetch(&fetch("t", &[(0, 2)]));
+        let partition = &response.responses[0].partitions[0];
         assert_eq!((partition.error_code, partition.log_start_offset), (0, 2));
         assert_eq!(records(&partition.records).last(), Some(&(2, "c".into())));
         script.sim.kill();
@@ -135,8 +135,8 @@ fn an_acknowledged_log_start_survives_a_power_cut() {
         script.sim.power_cut();
         script.sim.start().expect("starts after a power cut");
         assert_eq!(earliest(&mut script, "t"), 2, "seed {seed}");
-        let answer = script.produce(&produce("t", &[(0, batch(&["c"]))]));
-        assert_eq!(answer.responses[0].partition_responses[0].base_offset, 2, "seed {seed}");
+        let response = script.produce(&produce("t", &[(0, batch(&["c"]))]));
+        assert_eq!(response.responses[0].partition_responses[0].base_offset, 2, "seed {seed}");
     }
 }
 
@@ -209,8 +209,8 @@ fn a_fetch_that_waits_below_the_new_start_is_answered() {
     let at_end = script.client.send(&mut script.sim, ApiKey::Fetch, 12, &asked(2, 1));
     script.sim.run();
     delete(&mut script, "t", &[(0, -1)]);
-    let answer = script.client.receive::<FetchResponse>(&mut script.sim, below).expect("woken");
-    assert_eq!(answer.expect("answered").responses[0].partitions[0].error_code, OFFSET_OUT_OF_RANGE);
+    let response = script.client.receive::<FetchResponse>(&mut script.sim, below).expect("woken");
+    assert_eq!(response.expect("answered").responses[0].partitions[0].error_code, OFFSET_OUT_OF_RANGE);
     assert!(script.client.receive::<FetchResponse>(&mut script.sim, at_end).is_none());
 }
 
@@ -271,16 +271,16 @@ fn old_segments_are_removed_and_a_new_one_replaces_the_last() {
     assert_eq!(files(&script.sim, "t", ".log.deleted").len(), 4);
     let lines: Vec<String> = script.sim.node().take_log_events().iter().map(ToString::to_string).collect();
     assert!(lines.iter().any(|line| line.starts_with("retention in /data: deleted 28")), "{lines:?}");
-    let answer = script.produce(&produce("t", &[(0, batch(&["next"]))]));
-    assert_eq!(answer.responses[0].partition_responses[0].base_offset, 4);
+    let response = script.produce(&produce("t", &[(0, batch(&["next"]))]));
+    assert_eq!(response.responses[0].partition_responses[0].base_offset, 4);
     pass(&mut script, 60_000);
     assert_eq!(files(&script.sim, "t", ".log"), ["00000000000000000004.log"]);
     for stop in [SimNode::kill, SimNode::stop] {
         stop(&mut script.sim);
         script.sim.start().expect("starts");
         assert_eq!(earliest(&mut script, "t"), 4);
-        let answer = script.fetch(&fetch("t", &[(0, 4)]));
-        assert_eq!(records(&answer.responses[0].partitions[0].records), [(4, "next".into())]);
+        let response = script.fetch(&fetch("t", &[(0, 4)]));
+        assert_eq!(records(&response.responses[0].partitions[0].records), [(4, "next".into())]);
     }
 }
 
@@ -339,9 +339,9 @@ fn set(script: &mut Script, resource_type: i8, resource_name: &str, name: &str, 
         configs: vec![config],
     };
     let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
-    let answer: IncrementalAlterConfigsResponse =
+    let response: IncrementalAlterConfigsResponse =
         script.client.call(&mut script.sim, ApiKey::IncrementalAlterConfigs, 1, &request);
-    assert_eq!(answer.responses[0].error_code, 0, "{answer:?}");
+    assert_eq!(response.responses[0].error_code, 0, "{response:?}");
 }
 
 #[test]
@@ -379,8 +379,8 @@ fn records_older_than_flush_ms_survive_a_power_cut() {
         pass(&mut script, 3_000);
         script.sim.power_cut();
         script.sim.start().expect("starts after a power cut");
-        let answer = script.fetch(&fetch("t", &[(0, 0)]));
-        let found = records(&answer.responses[0].partitions[0].records);
+        let response = script.fetch(&fetch("t", &[(0, 0)]));
+        let found = records(&response.responses[0].partitions[0].records);
         assert_eq!(found, [(0, "a".into()), (1, "b".into())], "seed {seed}");
     }
 }
@@ -397,8 +397,8 @@ fn a_log_start_never_decreases_and_all_records_above_it_are_kept() {
             match script.sim.rng.below(10) {
                 0..=4 => {
                     let value = format!("{end}{}", "-".repeat(script.sim.rng.below(500_000) as usize));
-                    let answer = script.produce(&produce("t", &[(0, batch(&[&value]))]));
-                    let partition = &answer.responses[0].partition_responses[0];
+                    let response = script.produce(&produce("t", &[(0, batch(&[&value]))]));
+                    let partition = &response.responses[0].partition_responses[0];
                     assert_eq!((partition.error_code, partition.base_offset), (0, end), "seed {seed}");
                     end += 1;
                 }
@@ -430,8 +430,8 @@ fn a_log_start_never_decreases_and_all_records_above_it_are_kept() {
 fn check_records(script: &mut Script, seed: u64, start: i64, end: i64) {
     let mut next = start;
     while next < end {
-        let answer = script.fetch(&fetch("t", &[(0, next)]));
-        let partition = &answer.responses[0].partitions[0];
+        let response = script.fetch(&fetch("t", &[(0, next)]));
+        let partition = &response.responses[0].partitions[0];
         assert_eq!((partition.error_code, partition.log_start_offset), (0, start), "seed {seed}");
         for (offset, value) in records(&partition.records) {
             assert_eq!(value.trim_end_matches('-'), offset.to_string(), "seed {seed}");

@@ -28,7 +28,7 @@ fn metadata_dir() -> PathBuf {
     Path::new(DIR).join("__cluster_metadata-0")
 }
 
-/// Names in the metadata partition's folder with this ending.
+/// Names in the metadata partition's directory with this ending.
 fn files(disk: &SimDisk, end: &str) -> Vec<String> {
     let names = disk.image(&metadata_dir()).into_keys();
     let names = names.filter_map(|path| Some(path.file_name()?.to_string_lossy().into_owned()));
@@ -319,8 +319,8 @@ fn a_folder_of_an_older_format_begins_with_its_own_levels() {
             client_software_version: "1".to_owned(),
             ..ApiVersionsRequest::default()
         };
-        let answer: ApiVersionsResponse = client.call(&mut sim, ApiKey::ApiVersions, 3, &request);
-        let finalized = answer.finalized_features.iter().find(|feature| feature.name == "metadata.version");
+        let response: ApiVersionsResponse = client.call(&mut sim, ApiKey::ApiVersions, 3, &request);
+        let finalized = response.finalized_features.iter().find(|feature| feature.name == "metadata.version");
         assert_eq!(finalized.map(|feature| feature.max_version_level), Some(level));
         sim.kill();
     }

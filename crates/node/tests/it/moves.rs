@@ -12,8 +12,8 @@ fn alter(sim: &mut SimNode, client: &mut Client, path: &str, partitions: &[i32])
     let topics = vec![AlterReplicaLogDirTopic { name: "t".to_owned(), partitions: partitions.to_vec() }];
     let request =
         AlterReplicaLogDirsRequest { dirs: vec![AlterReplicaLogDir { path: path.to_owned(), topics }] };
-    let answer: AlterReplicaLogDirsResponse = client.call(sim, ApiKey::AlterReplicaLogDirs, 2, &request);
-    answer.results.iter().flat_map(|topic| &topic.partitions).map(|it| it.error_code).collect()
+    let response: AlterReplicaLogDirsResponse = client.call(sim, ApiKey::AlterReplicaLogDirs, 2, &request);
+    response.results.iter().flat_map(|topic| &topic.partitions).map(|it| it.error_code).collect()
 }
 
 /// Partitions 0 to 2 of `t` in `/data`, `/two` and `/three`, with a record each.
@@ -36,7 +36,7 @@ fn work(sim: &mut SimNode, steps: u32) {
     }
 }
 
-/// Partitions in a directory, without folders that wait for their deletion.
+/// Partitions in a directory, without directories that wait for their deletion.
 fn live(sim: &SimNode, dir: &str) -> Vec<String> {
     folders(sim, dir).into_iter().filter(|name| name.len() == 3).collect()
 }

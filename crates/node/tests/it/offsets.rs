@@ -59,7 +59,7 @@ fn filled() -> Script {
 #[test]
 fn sentinels_begin_with_their_version() {
     let mut script = filled();
-    let answers = [
+    let responses = [
         (-1, 1, (0, -1, 7, 0)),
         (-2, 1, (0, -1, 0, 0)),
         (-3, 7, (0, 400, 5, 0)),
@@ -70,7 +70,7 @@ fn sentinels_begin_with_their_version() {
         (i64::MIN, 99, (0, 0, 0, 0)),
     ];
     for version in 1..=11 {
-        for (timestamp, since, (error, time, offset, epoch)) in answers {
+        for (timestamp, since, (error, time, offset, epoch)) in responses {
             let found = list(&mut script, version, &asking("t", at(timestamp)));
             let epoch = if version >= 4 { epoch } else { -1 };
             let expected = match version >= since {

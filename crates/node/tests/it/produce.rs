@@ -1,7 +1,7 @@
 //! Produce: acknowledgements, refusals, idempotence.
 
 use bytes::Bytes;
-use klamm_node::{Answer, CloseReason};
+use klamm_node::{CloseReason, RequestOutcome};
 use klamm_records::BatchOptions;
 use klamm_sim::Script;
 use klamm_sim::calls::create_topic;
@@ -9,9 +9,9 @@ use klamm_sim::requests::{batch, batch_of, fetch, produce, records};
 use klamm_sim::{Client, SimNode};
 use klamm_wire::{ApiKey, ProduceRequest, ProduceResponse};
 
-/// Error, base offset of the only partition of an answer.
-fn only(answer: &ProduceResponse) -> (i16, i64) {
-    let partition = &answer.responses[0].partition_responses[0];
+/// Error, base offset of the only partition of a response.
+fn only(response: &ProduceResponse) -> (i16, i64) {
+    let partition = &response.responses[0].partition_responses[0];
     (partition.error_code, partition.base_offset)
 }
 
@@ -33,9 +33,9 @@ fn several_produces_of_a_connection_proceed_at_once() {
     assert!(!script.sim.write());
     script.sim.run();
     for (at, pending) in sent.into_iter().enumerate() {
-        let answer: ProduceResponse =
+        let response: ProduceResponse =
             script.client.receive(&mut script.sim, pending).expect("written").expect("answered");
-        assert_eq!(only(&answer), (0, 2 * at as i64));
+        assert_eq!(only(&response), (0, 2 * at as i64));
     }
 }
 
@@ -46,9 +46,9 @@ fn acks_0_has_no_answer_and_an_error_closes() {
     let good = script.client.send(&mut script.sim, ApiKey::Produce, 9, &silent("t"));
     let bad = script.client.send(&mut script.sim, ApiKey::Produce, 9, &silent("nowhere"));
     script.sim.run();
-    assert!(matches!(script.client.outcome(&mut script.sim, good), Some(Answer::NoReply)));
+    assert!(matches!(script.client.outcome(&mut script.sim, good), Some(RequestOutcome::NoReply)));
     let closed = script.client.outcome(&mut script.sim, bad);
-    assert!(matches!(closed, Some(Answer::Close(CloseReason::ProduceFailed { .. }))), "{closed:?}");
+    assert!(matches!(closed, Some(RequestOutcome::Close(CloseReason::ProduceFailed { .. }))), "{closed:?}");
     assert_eq!(script.fetch(&fetch("t", &[(0, 0)])).responses[0].partitions[0].high_watermark, 1);
 }
 
@@ -74,8 +74,8 @@ fn refusals_change_nothing() {
         ("nothing", Bytes::new(), 87),
         ("a transactional batch", batch_of(transactional, &["a"]), 53),
     ] {
-        let answer = script.produce(&produce("t", &[(0, bytes)]));
-        assert_eq!(only(&answer), (error, -1), "{what}");
+        let response = script.produce(&produce("t", &[(0, bytes)]));
+        assert_eq!(only(&response), (error, -1), "{what}");
     }
     let mut null = produce("t", &[(0, Bytes::new())]);
     null.topic_data[0].partition_data[0].records = klamm_base::codec::Records::Null;
@@ -84,16 +84,16 @@ fn refusals_change_nothing() {
     assert_eq!(only(&script.produce(&request)), (21, -1), "acks 3");
     assert_eq!(only(&script.produce(&produce("t", &[(9, batch(&["a"]))]))), (3, -1), "partition 9");
     assert_eq!(only(&script.produce(&produce("__consumer_offsets", &[(0, batch(&["a"]))]))).0, 3);
-    let answer = script.produce(&produce("t", &[(0, batch(&["first"]))]));
-    assert_eq!(only(&answer), (0, 0));
+    let response = script.produce(&produce("t", &[(0, batch(&["first"]))]));
+    assert_eq!(only(&response), (0, 0));
 }
 
 #[test]
 fn a_repeat_is_answered_with_the_original_offset_and_stored_once() {
     let mut script = Script::with_topic("t", 1);
     let mut send = |epoch, sequence, values: &[&str]| {
-        let answer = script.produce(&produce("t", &[(0, idempotent(42, epoch, sequence, values))]));
-        only(&answer)
+        let response = script.produce(&produce("t", &[(0, idempotent(42, epoch, sequence, values))]));
+        only(&response)
     };
     assert_eq!(send(0, 0, &["a", "b"]), (0, 0));
     assert_eq!(send(0, 2, &["c"]), (0, 2));
@@ -102,9 +102,9 @@ fn a_repeat_is_answered_with_the_original_offset_and_stored_once() {
     assert_eq!(send(1, 3, &["epoch"]).0, 45, "a new epoch begins at 0");
     assert_eq!(send(1, 0, &["d"]), (0, 3));
     assert_eq!(send(0, 3, &["old"]).0, 47);
-    let answer = script.fetch(&fetch("t", &[(0, 0)]));
+    let response = script.fetch(&fetch("t", &[(0, 0)]));
     let values: Vec<_> =
-        records(&answer.responses[0].partitions[0].records).into_iter().map(|(_, value)| value).collect();
+        records(&response.responses[0].partitions[0].records).into_iter().map(|(_, value)| value).collect();
     assert_eq!(values, ["a", "b", "c", "d"]);
 }
 
@@ -147,8 +147,8 @@ fn topics_by_id_from_version_13_on() {
 #[test]
 fn a_compacted_topic_refuses_records_without_keys_and_names_them() {
     let mut script = Script::with_configs("t", 1, &[("cleanup.policy", "compact")]);
-    let answer = script.produce(&produce("t", &[(0, batch(&["a", "b", "c", "d"]))]));
-    let partition = &answer.responses[0].partition_responses[0];
+    let response = script.produce(&produce("t", &[(0, batch(&["a", "b", "c", "d"]))]));
+    let partition = &response.responses[0].partition_responses[0];
     assert_eq!(partition.error_code, 87);
     let errors = partition.record_errors.iter().map(|error| error.batch_index);
     assert_eq!(errors.collect::<Vec<_>>(), [0, 1, 2, 3]);
@@ -173,11 +173,11 @@ fn topics_can_change_the_codec_and_the_timestamps() {
         1,
         &[("compression.type", "lz4"), ("message.timestamp.type", "LogAppendTime")],
     );
-    let answer = script.produce(&produce("t", &[(0, batch(&["a", "b"]))]));
-    let partition = &answer.responses[0].partition_responses[0];
+    let response = script.produce(&produce("t", &[(0, batch(&["a", "b"]))]));
+    let partition = &response.responses[0].partition_responses[0];
     assert_eq!(partition.log_append_time_ms, script.sim.now.wall_ms);
-    let answer = script.fetch(&fetch("t", &[(0, 0)]));
-    let stored = &answer.responses[0].partitions[0].records;
+    let response = script.fetch(&fetch("t", &[(0, 0)]));
+    let stored = &response.responses[0].partitions[0].records;
     let klamm_base::codec::Records::Bytes(bytes) = stored else { panic!("no records") };
     let header = klamm_records::BatchHeader::parse(bytes).expect("a batch");
     assert_eq!(header.codec(), Some(klamm_records::CompressionType::Lz4));

@@ -21,8 +21,8 @@ fn init(
     version: i16,
     request: &InitProducerIdRequest,
 ) -> (i16, i64, i16) {
-    let answer: InitProducerIdResponse = client.call(sim, ApiKey::InitProducerId, version, request);
-    (answer.error_code, answer.producer_id, answer.producer_epoch)
+    let response: InitProducerIdResponse = client.call(sim, ApiKey::InitProducerId, version, request);
+    (response.error_code, response.producer_id, response.producer_epoch)
 }
 
 fn send(sim: &mut SimNode, client: &mut Client) -> Pending {
@@ -31,9 +31,9 @@ fn send(sim: &mut SimNode, client: &mut Client) -> Pending {
 
 /// The id, if it has been answered.
 fn receive(sim: &mut SimNode, client: &Client, pending: Pending) -> Option<i64> {
-    let answer = client.receive::<InitProducerIdResponse>(sim, pending)?.expect("not closed");
-    assert_eq!((answer.error_code, answer.producer_epoch), (0, 0));
-    Some(answer.producer_id)
+    let response = client.receive::<InitProducerIdResponse>(sim, pending)?.expect("not closed");
+    assert_eq!((response.error_code, response.producer_epoch), (0, 0));
+    Some(response.producer_id)
 }
 
 #[test]

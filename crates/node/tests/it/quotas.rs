@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_node::{Answer, Connection, ListenerRole, Operation, Principal, ResourceType};
+use klamm_node::{Connection, ListenerRole, Operation, Principal, RequestOutcome, ResourceType};
 use klamm_sim::calls::topics;
 use klamm_sim::client::frame;
 use klamm_sim::requests::{batch, fetch, produce, records};
@@ -50,9 +50,9 @@ fn muted_ms<Q: Request>(sim: &mut SimNode, client: &mut Client, version: i16, re
     let pending = client.send(sim, Q::KEY, version, request);
     sim.run();
     match client.outcome(sim, pending) {
-        Some(Answer::Reply(reply)) => reply.throttle_ms,
-        Some(Answer::Throttled { throttle_ms }) => throttle_ms,
-        Some(Answer::NoReply) => 0,
+        Some(RequestOutcome::Reply(reply)) => reply.throttle_ms,
+        Some(RequestOutcome::Throttled { throttle_ms }) => throttle_ms,
+        Some(RequestOutcome::NoReply) => 0,
         other => panic!("{other:?}"),
     }
 }

@@ -22,8 +22,8 @@ fn everything_survives_a_stop_a_kill_and_a_start() {
     script.produce(&produce("t", &[(0, batch(&["b"]))]));
     script.sim.kill();
     script.sim.start().expect("starts after a kill");
-    let answer = script.fetch(&fetch("t", &[(0, 0)]));
-    assert_eq!(records(&answer.responses[0].partitions[0].records), [(0, "a".into()), (1, "b".into())]);
+    let response = script.fetch(&fetch("t", &[(0, 0)]));
+    assert_eq!(records(&response.responses[0].partitions[0].records), [(0, "a".into()), (1, "b".into())]);
 }
 
 #[test]
@@ -94,8 +94,8 @@ fn the_broker_serves_after_a_minute_without_requests() {
     let mut script = Script::with_topic("t", 1);
     script.sim.advance(60_000);
     script.sim.background();
-    let answer = script.produce(&produce("t", &[(0, batch(&["a"]))]));
-    assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
+    let response = script.produce(&produce("t", &[(0, batch(&["a"]))]));
+    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
 }
 
 #[test]
@@ -123,8 +123,8 @@ fn a_deleted_topic_is_removed_and_a_new_one_of_its_name_is_empty() {
     script.sim.background();
     assert_eq!(directories(&script.sim), 0);
     create_topic(&mut script.sim, &mut script.client, "t", 1, &[]);
-    let answer = script.produce(&produce("t", &[(0, batch(&["b"]))]));
-    assert_eq!(answer.responses[0].partition_responses[0].base_offset, 0);
+    let response = script.produce(&produce("t", &[(0, batch(&["b"]))]));
+    assert_eq!(response.responses[0].partition_responses[0].base_offset, 0);
 }
 
 #[test]
@@ -155,8 +155,8 @@ fn a_directory_of_another_topic_id_is_set_aside_and_kept() {
     let image = script.sim.machine.disk.image(Path::new(DIR));
     let stray = image.keys().find(|path| path.to_string_lossy().contains("-stray/00000000000000000000.log"));
     assert!(stray.is_some_and(|path| !image[path].is_empty()), "the records are still there");
-    let answer = script.produce(&produce("t", &[(0, batch(&["b"]))]));
-    assert_eq!(answer.responses[0].partition_responses[0].base_offset, 0);
+    let response = script.produce(&produce("t", &[(0, batch(&["b"]))]));
+    assert_eq!(response.responses[0].partition_responses[0].base_offset, 0);
 }
 
 /// The fault of a start on the disk of `sim`.

@@ -11,7 +11,7 @@ use klamm_log::{MetadataDir, SnapshotId};
 use klamm_metadata::VersionedRecord;
 use klamm_metadata::bootstrap::{BootstrapMetadata, Format, FormatQuorum};
 use klamm_metadata::records::UserScramCredentialRecord;
-use klamm_node::{Answer, CloseReason, Connection, ListenerRole, Principal};
+use klamm_node::{CloseReason, Connection, ListenerRole, Principal, RequestOutcome};
 use klamm_security::sasl::scram::Hash;
 use klamm_security::sasl::{Beginning, ClientStep, Login, Provided, SaslListener};
 use klamm_sim::machine::DIR;
@@ -131,10 +131,10 @@ fn no_other_api_is_served_in_any_state_before_the_authentication() {
             }
             let frame = [&key.to_be_bytes()[..], &version.to_be_bytes(), &[0; 32]].concat();
             let task = sim.send(&peer.connection, frame.into());
-            let answer = sim.answer(task);
+            let outcome = sim.answer(task);
             assert!(
-                matches!(answer, Some(Answer::Close(CloseReason::Authentication(_)))),
-                "{key}: {answer:?}"
+                matches!(outcome, Some(RequestOutcome::Close(CloseReason::Authentication(_)))),
+                "{key}: {outcome:?}"
             );
             assert!(peer.connection.must_authenticate() && !peer.connection.is_of_node());
         }
@@ -152,7 +152,7 @@ fn failures_are_answered_after_the_delay_and_close_the_connection() {
         &SaslHandshakeRequest { mechanism: "GSSAPI".into() },
     );
     wait_out_delay(&mut sim, pending.task);
-    let Some(Answer::Last(reply, _)) = sim.answer(pending.task) else { panic!("no last response") };
+    let Some(RequestOutcome::Last(reply, _)) = sim.answer(pending.task) else { panic!("no last response") };
     assert_eq!(reply.errors, [(ErrorCode::UnsupportedSaslMechanism.code(), 1)]);
 
     for login in [
@@ -179,8 +179,8 @@ fn after_a_handshake_of_version_0_frames_are_tokens() {
         let task = sim.send(&peer.connection, token.into());
         sim.advance(DELAY_MS);
         match sim.answer(task) {
-            Some(Answer::Reply(reply)) if is_right => assert_eq!(reply.bytes[..], [0; 4]),
-            Some(Answer::Close(CloseReason::Authentication(_))) if !is_right => {}
+            Some(RequestOutcome::Reply(reply)) if is_right => assert_eq!(reply.bytes[..], [0; 4]),
+            Some(RequestOutcome::Close(CloseReason::Authentication(_))) if !is_right => {}
             other => panic!("{token:?}: {other:?}"),
         }
         assert_eq!(metadata(&mut sim, &mut peer).is_ok(), is_right);

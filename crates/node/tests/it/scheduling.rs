@@ -5,7 +5,7 @@ use std::sync::Arc;
 use klamm_base::Uuid;
 use klamm_metadata::feature::supported_features;
 use klamm_node::api::RequestClass;
-use klamm_node::{Answer, CloseReason, Connection, ListenerRole};
+use klamm_node::{CloseReason, Connection, ListenerRole, RequestOutcome};
 use klamm_sim::calls::create_topic;
 use klamm_sim::client::frame;
 use klamm_sim::{Client, SimNode};
@@ -56,7 +56,7 @@ fn use_up_memory(sim: &mut SimNode) {
     for _ in 0..1_000 {
         let mut client = Client::new(sim);
         let pending = client.send(sim, ApiKey::ListOffsets, 7, &request);
-        if let Some(Answer::Close(CloseReason::TooMuchMemory { .. })) = client.outcome(sim, pending) {
+        if let Some(RequestOutcome::Close(CloseReason::TooMuchMemory { .. })) = client.outcome(sim, pending) {
             return;
         }
     }
@@ -94,7 +94,7 @@ fn send<Q: Request>(
     let frame = frame(Q::KEY, version, &header, request);
     let class = sim.node().classify(connection, &frame);
     let task = sim.send(connection, frame);
-    assert!(matches!(sim.answer(task), Some(Answer::Reply(_))), "{} is not answered at once", Q::KEY);
+    assert!(matches!(sim.answer(task), Some(RequestOutcome::Reply(_))), "{} is not answered at once", Q::KEY);
     class
 }
 

@@ -14,13 +14,13 @@ struct Session {
 impl Session {
     fn open(partitions: &[(i32, i64)]) -> Session {
         let mut script = Script::with_topic("t", 3);
-        let answer =
+        let response =
             script.fetch(&FetchRequest { session_epoch: 0, max_wait_ms: 0, ..fetch("t", partitions) });
-        assert_ne!(answer.session_id, 0);
-        Session { script, id: answer.session_id }
+        assert_ne!(response.session_id, 0);
+        Session { script, id: response.session_id }
     }
 
-    /// Partitions in the answer of the next fetch, or its error.
+    /// Partitions in the response of the next fetch, or its error.
     fn fetch(&mut self, epoch: i32, partitions: &[(i32, i64)]) -> Result<Vec<i32>, i16> {
         let mut request = FetchRequest {
             session_id: self.id,
@@ -31,10 +31,12 @@ impl Session {
         if partitions.is_empty() {
             request.topics.clear();
         }
-        let answer: FetchResponse =
+        let response: FetchResponse =
             self.script.client.call(&mut self.script.sim, ApiKey::Fetch, 12, &request);
-        match answer.error_code {
-            0 => Ok(answer.responses.iter().flat_map(|t| &t.partitions).map(|p| p.partition_index).collect()),
+        match response.error_code {
+            0 => {
+                Ok(response.responses.iter().flat_map(|t| &t.partitions).map(|p| p.partition_index).collect())
+            }
             error => Err(error),
         }
     }
@@ -67,10 +69,10 @@ fn a_waiting_fetch_of_a_session_completes() {
     let waiting = script.client.send(&mut script.sim, ApiKey::Fetch, 12, &request);
     script.sim.run();
     script.produce(&produce("t", &[(1, batch(&["a"]))]));
-    let answer: FetchResponse =
+    let response: FetchResponse =
         script.client.receive(&mut script.sim, waiting).expect("woken").expect("answered");
-    assert_eq!(answer.responses[0].partitions.len(), 1);
-    assert_eq!(answer.responses[0].partitions[0].partition_index, 1);
+    assert_eq!(response.responses[0].partitions.len(), 1);
+    assert_eq!(response.responses[0].partitions[0].partition_index, 1);
 }
 
 #[test]

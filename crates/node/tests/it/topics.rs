@@ -110,8 +110,8 @@ fn a_topic_is_not_created_if_the_client_or_the_settings_forbid_it() {
 
     let mut admin = Admin::new(1, &[("auto.create.topics.enable", "false")]);
     for version in 0..=13 {
-        let answer = admin.metadata(version, &asking_for(&["t"]));
-        assert_eq!(answer[0].error_code, UNKNOWN_TOPIC_OR_PARTITION, "version {version}");
+        let response = admin.metadata(version, &asking_for(&["t"]));
+        assert_eq!(response[0].error_code, UNKNOWN_TOPIC_OR_PARTITION, "version {version}");
     }
     assert!(admin.names().is_empty());
 }

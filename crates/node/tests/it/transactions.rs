@@ -77,8 +77,8 @@ fn left_by_another() -> Script {
 /// High watermark, last stable offset, aborted transactions and bytes of a read_committed fetch.
 fn committed(script: &mut Script, offset: i64) -> (i64, i64, Vec<(i64, i64)>, usize) {
     let request = FetchRequest { isolation_level: 1, max_wait_ms: 0, ..fetch("t", &[(0, offset)]) };
-    let answer = script.fetch(&request);
-    let partition = &answer.responses[0].partitions[0];
+    let response = script.fetch(&request);
+    let partition = &response.responses[0].partitions[0];
     assert_eq!(partition.error_code, 0);
     let aborted = partition.aborted_transactions.as_ref().expect("there is a list");
     let aborted = aborted.iter().map(|aborted| (aborted.producer_id, aborted.first_offset)).collect();
@@ -90,17 +90,17 @@ fn latest(script: &mut Script, isolation_level: i8) -> i64 {
     let topic = ListOffsetsTopic { name: "t".to_owned(), partitions: vec![partition] };
     let request =
         ListOffsetsRequest { replica_id: -1, isolation_level, topics: vec![topic], ..Default::default() };
-    let answer: ListOffsetsResponse = script.client.call(&mut script.sim, ApiKey::ListOffsets, 5, &request);
-    answer.topics[0].partitions[0].offset
+    let response: ListOffsetsResponse = script.client.call(&mut script.sim, ApiKey::ListOffsets, 5, &request);
+    response.topics[0].partitions[0].offset
 }
 
 /// Id, epoch, last sequence, coordinator epoch and start of the open transaction.
 fn producers(script: &mut Script) -> Vec<(i64, i32, i32, i32, i64)> {
     let topic = TopicRequest { name: "t".to_owned(), partition_indexes: vec![0] };
     let request = DescribeProducersRequest { topics: vec![topic] };
-    let answer: DescribeProducersResponse =
+    let response: DescribeProducersResponse =
         script.client.call(&mut script.sim, ApiKey::DescribeProducers, 0, &request);
-    let partition = &answer.topics[0].partitions[0];
+    let partition = &response.topics[0].partitions[0];
     assert_eq!(partition.error_code, 0);
     let producer = |p: &klamm_wire::describe_producers::ProducerState| {
         (p.producer_id, p.producer_epoch, p.last_sequence, p.coordinator_epoch, p.current_txn_start_offset)
@@ -126,8 +126,8 @@ fn an_open_transaction_holds_the_last_stable_offset_after_each_start() {
 #[test]
 fn no_record_after_the_start_of_an_open_transaction_is_read() {
     let mut script = left_by_another();
-    let answer = script.produce(&produce("t", &[(0, batch(&["g"]))]));
-    assert_eq!(answer.responses[0].partition_responses[0].base_offset, 9);
+    let response = script.produce(&produce("t", &[(0, batch(&["g"]))]));
+    assert_eq!(response.responses[0].partition_responses[0].base_offset, 9);
     assert_eq!((latest(&mut script, 0), latest(&mut script, 1)), (10, 6));
     assert_eq!(committed(&mut script, 6).3, 0);
 }
@@ -182,8 +182,8 @@ pub fn write_transaction(sim: &SimNode, value: TransactionLogValue) {
     write_log(sim, &Path::new(DIR).join("__transaction_state-0"), &builder.build(&mut Scratch::new()));
 }
 
-fn write_log(sim: &SimNode, folder: &Path, batches: &[u8]) {
-    let path = folder.join("00000000000000000000.log");
+fn write_log(sim: &SimNode, directory: &Path, batches: &[u8]) {
+    let path = directory.join("00000000000000000000.log");
     let file = sim.machine.disk.open(&path, OpenMode::CreateOrTruncate).expect("a file");
     file.write_at(batches, 0).expect("written");
 }

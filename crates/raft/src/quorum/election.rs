@@ -14,7 +14,7 @@ const ASK_AGAIN_MS: i64 = 100;
 /// Maximum time after which a voter that cannot reach the leader asks for votes. Random, so that not all ask at once.
 const UNREACHABLE_MS: u64 = 100;
 
-/// Answers to a nominee, by voter.
+/// Responses to a nominee, by voter.
 #[derive(Clone, Debug, Default)]
 pub struct Votes {
     answers: BTreeMap<i32, bool>,
@@ -41,7 +41,7 @@ pub struct VoteRequest {
 }
 
 impl Quorum {
-    /// Decides about a vote. The actions must be carried out before the answer is sent. `end` is the own log end.
+    /// Decides about a vote. The actions must be carried out before the response is sent. `end` is the own log end.
     pub fn vote(
         &mut self,
         request: &VoteRequest,
@@ -201,13 +201,13 @@ impl Quorum {
         self.count_votes(now).unwrap_or_default()
     }
 
-    /// Ends the role of a nominee if the answers of the voters decide it; `None` if more are needed.
+    /// Ends the role of a nominee if the responses of the voters decide it; `None` if more are needed.
     fn count_votes(&mut self, now: Mono) -> Option<Vec<Action>> {
         let majority = self.voters().len() / 2 + 1;
         let has_won = self.is_voter() && self.count(true) >= majority;
         let has_lost = self.count(false) > self.voters().len() - majority;
         match self.role {
-            // The others may have lost the leader for the same reason. Its own answer decides.
+            // The others may have lost the leader for the same reason. Its own response decides.
             Role::Prospective { .. } if has_won && self.votes.awaits_leader => None,
             Role::Prospective { .. } if has_won => {
                 let persist = self.become_candidate(now);

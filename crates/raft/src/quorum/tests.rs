@@ -390,11 +390,11 @@ fn every_grant_of_a_vote_follows_its_write_to_the_disk() {
     let candidate = ReplicaKey::new(2, DIRECTORY);
     let request = VoteRequest { candidate, epoch: 5, end: END, is_pre_vote: false };
     for attempt in 0..2 {
-        let (actions, answer) = quorum.vote(&request, END, Mono::ZERO);
+        let (actions, response) = quorum.vote(&request, END, Mono::ZERO);
         let written = actions.iter().any(|action| {
             matches!(action, Action::PersistElection { election, .. } if election.voted == Some(candidate))
         });
-        assert_eq!((answer, written), (Ok(true), true), "attempt {attempt}");
+        assert_eq!((response, written), (Ok(true), true), "attempt {attempt}");
     }
 }
 
@@ -445,13 +445,13 @@ fn a_follower_that_cannot_reach_the_leader_stands_when_the_leader_refuses_its_qu
 
 #[test]
 fn a_follower_that_could_not_reach_the_leader_follows_it_again_when_it_answers() {
-    for answer in [Event::LeaderAnswered { epoch: 4, leader_id: 2 }, Event::LeaderResponded] {
+    for response in [Event::LeaderAnswered { epoch: 4, leader_id: 2 }, Event::LeaderResponded] {
         let mut quorum = without_leader();
         quorum.tell(would_vote(3)).expect("served");
         assert_eq!(quorum.role(), Role::Prospective { epoch: 4 }, "the leader has not answered");
         quorum.tell(Event::LeaderAnswered { epoch: 4, leader_id: 3 }).expect("served");
         assert_eq!(quorum.role(), Role::Prospective { epoch: 4 }, "not the leader");
-        quorum.tell(answer).expect("served");
+        quorum.tell(response).expect("served");
         assert_eq!(quorum.role(), Role::Follower { epoch: 4, leader_id: 2 });
     }
 }

@@ -1,7 +1,7 @@
 //! What a leader checks before it appends a client's records (Kafka: `ProduceRequest.validateRecords`,
 //! `UnifiedLog.analyzeAndValidateRecords`, `LogValidator`). In place: nothing is rewritten.
 //!
-//! The order of the checks is Kafka's, because the first failure decides the answer:
+//! The order of the checks is Kafka's, because the first failure decides the response:
 //! exactly one batch of magic 2 -> zstd allowed -> base offset 0 -> size -> CRC -> codec -> counts ->
 //! no control batch -> sequence -> every record's structure, key and timestamp.
 //!

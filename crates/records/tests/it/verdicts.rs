@@ -1,4 +1,4 @@
-//! Record sets that Kafka 4.4.0 was asked to take: the same answer here, and the same bytes in the log.
+//! Record sets that Kafka 4.4.0 was asked to take: the same response here, and the same bytes in the log.
 
 use std::fs;
 

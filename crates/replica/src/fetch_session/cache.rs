@@ -97,7 +97,7 @@ impl FetchSessionCache {
     /// request it is replaced by the whole set of the session, in its order.
     ///
     /// # Errors
-    /// The three session errors; the answer is then that code, session id 0 and no topics. A session that grows beyond
+    /// The three session errors; the response is then that code, session id 0 and no topics. A session that grows beyond
     /// what all may hold is not found any more, so that its client asks for everything, without one.
     pub fn begin(
         &mut self,
@@ -149,20 +149,23 @@ impl FetchSessionCache {
         Ok(FetchContext::Incremental { session_id: request.session_id, epoch })
     }
 
-    /// The answers that [`FetchSessionCache::finish`] would leave in the response.
-    pub fn told<'a, A: Answered>(&self, context: FetchContext, answers: &'a [A]) -> Vec<&'a A> {
+    /// The responses that [`FetchSessionCache::finish`] would leave in the response.
+    pub fn told<'a, A: Answered>(&self, context: FetchContext, responses: &'a [A]) -> Vec<&'a A> {
         let FetchContext::Incremental { session_id, epoch } = context else {
-            return answers.iter().collect();
+            return responses.iter().collect();
         };
         let Some(session) = self.sessions.get(&session_id).filter(|session| session.epoch == epoch) else {
             return Vec::new();
         };
-        answers.iter().filter(|answer| session.partitions.would_tell(answer.key(), &answer.news())).collect()
+        responses
+            .iter()
+            .filter(|response| session.partitions.would_tell(response.key(), &response.news()))
+            .collect()
     }
 
-    /// Completes the answer: removes from `answers` what an incremental one leaves out, or opens the new session with
+    /// Completes the response: removes from `answers` what an incremental one leaves out, or opens the new session with
     /// [what it begins with](SessionPartitions::opened_by).
-    /// Returns the session id of the answer.
+    /// Returns the session id of the response.
     ///
     /// # Errors
     /// `INVALID_FETCH_SESSION_EPOCH` with the session's id when another request of the session came in between.
@@ -170,7 +173,7 @@ impl FetchSessionCache {
         &mut self,
         context: FetchContext,
         opened: SessionPartitions,
-        answers: &mut Vec<A>,
+        responses: &mut Vec<A>,
         now_ms: u64,
         rng: &mut dyn Rng,
     ) -> (i32, ErrorCode) {
@@ -182,10 +185,10 @@ impl FetchSessionCache {
             FetchContext::Incremental { session_id, epoch } => {
                 let expected = self.sessions.get_mut(&session_id).filter(|session| session.epoch == epoch);
                 let Some(session) = expected else {
-                    answers.clear();
+                    responses.clear();
                     return (session_id, ErrorCode::InvalidFetchSessionEpoch);
                 };
-                answers.retain(|answer| session.partitions.tell(answer.key(), answer.news()));
+                responses.retain(|response| session.partitions.tell(response.key(), response.news()));
                 (session_id, ErrorCode::None)
             }
         }

@@ -35,14 +35,14 @@ pub struct SessionPartitions {
 }
 
 impl SessionPartitions {
-    /// What a session that an answer opens begins with; nothing when it opens none. Made before the cache is locked: there
+    /// What a session that a response opens begins with; nothing when it opens none. Made before the cache is locked: there
     /// may be a hundred thousand.
-    pub fn opened_by<A: Answered>(context: FetchContext, answers: &[A]) -> SessionPartitions {
+    pub fn opened_by<A: Answered>(context: FetchContext, responses: &[A]) -> SessionPartitions {
         let mut opened = SessionPartitions::default();
         if let FetchContext::Full { .. } = context {
-            opened.turns.reserve(answers.len());
-            for answer in answers {
-                opened.remember(answer.key().clone(), *answer.fetch(), answer.news());
+            opened.turns.reserve(responses.len());
+            for response in responses {
+                opened.remember(response.key().clone(), *response.fetch(), response.news());
             }
         }
         opened
@@ -64,7 +64,7 @@ impl SessionPartitions {
         }
     }
 
-    /// Adds a partition whose first answer goes out now.
+    /// Adds a partition whose first response goes out now.
     fn remember(&mut self, key: FetchKey, fetch: PartitionFetch, news: PartitionNews) {
         let PartitionNews { high_watermark, log_start_offset, .. } = news;
         self.push(CachedPartition { key, fetch, high_watermark, log_start_offset });

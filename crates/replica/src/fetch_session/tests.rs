@@ -13,13 +13,13 @@ impl Rng for Counter {
     }
 }
 
-struct Answer {
+struct Response {
     key: FetchKey,
     fetch: PartitionFetch,
     news: PartitionNews,
 }
 
-impl Answered for Answer {
+impl Answered for Response {
     fn key(&self) -> &FetchKey {
         &self.key
     }
@@ -67,7 +67,7 @@ impl Broker {
     }
 
     /// One request with the news of every partition the same, except for those listed. Returns the session id, the
-    /// error and the partitions in the answer.
+    /// error and the partitions in the response.
     fn fetch(&mut self, id: i32, epoch: i32, asked: &[(i32, i64)], news: &[(i32, PartitionNews)]) -> Outcome {
         self.request(consumer(id, epoch), asked, &[], news)
     }
@@ -86,14 +86,18 @@ impl Broker {
             Ok(context) => context,
             Err(error) => return (0, error, Vec::new()),
         };
-        let answer = |(key, fetch): (FetchKey, PartitionFetch)| {
+        let response = |(key, fetch): (FetchKey, PartitionFetch)| {
             let special = news.iter().find(|(partition, _)| *partition == key.partition);
-            Answer { news: special.map_or(QUIET, |(_, news)| *news), key, fetch }
+            Response { news: special.map_or(QUIET, |(_, news)| *news), key, fetch }
         };
-        let mut answers: Vec<_> = asked.into_iter().map(answer).collect();
-        let opened = SessionPartitions::opened_by(context, &answers);
-        let (id, error) = self.cache.finish(context, opened, &mut answers, self.now_ms, &mut self.rng);
-        (id, error, answers.iter().map(|answer| (answer.key.partition, answer.fetch.fetch_offset)).collect())
+        let mut responses: Vec<_> = asked.into_iter().map(response).collect();
+        let opened = SessionPartitions::opened_by(context, &responses);
+        let (id, error) = self.cache.finish(context, opened, &mut responses, self.now_ms, &mut self.rng);
+        (
+            id,
+            error,
+            responses.iter().map(|response| (response.key.partition, response.fetch.fetch_offset)).collect(),
+        )
     }
 }
 
@@ -201,7 +205,7 @@ fn a_request_in_between_spoils_the_answer() {
     let late = broker.cache.finish(
         sleeping,
         SessionPartitions::default(),
-        &mut Vec::<Answer>::new(),
+        &mut Vec::<Response>::new(),
         0,
         &mut broker.rng,
     );

@@ -3,7 +3,7 @@
 use klamm_base::{ErrorCode, Mono};
 
 use super::{PartitionState, Released, Role};
-use crate::follower::{Follower, FollowerAction, FollowerTerm, LeaderAnswer, LocalLog, Step};
+use crate::follower::{Follower, FollowerAction, FollowerTerm, LeaderResponse, LocalLog, Step};
 use crate::log_offset::LogOffsetMetadata;
 
 impl<T> PartitionState<T> {
@@ -38,13 +38,13 @@ impl<T> PartitionState<T> {
         }
     }
 
-    /// The leader's answer to `step`; returns what the caller has to do with the log. An answer to a step that is not due
+    /// The leader's response to `step`; returns what the caller has to do with the log. A response to a step that is not due
     /// any more changes nothing: the epoch, the log's end or its last epoch is another one now (KAFKA-18991). After an
     /// error the next step is due in `backoff_ms` at the latest. Afterwards [`PartitionState::tell_readers`] is due.
     pub fn leader_answered(
         &mut self,
         step: Step,
-        answer: LeaderAnswer,
+        response: LeaderResponse,
         log: &dyn LocalLog,
         now: Mono,
         backoff_ms: i64,
@@ -53,7 +53,7 @@ impl<T> PartitionState<T> {
             return FollowerAction::Nothing;
         }
         let Role::Follower(follower) = &mut self.role else { return FollowerAction::Nothing };
-        let action = follower.answered(answer, log, self.log_start, now, backoff_ms);
+        let action = follower.answered(response, log, self.log_start, now, backoff_ms);
         self.follow_high_watermark();
         action
     }

@@ -80,14 +80,14 @@ impl<T> PartitionState<T> {
         self.change_leader(|leader| leader.check_isr(log_end, context))
     }
 
-    /// The controller's answer to `proposal`, or the error of the request. A proposal in the result repeats the request,
-    /// after a pause. An answer to an earlier proposal changes nothing.
+    /// The controller's response to `proposal`, or the error of the request. A proposal in the result repeats the request,
+    /// after a pause. A response to an earlier proposal changes nothing.
     pub fn isr_answered(
         &mut self,
         proposal: &IsrProposal,
-        answer: Result<IsrDecision, ErrorCode>,
+        response: Result<IsrDecision, ErrorCode>,
     ) -> LeaderChange {
-        self.change_leader(|leader| leader.isr_answered(proposal, answer))
+        self.change_leader(|leader| leader.isr_answered(proposal, response))
     }
 
     /// The smallest log start of all live replicas, as far as the leader knows: records below it are deleted everywhere.

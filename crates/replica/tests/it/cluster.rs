@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_base::{ErrorCode, Mono};
 use klamm_replica::{
-    Acks, FollowerAction, FollowerFetch, FollowerTerm, IsrContext, IsrDecision, IsrProposal, LeaderAnswer,
-    LeaderChange, LeaderTerm, LogOffsetMetadata, PartitionState, Released, Step, VisibleEnds,
+    Acks, FollowerAction, FollowerFetch, FollowerTerm, IsrContext, IsrDecision, IsrProposal, LeaderChange,
+    LeaderResponse, LeaderTerm, LogOffsetMetadata, PartitionState, Released, Step, VisibleEnds,
 };
 
 use crate::controller::{Controller, Image};
@@ -22,7 +22,7 @@ const LAG_MAX_MS: i64 = 30_000;
 #[derive(Clone, Debug)]
 enum Message {
     Fetch { from: i32, broker_epoch: i64, log_start: i64, to: i32, step: Step },
-    Fetched { to: i32, broker_epoch: i64, step: Step, answer: LeaderAnswer, records: Vec<Record> },
+    Fetched { to: i32, broker_epoch: i64, step: Step, answer: LeaderResponse, records: Vec<Record> },
     AlterPartition { from: i32, broker_epoch: i64, proposal: IsrProposal },
     Altered { to: i32, broker_epoch: i64, proposal: IsrProposal, answer: Result<IsrDecision, ErrorCode> },
 }
@@ -169,7 +169,7 @@ impl Run {
             Message::Fetch { from, broker_epoch, log_start, to, step } => {
                 let fetched = self.serve(from, broker_epoch, log_start, to, step);
                 let (answer, records) =
-                    fetched.unwrap_or_else(|error| (LeaderAnswer::Failed(error), Vec::new()));
+                    fetched.unwrap_or_else(|error| (LeaderResponse::Failed(error), Vec::new()));
                 self.network.push(Message::Fetched { to: from, broker_epoch, step, answer, records });
             }
             Message::Fetched { to, broker_epoch, step, answer, records } => {
@@ -205,7 +205,7 @@ impl Run {
         log_start: i64,
         to: i32,
         step: Step,
-    ) -> Result<(LeaderAnswer, Vec<Record>), ErrorCode> {
+    ) -> Result<(LeaderResponse, Vec<Record>), ErrorCode> {
         let at = self.index(to);
         let broker = &mut self.brokers[at];
         if !broker.is_running {
@@ -218,7 +218,7 @@ impl Run {
         };
         broker.state.check_follower(from, leader_epoch)?;
         let (answer, records) = broker.log.answer(step, broker.state.high_watermark().offset);
-        if let (Step::Fetch { offset, .. }, LeaderAnswer::Fetched { .. }) = (step, answer) {
+        if let (Step::Fetch { offset, .. }, LeaderResponse::Fetched { .. }) = (step, answer) {
             let fetch = FollowerFetch {
                 replica: from,
                 broker_epoch,

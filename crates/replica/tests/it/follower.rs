@@ -2,7 +2,7 @@
 
 use klamm_base::Mono;
 use klamm_replica::{
-    FollowerAction, FollowerTerm, LeaderAnswer, LogOffsetMetadata, PartitionState, Role, Step,
+    FollowerAction, FollowerTerm, LeaderResponse, LogOffsetMetadata, PartitionState, Role, Step,
 };
 
 use crate::log::{MemoryLog, Record};
@@ -18,8 +18,8 @@ pub struct FollowerScript {
     leader: MemoryLog,
     leader_high_watermark: i64,
     now: Mono,
-    /// Steps with their answers since the last command that asked.
-    answers: Vec<(Step, LeaderAnswer, Vec<Record>)>,
+    /// Steps with their responses since the last command that asked.
+    answers: Vec<(Step, LeaderResponse, Vec<Record>)>,
 }
 
 impl Default for FollowerScript {
@@ -59,7 +59,10 @@ impl FollowerScript {
             "fail" => self.fail(command),
             "repeat" => {
                 let answers = std::mem::take(&mut self.answers);
-                answers.iter().map(|(step, answer, records)| self.answered(*step, *answer, records)).collect()
+                answers
+                    .iter()
+                    .map(|(step, response, records)| self.answered(*step, *response, records))
+                    .collect()
             }
             "show" => vec![self.show()],
             other => panic!("{other} is no command"),
@@ -76,16 +79,16 @@ impl FollowerScript {
         is_new.then(|| "new epoch".to_owned()).into_iter().collect()
     }
 
-    /// Asks the leader and takes its answers until nothing is new.
+    /// Asks the leader and takes its responses until nothing is new.
     fn ask(&mut self) -> Vec<String> {
         self.answers.clear();
         let mut result = Vec::new();
         for _ in 0..STEPS_MAX {
             let Some(step) = self.state.next_step(self.now, &self.own) else { break };
-            let (answer, records) = self.leader.answer(step, self.leader_high_watermark);
-            let is_last = matches!(answer, LeaderAnswer::Fetched { records: None, .. });
+            let (response, records) = self.leader.answer(step, self.leader_high_watermark);
+            let is_last = matches!(response, LeaderResponse::Fetched { records: None, .. });
             result.push(format!("{step:?}"));
-            result.push(self.answered(step, answer, &records));
+            result.push(self.answered(step, response, &records));
             if is_last {
                 break;
             }
@@ -95,14 +98,14 @@ impl FollowerScript {
 
     fn fail(&mut self, command: &str) -> Vec<String> {
         let Some(step) = self.state.next_step(self.now, &self.own) else { return vec!["no step".to_owned()] };
-        vec![self.answered(step, LeaderAnswer::Failed(error(command)), &[])]
+        vec![self.answered(step, LeaderResponse::Failed(error(command)), &[])]
     }
 
-    fn answered(&mut self, step: Step, answer: LeaderAnswer, records: &[Record]) -> String {
-        self.answers.push((step, answer, records.to_vec()));
-        let action = self.state.leader_answered(step, answer, &self.own, self.now, BACKOFF_MS);
+    fn answered(&mut self, step: Step, response: LeaderResponse, records: &[Record]) -> String {
+        self.answers.push((step, response, records.to_vec()));
+        let action = self.state.leader_answered(step, response, &self.own, self.now, BACKOFF_MS);
         apply(action, &mut self.state, &mut self.own, records);
-        format!("  {answer:?} -> {action:?}")
+        format!("  {response:?} -> {action:?}")
     }
 
     fn show(&self) -> String {

@@ -173,9 +173,9 @@ impl LeaderScript {
         self.answered(Ok(decision));
     }
 
-    fn answered(&mut self, answer: Result<IsrDecision, ErrorCode>) {
+    fn answered(&mut self, response: Result<IsrDecision, ErrorCode>) {
         let proposal = self.proposal.clone().expect("a proposal");
-        let change = self.state.isr_answered(&proposal, answer);
+        let change = self.state.isr_answered(&proposal, response);
         self.changed(change);
         if let Role::Leader(leader) = self.state.role() {
             let pending = if leader.isr().is_pending() { ", a change is pending" } else { "" };

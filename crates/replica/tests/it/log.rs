@@ -1,7 +1,7 @@
 //! A log in memory, with batches and leader epochs, and how a leader answers from it.
 
 use klamm_base::ErrorCode;
-use klamm_replica::{FetchedOffsets, LeaderAnswer, LocalLog, Step};
+use klamm_replica::{FetchedOffsets, LeaderResponse, LocalLog, Step};
 
 /// Maximum number of records in a response.
 const FETCH_MAX: usize = 6;
@@ -86,22 +86,22 @@ impl MemoryLog {
         self.epochs.push((epoch, first));
     }
 
-    /// The leader's answer, with the records of a fetch.
-    pub fn answer(&self, step: Step, high_watermark: i64) -> (LeaderAnswer, Vec<Record>) {
+    /// The leader's response, with the records of a fetch.
+    pub fn answer(&self, step: Step, high_watermark: i64) -> (LeaderResponse, Vec<Record>) {
         let (offset, last_epoch) = match step {
-            Step::LatestOffset { .. } => return (LeaderAnswer::Offset(self.end()), Vec::new()),
-            Step::EarliestOffset { .. } => return (LeaderAnswer::Offset(self.start), Vec::new()),
+            Step::LatestOffset { .. } => return (LeaderResponse::Offset(self.end()), Vec::new()),
+            Step::EarliestOffset { .. } => return (LeaderResponse::Offset(self.start), Vec::new()),
             Step::Fetch { offset, last_fetched_epoch, .. } => (offset, last_fetched_epoch),
         };
         let (epoch, end_offset) = self.end_offset_for_epoch(last_epoch);
         if offset < self.start || last_epoch >= 0 && epoch < 0 {
-            return (LeaderAnswer::Failed(ErrorCode::OffsetOutOfRange), Vec::new());
+            return (LeaderResponse::Failed(ErrorCode::OffsetOutOfRange), Vec::new());
         }
         if last_epoch >= 0 && (epoch < last_epoch || end_offset < offset) {
-            return (LeaderAnswer::Diverging { epoch, end_offset }, Vec::new());
+            return (LeaderResponse::Diverging { epoch, end_offset }, Vec::new());
         }
         if offset > self.end() {
-            return (LeaderAnswer::Failed(ErrorCode::OffsetOutOfRange), Vec::new());
+            return (LeaderResponse::Failed(ErrorCode::OffsetOutOfRange), Vec::new());
         }
         let first = self.get(offset).map_or(offset, |record| record.base);
         let from = (first - self.first) as usize;
@@ -111,7 +111,7 @@ impl MemoryLog {
         }
         let last = first + records.len() as i64 - 1;
         let offsets = (!records.is_empty()).then_some(FetchedOffsets { first, last });
-        (LeaderAnswer::Fetched { records: offsets, high_watermark, log_start: self.start }, records)
+        (LeaderResponse::Fetched { records: offsets, high_watermark, log_start: self.start }, records)
     }
 }
 

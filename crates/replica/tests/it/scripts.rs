@@ -53,9 +53,9 @@ pub fn error(command: &str) -> ErrorCode {
     *ErrorCode::ALL.iter().find(named).unwrap_or_else(|| panic!("{command}: no error"))
 }
 
-fn play_all(folder: &str, at_least: usize, new: impl Fn() -> Execute) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(folder);
-    let entries = fs::read_dir(&folder).expect("the folder exists");
+fn play_all(directory: &str, at_least: usize, new: impl Fn() -> Execute) {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(directory);
+    let entries = fs::read_dir(&directory).expect("the folder exists");
     let mut scripts: Vec<_> = entries.map(|entry| entry.expect("a readable entry").path()).collect();
     scripts.sort();
     assert!(scripts.len() >= at_least, "only {} scripts were found", scripts.len());

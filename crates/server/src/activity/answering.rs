@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use klamm_base::lock::Mutex;
 
-use crate::answer::RequestKind;
+use crate::handler::RequestKind;
 
 /// No request. A packed `RequestKind` has 32 bits.
 const NONE: u64 = 1 << 32;

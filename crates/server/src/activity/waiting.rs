@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use klamm_base::Mono;
 use klamm_base::lock::Mutex;
 
-use crate::answer::RequestKind;
+use crate::handler::RequestKind;
 
 /// A request without a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,8 +7,8 @@ use tracing::{debug, warn};
 
 use klamm_node::CloseReason;
 
-use crate::answer::{Peer, RequestKind};
 use crate::connection::{End, FrameFault, Protocol};
+use crate::handler::{Peer, RequestKind};
 use crate::logging::RateLimit;
 
 const LOGGER: &str = "kafka.network.SocketServer";
@@ -110,7 +110,7 @@ fn refusal(reason: &CloseReason) -> String {
                 kind(api_key, api_version)
             )
         }
-        CloseReason::AnswerTooLarge { api_key, api_version, size } => {
+        CloseReason::ResponseTooLarge { api_key, api_version, size } => {
             let kind = kind(api_key, api_version);
             format!("the response to a request ({kind}) has {size} bytes, more than klamm.max.response.bytes")
         }

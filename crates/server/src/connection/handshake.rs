@@ -12,7 +12,7 @@ use klamm_transport::{HandshakeFault, Stream, TlsAcceptor};
 use tokio::time::{Instant, timeout_at};
 use tracing::{debug, warn};
 
-use crate::answer::Peer;
+use crate::handler::Peer;
 use crate::logging::RateLimit;
 
 /// Kafka's logger for these lines, which filters of log files know.

@@ -8,10 +8,10 @@
 use std::collections::VecDeque;
 use std::task::{Context, Poll};
 
-use klamm_node::Answer;
+use klamm_node::RequestOutcome;
 
-use crate::answer::{Answering, RequestKind};
-use crate::panics::{Panicked, in_answer};
+use crate::handler::{Answering, RequestKind};
+use crate::panics::{Panicked, in_handler};
 
 /// Approximate memory of a waiting request without its frame.
 const REQUEST_BYTES: usize = 2 * 1024;
@@ -26,7 +26,7 @@ pub struct Begun {
 
 enum State {
     Answering(Answering),
-    Answered(Answer),
+    Answered(RequestOutcome),
 }
 
 struct Slot {
@@ -97,7 +97,7 @@ impl InFlight {
     }
 
     /// The next response in the order of the requests.
-    pub fn pop_answered(&mut self) -> Option<Answer> {
+    pub fn pop_answered(&mut self) -> Option<RequestOutcome> {
         if !self.slots.front()?.is_answered() {
             return None;
         }
@@ -117,13 +117,13 @@ impl Slot {
     }
 
     fn is_throttled(&self) -> bool {
-        matches!(&self.state, State::Answered(Answer::Reply(reply)) if reply.throttle_ms > 0)
-            || matches!(&self.state, State::Answered(Answer::Throttled { .. }))
+        matches!(&self.state, State::Answered(RequestOutcome::Reply(reply)) if reply.throttle_ms > 0)
+            || matches!(&self.state, State::Answered(RequestOutcome::Throttled { .. }))
     }
 
     fn poll(&mut self, cx: &mut Context<'_>) -> Result<(), Panicked> {
         let State::Answering(answering) = &mut self.state else { return Ok(()) };
-        if let Poll::Ready(response) = in_answer(self.kind, || answering.as_mut().poll(cx))? {
+        if let Poll::Ready(response) = in_handler(self.kind, || answering.as_mut().poll(cx))? {
             self.state = State::Answered(response);
         }
         Ok(())

@@ -42,7 +42,7 @@ use tokio::time::Instant;
 
 use klamm_node::CloseReason;
 
-use crate::answer::{Peer, Service};
+use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
 use crate::scheduling::run_queue::TURN_MAX;
 
@@ -227,11 +227,11 @@ mod tests {
     use std::sync::atomic::Ordering;
 
     use bytes::Bytes;
-    use klamm_node::{Answer, ListenerRole, Principal};
+    use klamm_node::{ListenerRole, Principal, RequestOutcome};
 
     use super::*;
-    use crate::answer::{Answering, RequestKind};
     use crate::connection::wakeup::tests::Count;
+    use crate::handler::{Answering, RequestKind};
     use crate::scheduling::pool::Pools;
     use crate::scheduling::run_queue::Entry;
 
@@ -242,7 +242,7 @@ mod tests {
     impl Service for Counting {
         fn answer(&self, _: &Peer, _: Bytes) -> Answering {
             self.0.set(self.0.get() + 1);
-            Box::pin(async { Answer::NoReply })
+            Box::pin(async { RequestOutcome::NoReply })
         }
 
         fn overlaps(&self, _: RequestKind) -> bool {

@@ -6,14 +6,14 @@
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use klamm_node::Answer;
+use klamm_node::RequestOutcome;
 use tokio::time::Instant;
 
 use super::in_flight::{Begun, InFlight};
 use super::memory_use::{Arrived, Want};
 use super::receive::{COPIED_BYTES_MAX, FrameSize, PARKED_BYTES_MAX};
 use super::{Connection, End};
-use crate::answer::{RequestKind, Service};
+use crate::handler::{RequestKind, Service};
 use crate::panics::Panicked;
 
 /// Maximum number of reads in one turn.
@@ -192,23 +192,23 @@ impl<S: Service> Connection<S> {
     fn collect_responses(&mut self) {
         while let Some(response) = self.in_flight.pop_answered() {
             match response {
-                Answer::Reply(reply) => {
+                RequestOutcome::Reply(reply) => {
                     // Nothing is read from the client during its throttle time (KIP-219).
                     if reply.throttle_ms > 0 {
                         self.times.mute(Duration::from_millis(reply.throttle_ms.into()));
                     }
                     self.outgoing.push(reply);
                 }
-                Answer::NoReply => {}
-                Answer::Throttled { throttle_ms } => {
+                RequestOutcome::NoReply => {}
+                RequestOutcome::Throttled { throttle_ms } => {
                     self.times.mute(Duration::from_millis(throttle_ms.into()))
                 }
-                Answer::Last(reply, reason) => {
+                RequestOutcome::Last(reply, reason) => {
                     self.outgoing.push(reply);
                     self.in_flight = InFlight::default();
                     self.closing = Some(End::Refused(reason));
                 }
-                Answer::Close(reason) => {
+                RequestOutcome::Close(reason) => {
                     self.in_flight = InFlight::default();
                     self.closing = Some(End::Refused(reason));
                 }

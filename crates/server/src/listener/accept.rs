@@ -14,9 +14,9 @@ use tracing::warn;
 
 use super::Listener;
 use crate::admission::{Full, Gate};
-use crate::answer::Peer;
 use crate::connection::ConnectionLimits;
 use crate::descriptors::is_of_the_reserve;
+use crate::handler::Peer;
 use crate::logging::RateLimit;
 use crate::scheduling::pool::{LimitScope, Pools};
 use crate::shard::{Accepted, Shard};

@@ -239,7 +239,7 @@ pub fn write_listeners(text: &mut Text, admissions: &[Arc<Admission>]) {
     }
 }
 
-/// The memory of requests is Kafka's pool (`queued.max.request.bytes`); that of answers it does not have.
+/// The memory of requests is Kafka's pool (`queued.max.request.bytes`); that of responses it does not have.
 pub fn write_pools(text: &mut Text, pools: PoolFigures) {
     let available = pools.request_bytes_max.saturating_sub(pools.request_bytes);
     text.number(

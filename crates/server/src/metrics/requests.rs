@@ -18,13 +18,13 @@ use std::pin::pin;
 use std::sync::{Arc, OnceLock};
 
 use klamm_base::Mono;
-use klamm_node::{Answer, CloseReason};
+use klamm_node::{CloseReason, RequestOutcome};
 use klamm_wire::ApiKey;
 
 use crate::activity::waiting::{WaitingRequest, WaitingRequests};
-use crate::answer::RequestKind;
 use crate::clock::Clock;
 use crate::counting::{Counter, Histogram};
+use crate::handler::RequestKind;
 
 /// API keys are below this number.
 const KEYS: usize = 96;
@@ -180,8 +180,8 @@ impl Meter {
         self,
         begun: Begun,
         clock: Clock,
-        answering: impl Future<Output = Answer>,
-    ) -> Answer {
+        answering: impl Future<Output = RequestOutcome>,
+    ) -> RequestOutcome {
         self.0.in_flight.add(1);
         let mut in_flight = InFlight { meter: self, place: None };
         let mut answering = pin!(answering);
@@ -203,14 +203,16 @@ impl Meter {
         let (local, remote) = (first_step.micros_since(begun.at), answered.micros_since(first_step));
         let figures = &in_flight.meter.0;
         match &response {
-            Answer::Reply(reply) | Answer::Last(reply, _) => {
+            RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _) => {
                 figures.answered(begun, local, remote, &reply.errors)
             }
-            Answer::NoReply | Answer::Throttled { .. } => figures.answered(begun, local, remote, &[]),
-            Answer::Close(CloseReason::ProduceFailed { error }) => {
+            RequestOutcome::NoReply | RequestOutcome::Throttled { .. } => {
+                figures.answered(begun, local, remote, &[])
+            }
+            RequestOutcome::Close(CloseReason::ProduceFailed { error }) => {
                 figures.answered(begun, local, remote, &[(error.code(), 1)]);
             }
-            Answer::Close(_) => figures.refused.add(1),
+            RequestOutcome::Close(_) => figures.refused.add(1),
         }
         response
     }
@@ -250,7 +252,7 @@ mod tests {
         let mut polls = 0;
         let response = poll_fn(move |_| {
             polls += 1;
-            if polls == 2 { Poll::Ready(Answer::NoReply) } else { Poll::Pending }
+            if polls == 2 { Poll::Ready(RequestOutcome::NoReply) } else { Poll::Pending }
         });
         let clock = Clock::start();
         let begun = |bytes| Begun { bytes, at: clock.mono(), ..begun(PRODUCE, false) };

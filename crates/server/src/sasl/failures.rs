@@ -4,7 +4,7 @@
 use klamm_security::sasl::AuthenticationFailure;
 use tracing::{info, warn};
 
-use crate::answer::Peer;
+use crate::handler::Peer;
 use crate::logging::RateLimit;
 
 /// Kafka's logger for these lines, which filters of log files know.

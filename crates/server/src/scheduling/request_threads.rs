@@ -24,7 +24,7 @@ use std::thread::{Builder, JoinHandle};
 
 use klamm_base::AddressQueue;
 use klamm_base::lock::Mutex;
-use klamm_node::Answer;
+use klamm_node::RequestOutcome;
 use klamm_node::api::RequestClass;
 use tokio::runtime::{self, Handle};
 use tokio::sync::{Notify, mpsc, oneshot};
@@ -33,8 +33,8 @@ use tokio::task::{coop, yield_now};
 use super::BySender;
 use super::pool::{OnItsWay, Pools};
 use super::priority::lower_priority;
-use crate::answer::RequestKind;
-use crate::panics::{Panicked, in_answer};
+use crate::handler::RequestKind;
+use crate::panics::{Panicked, in_handler};
 
 /// A handle to the threads.
 #[derive(Clone)]
@@ -63,7 +63,7 @@ struct Listings {
     added: Notify,
 }
 
-type Answering = Pin<Box<dyn Future<Output = Answer> + Send>>;
+type Answering = Pin<Box<dyn Future<Output = RequestOutcome> + Send>>;
 
 /// The future of a request between two steps.
 type Place = Arc<Mutex<Option<Answering>>>;
@@ -105,9 +105,9 @@ impl RequestThreads {
         client: IpAddr,
         kind: RequestKind,
         answering: F,
-    ) -> impl Future<Output = Answer> + use<F>
+    ) -> impl Future<Output = RequestOutcome> + use<F>
     where
-        F: Future<Output = Answer> + Send + 'static,
+        F: Future<Output = RequestOutcome> + Send + 'static,
     {
         let is_of_node = class == RequestClass::LongOfNode;
         let (thread, look_after) = (self.threads.of(is_of_node).clone(), self.look_after.clone());
@@ -186,13 +186,13 @@ async fn steps(
     place: Place,
     pools: Arc<Pools>,
     look_after: Arc<dyn Fn() + Send + Sync>,
-) -> Result<(Answer, OnItsWay), Panicked> {
+) -> Result<(RequestOutcome, OnItsWay), Panicked> {
     pools.room_for_response().await;
     let response = poll_fn(|cx| {
         let taken = place.lock().take();
         // The connection has ended, and this task is about to end.
         let Some(mut answering) = taken else { return Poll::Pending };
-        let step = in_answer(kind, || answering.as_mut().poll(cx));
+        let step = in_handler(kind, || answering.as_mut().poll(cx));
         look_after();
         match step {
             Ok(Poll::Pending) => {
@@ -205,8 +205,8 @@ async fn steps(
     })
     .await?;
     let bytes = match &response {
-        Answer::Reply(reply) | Answer::Last(reply, _) => reply.bytes.len(),
-        Answer::NoReply | Answer::Throttled { .. } | Answer::Close(_) => 0,
+        RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _) => reply.bytes.len(),
+        RequestOutcome::NoReply | RequestOutcome::Throttled { .. } | RequestOutcome::Close(_) => 0,
     };
     Ok((response, pools.on_its_way(bytes)))
 }

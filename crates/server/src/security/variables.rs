@@ -1,4 +1,4 @@
-//! The variables with which Kafka's container image finds stores and their passwords in a folder of secrets.
+//! The variables with which Kafka's container image finds stores and their passwords in a directory of secrets.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,14 +23,17 @@ pub fn properties_of_variables(variables: &BTreeMap<String, String>) -> Result<P
     with_secrets(variables, Path::new(SECRETS))
 }
 
-fn with_secrets(variables: &BTreeMap<String, String>, folder: &Path) -> Result<Properties, EnvironmentFault> {
+fn with_secrets(
+    variables: &BTreeMap<String, String>,
+    directory: &Path,
+) -> Result<Properties, EnvironmentFault> {
     let mut properties = environment::properties_of_variables(variables)?;
     if !variables.get("KAFKA_ADVERTISED_LISTENERS").is_some_and(|listeners| listeners.contains("SSL://")) {
         return Ok(properties);
     }
     for (variable, setting) in VARIABLES {
         let Some(name) = variables.get(variable).filter(|name| !name.is_empty()) else { continue };
-        let file = folder.join(name.trim_start_matches('/'));
+        let file = directory.join(name.trim_start_matches('/'));
         let value = match setting.ends_with("password") {
             true => std::fs::read_to_string(file)
                 .map_err(|error| EnvironmentFault::Secret { variable, why: error.kind() })?,
@@ -48,8 +51,8 @@ mod tests {
 
     #[test]
     fn stores_and_passwords_are_in_the_folder_if_tls_is_advertised() {
-        let folder = tempfile::tempdir().expect("a folder");
-        std::fs::write(folder.path().join("creds"), "abc def\r\n").expect("a file");
+        let directory = tempfile::tempdir().expect("a folder");
+        std::fs::write(directory.path().join("creds"), "abc def\r\n").expect("a file");
         let read = |advertised: &str, credentials: &str| {
             let pairs = [
                 ("KAFKA_ADVERTISED_LISTENERS", advertised),
@@ -58,11 +61,11 @@ mod tests {
             ];
             with_secrets(
                 &pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
-                folder.path(),
+                directory.path(),
             )
         };
         let properties = read("SASL_SSL://a:1", "creds").expect("readable");
-        assert_eq!(Path::new(&properties["ssl.keystore.location"]), folder.path().join("node.jks"));
+        assert_eq!(Path::new(&properties["ssl.keystore.location"]), directory.path().join("node.jks"));
         assert_eq!(properties["ssl.keystore.password"], "abc def");
         assert!(!properties.contains_key("ssl.keystore.filename"));
         let message = read("SSL://a:1", "missing").expect_err("no file").to_string();

@@ -13,10 +13,10 @@ use std::time::{Duration, Instant};
 use bytes::{BufMut, Bytes, BytesMut};
 use klamm_log::{DiskFile, FileSlice};
 use klamm_node::api::RequestClass;
-use klamm_node::{Answer, CloseReason, ListenerRole, RecordsGap, Reply};
+use klamm_node::{CloseReason, ListenerRole, RecordsGap, Reply, RequestOutcome};
 use klamm_server::admission::{Admission, Bounds, BoundsNow};
-use klamm_server::answer::{Answering, Peer, RequestKind, Service};
 use klamm_server::connection::ConnectionLimits;
+use klamm_server::handler::{Answering, Peer, RequestKind, Service};
 use klamm_server::listener::{Acceptor, Listener, accept, bind};
 use klamm_server::scheduling::BySender;
 use klamm_server::scheduling::pool::Pools;
@@ -82,14 +82,19 @@ impl Service for TestService {
             match kind.api_key & 0xff {
                 OVERLAPPING | WAITING => stage.pass(kind.api_version).await,
                 BUSY => until("the gate is open", || stage.is_open(kind.api_version)),
-                QUIET => return Answer::NoReply,
-                CLOSE => return Answer::Close(CloseReason::CutOff { len: 0 }),
+                QUIET => return RequestOutcome::NoReply,
+                CLOSE => return RequestOutcome::Close(CloseReason::CutOff { len: 0 }),
                 PANIC => panic!("as told"),
                 FILE => return file_answer(&frame, file.expect("the test has a file")),
                 _ => {}
             }
             let throttle_ms = if kind.api_key == THROTTLED { kind.api_version as u32 } else { 0 };
-            Answer::Reply(Reply { bytes: framed(&frame), gaps: Vec::new(), throttle_ms, errors: Vec::new() })
+            RequestOutcome::Reply(Reply {
+                bytes: framed(&frame),
+                gaps: Vec::new(),
+                throttle_ms,
+                errors: Vec::new(),
+            })
         };
         let class = match kind.api_key & !0xff {
             LONG => RequestClass::Long,
@@ -113,7 +118,7 @@ impl Service for TestService {
     }
 }
 
-fn file_answer(frame: &[u8], file: Arc<dyn DiskFile>) -> Answer {
+fn file_answer(frame: &[u8], file: Arc<dyn DiskFile>) -> RequestOutcome {
     let mut body = BytesMut::new();
     let mut gaps = Vec::new();
     let mut total = MARK.len();
@@ -129,7 +134,7 @@ fn file_answer(frame: &[u8], file: Arc<dyn DiskFile>) -> Answer {
     let mut bytes = BytesMut::with_capacity(4 + body.len());
     bytes.put_i32(total as i32);
     bytes.extend_from_slice(&body);
-    Answer::Reply(Reply { bytes: bytes.freeze(), gaps, throttle_ms: 0, errors: Vec::new() })
+    RequestOutcome::Reply(Reply { bytes: bytes.freeze(), gaps, throttle_ms: 0, errors: Vec::new() })
 }
 
 /// Maximum number of connections, in all and of one address.

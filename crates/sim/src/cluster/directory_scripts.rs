@@ -31,8 +31,8 @@ impl Cluster {
     }
 
     fn directory_of(&self, node: i32, partition: i32) -> Option<&'static str> {
-        let folder = format!("{TOPIC}-{partition}");
-        let files = self.machines[&node].replica(&folder);
+        let directory = format!("{TOPIC}-{partition}");
+        let files = self.machines[&node].replica(&directory);
         DIRECTORIES.into_iter().find(|dir| files.keys().any(|path| path.starts_with(dir)))
     }
 

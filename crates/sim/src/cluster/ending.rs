@@ -32,17 +32,17 @@ impl Cluster {
         }
     }
 
-    /// Brokers have folders of their own partitions only, besides those that wait for their deletion.
+    /// Brokers have directories of their own partitions only, besides those that wait for their deletion.
     fn check_folders(&self) {
         let Some(image) = self.images.newest() else { return };
         for machine in self.machines.values().filter(|machine| machine.is_broker()) {
             for path in machine.disk.image(Path::new("/")).into_keys() {
-                let folder = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
-                let Some((topic, index)) = folder.rsplit_once('-') else { continue };
+                let directory = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
+                let Some((topic, index)) = directory.rsplit_once('-') else { continue };
                 let Ok(index) = index.parse::<i32>() else { continue };
                 let partition = image.topics.by_name(topic).and_then(|topic| topic.partition(index));
                 let is_own = partition.is_some_and(|partition| partition.replicas.contains(&machine.id));
-                assert!(is_own || topic == "__cluster_metadata", "node {} still has {folder}", machine.id);
+                assert!(is_own || topic == "__cluster_metadata", "node {} still has {directory}", machine.id);
             }
         }
     }

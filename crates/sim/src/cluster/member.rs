@@ -64,8 +64,8 @@ impl Machine {
     }
 
     /// The files of a partition's replica, in whatever log directory it is; empty without one.
-    pub fn replica(&self, folder: &str) -> BTreeMap<PathBuf, Vec<u8>> {
-        DIRECTORIES.iter().flat_map(|dir| self.disk.image(&Path::new(dir).join(folder))).collect()
+    pub fn replica(&self, directory: &str) -> BTreeMap<PathBuf, Vec<u8>> {
+        DIRECTORIES.iter().flat_map(|dir| self.disk.image(&Path::new(dir).join(directory))).collect()
     }
 
     /// Ends the process, and replaces the disk by a new one. It is formatted without voters for a controller that finds them

@@ -376,7 +376,7 @@ impl Cluster {
             assert!(machine.is_cut_planned, "node {id} fails: {fault}");
             return self.cut_power(id);
         }
-        for closed in self.network.respond(id, |task| machine.take_answer(task), now.mono, &mut self.rng) {
+        for closed in self.network.respond(id, |task| machine.take_outcome(task), now.mono, &mut self.rng) {
             let lost = self.network.close(closed);
             self.lost(lost);
         }

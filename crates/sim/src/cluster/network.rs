@@ -16,7 +16,9 @@ use bytes::Bytes;
 use klamm_base::Mono;
 use klamm_base::codec::{Message, Reader, Writer};
 use klamm_base::rng::{Rng, SeededRng};
-use klamm_node::{Answer, Channel, Connection, ListenerRole, PeerFault, PeerResponse, Principal, Recipient};
+use klamm_node::{
+    Channel, Connection, ListenerRole, PeerFault, PeerResponse, Principal, Recipient, RequestOutcome,
+};
 use klamm_wire::{ApiKey, RequestHeader, ResponseHeader};
 
 use super::streams::Ask;
@@ -256,7 +258,7 @@ impl Network {
     pub fn respond(
         &mut self,
         node: i32,
-        mut take: impl FnMut(TaskId) -> Option<Answer>,
+        mut take: impl FnMut(TaskId) -> Option<RequestOutcome>,
         now: Mono,
         rng: &mut SeededRng,
     ) -> Vec<ConnectionId> {
@@ -264,18 +266,19 @@ impl Network {
         let is_served = |link: &Link| link.to == node && !link.served.is_empty();
         for (id, link) in self.links.iter_mut().filter(|(_, link)| is_served(link)) {
             while let Some((call, task)) = link.served.front().copied() {
-                let Some(answer) = take(task) else { break };
+                let Some(outcome) = take(task) else { break };
                 link.served.pop_front();
-                match answer {
-                    Answer::Reply(reply) if link.is_open => match try_whole(&reply) {
+                match outcome {
+                    RequestOutcome::Reply(reply) if link.is_open => match try_whole(&reply) {
                         Some(bytes) => {
                             let at = delays.arrival(link.from, link.channel, now, rng);
                             link.responses.push_back(InTransit { call, at, bytes });
                         }
                         None => closed.push(*id),
                     },
-                    Answer::Reply(_) | Answer::NoReply | Answer::Throttled { .. } => {}
-                    Answer::Close(reason) | Answer::Last(_, reason) => {
+                    RequestOutcome::Reply(_) | RequestOutcome::NoReply | RequestOutcome::Throttled { .. } => {
+                    }
+                    RequestOutcome::Close(reason) | RequestOutcome::Last(_, reason) => {
                         panic!("node {node} closes a connection: {reason:?}")
                     }
                 }

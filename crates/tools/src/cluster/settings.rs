@@ -106,7 +106,7 @@ mod tests {
         for list in ["a:1", "a:1,b:2", "[::1]:9092", "PLAINTEXT://a:1,", " a:1"] {
             assert!(validate_servers(Some(list)).is_ok(), "{list}");
         }
-        for (list, said) in [
+        for (list, message) in [
             (None, "Error while validating the bootstrap address\n"),
             (Some(" "), "Error while validating the bootstrap address\n"),
             (Some("a"), "Please provide valid host:port like host1:9091,host2:9092\n"),
@@ -116,7 +116,7 @@ mod tests {
             (Some(","), "Please provide valid host:port like host1:9091,host2:9092\n"),
         ] {
             let refused = validate_servers(list);
-            assert!(matches!(&refused, Err(Exit::Usage(text)) if text == said), "{list:?}: {refused:?}");
+            assert!(matches!(&refused, Err(Exit::Usage(text)) if text == message), "{list:?}: {refused:?}");
         }
     }
 }

@@ -42,8 +42,8 @@ impl Exception {
         Exception::new(class(error), message)
     }
 
-    /// The exception of an answer's code; `None` for no error.
-    pub fn of_answer(code: i16, message: Option<String>) -> Option<Exception> {
+    /// The exception of a response's code; `None` for no error.
+    pub fn of_response(code: i16, message: Option<String>) -> Option<Exception> {
         match ErrorCode::from_code(code) {
             ErrorCode::None => None,
             error => Some(Exception::of_code(error, message)),
@@ -206,12 +206,12 @@ mod tests {
         let missing = Exception::of_fault(ClientFault::Refused { error: ErrorCode::None, message }, "poll");
         let text = "org.apache.kafka.clients.consumer.NoOffsetForPartitionException: Undefined offset";
         assert_eq!(missing.to_string(), text);
-        let silent = Exception::of_answer(68, None).expect("an error");
+        let silent = Exception::of_response(68, None).expect("an error");
         assert_eq!(
             silent.to_string(),
             "org.apache.kafka.common.errors.GroupNotEmptyException: The group is not empty."
         );
-        assert_eq!(Exception::of_answer(0, None), None);
+        assert_eq!(Exception::of_response(0, None), None);
         let api = klamm_wire::ApiKey::DescribeClientQuotas;
         let fault = ClientFault::UnsupportedVersion { api, why: Unsupported::NotServed };
         assert_eq!(

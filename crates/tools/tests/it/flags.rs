@@ -20,10 +20,10 @@ fn run(command: Command, line: &str) -> (u8, String, String, bool) {
 
 /// A usage is looked for where the message ends in `+`.
 fn check(command: Command, cases: &[(&str, &str)]) {
-    for (line, said) in cases {
+    for (line, text) in cases {
         let (code, out, first, has_usage) = run(command, line);
-        let (said, wants_usage) = said.strip_suffix('+').map_or((*said, false), |said| (said, true));
-        assert_eq!((code, out.as_str(), first.as_str(), has_usage), (1, "", said, wants_usage), "{line}");
+        let (text, wants_usage) = text.strip_suffix('+').map_or((*text, false), |text| (text, true));
+        assert_eq!((code, out.as_str(), first.as_str(), has_usage), (1, "", text, wants_usage), "{line}");
     }
 }
 
@@ -90,11 +90,11 @@ fn topics_may_be_refused_before_they_are_asked_for() {
         ),
         ("--replica-assignment 1:1", "Partition replica lists may not contain duplicate entries: 1"),
     ];
-    for (flags, said) in cases {
+    for (flags, text) in cases {
         let line = format!("--bootstrap-server 127.0.0.1:1 --create --topic t {flags}");
         let (code, out, first, _) = run(klamm_tools::commands::topics::run, &line);
-        assert_eq!((code, out), (1, format!("Error while executing topic command : {said}\n")), "{flags}");
-        assert!(first.starts_with('[') && first.contains("] ERROR ") && first.ends_with(said), "{first}");
+        assert_eq!((code, out), (1, format!("Error while executing topic command : {text}\n")), "{flags}");
+        assert!(first.starts_with('[') && first.contains("] ERROR ") && first.ends_with(text), "{first}");
     }
 }
 
@@ -206,7 +206,7 @@ fn configs() {
             "Iterations 1 is less than the minimum 4096 required for SCRAM-SHA-256",
         ),
     ];
-    let cases: Vec<(&str, &str)> = cases.iter().map(|(line, said)| (line.as_str(), *said)).collect();
+    let cases: Vec<(&str, &str)> = cases.iter().map(|(line, text)| (line.as_str(), *text)).collect();
     check(klamm_tools::commands::configs::run, &cases);
 }
 

@@ -23,8 +23,8 @@ const BASE: [(&str, &str); 6] = [
 #[test]
 fn every_run_is_kafkas() {
     // No dot in its name: lines may end behind one.
-    let folder = tempfile::Builder::new().prefix("storage").tempdir().expect("a temporary folder");
-    let ours = transcript(folder.path());
+    let directory = tempfile::Builder::new().prefix("storage").tempdir().expect("a temporary folder");
+    let ours = transcript(directory.path());
     let (ours, theirs): (Vec<&str>, Vec<&str>) = (runs(&ours), runs(KAFKAS));
     let different: Vec<String> = ours
         .iter()
@@ -47,23 +47,23 @@ fn runs(transcript: &str) -> Vec<&str> {
     starts.iter().zip(ends).map(|(&start, end)| transcript[start..end].trim_end()).collect()
 }
 
-fn transcript(folder: &Path) -> String {
+fn transcript(directory: &Path) -> String {
     let mut text = String::new();
     let mut rng = SeededRng::new(7);
     for line in CASES.lines() {
         let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
         let (name, argument) = rest.split_once(' ').unwrap_or((rest, ""));
-        let path = folder.join(name);
+        let path = directory.join(name);
         let result = match word {
             "" | "#" => Ok(()),
-            "fresh" => fs::remove_dir_all(folder).and_then(|()| fs::create_dir(folder)),
-            "props" => fs::write(path, properties(argument, folder)),
-            "write" => fs::write(path, with_folder(argument, folder).replace("\\n", "\n")),
+            "fresh" => fs::remove_dir_all(directory).and_then(|()| fs::create_dir(directory)),
+            "props" => fs::write(path, properties(argument, directory)),
+            "write" => fs::write(path, with_folder(argument, directory).replace("\\n", "\n")),
             "dir" => fs::create_dir(path),
             "remove" if path.is_dir() => fs::remove_dir_all(path),
             "remove" => fs::remove_file(path),
             "run" => {
-                run(rest, folder, &mut rng, &mut text);
+                run(rest, directory, &mut rng, &mut text);
                 Ok(())
             }
             other => panic!("no such word: {other}"),
@@ -73,11 +73,11 @@ fn transcript(folder: &Path) -> String {
     text
 }
 
-fn with_folder(text: &str, folder: &Path) -> String {
-    text.replace("$D", &folder.display().to_string())
+fn with_folder(text: &str, directory: &Path) -> String {
+    text.replace("$D", &directory.display().to_string())
 }
 
-fn properties(edits: &str, folder: &Path) -> String {
+fn properties(edits: &str, directory: &Path) -> String {
     let mut values: BTreeMap<&str, &str> = BASE.into();
     for edit in edits.split(";;").filter(|edit| !edit.is_empty()) {
         match (edit.strip_prefix('-'), edit.split_once('=')) {
@@ -87,7 +87,7 @@ fn properties(edits: &str, folder: &Path) -> String {
         }
     }
     let lines: Vec<String> = values.iter().map(|(name, value)| format!("{name}={value}\n")).collect();
-    with_folder(&lines.concat(), folder)
+    with_folder(&lines.concat(), directory)
 }
 
 /// Words of a command line; single quotes hold blanks.
@@ -103,8 +103,8 @@ fn words(line: &str) -> Vec<String> {
     words
 }
 
-fn run(line: &str, folder: &Path, rng: &mut SeededRng, text: &mut String) {
-    let args: Vec<String> = words(line).iter().map(|word| with_folder(word, folder)).collect();
+fn run(line: &str, directory: &Path, rng: &mut SeededRng, text: &mut String) {
+    let args: Vec<String> = words(line).iter().map(|word| with_folder(word, directory)).collect();
     let (mut out, mut err) = (Vec::new(), Vec::new());
     let disk = RealDisk::shared();
     let mut env = Environment::new(&mut out, &mut err, disk, rng, 1_763_723_645_000);
@@ -113,7 +113,7 @@ fn run(line: &str, folder: &Path, rng: &mut SeededRng, text: &mut String) {
     let _ = writeln!(text, "exit {code}");
     for (mark, bytes) in [("out", out), ("err", err)] {
         let printed = String::from_utf8(bytes).expect("text");
-        let printed = cleaned(&printed, folder);
+        let printed = cleaned(&printed, directory);
         let mut lines: Vec<&str> = printed.lines().collect();
         if mark == "out" && line.starts_with("format -") && !printed.contains("usage") {
             lines.sort_unstable();
@@ -123,13 +123,13 @@ fn run(line: &str, folder: &Path, rng: &mut SeededRng, text: &mut String) {
         }
     }
     if line.starts_with("format") {
-        let _ = writeln!(text, "files {}", files(folder).join(" "));
+        let _ = writeln!(text, "files {}", files(directory).join(" "));
     }
 }
 
 /// As the golden data was cleaned: no help behind the usage, no random ids.
-fn cleaned(printed: &str, folder: &Path) -> String {
-    let mut text = printed.replace(&folder.display().to_string(), "$D");
+fn cleaned(printed: &str, directory: &Path) -> String {
+    let mut text = printed.replace(&directory.display().to_string(), "$D");
     if text.starts_with("usage: ") {
         text = match text.split_once("\nkafka-storage:") {
             Some((usage, error)) => {
@@ -154,9 +154,9 @@ fn cleaned(printed: &str, folder: &Path) -> String {
 }
 
 /// The files in the log directories, sorted by path.
-fn files(folder: &Path) -> Vec<String> {
+fn files(directory: &Path) -> Vec<String> {
     let mut found = Vec::new();
-    let mut pending: Vec<_> = ["a", "b", "m"].map(|name| folder.join(name)).into();
+    let mut pending: Vec<_> = ["a", "b", "m"].map(|name| directory.join(name)).into();
     while let Some(path) = pending.pop() {
         if fs::symlink_metadata(&path).is_err() {
             continue;
@@ -164,7 +164,7 @@ fn files(folder: &Path) -> Vec<String> {
         if let Ok(entries) = fs::read_dir(&path) {
             pending.extend(entries.map(|entry| entry.expect("a listing").path()));
         }
-        let inside = path.strip_prefix(folder).expect("below the folder");
+        let inside = path.strip_prefix(directory).expect("below the folder");
         found.push(inside.display().to_string());
     }
     found.sort();

@@ -1,7 +1,7 @@
 //! Metadata (key 3): brokers, topics, partitions and their leaders.
 //!
 //! No topics means all of them, except in v0, where an empty list does. v10 adds topic ids, v12 asks by
-//! them, v13 has an error for the whole answer.
+//! them, v13 has an error for the whole response.
 
 use klamm_base::Uuid;
 use klamm_wire_derive::Message;

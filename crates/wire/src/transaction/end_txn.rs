@@ -1,4 +1,4 @@
-//! EndTxn (key 26): commits or aborts. From v5 the answer carries the epoch of the next transaction
+//! EndTxn (key 26): commits or aborts. From v5 the response carries the epoch of the next transaction
 //! (KIP-890).
 
 use klamm_wire_derive::Message;

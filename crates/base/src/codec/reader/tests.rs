@@ -153,7 +153,7 @@ fn a_known_tag_must_take_what_it_said() {
     });
     assert_eq!((read, value), (Ok(()), 7));
     let shorter = reader(&frame).tagged_fields(&mut |r, _| r.i16().map(|_| true));
-    assert_eq!(fault(shorter), DecodeFault::BadTaggedSize { said: 4, read: 2 });
+    assert_eq!(fault(shorter), DecodeFault::BadTaggedSize { declared: 4, read: 2 });
     let cut = reader(&[1, 0, 5, 0, 0, 0, 7]).no_tagged_fields();
     assert_eq!(fault(cut), DecodeFault::Truncated { needed: 5, left: 4 });
 }

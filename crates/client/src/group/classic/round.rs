@@ -91,7 +91,7 @@ impl Round {
     pub async fn run(self) -> Result<RoundEnd, ClientFault> {
         loop {
             let joined =
-                self.ask(&self.join_request(), |answer: &JoinGroupResponse| answer.error_code).await?;
+                self.ask(&self.join_request(), |response: &JoinGroupResponse| response.error_code).await?;
             let error = ErrorCode::from_code(joined.error_code);
             if matches!(error, ErrorCode::None | ErrorCode::MemberIdRequired) {
                 self.identity.set(joined.member_id.clone());
@@ -104,7 +104,7 @@ impl Round {
             }
             let (assignments, shared) = self.assignments(&joined).await?;
             let request = self.sync_request(&joined, assignments);
-            let synced = self.ask(&request, |answer: &SyncGroupResponse| answer.error_code).await?;
+            let synced = self.ask(&request, |response: &SyncGroupResponse| response.error_code).await?;
             match next(ErrorCode::from_code(synced.error_code)) {
                 Next::On => {}
                 Next::Again => continue,
@@ -132,7 +132,7 @@ impl Round {
         let (kind, group_id) = (CoordinatorType::Group, &self.options.group_id);
         let timeout = self.options.rebalance_timeout + JOIN_GRACE;
         let call = |coordinator: Connection| async move {
-            coordinator.call_within(request, i16::MAX, timeout).await.map(|(answer, _)| answer)
+            coordinator.call_within(request, i16::MAX, timeout).await.map(|(response, _)| response)
         };
         let ask = || self.cluster.try_coordinator(kind, group_id, call, &error_of);
         self.cluster.retry_within(UNLIMITED, ask).await

@@ -16,7 +16,7 @@ use super::{Event, Sender};
 use crate::producer::queue::Which;
 use crate::producer::sequences::ProducerId;
 use crate::producer::transactional::Transactional;
-use crate::producer::transactions::{Answer, Ask, GroupOffsets, Protocol, Refusal, Support};
+use crate::producer::transactions::{Ask, CoordinatorResponse, GroupOffsets, Protocol, Refusal, Support};
 use crate::{ClientFault, Cluster, Connection, CoordinatorType};
 
 /// Last version of AddPartitionsToTxn for clients; later ones are for brokers.
@@ -69,7 +69,11 @@ fn support(cluster: &Cluster) -> Option<Support> {
     })
 }
 
-async fn ask(cluster: &Cluster, transactional: &Transactional, ask: &Ask) -> Result<Answer, Refusal> {
+async fn ask(
+    cluster: &Cluster,
+    transactional: &Transactional,
+    ask: &Ask,
+) -> Result<CoordinatorResponse, Refusal> {
     let (kind, key) = match ask {
         Ask::CommitOffsets { offsets, .. } => (CoordinatorType::Group, &offsets.group.group_id),
         _ => (CoordinatorType::Transaction, &transactional.id),
@@ -83,8 +87,8 @@ async fn ask(cluster: &Cluster, transactional: &Transactional, ask: &Ask) -> Res
         )
     };
     let must_look_up = match &result {
-        Ok(Answer::Partitions(results)) => results.iter().any(|(_, error)| has_moved(*error)),
-        Ok(Answer::Done(_)) => false,
+        Ok(CoordinatorResponse::Partitions(results)) => results.iter().any(|(_, error)| has_moved(*error)),
+        Ok(CoordinatorResponse::Done(_)) => false,
         Err(fault) => fault.error_code().is_none_or(has_moved),
     };
     if must_look_up {
@@ -97,7 +101,7 @@ async fn send(
     coordinator: &Connection,
     transactional: &Transactional,
     ask: &Ask,
-) -> Result<Answer, ClientFault> {
+) -> Result<CoordinatorResponse, ClientFault> {
     let transactional_id = transactional.id.clone();
     match ask {
         Ask::ProducerId { current } => {
@@ -112,7 +116,10 @@ async fn send(
             };
             let response = coordinator.call(&request).await?;
             ClientFault::check(response.error_code, None)?;
-            Ok(Answer::Done(Some(ProducerId { id: response.producer_id, epoch: response.producer_epoch })))
+            Ok(CoordinatorResponse::Done(Some(ProducerId {
+                id: response.producer_id,
+                epoch: response.producer_epoch,
+            })))
         }
         Ask::AddPartitions { producer, partitions } => {
             add_partitions(coordinator, transactional_id, *producer, partitions).await
@@ -125,7 +132,7 @@ async fn send(
                 group_id: group_id.clone(),
             };
             ClientFault::check(coordinator.call(&request).await?.error_code, None)?;
-            Ok(Answer::Done(None))
+            Ok(CoordinatorResponse::Done(None))
         }
         Ask::CommitOffsets { producer, protocol, offsets } => {
             commit_offsets(coordinator, transactional_id, *producer, *protocol, offsets).await
@@ -141,7 +148,7 @@ async fn send(
             let (response, _) = coordinator.call_at_most(&request, version_max).await?;
             ClientFault::check(response.error_code, None)?;
             let renewed = ProducerId { id: response.producer_id, epoch: response.producer_epoch };
-            Ok(Answer::Done(Some(renewed).filter(|renewed| renewed.id >= 0)))
+            Ok(CoordinatorResponse::Done(Some(renewed).filter(|renewed| renewed.id >= 0)))
         }
     }
 }
@@ -151,7 +158,7 @@ async fn add_partitions(
     transactional_id: String,
     producer: ProducerId,
     partitions: &[TopicPartition],
-) -> Result<Answer, ClientFault> {
+) -> Result<CoordinatorResponse, ClientFault> {
     let mut topics = BTreeMap::<&Arc<str>, Vec<i32>>::new();
     for partition in partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition);
@@ -173,7 +180,7 @@ async fn add_partitions(
             (partition, ErrorCode::from_code(result.partition_error_code))
         })
     });
-    Ok(Answer::Partitions(results.collect()))
+    Ok(CoordinatorResponse::Partitions(results.collect()))
 }
 
 async fn commit_offsets(
@@ -182,7 +189,7 @@ async fn commit_offsets(
     producer: ProducerId,
     protocol: Protocol,
     offsets: &GroupOffsets,
-) -> Result<Answer, ClientFault> {
+) -> Result<CoordinatorResponse, ClientFault> {
     let mut topics = Vec::<TxnOffsetCommitRequestTopic>::new();
     for (partition, committed) in &offsets.offsets {
         let offset = TxnOffsetCommitRequestPartition {
@@ -220,5 +227,5 @@ async fn commit_offsets(
             (partition, ErrorCode::from_code(result.error_code))
         })
     });
-    Ok(Answer::Partitions(results.collect()))
+    Ok(CoordinatorResponse::Partitions(results.collect()))
 }

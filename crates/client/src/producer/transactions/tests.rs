@@ -73,7 +73,7 @@ impl Script {
         }
     }
 
-    fn answer(&mut self, result: Result<Answer, Refusal>) {
+    fn answer(&mut self, result: Result<CoordinatorResponse, Refusal>) {
         assert!(self.asked.take().is_some(), "no request is in flight");
         self.transactions.answered(Some(self.support), result);
     }
@@ -119,27 +119,27 @@ impl Script {
             "batch" => self.transactions.batch_failed(&refusal(rest).into()),
             "lookup" => self.answer(Err(Refusal::Lookup(refusal(rest)))),
             "ok" => {
-                let answer = match &self.asked {
-                    Some(Ask::AddPartitions { partitions, .. }) => Answer::Partitions(
+                let response = match &self.asked {
+                    Some(Ask::AddPartitions { partitions, .. }) => CoordinatorResponse::Partitions(
                         partitions.iter().map(|partition| (partition.clone(), ErrorCode::None)).collect(),
                     ),
-                    Some(Ask::CommitOffsets { offsets, .. }) => Answer::Partitions(
+                    Some(Ask::CommitOffsets { offsets, .. }) => CoordinatorResponse::Partitions(
                         offsets
                             .offsets
                             .keys()
                             .map(|partition| (partition.clone(), ErrorCode::None))
                             .collect(),
                     ),
-                    _ => Answer::Done((!rest.is_empty()).then(|| producer_id(rest))),
+                    _ => CoordinatorResponse::Done((!rest.is_empty()).then(|| producer_id(rest))),
                 };
-                self.answer(Ok(answer));
+                self.answer(Ok(response));
             }
             _ if rest.is_empty() => self.answer(Err(Refusal::Request(refusal(word)))),
             _ => {
                 let words: Vec<&str> = word.split(' ').chain(rest.split(' ')).collect();
                 let results = words.chunks(2);
                 let results = results.map(|pair| (TopicPartition::new(pair[0], 0), error(pair[1])));
-                self.answer(Ok(Answer::Partitions(results.collect())));
+                self.answer(Ok(CoordinatorResponse::Partitions(results.collect())));
             }
         }
     }
@@ -381,7 +381,7 @@ fn an_operation_that_has_timed_out_must_be_repeated() {
         "begin_transaction: init_transactions has timed out and must be called again first"
     );
     transactions.next(false).expect("InitProducerId");
-    transactions.answered(None, Ok(Answer::Done(Some(ProducerId { id: 7, epoch: 0 }))));
+    transactions.answered(None, Ok(CoordinatorResponse::Done(Some(ProducerId { id: 7, epoch: 0 }))));
     transactions.start(Operation::Initialize).expect("the same operation");
     assert!(matches!(transactions.result(), Some(Ok(()))));
     transactions.start(Operation::Begin).expect("ready");

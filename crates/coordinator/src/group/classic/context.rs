@@ -124,16 +124,16 @@ impl DecisionContext<'_> {
         self.timers.cancel(&TimerKey::Sync { group_id: self.group_id() });
     }
 
-    pub(super) fn respond_join(&mut self, request: RequestId, answer: JoinGroupResponse) {
-        self.result.responses.push((request, GroupResponse::Join(answer)));
+    pub(super) fn respond_join(&mut self, request: RequestId, response: JoinGroupResponse) {
+        self.result.responses.push((request, GroupResponse::Join(response)));
     }
 
     pub(super) fn refuse_join(&mut self, request: RequestId, member_id: &str, error: ErrorCode) {
         self.respond_join(request, refused_join(member_id, error));
     }
 
-    pub(super) fn respond_sync(&mut self, request: RequestId, answer: SyncGroupResponse) {
-        self.result.responses.push((request, GroupResponse::Sync(answer)));
+    pub(super) fn respond_sync(&mut self, request: RequestId, response: SyncGroupResponse) {
+        self.result.responses.push((request, GroupResponse::Sync(response)));
     }
 
     pub(super) fn refuse_sync(&mut self, request: RequestId, error: ErrorCode) {

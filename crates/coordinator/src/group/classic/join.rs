@@ -122,13 +122,13 @@ impl DecisionContext<'_> {
             PreparingRebalance => self.update(request, join),
             // The previous response was lost.
             CompletingRebalance if has_same_protocols => {
-                let answer = self.joined(member_id, is_leader);
-                self.respond_join(request, answer);
+                let response = self.joined(member_id, is_leader);
+                self.respond_join(request, response);
             }
             // A leader joins again when the subscribed topics have changed, which only the leader checks.
             Stable if has_same_protocols && !is_leader => {
-                let answer = self.joined(member_id, false);
-                self.respond_join(request, answer);
+                let response = self.joined(member_id, false);
+                self.respond_join(request, response);
             }
             CompletingRebalance | Stable => self.update(request, join),
             Empty => self.refuse_join(request, member_id, ErrorCode::UnknownMemberId),

@@ -9,23 +9,23 @@ use super::context::DecisionContext;
 impl DecisionContext<'_> {
     /// Removes members. Each has its own error code.
     pub fn leave(&mut self, members: &[MemberIdentity]) -> Vec<MemberResponse> {
-        let mut answers = Vec::with_capacity(members.len());
+        let mut responses = Vec::with_capacity(members.len());
         for member in members {
             let left = self.leave_one(member);
-            answers.push(MemberResponse {
+            responses.push(MemberResponse {
                 member_id: member.member_id.clone(),
                 group_instance_id: member.group_instance_id.clone(),
                 error_code: left.err().unwrap_or(ErrorCode::None).code(),
             });
         }
-        if answers.iter().any(|answer| answer.error_code == ErrorCode::None.code()) {
+        if responses.iter().any(|response| response.error_code == ErrorCode::None.code()) {
             match self.group.state() {
                 Stable | CompletingRebalance => self.prepare_or_complete(),
                 PreparingRebalance => self.complete_if_all_joined(),
                 Empty => {}
             }
         }
-        answers
+        responses
     }
 
     fn leave_one(&mut self, member: &MemberIdentity) -> Result<(), ErrorCode> {

@@ -84,10 +84,10 @@ impl DecisionContext<'_> {
             return;
         }
         for member_id in self.group.member_ids() {
-            let answer = self.joined(&member_id, self.group.is_leader(&member_id));
+            let response = self.joined(&member_id, self.group.is_leader(&member_id));
             self.group.set_old(&member_id);
             if let Some(request) = self.group.take_join(&member_id) {
-                self.respond_join(request, answer);
+                self.respond_join(request, response);
             }
             self.restart_session(&member_id);
             self.group.add_pending_sync(member_id);

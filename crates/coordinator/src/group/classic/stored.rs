@@ -29,8 +29,8 @@ impl DecisionContext<'_> {
         for member_id in self.group.member_ids() {
             let assignment = assignments.get(&member_id).cloned().unwrap_or_default();
             if let Some(request) = self.group.assign(&member_id, assignment) {
-                let answer = self.synced(&member_id);
-                self.respond_sync(request, answer);
+                let response = self.synced(&member_id);
+                self.respond_sync(request, response);
                 // Its session may have expired while it waited.
                 self.restart_session(&member_id);
             }
@@ -48,14 +48,14 @@ impl DecisionContext<'_> {
         match outcome {
             Ok(()) => {
                 let is_leader = self.group.is_leader(new_member_id);
-                let mut answer = self.joined(new_member_id, stored.may_skip_assignment && is_leader);
-                answer.skip_assignment = stored.may_skip_assignment && is_leader;
+                let mut response = self.joined(new_member_id, stored.may_skip_assignment && is_leader);
+                response.skip_assignment = stored.may_skip_assignment && is_leader;
                 if !stored.may_skip_assignment {
                     // The response names the old id as the leader, so that the member computes no assignment.
-                    answer.leader = stored.old_leader.clone().unwrap_or_default();
+                    response.leader = stored.old_leader.clone().unwrap_or_default();
                 }
                 if let Some(request) = request {
-                    self.respond_join(request, answer);
+                    self.respond_join(request, response);
                 }
             }
             Err(error) => {
@@ -72,8 +72,8 @@ impl DecisionContext<'_> {
                 if let Some(request) = request {
                     let error_code = response_to_append_error(error).code();
                     let leader = stored.old_leader.clone().unwrap_or_default();
-                    let answer = self.joined("", false);
-                    self.respond_join(request, JoinGroupResponse { error_code, leader, ..answer });
+                    let response = self.joined("", false);
+                    self.respond_join(request, JoinGroupResponse { error_code, leader, ..response });
                 }
             }
         }

@@ -42,8 +42,8 @@ impl DecisionContext<'_> {
             CompletingRebalance => self.await_assignment(request, sync),
             Stable => {
                 self.has_synced(&sync.member_id);
-                let answer = self.synced(&sync.member_id);
-                self.respond_sync(request, answer);
+                let response = self.synced(&sync.member_id);
+                self.respond_sync(request, response);
             }
         }
     }

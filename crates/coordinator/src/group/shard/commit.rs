@@ -89,8 +89,8 @@ impl GroupShard {
             });
         }
         Counts::add(&self.counts.offset_commits, result.records.len());
-        let answer = OffsetCommitResponse { topics, ..OffsetCommitResponse::default() };
-        finish(result, request, GroupResponse::OffsetCommit(answer))
+        let response = OffsetCommitResponse { topics, ..OffsetCommitResponse::default() };
+        finish(result, request, GroupResponse::OffsetCommit(response))
     }
 
     /// Refuses the offsets with an error that clients report to the application.

@@ -29,8 +29,8 @@ impl GroupShard {
     /// OffsetFetch of one group, from the newest state, without offsets that an open transaction may change (KIP-447).
     /// The response waits until this state is committed.
     pub fn fetch_stable_offsets(&self, request: RequestId, fetch: &OffsetFetchRequestGroup) -> GroupResult {
-        let answer = GroupResponse::OffsetFetch(self.fetch(fetch, View::Stable));
-        GroupResult { after: vec![GroupAfter::Respond(request, answer)], ..GroupResult::default() }
+        let response = GroupResponse::OffsetFetch(self.fetch(fetch, View::Stable));
+        GroupResult { after: vec![GroupAfter::Respond(request, response)], ..GroupResult::default() }
     }
 
     fn fetch(&self, fetch: &OffsetFetchRequestGroup, view: View) -> OffsetFetchResponseGroup {

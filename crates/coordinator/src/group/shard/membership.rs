@@ -97,8 +97,8 @@ impl GroupShard {
         now: Now,
     ) -> GroupResult {
         let refuse = |error: ErrorCode| {
-            let answer = SyncGroupResponse { error_code: error.code(), ..Default::default() };
-            CoordinatorResult::respond(request, GroupResponse::Sync(answer))
+            let response = SyncGroupResponse { error_code: error.code(), ..Default::default() };
+            CoordinatorResult::respond(request, GroupResponse::Sync(response))
         };
         if sync.group_id.is_empty() {
             return refuse(ErrorCode::InvalidGroupId);
@@ -134,8 +134,8 @@ impl GroupShard {
             None => Err(ErrorCode::UnknownMemberId),
         };
         let error_code = outcome.err().unwrap_or(ErrorCode::None).code();
-        let answer = HeartbeatResponse { error_code, ..HeartbeatResponse::default() };
-        result.responses.push((request, GroupResponse::Heartbeat(answer)));
+        let response = HeartbeatResponse { error_code, ..HeartbeatResponse::default() };
+        result.responses.push((request, GroupResponse::Heartbeat(response)));
         result
     }
 
@@ -150,8 +150,8 @@ impl GroupShard {
     ) -> GroupResult {
         let is_batched = caller.version >= FIRST_BATCHED_LEAVE;
         let refuse = |error: ErrorCode| {
-            let answer = LeaveGroupResponse { error_code: error.code(), ..Default::default() };
-            CoordinatorResult::respond(request, GroupResponse::Leave(answer))
+            let response = LeaveGroupResponse { error_code: error.code(), ..Default::default() };
+            CoordinatorResult::respond(request, GroupResponse::Leave(response))
         };
         if leave.group_id.is_empty() {
             return refuse(ErrorCode::InvalidGroupId);
@@ -169,15 +169,15 @@ impl GroupShard {
                 None => members.iter().map(unknown).collect(),
             }
         };
-        let answer = match is_batched {
+        let response = match is_batched {
             true => LeaveGroupResponse { members: left, ..LeaveGroupResponse::default() },
             false => LeaveGroupResponse {
                 error_code: left.first().map_or(0, |member| member.error_code),
                 ..LeaveGroupResponse::default()
             },
         };
-        let answer = GroupResponse::Leave(answer);
-        self.count_awaited(finish(result, request, answer))
+        let response = GroupResponse::Leave(response);
+        self.count_awaited(finish(result, request, response))
     }
 }
 

@@ -24,8 +24,8 @@ impl GroupShard {
         limits: &GroupLimits,
     ) -> GroupResult {
         let refuse = |error: ErrorCode| {
-            let answer = OffsetDeleteResponse { error_code: error.code(), ..Default::default() };
-            CoordinatorResult::respond(request, GroupResponse::OffsetDelete(answer))
+            let response = OffsetDeleteResponse { error_code: error.code(), ..Default::default() };
+            CoordinatorResult::respond(request, GroupResponse::OffsetDelete(response))
         };
         let group = match self.may_delete_offsets(&delete.group_id) {
             Ok(group) => group,
@@ -54,8 +54,8 @@ impl GroupShard {
             topics.push(OffsetDeleteResponseTopic { name: topic.name.clone(), partitions });
         }
         Counts::add(&self.counts.offset_deletions, result.records.len());
-        let answer = OffsetDeleteResponse { topics, ..OffsetDeleteResponse::default() };
-        finish(result, request, GroupResponse::OffsetDelete(answer))
+        let response = OffsetDeleteResponse { topics, ..OffsetDeleteResponse::default() };
+        finish(result, request, GroupResponse::OffsetDelete(response))
     }
 
     fn may_delete_offsets(&self, group_id: &str) -> Result<&Group, ErrorCode> {
@@ -95,8 +95,8 @@ impl GroupShard {
             result.records.extend(deletion.unwrap_or_default());
             results.push(DeletableGroupResult { group_id: group_id.clone(), error_code, error_message });
         }
-        let answer = DeleteGroupsResponse { results, ..DeleteGroupsResponse::default() };
-        finish(result, request, GroupResponse::Delete(answer))
+        let response = DeleteGroupsResponse { results, ..DeleteGroupsResponse::default() };
+        finish(result, request, GroupResponse::Delete(response))
     }
 
     fn may_delete(&self, group_id: &str) -> Result<&Group, ErrorCode> {

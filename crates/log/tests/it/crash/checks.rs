@@ -19,7 +19,7 @@ pub const TIMES: i64 = 1000;
 
 /// What a log says about itself, for comparing two openings of it.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Answers {
+pub struct Responses {
     pub start: i64,
     pub end: i64,
     bytes: Vec<u8>,
@@ -33,10 +33,10 @@ pub struct Answers {
     newest: Option<i64>,
 }
 
-pub type AllAnswers = BTreeMap<TopicPartition, Answers>;
+pub type AllResponses = BTreeMap<TopicPartition, Responses>;
 
 /// Asks a log everything.
-pub fn answers(log: &Log) -> Answers {
+pub fn answers(log: &Log) -> Responses {
     let view = log.view();
     let (start, end) = (view.log_start(), view.written().offset);
     let reads = (start..end).map(|offset| {
@@ -58,7 +58,7 @@ pub fn answers(log: &Log) -> Answers {
         (id, entry.epoch, entry.last_sequence(), last_offset, open)
     });
     let epoch = |entry: &EpochEntry| (entry.epoch, entry.start_offset);
-    Answers {
+    Responses {
         start,
         end,
         // Of an empty log the last epoch may be remembered or not.
@@ -79,12 +79,12 @@ fn open_from(bytes: &[u8], producer: i64, first: i64, start: i64) -> Option<i64>
     if first >= start { Some(first) } else { left.next().map(|header| header.base_offset) }
 }
 
-pub fn all_answers(house: &House) -> AllAnswers {
+pub fn all_responses(house: &House) -> AllResponses {
     house.logs.iter().map(|(name, log)| (name.clone(), answers(log))).collect()
 }
 
 /// Panics with what differs between two openings.
-pub fn assert_same(what: &str, found: &AllAnswers, expected: &AllAnswers) {
+pub fn assert_same(what: &str, found: &AllResponses, expected: &AllResponses) {
     for (name, expected) in expected {
         let found = &found[name];
         assert_eq!((found.start, found.end), (expected.start, expected.end), "{what}: start, end of {name}");
@@ -98,9 +98,9 @@ pub fn assert_same(what: &str, found: &AllAnswers, expected: &AllAnswers) {
 }
 
 /// Holds everything that was opened against what the world remembers.
-pub fn check(house: &House, memory: &Memory, lost_nothing: bool) -> AllAnswers {
+pub fn check(house: &House, memory: &Memory, lost_nothing: bool) -> AllResponses {
     metadata_is_whole(house, &memory.metadata);
-    let mut all = AllAnswers::new();
+    let mut all = AllResponses::new();
     for (name, known) in &memory.partitions {
         let log = &house.logs[name];
         let found = answers(log);
@@ -122,7 +122,7 @@ pub fn check(house: &House, memory: &Memory, lost_nothing: bool) -> AllAnswers {
 }
 
 /// Which line the log follows: the current one, or that before a truncation that has not been reported as done.
-fn line_of<'a>(found: &Answers, known: &'a PartitionMemory) -> &'a Line {
+fn line_of<'a>(found: &Responses, known: &'a PartitionMemory) -> &'a Line {
     let follows = |line: &Line| one_line(found, line).is_ok();
     match &known.before_cut {
         Some(before) if !follows(&known.line) && follows(before) => before,
@@ -130,7 +130,7 @@ fn line_of<'a>(found: &Answers, known: &'a PartitionMemory) -> &'a Line {
     }
 }
 
-fn one_line(found: &Answers, line: &Line) -> Result<(), i64> {
+fn one_line(found: &Responses, line: &Line) -> Result<(), i64> {
     for (header, batch) in batches(&found.bytes) {
         if line.get(&header.base_offset).map(|batch| &batch[..]) != Some(batch) {
             return Err(header.base_offset);
@@ -150,20 +150,20 @@ fn batches(bytes: &[u8]) -> impl Iterator<Item = (BatchHeader, &[u8])> {
 }
 
 /// Invariant 6 under budgets B3 (durable) and B0 (written): what was promised is there.
-fn nothing_promised_is_lost(found: &Answers, known: &PartitionMemory, lost_nothing: bool) {
+fn nothing_promised_is_lost(found: &Responses, known: &PartitionMemory, lost_nothing: bool) {
     let promised = if lost_nothing { known.written } else { known.durable };
     assert!(found.end >= promised, "6: the log ends at {}, {promised} was promised", found.end);
 }
 
 /// Invariant 1: an offset holds the batch that was appended there, to the byte.
-fn one_value_per_offset(found: &Answers, line: &Line) {
+fn one_value_per_offset(found: &Responses, line: &Line) {
     if let Err(at) = one_line(found, line) {
         panic!("1: the batch at {at} is not the one appended");
     }
 }
 
-/// Invariant 3: offsets increase inside an answer and from one to the next.
-fn offsets_grow(found: &Answers) {
+/// Invariant 3: offsets increase inside a response and from one to the next.
+fn offsets_grow(found: &Responses) {
     let mut last = -1;
     for header in headers(&found.bytes) {
         assert!(header.base_offset > last && header.last_offset() >= header.base_offset, "3: after {last}");
@@ -172,7 +172,7 @@ fn offsets_grow(found: &Answers) {
 }
 
 /// Invariant 8: each batch begins where the one before ends, and the log ends with the last one.
-fn no_gap(found: &Answers) {
+fn no_gap(found: &Responses) {
     let headers = headers(&found.bytes);
     for pair in headers.windows(2) {
         assert_eq!(pair[1].base_offset, pair[0].next_offset(), "8: a gap");
@@ -185,7 +185,7 @@ fn no_gap(found: &Answers) {
 
 /// Invariant 12: batches at equal offset and epoch are equal, here and at a replica that has never crashed; and both
 /// agree up to the end of their last common epoch.
-fn logs_match(log: &Log, found: &Answers, known: &PartitionMemory) {
+fn logs_match(log: &Log, found: &Responses, known: &PartitionMemory) {
     for (header, batch) in batches(&found.bytes) {
         let place = (header.base_offset, header.partition_leader_epoch);
         assert_eq!(known.ever.get(&place).map(|batch| &batch[..]), Some(batch), "12: at {place:?}");
@@ -201,8 +201,8 @@ fn logs_match(log: &Log, found: &Answers, known: &PartitionMemory) {
     }
 }
 
-/// Invariant 13: epochs never decrease along the log, the cache is what the batches say, and so are its answers.
-fn epochs_are_those_of_the_batches(log: &Log, found: &Answers, line: &Line) {
+/// Invariant 13: epochs never decrease along the log, the cache is what the batches say, and so are its responses.
+fn epochs_are_those_of_the_batches(log: &Log, found: &Responses, line: &Line) {
     let mut latest = -1;
     for header in headers(&found.bytes) {
         assert!(header.partition_leader_epoch >= latest, "13: epoch {latest} falls");
@@ -237,7 +237,7 @@ pub fn derived_epochs(line: &Line, start: i64, end: i64) -> Vec<(i32, i64)> {
 }
 
 /// Invariant 17: no batch with a wrong checksum is served.
-fn checksums_hold(found: &Answers) {
+fn checksums_hold(found: &Responses) {
     for batch in Batches::new(&found.bytes) {
         let batch = batch.expect("17: a whole batch");
         assert!(batch.check_crc().is_ok(), "17: a wrong checksum below {}", batch.last_offset());
@@ -245,7 +245,7 @@ fn checksums_hold(found: &Answers) {
 }
 
 /// Invariant 18: the log start goes forward only, and below it nothing is read.
-fn log_start_stays(log: &Log, found: &Answers, known: &PartitionMemory) {
+fn log_start_stays(log: &Log, found: &Responses, known: &PartitionMemory) {
     // Of a log that was never synced the directory itself may be gone.
     let is_gone = known.durable == 0 && found.end == 0;
     let (promised, asked) = (if is_gone { 0 } else { known.log_start }, known.log_start_asked);
@@ -258,7 +258,7 @@ fn log_start_stays(log: &Log, found: &Answers, known: &PartitionMemory) {
 }
 
 /// Invariant 19, the half that needs no second opening: what lookups find is what a scan finds.
-fn lookups_are_exact(found: &Answers, line: &Line) {
+fn lookups_are_exact(found: &Responses, line: &Line) {
     let headers = headers(&found.bytes);
     let holder = |offset: i64| headers.iter().find(|header| header.last_offset() >= offset);
     for (offset, (start, len, _)) in (found.start..).zip(&found.reads) {
@@ -283,7 +283,7 @@ fn lookups_are_exact(found: &Answers, line: &Line) {
 }
 
 /// Invariants 29 and 31: a reader is told to skip exactly what was aborted.
-fn aborts_are_exact(found: &Answers, line: &Line) {
+fn aborts_are_exact(found: &Responses, line: &Line) {
     let fold = Fold::over(below(line, found.end));
     let headers = headers(&found.bytes);
     for (start, _, skips) in &found.reads {
@@ -299,7 +299,7 @@ fn aborts_are_exact(found: &Answers, line: &Line) {
 }
 
 /// Invariant 22: a producer's sequence number is in the log once at most.
-fn one_copy_of_a_sequence(found: &Answers) {
+fn one_copy_of_a_sequence(found: &Responses) {
     let mut seen = BTreeSet::new();
     for header in headers(&found.bytes) {
         if header.producer_id >= 0 && !header.attributes.is_control() {
@@ -311,7 +311,7 @@ fn one_copy_of_a_sequence(found: &Answers) {
 
 /// Invariant 24: producers and open transactions are those of the batches that are left. What a producer did below
 /// the log start only may be remembered or not.
-fn producers_are_those_of_the_batches(log: &Log, found: &Answers, line: &Line) {
+fn producers_are_those_of_the_batches(log: &Log, found: &Responses, line: &Line) {
     let fold = Fold::over(below(line, found.end));
     let known: BTreeMap<i64, _> = log.producers().collect();
     for id in known.keys() {
@@ -356,8 +356,8 @@ fn metadata_is_whole(house: &House, known: &MetadataMemory) {
     assert!(vote == known.vote || vote == known.next_vote, "54: the vote is {vote:?}");
 }
 
-/// Invariant 19, the other half: without any index file all answers are the same.
-pub fn indexes_only_accelerate(disk: &SimDisk, memory: &Memory, before: &AllAnswers) {
+/// Invariant 19, the other half: without any index file all responses are the same.
+pub fn indexes_only_accelerate(disk: &SimDisk, memory: &Memory, before: &AllResponses) {
     let names: Vec<_> = disk.image(Path::new(DIR)).into_keys().collect();
     let is_index = |name: &&std::path::PathBuf| {
         let extension = name.extension().and_then(|extension| extension.to_str());
@@ -367,11 +367,11 @@ pub fn indexes_only_accelerate(disk: &SimDisk, memory: &Memory, before: &AllAnsw
         disk.remove_file(name).expect("a file of the disk can be removed");
     }
     let house = House::start(disk, memory).expect("a directory without indexes opens");
-    assert_same("19: without indexes", &all_answers(&house), before);
+    assert_same("19: without indexes", &all_responses(&house), before);
 }
 
 /// Invariant 13 once more, on the disk: after a clean end the checkpoint file is what the batches say.
-pub fn epoch_files_are_those_of_the_batches(disk: &SimDisk, memory: &Memory, all: &AllAnswers) {
+pub fn epoch_files_are_those_of_the_batches(disk: &SimDisk, memory: &Memory, all: &AllResponses) {
     for (name, found) in all.iter().filter(|(_, found)| !found.bytes.is_empty()) {
         let known = &memory.partitions[name];
         let path = Path::new(DIR).join(format!("{}-{}", name.topic, name.partition));

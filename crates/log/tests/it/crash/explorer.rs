@@ -4,7 +4,7 @@ use klamm_base::rng::{Rng, SeededRng};
 use klamm_log::disk::sim::{Loss, SimDisk};
 
 use super::checks::{
-    AllAnswers, all_answers, assert_same, check, epoch_files_are_those_of_the_batches,
+    AllResponses, all_responses, assert_same, check, epoch_files_are_those_of_the_batches,
     indexes_only_accelerate,
 };
 use super::house::House;
@@ -94,12 +94,12 @@ impl Explorer {
         }
     }
 
-    /// A second recovery, a clean end and a start after it change no answer; nor does the lack of all indexes.
-    fn reopen(&mut self, disk: &SimDisk, house: House, memory: &Memory, found: &AllAnswers) {
+    /// A second recovery, a clean end and a start after it change no response; nor does the lack of all indexes.
+    fn reopen(&mut self, disk: &SimDisk, house: House, memory: &Memory, found: &AllResponses) {
         drop(house);
         disk.kill();
         let mut house = House::start(disk, memory).expect("what was recovered opens");
-        assert_same("21: a second recovery", &all_answers(&house), found);
+        assert_same("21: a second recovery", &all_responses(&house), found);
         house.stop().expect("what was recovered can be closed");
         drop(house);
         disk.power_cut_losing(Loss::Everything, 0);
@@ -107,13 +107,13 @@ impl Explorer {
         let bare = disk.fork();
         let house = House::start(disk, memory).expect("what was closed opens");
         assert!(house.was_clean, "the marker of a clean stop is gone");
-        assert_same("24: a clean stop and start", &all_answers(&house), found);
+        assert_same("24: a clean stop and start", &all_responses(&house), found);
         indexes_only_accelerate(&bare, memory, found);
         self.count.reopened += 1;
     }
 
     /// Invariant 21: recovery, interrupted at any operation and begun again, finds what it finds undisturbed.
-    fn interrupt(&mut self, disk: &SimDisk, memory: &Memory, found: &AllAnswers, chance: u64) {
+    fn interrupt(&mut self, disk: &SimDisk, memory: &Memory, found: &AllResponses, chance: u64) {
         let mut rng = SeededRng::new(chance);
         let recorded = disk.fork();
         recorded.record_crashes();
@@ -123,7 +123,11 @@ impl Explorer {
             crash.power_cut_losing(loss, rng.next_u64());
             let house = House::start(&crash, memory)
                 .unwrap_or_else(|fault| panic!("21: no start after an interrupted recovery: {fault}"));
-            assert_same(&format!("21: after an interrupted recovery, {loss:?}"), &all_answers(&house), found);
+            assert_same(
+                &format!("21: after an interrupted recovery, {loss:?}"),
+                &all_responses(&house),
+                found,
+            );
             self.count.during_recovery += 1;
         }
     }

@@ -284,7 +284,7 @@ fn decide<T>(
     let mut answers: Outcomes =
         sorted.answers.into_iter().map(|(resource, error)| (resource, Some(error))).collect();
     for (resource, what) in sorted.decidable {
-        // The answer has the name that was asked for.
+        // The response has the name that was asked for.
         match records_of(&resource.canonical(), what) {
             Ok(of_resource) => {
                 records.extend(of_resource);

@@ -134,7 +134,7 @@ impl Page<'_> {
 
     fn partitions(&self, topic: &TopicImage, start: i32) -> Vec<DescribeTopicPartitionsResponsePartition> {
         let shown = topic.partitions_from(start).take(self.left);
-        let answer = shown.map(|(partition_index, partition)| {
+        let response = shown.map(|(partition_index, partition)| {
             let view =
                 self.image.partition_view(partition, self.listener, false, ErrorCode::ListenerNotFound);
             // A partition without a leader has no error here.
@@ -150,7 +150,7 @@ impl Page<'_> {
                 ..DescribeTopicPartitionsResponsePartition::default()
             }
         });
-        answer.collect()
+        response.collect()
     }
 }
 

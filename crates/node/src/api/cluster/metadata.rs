@@ -11,7 +11,7 @@
 //! | 8-10 | authorized operations (of the cluster up to 10) |
 //! | 9 | flexible |
 //! | 10, 12 | topic ids in answers; in requests |
-//! | 13 | an error for the whole answer |
+//! | 13 | an error for the whole response |
 //!
 //! If one topic has an id, names are ignored. Topics are in the order of the request; all topics are in the order of their
 //! names. Kafka's order is undefined.

@@ -15,7 +15,7 @@ use klamm_base::ErrorCode;
 use klamm_config::settings::{ConfigEntry, ConfigSource, ConfigSynonym};
 use klamm_config::{ConfigFault, table};
 use klamm_metadata::image::{ConfigResource, ConfigResourceType};
-use klamm_metadata::{ApiError, Room, topic_name};
+use klamm_metadata::{ApiError, ResponseBudget, topic_name};
 use klamm_wire::describe_configs::{
     DescribeConfigsResource, DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
@@ -67,13 +67,13 @@ pub async fn handle(
         matches!(ConfigResourceType::from_id(asked.resource_type), ConfigResourceType::Other(_))
     };
     let spoilt = request.resources.iter().any(is_unknown);
-    let mut room = Room::new(common.access.response_max);
+    let mut budget = ResponseBudget::new(common.access.response_max);
     let mut this_turn = 0;
     let mut results = Vec::with_capacity(request.resources.len());
     for asked in &request.resources {
         let described = if spoilt {
             Err(ApiError::new(ErrorCode::InvalidRequest, MALFORMED))
-        } else if room.is_full() {
+        } else if budget.is_full() {
             Err(ApiError::new(ErrorCode::PolicyViolation, TOO_LARGE))
         } else {
             let resource = guarded_by(asked.resource_type, &asked.resource_name);
@@ -82,7 +82,7 @@ pub async fn handle(
         };
         let (result, looked_at) = described.unwrap_or_else(|error| (failed(asked, error), 1));
         let size = size_of(&result) + looked_at * BYTES_PER_ENTRY;
-        room.take(size);
+        budget.take(size);
         results.push(result);
         this_turn += size;
         if this_turn > BYTES_PER_TURN {

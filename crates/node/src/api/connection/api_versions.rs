@@ -2,7 +2,7 @@
 //!
 //! | version | adds |
 //! |---|---|
-//! | 3 | client software, features; flexible, but the answer's header stays at version 0 |
+//! | 3 | client software, features; flexible, but the response's header stays at version 0 |
 //! | 4 | features with minimum 0 are listed (KAFKA-17492) |
 //! | 5 | the cluster and node that the client believes to talk to (KIP-1242) |
 //!

@@ -5,7 +5,7 @@ use klamm_security::sasl::{AuthenticationFailure, Progress, Surroundings};
 
 use super::accounts::ClusterAccounts;
 use crate::broker::{Common, MetadataManager};
-use crate::host::answer::{Answer, CloseReason};
+use crate::host::outcome::{CloseReason, RequestOutcome};
 use crate::host::request::{Connection, Principal};
 use crate::host::sasl_state::SaslState;
 use crate::waiting::gather::Gather;
@@ -40,7 +40,12 @@ pub fn take_token(
 
 /// Closes the connection after `answer`, once `connection.failed.authentication.delay.ms` has passed. The delay is counted
 /// from the arrival of the request, so it also hides how long the checks took.
-pub async fn fail(common: &Common, answer: Answer, failure: AuthenticationFailure, now: Now) -> Answer {
+pub async fn fail(
+    common: &Common,
+    outcome: RequestOutcome,
+    failure: AuthenticationFailure,
+    now: Now,
+) -> RequestOutcome {
     let delay_ms = common.static_settings.security.sasl.failure_delay_ms;
     if delay_ms > 0 {
         let delay = Gather::new(1);
@@ -48,8 +53,8 @@ pub async fn fail(common: &Common, answer: Answer, failure: AuthenticationFailur
         delay.wait().await;
     }
     let reason = CloseReason::Authentication(Box::new(failure));
-    match answer {
-        Answer::Reply(reply) => Answer::Last(reply, reason),
-        _ => Answer::Close(reason),
+    match outcome {
+        RequestOutcome::Reply(reply) => RequestOutcome::Last(reply, reason),
+        _ => RequestOutcome::Close(reason),
     }
 }

@@ -8,7 +8,7 @@ use klamm_wire::{ApiKey, SaslAuthenticateRequest, SaslAuthenticateResponse};
 use super::exchange::{Accepted, fail, take_token};
 use crate::api::call::{Call, Undecoded};
 use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
-use crate::host::answer::Answer;
+use crate::host::outcome::RequestOutcome;
 
 pub const API: Api = Api {
     key: ApiKey::SaslAuthenticate,
@@ -21,7 +21,7 @@ pub const API: Api = Api {
     handler: Handler::Boxed(|call| Box::pin(handle(call))),
 };
 
-async fn handle(mut call: Call<'_>) -> Result<Answer, Undecoded> {
+async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
     let request: SaslAuthenticateRequest = call.decode()?;
     let (metadata, connection, now) = (&call.broker.metadata, &*call.context.connection, call.context.now);
     let Some(sasl) = connection.sasl.as_deref().filter(|sasl| sasl.is_exchanging_tokens()) else {

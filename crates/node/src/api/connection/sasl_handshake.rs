@@ -10,7 +10,7 @@ use klamm_wire::{ApiKey, SaslHandshakeRequest, SaslHandshakeResponse};
 use super::exchange::fail;
 use crate::api::call::{Call, Undecoded};
 use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
-use crate::host::answer::Answer;
+use crate::host::outcome::RequestOutcome;
 
 pub const API: Api = Api {
     key: ApiKey::SaslHandshake,
@@ -23,23 +23,25 @@ pub const API: Api = Api {
     handler: Handler::Boxed(|call| Box::pin(handle(call))),
 };
 
-async fn handle(mut call: Call<'_>) -> Result<Answer, Undecoded> {
+async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
     let request: SaslHandshakeRequest = call.decode()?;
     let (common, context) = (&call.broker.common, call.context);
-    let answer = |error: ErrorCode, mechanisms| {
+    let outcome = |error: ErrorCode, mechanisms| {
         call.answer(SaslHandshakeResponse { error_code: error.code(), mechanisms })
     };
-    let illegal = || answer(ErrorCode::IllegalSaslState, Vec::new());
+    let illegal = || outcome(ErrorCode::IllegalSaslState, Vec::new());
     let Some(sasl) = &context.connection.sasl else { return Ok(illegal()) };
     let (handshake, mechanisms) = sasl.change(|session| {
         let handshake = session.handshake(&request.mechanism, context.api_version, context.now.mono);
         (handshake, session.listener().mechanism_names())
     });
     let (last, failure) = match handshake {
-        Handshake::Accepted => return Ok(answer(ErrorCode::None, mechanisms)),
+        Handshake::Accepted => return Ok(outcome(ErrorCode::None, mechanisms)),
         Handshake::NotNow if sasl.is_open(context.now.mono) => return Ok(illegal()),
         Handshake::NotNow => (illegal(), sasl.change(|session| session.unexpected("SaslHandshake"))),
-        Handshake::Unsupported(failure) => (answer(ErrorCode::UnsupportedSaslMechanism, mechanisms), failure),
+        Handshake::Unsupported(failure) => {
+            (outcome(ErrorCode::UnsupportedSaslMechanism, mechanisms), failure)
+        }
     };
     Ok(fail(common, last, failure, context.now).await)
 }

@@ -16,7 +16,7 @@ use crate::api::pipeline::serve;
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
 use crate::broker::Broker;
 use crate::broker::authorizer::Operation;
-use crate::host::answer::{Answer, Reply};
+use crate::host::outcome::{Reply, RequestOutcome};
 use crate::host::request::{Connection, Principal, RequestContext};
 
 pub const API: Api = Api {
@@ -51,15 +51,16 @@ pub async fn handle(broker: &Broker, context: &RequestContext, request: Envelope
     connection.is_forwarded = true;
     connection.set_token_authenticated(is_token);
     match serve(broker, Arc::new(connection), frame, context.now).await {
-        Answer::Reply(reply) if is_not_controller(key, &reply) => refuse(ErrorCode::NotController),
-        Answer::Reply(Reply { mut bytes, .. }) => {
+        RequestOutcome::Reply(reply) if is_not_controller(key, &reply) => refuse(ErrorCode::NotController),
+        RequestOutcome::Reply(Reply { mut bytes, .. }) => {
             // The inner response has no size field.
             bytes.advance(size_of::<i32>());
             EnvelopeResponse { response_data: Some(bytes), ..EnvelopeResponse::default() }
         }
-        Answer::NoReply | Answer::Throttled { .. } | Answer::Close(_) | Answer::Last(..) => {
-            refuse(ErrorCode::UnsupportedVersion)
-        }
+        RequestOutcome::NoReply
+        | RequestOutcome::Throttled { .. }
+        | RequestOutcome::Close(_)
+        | RequestOutcome::Last(..) => refuse(ErrorCode::UnsupportedVersion),
     }
 }
 

@@ -130,7 +130,7 @@ async fn match_topics(
             (expression, ConsumerGroupRegularExpressionValue { topics, version, timestamp })
         })
         .collect();
-    let take = |answer| matches!(answer, GroupResponse::Matched).then_some(());
+    let take = |response| matches!(response, GroupResponse::Matched).then_some(());
     // An error means that another broker coordinates the group now.
     let _ = ask(coordinators, context, group_id, take, |shard, id, limits, _| {
         shard.matched(id, group_id, matches, limits)

@@ -73,8 +73,8 @@ async fn decide(
     group_id: &str,
 ) -> Result<DeletableGroupResult, ErrorCode> {
     coordinators.common.rights(context).check(Operation::Delete, Resource::Group(group_id))?;
-    let take = |answer| match answer {
-        GroupResponse::Delete(mut answer) => answer.results.pop(),
+    let take = |response| match response {
+        GroupResponse::Delete(mut response) => response.results.pop(),
         _ => None,
     };
     let group_ids = [group_id.to_owned()];

@@ -1,6 +1,6 @@
 //! The groups of DescribeGroups and of ConsumerGroupDescribe, described one after the other.
 
-use klamm_metadata::Room;
+use klamm_metadata::ResponseBudget;
 
 use crate::waiting::gather::pause;
 
@@ -15,15 +15,15 @@ pub async fn describe_all<G>(
     describe: impl Fn(String) -> (G, usize),
     refuse: impl Fn(String) -> G,
 ) -> Vec<G> {
-    let mut room = Room::new(response_max);
+    let mut budget = ResponseBudget::new(response_max);
     let mut groups = Vec::with_capacity(group_ids.len());
     for group_id in group_ids {
-        if room.is_full() {
+        if budget.is_full() {
             groups.push(refuse(group_id));
             continue;
         }
         let (group, bytes) = describe(group_id);
-        room.take(bytes);
+        budget.take(bytes);
         groups.push(group);
         if bytes > LARGE_BYTES {
             pause().await;

@@ -49,8 +49,8 @@ async fn heartbeat(
     if request.group_id.is_empty() {
         return Err(ErrorCode::InvalidGroupId);
     }
-    let take = |answer| match answer {
-        GroupResponse::Heartbeat(answer) => Some(answer),
+    let take = |response| match response {
+        GroupResponse::Heartbeat(response) => Some(response),
         _ => None,
     };
     ask(coordinators, context, &request.group_id, take, |shard, id, limits, now| {

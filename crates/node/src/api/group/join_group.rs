@@ -54,18 +54,18 @@ pub async fn handle(
         request.rebalance_timeout_ms = request.session_timeout_ms;
     }
     let (member_id, group_id) = (request.member_id.clone(), request.group_id.clone());
-    let answer = join(coordinators, context, request).await.unwrap_or_else(|error| JoinGroupResponse {
+    let response = join(coordinators, context, request).await.unwrap_or_else(|error| JoinGroupResponse {
         error_code: error.code(),
         member_id,
         ..JoinGroupResponse::default()
     });
-    if answer.error_code == ErrorCode::GroupMaxSizeReached.code() {
+    if response.error_code == ErrorCode::GroupMaxSizeReached.code() {
         let settings = "group.max.size, klamm.max.groups and klamm.group.memory.max.bytes";
         coordinators
             .common
             .log(RequestEvent::LimitReached { refused: format!("a member of group {group_id}"), settings });
     }
-    for_version(answer, context.api_version)
+    for_version(response, context.api_version)
 }
 
 async fn join(
@@ -81,8 +81,8 @@ async fn join(
     if !session_timeouts.contains(&request.session_timeout_ms) {
         return Err(ErrorCode::InvalidSessionTimeout);
     }
-    let take = |answer| match answer {
-        GroupResponse::Join(answer) => Some(answer),
+    let take = |response| match response {
+        GroupResponse::Join(response) => Some(response),
         _ => None,
     };
     let (mut rng, group_id) = (coordinators.common.host.rng.clone(), request.group_id.clone());
@@ -94,9 +94,9 @@ async fn join(
 }
 
 /// Kafka: `JoinGroupResponse`.
-fn for_version(mut answer: JoinGroupResponse, version: i16) -> JoinGroupResponse {
-    let name = answer.protocol_name.take().filter(|name| !name.is_empty());
-    answer.protocol_name =
+fn for_version(mut response: JoinGroupResponse, version: i16) -> JoinGroupResponse {
+    let name = response.protocol_name.take().filter(|name| !name.is_empty());
+    response.protocol_name =
         if version < FIRST_WITHOUT_PROTOCOL { Some(name.unwrap_or_default()) } else { name };
-    answer
+    response
 }

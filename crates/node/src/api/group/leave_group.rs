@@ -48,8 +48,8 @@ async fn leave(
     if request.group_id.is_empty() {
         return Err(ErrorCode::InvalidGroupId);
     }
-    let take = |answer| match answer {
-        GroupResponse::Leave(answer) => Some(answer),
+    let take = |response| match response {
+        GroupResponse::Leave(response) => Some(response),
         _ => None,
     };
     ask(coordinators, context, &request.group_id, take, |shard, id, limits, now| {

@@ -35,7 +35,7 @@ fn caller(context: &RequestContext) -> Caller {
     }
 }
 
-/// Asks the group's coordinator; `take` finds the answer that belongs to the question.
+/// Asks the group's coordinator; `take` finds the response that belongs to the question.
 async fn ask<T>(
     coordinators: &Coordinators,
     context: &RequestContext,
@@ -43,9 +43,9 @@ async fn ask<T>(
     take: impl FnOnce(GroupResponse) -> Option<T>,
     decide: impl FnOnce(&mut GroupShard, RequestId, &GroupLimits, Now) -> GroupResult,
 ) -> Result<T, ErrorCode> {
-    let answer =
+    let response =
         coordinators.groups.ask(&coordinators.common.settings(), group_id, context.now, decide)?.await;
-    Ok(take(answer)
+    Ok(take(response)
         .unwrap_or_else(|| unreachable!("a question to group {group_id} is answered as another one")))
 }
 

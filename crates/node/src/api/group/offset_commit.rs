@@ -81,7 +81,11 @@ pub(super) async fn store(
     if !request.topics.is_empty() {
         let committed = commit(coordinators, context, &request, transaction).await;
         let too_large = ErrorCode::InvalidCommitOffsetSize.code();
-        if committed.iter().flat_map(|topic| &topic.partitions).any(|answer| answer.error_code == too_large) {
+        if committed
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .any(|response| response.error_code == too_large)
+        {
             let settings = "klamm.max.groups and klamm.group.memory.max.bytes";
             let refused = format!("offsets of group {}", request.group_id);
             coordinators.common.log(RequestEvent::LimitReached { refused, settings });
@@ -136,8 +140,8 @@ async fn commit(
     request: &OffsetCommitRequest,
     transaction: Option<Transaction>,
 ) -> Vec<OffsetCommitResponseTopic> {
-    let take = |answer| match answer {
-        GroupResponse::OffsetCommit(answer) => Some(answer.topics),
+    let take = |response| match response {
+        GroupResponse::OffsetCommit(response) => Some(response.topics),
         _ => None,
     };
     let committed = match transaction {
@@ -147,8 +151,8 @@ async fn commit(
             })
             .await
         }
-        Some(transaction) => transaction.commit(coordinators, context, request).await.map(|answer| {
-            take(answer).unwrap_or_else(|| unreachable!("a commit is answered as another request"))
+        Some(transaction) => transaction.commit(coordinators, context, request).await.map(|response| {
+            take(response).unwrap_or_else(|| unreachable!("a commit is answered as another request"))
         }),
     };
     committed.unwrap_or_else(|error| refuse(request, error))

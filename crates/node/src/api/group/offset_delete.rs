@@ -50,8 +50,8 @@ pub async fn handle(
     let existing = |topic| existing(&image, rights, topic, seen.as_mut(), &mut unknown);
     request.topics = asked.into_iter().filter_map(existing).collect();
     match delete(coordinators, context, &request).await {
-        Ok(answer) if answer.error_code == ErrorCode::None.code() => {
-            OffsetDeleteResponse { topics: unknown.merged(answer.topics), ..answer }
+        Ok(response) if response.error_code == ErrorCode::None.code() => {
+            OffsetDeleteResponse { topics: unknown.merged(response.topics), ..response }
         }
         Ok(refused) => refused,
         Err(error) => refuse(error),
@@ -129,8 +129,8 @@ async fn delete(
     if request.group_id.is_empty() {
         return Err(ErrorCode::InvalidGroupId);
     }
-    let take = |answer| match answer {
-        GroupResponse::OffsetDelete(answer) => Some(answer),
+    let take = |response| match response {
+        GroupResponse::OffsetDelete(response) => Some(response),
         _ => None,
     };
     let decide =

@@ -2,7 +2,7 @@
 //!
 //! | version | adds |
 //! |---|---|
-//! | 2 | all partitions of a group, an error for the whole answer |
+//! | 2 | all partitions of a group, an error for the whole response |
 //! | 3 | throttling |
 //! | 5 | leader epochs |
 //! | 6 | flexible |
@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, Uuid};
 use klamm_coordinator::group::contract::GroupResponse;
-use klamm_metadata::Room;
+use klamm_metadata::ResponseBudget;
 use klamm_wire::offset_fetch::{
     OffsetFetchRequestGroup, OffsetFetchRequestTopics, OffsetFetchResponseGroup,
     OffsetFetchResponsePartition, OffsetFetchResponsePartitions, OffsetFetchResponseTopic,
@@ -53,7 +53,7 @@ const AT_A_TIME: usize = 1_000;
 const PARTITION_BYTES: usize = 64;
 /// Number of bytes after which other requests have their turn.
 const BYTES_PER_TURN: usize = AT_A_TIME * PARTITION_BYTES;
-/// From this version on the answer has an error that is not a partition's.
+/// From this version on the response has an error that is not a partition's.
 const FIRST_WITH_GROUP_ERROR: i16 = 2;
 /// From this version on several groups may be asked for.
 const FIRST_BATCHED: i16 = 8;
@@ -69,19 +69,19 @@ pub async fn handle(
     let require_stable = request.require_stable;
     if context.api_version >= FIRST_BATCHED {
         let mut groups = Vec::with_capacity(request.groups.len());
-        let mut room = Room::new(coordinators.common.access.response_max);
+        let mut budget = ResponseBudget::new(coordinators.common.access.response_max);
         let (mut seen, mut this_turn) = (BTreeSet::new(), 0);
         for group in request.groups {
             if !seen.insert(group.group_id.clone()) {
                 continue;
             }
-            let answer = match room.is_full() {
+            let response = match budget.is_full() {
                 false => fetch(coordinators, context, group, require_stable).await,
                 true => refused_group(group, ErrorCode::PolicyViolation, context.api_version),
             };
-            let size = size_of(&answer);
-            room.take(size);
-            groups.push(answer);
+            let size = size_of(&response);
+            budget.take(size);
+            groups.push(response);
             this_turn += size;
             if this_turn > BYTES_PER_TURN {
                 this_turn = 0;
@@ -146,7 +146,7 @@ fn only_group(request: OffsetFetchRequest) -> OffsetFetchRequestGroup {
     OffsetFetchRequestGroup { group_id: request.group_id, topics, ..OffsetFetchRequestGroup::default() }
 }
 
-/// The answer of a version that has no list of groups.
+/// The response of a version that has no list of groups.
 fn alone(group: OffsetFetchResponseGroup) -> OffsetFetchResponse {
     let partition = |partition: OffsetFetchResponsePartitions| OffsetFetchResponsePartition {
         partition_index: partition.partition_index,
@@ -229,15 +229,15 @@ async fn fetch_piece(
             .read(&coordinators.common.settings(), &group.group_id, |shard| shard.fetch_offsets(&group))
     };
     match fetched {
-        Ok(mut answer) if answer.error_code == ErrorCode::None.code() => {
+        Ok(mut response) if response.error_code == ErrorCode::None.code() => {
             if group.topics.is_none() {
-                answer.topics.retain(|topic| may_describe(rights, &topic.name).is_ok());
+                response.topics.retain(|topic| may_describe(rights, &topic.name).is_ok());
                 if by_id {
-                    name_by_id(&coordinators.common, &mut answer);
+                    name_by_id(&coordinators.common, &mut response);
                 }
             }
-            answer.topics.extend(refused);
-            answer
+            response.topics.extend(refused);
+            response
         }
         Ok(refused) => refused,
         Err(error) => refused_group(group, error, context.api_version),
@@ -255,14 +255,14 @@ fn may_describe(rights: Rights<'_>, topic: &str) -> Result<(), ErrorCode> {
     Ok(rights.check(Operation::Describe, Resource::Topic(topic))?)
 }
 
-/// Waits for what is on its way into the log, so that the answer holds.
+/// Waits for what is on its way into the log, so that the response holds.
 async fn fetch_stable(
     coordinators: &Coordinators,
     context: &RequestContext,
     group: &OffsetFetchRequestGroup,
 ) -> Result<OffsetFetchResponseGroup, ErrorCode> {
-    let take = |answer| match answer {
-        GroupResponse::OffsetFetch(answer) => Some(answer),
+    let take = |response| match response {
+        GroupResponse::OffsetFetch(response) => Some(response),
         _ => None,
     };
     ask(coordinators, context, &group.group_id, take, |shard, id, _, _| shard.fetch_stable_offsets(id, group))
@@ -270,9 +270,9 @@ async fn fetch_stable(
 }
 
 /// Adds the current ids of the topics; topics without one are left out.
-fn name_by_id(common: &Common, answer: &mut OffsetFetchResponseGroup) {
+fn name_by_id(common: &Common, response: &mut OffsetFetchResponseGroup) {
     let image = common.image.get();
-    answer.topics.retain_mut(|topic| {
+    response.topics.retain_mut(|topic| {
         topic.topic_id = image.topic_id(&topic.name);
         topic.topic_id != Uuid::ZERO
     });

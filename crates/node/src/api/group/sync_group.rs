@@ -59,8 +59,8 @@ async fn sync(
     if request.group_id.is_empty() {
         return Err(ErrorCode::InvalidGroupId);
     }
-    let take = |answer| match answer {
-        GroupResponse::Sync(answer) => Some(answer),
+    let take = |response| match response {
+        GroupResponse::Sync(response) => Some(response),
         _ => None,
     };
     let group_id = request.group_id.clone();

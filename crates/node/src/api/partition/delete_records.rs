@@ -43,7 +43,7 @@ pub async fn handle(
 ) -> DeleteRecordsResponse {
     let asked = asked_once(&request);
     let gather = Gather::new(asked.values().map(BTreeMap::len).sum::<usize>() as u64);
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     let mut waiting = Vec::new();
     for (name, offsets) in asked {
         let mut partitions = Vec::with_capacity(offsets.len());
@@ -52,7 +52,7 @@ pub async fn handle(
             let deleted = match find(replicas, context, name, index) {
                 Ok(partition) => match partition.delete_records(offset, &sleeper) {
                     Ok(Deletion::Waits { offset }) => {
-                        let place = (answers.len(), partitions.len());
+                        let place = (responses.len(), partitions.len());
                         waiting.push(Waiting { place, partition, offset, sleeper });
                         Ok(NO_LOW_WATERMARK)
                     }
@@ -63,9 +63,9 @@ pub async fn handle(
             };
             partitions.push(result(index, deleted));
         }
-        answers.push(DeleteRecordsTopicResult { name: name.to_owned(), partitions });
+        responses.push(DeleteRecordsTopicResult { name: name.to_owned(), partitions });
     }
-    let total: usize = answers.iter().map(|topic| topic.partitions.len()).sum();
+    let total: usize = responses.iter().map(|topic| topic.partitions.len()).sum();
     gather.settle((total - waiting.len()) as u64);
     // Kafka deletes the leader's records before it checks the timeout.
     let has_followers = waiting.iter().any(|waiting| waiting.partition.has_followers());
@@ -82,9 +82,9 @@ pub async fn handle(
             None if timed_out => Err(ErrorCode::RequestTimedOut),
             None => Ok(partition.low_watermark()),
         };
-        answers[topic].partitions[index] = result(partition.id.partition, deleted);
+        responses[topic].partitions[index] = result(partition.id.partition, deleted);
     }
-    DeleteRecordsResponse { topics: answers, ..DeleteRecordsResponse::default() }
+    DeleteRecordsResponse { topics: responses, ..DeleteRecordsResponse::default() }
 }
 
 /// A partition whose records are being deleted.
@@ -137,7 +137,7 @@ fn find(
 ) -> Result<Arc<Partition>, ErrorCode> {
     replicas.common.rights(context).check(Operation::Delete, Resource::Topic(topic))?;
     let Some(partition) = replicas.partitions.by_name(topic, index) else {
-        return Err(replicas.common.image.get().why_not_here(None, topic, index));
+        return Err(replicas.common.image.get().error_of_missing(None, topic, index));
     };
     if partition.is_internal { Err(ErrorCode::InvalidTopicException) } else { Ok(partition) }
 }

@@ -3,7 +3,7 @@
 //! | version | adds |
 //! |---|---|
 //! | 2 | flexible |
-//! | 3 | an error for the whole answer (KIP-784) |
+//! | 3 | an error for the whole response (KIP-784) |
 //! | 4 | total and usable bytes (KIP-827) |
 //! | 5 | cordoned directories (KIP-1066) |
 //!

@@ -2,7 +2,7 @@
 
 use klamm_base::ErrorCode;
 use klamm_log::ProducerEntry;
-use klamm_metadata::{ApiError, Room, topic_name};
+use klamm_metadata::{ApiError, ResponseBudget, topic_name};
 use klamm_wire::describe_producers::{PartitionResponse, ProducerState, TopicResponse};
 use klamm_wire::{ApiKey, DescribeProducersRequest, DescribeProducersResponse};
 
@@ -32,29 +32,29 @@ pub fn handle(
     request: &DescribeProducersRequest,
 ) -> DescribeProducersResponse {
     let image = replicas.common.image.get();
-    let mut room = Room::new(replicas.common.access.response_max);
+    let mut budget = ResponseBudget::new(replicas.common.access.response_max);
     let topics = request.topics.iter().map(|topic| {
         let refused = refuse(&image, replicas.common.rights(context), &topic.name);
         let message = refused.as_ref().and_then(|error| error.message.as_ref());
         let error_bytes = message.map_or(0, String::len) + size_of::<PartitionResponse>();
-        let room = &mut room;
-        room.take(topic.name.len());
+        let budget = &mut budget;
+        budget.take(topic.name.len());
         let partitions = topic.partition_indexes.iter().map(|&index| match &refused {
-            Some(ApiError { error, message }) if room.take(error_bytes) => PartitionResponse {
+            Some(ApiError { error, message }) if budget.take(error_bytes) => PartitionResponse {
                 partition_index: index,
                 error_code: error.code(),
                 error_message: message.clone(),
                 ..PartitionResponse::default()
             },
             // A partition may be named often, and its result may be long.
-            _ if room.is_full() => PartitionResponse {
+            _ if budget.is_full() => PartitionResponse {
                 partition_index: index,
                 error_code: ErrorCode::PolicyViolation.code(),
                 ..PartitionResponse::default()
             },
             _ => {
                 let described = describe(replicas, &image, &topic.name, index);
-                room.take((described.active_producers.len() + 1) * size_of::<ProducerState>());
+                budget.take((described.active_producers.len() + 1) * size_of::<ProducerState>());
                 described
             }
         });
@@ -79,7 +79,7 @@ fn refuse(image: &ImageView, rights: Rights<'_>, topic: &str) -> Option<ApiError
 fn describe(replicas: &ReplicaManager, image: &ImageView, topic: &str, index: i32) -> PartitionResponse {
     let producers = match replicas.partitions.by_name(topic, index) {
         Some(partition) => partition.producers(),
-        None => Err(image.why_not_here(None, topic, index)),
+        None => Err(image.error_of_missing(None, topic, index)),
     };
     let (error, active) = match producers {
         Ok(producers) => (ErrorCode::None, producers.iter().map(|(id, entry)| state(*id, entry)).collect()),

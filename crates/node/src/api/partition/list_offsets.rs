@@ -147,7 +147,7 @@ fn find(
     let spec = spec(version, asked.timestamp).ok_or(ErrorCode::UnsupportedVersion)?;
     let index = asked.partition_index;
     let Some(partition) = replicas.partitions.by_name(topic, index) else {
-        return Err(replicas.common.image.get().why_not_here(None, topic, index));
+        return Err(replicas.common.image.get().error_of_missing(None, topic, index));
     };
     partition.list_offset(&ListOffset { spec, current_leader_epoch: asked.current_leader_epoch, bound })
 }

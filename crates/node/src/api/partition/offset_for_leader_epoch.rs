@@ -43,11 +43,11 @@ pub fn handle(
             true => Ok(()),
             false => rights.check(Operation::Describe, Resource::Topic(&topic.topic)),
         };
-        let answer = |asked| {
+        let response = |asked| {
             let allowed = allowed.map_err(ErrorCode::from);
-            answer(asked, allowed.and_then(|()| find(replicas, &topic.topic, asked)))
+            response(asked, allowed.and_then(|()| find(replicas, &topic.topic, asked)))
         };
-        let partitions = topic.partitions.iter().map(answer).collect();
+        let partitions = topic.partitions.iter().map(response).collect();
         OffsetForLeaderTopicResult { topic: topic.topic, partitions }
     });
     OffsetForLeaderEpochResponse { topics: topics.collect(), ..OffsetForLeaderEpochResponse::default() }
@@ -61,7 +61,7 @@ fn find(
 ) -> Result<(i32, i64), ErrorCode> {
     match replicas.partitions.by_name(topic, asked.partition) {
         Some(partition) => partition.end_offset_for_epoch(asked.current_leader_epoch, asked.leader_epoch),
-        None => Err(replicas.common.image.get().why_not_here(None, topic, asked.partition)),
+        None => Err(replicas.common.image.get().error_of_missing(None, topic, asked.partition)),
     }
 }
 

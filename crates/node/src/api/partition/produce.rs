@@ -3,7 +3,7 @@
 //! | version | adds |
 //! |---|---|
 //! | 4 | nothing but the error KAFKA_STORAGE_ERROR |
-//! | 5 | log start offset in the answer |
+//! | 5 | log start offset in the response |
 //! | 7 | zstd (KIP-110) |
 //! | 8 | record errors and a message (KIP-467) |
 //! | 9 | flexible |
@@ -138,7 +138,7 @@ struct Appending<'a> {
     replicas: &'a ReplicaManager,
     context: &'a RequestContext,
     gather: Arc<Gather>,
-    /// The records of each partition of the answer, in the same order.
+    /// The records of each partition of the response, in the same order.
     records: Vec<Vec<Records>>,
     response: ProduceResponse,
     parts: Vec<Part>,
@@ -250,10 +250,10 @@ impl<'a> Appending<'a> {
         let (target, transaction) = match checked {
             Ok(checked) => checked,
             Err(error) => {
-                self.answer_mut(topic, partition).error_message = self.confirmed.message(place);
+                self.response_mut(topic, partition).error_message = self.confirmed.message(place);
                 let records = std::mem::take(&mut self.records[topic][partition]);
                 self.note_refused(topic, partition, bytes_of(&records), error);
-                return self.answer_mut(topic, partition).error_code = error.code();
+                return self.response_mut(topic, partition).error_code = error.code();
             }
         };
         let records = match std::mem::take(&mut self.records[topic][partition]) {
@@ -333,12 +333,12 @@ impl<'a> Appending<'a> {
     ) {
         match landed {
             Ok(landed) => {
-                let answer = self.answer_mut(topic, partition);
-                answer.base_offset = landed.base_offset;
-                answer.log_append_time_ms = landed.log_append_time;
-                answer.log_start_offset = landed.log_start_offset;
+                let response = self.response_mut(topic, partition);
+                response.base_offset = landed.base_offset;
+                response.log_append_time_ms = landed.log_append_time;
+                response.log_start_offset = landed.log_start_offset;
                 if let Some(error) = landed.outcome {
-                    answer.error_code = error.code();
+                    response.error_code = error.code();
                 }
                 self.parts.push(Part { topic, partition, target, landed });
             }
@@ -358,7 +358,7 @@ impl<'a> Appending<'a> {
             false => self.replicas.partitions.by_name(name, index),
         };
         let Some(target) = found else {
-            return Err(self.replicas.common.image.get().why_not_here(
+            return Err(self.replicas.common.image.get().error_of_missing(
                 by_id.then_some(*topic_id),
                 name,
                 index,
@@ -401,8 +401,8 @@ impl<'a> Appending<'a> {
         drop(places);
         for (part, error) in self.gather.take_failed().into_iter().chain(timed_out) {
             let Part { topic, partition, .. } = self.parts[part as usize];
-            let index = self.answer_mut(topic, partition).index;
-            *self.answer_mut(topic, partition) =
+            let index = self.response_mut(topic, partition).index;
+            *self.response_mut(topic, partition) =
                 PartitionProduceResponse { error_code: error.code(), ..unanswered(index) };
         }
     }
@@ -412,7 +412,7 @@ impl<'a> Appending<'a> {
         for topic in 0..self.records.len() {
             for partition in 0..self.records[topic].len() {
                 let error = self.target(topic, partition).err().unwrap_or(error);
-                self.answer_mut(topic, partition).error_code = error.code();
+                self.response_mut(topic, partition).error_code = error.code();
             }
         }
     }
@@ -426,32 +426,32 @@ impl<'a> Appending<'a> {
         target.count_failed_produce();
         self.tell_of_limit(target, &failure);
         let named_max = self.record_errors_left;
-        let answer = self.answer_mut(topic, partition);
+        let response = self.response_mut(topic, partition);
         match failure {
             AppendFailure::Code { error, log_start_offset } => {
-                answer.error_code = error.code();
-                answer.log_start_offset = log_start_offset_with(error, log_start_offset);
+                response.error_code = error.code();
+                response.log_start_offset = log_start_offset_with(error, log_start_offset);
             }
             AppendFailure::TooLargeToRewrite { bytes, log_start_offset } => {
                 let error = ErrorCode::MessageTooLarge;
-                answer.error_code = error.code();
-                answer.log_start_offset = log_start_offset_with(error, log_start_offset);
-                answer.error_message =
+                response.error_code = error.code();
+                response.log_start_offset = log_start_offset_with(error, log_start_offset);
+                response.error_message =
                     Some(format!("the batch has {bytes} bytes decompressed, more than {REWRITTEN_MAX}"));
             }
             AppendFailure::Slow => unreachable!("a slow batch has no result yet"),
             AppendFailure::Refused { refusal, log_start_offset } => {
                 let error = refusal_code(&refusal);
-                answer.error_code = error.code();
+                response.error_code = error.code();
                 if is_about_records(&refusal) {
-                    answer.log_start_offset = log_start_offset;
+                    response.log_start_offset = log_start_offset;
                 }
                 if let Refusal::RecordErrors(errors) = &refusal {
                     let named = errors.errors.iter().take(named_max);
-                    answer.record_errors = named.map(|error| record_error(target, error)).collect();
-                    answer.error_message = Some(batch_message(target, errors));
+                    response.record_errors = named.map(|error| record_error(target, error)).collect();
+                    response.error_message = Some(batch_message(target, errors));
                     // Limited, because small compressed batches can hold very many records.
-                    let named = answer.record_errors.len();
+                    let named = response.record_errors.len();
                     self.record_errors_left -= named;
                 }
             }
@@ -504,7 +504,7 @@ impl<'a> Appending<'a> {
         answers.map(|answer| ErrorCode::from_code(answer.error_code)).find(|error| !error.is_none())
     }
 
-    fn answer_mut(&mut self, topic: usize, partition: usize) -> &mut PartitionProduceResponse {
+    fn response_mut(&mut self, topic: usize, partition: usize) -> &mut PartitionProduceResponse {
         &mut self.response.responses[topic].partition_responses[partition]
     }
 }

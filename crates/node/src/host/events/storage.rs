@@ -13,9 +13,9 @@ use super::{PARTITIONS_SHOWN, Severity};
 pub enum StorageEvent {
     /// Partitions in this log directory are not served from now on; other directories are.
     DirectoryOffline { dir: PathBuf, fault: LogFault },
-    /// A folder that is not in the metadata was renamed.
+    /// A directory that is not in the metadata was renamed.
     Stray { dir: PathBuf, name: String, now: String },
-    /// A folder was renamed, because the metadata names another directory, which has the partition too.
+    /// A directory was renamed, because the metadata names another directory, which has the partition too.
     Replaced { dir: PathBuf, name: String, now: String },
     /// A checkpoint could not be read; its offsets are taken from the logs.
     CheckpointReset { fault: LogFault },

@@ -1,6 +1,6 @@
 //! Opens the logs of all partitions (Kafka: `LogManager.loadLogs`).
 //!
-//! | A folder | leads to |
+//! | A directory | leads to |
 //! |---|---|
 //! | of a partition that the image places here | opened, and recovered after an unclean stop |
 //! | whose topic id the image does not know, or that never had one | renamed to `-stray` and kept |
@@ -212,7 +212,7 @@ impl Opening<'_> {
         })
     }
 
-    /// `None` when the folder belongs to no partition of this broker.
+    /// `None` when the directory belongs to no partition of this broker.
     fn open_or_set_aside(
         &self,
         dir: &PartitionDir,
@@ -235,7 +235,7 @@ impl Opening<'_> {
             return Err(Refused::Start(StartFault::PartitionTwice { partition: name.clone(), dirs }));
         }
         let of = |offsets: &BTreeMap<TopicPartition, i64>| offsets.get(name).copied().unwrap_or(0);
-        // A clean stop writes every log into the checkpoint. A folder that is missing there was added since and needs
+        // A clean stop writes every log into the checkpoint. A directory that is missing there was added since and needs
         // recovery.
         let recovery_points = &checkpoints.recovery_points;
         let was_here = recovery_points.is_empty() || recovery_points.contains_key(name);
@@ -256,7 +256,7 @@ impl Opening<'_> {
         Ok(Some(Opened { topic: topic.name.clone(), id, config, log, high_watermark }))
     }
 
-    /// Refuses a folder with a damaged topic id. Setting it aside would remove its records.
+    /// Refuses a directory with a damaged topic id. Setting it aside would remove its records.
     fn check_is_nameless(&self, dir: &PartitionDir) -> Result<(), LogFault> {
         if dir.topic_id.is_some() {
             return Ok(());
@@ -312,8 +312,8 @@ impl Opening<'_> {
     }
 }
 
-/// The topic that a folder belongs to, if the image places that partition here. A topic of the same name with another
-/// id is another topic. A folder without an id has no synced records, because the id's file is synced with the first
+/// The topic that a directory belongs to, if the image places that partition here. A topic of the same name with another
+/// id is another topic. A directory without an id has no synced records, because the id's file is synced with the first
 /// ones.
 fn known_topic<'a>(
     dir: &PartitionDir,

@@ -73,7 +73,7 @@ impl ImageView {
     }
 
     /// Error for a partition that is not on this broker. `topic_id` is set if the request names topics by id.
-    pub fn why_not_here(&self, topic_id: Option<Uuid>, name: &str, partition: i32) -> ErrorCode {
+    pub fn error_of_missing(&self, topic_id: Option<Uuid>, name: &str, partition: i32) -> ErrorCode {
         let topic = match topic_id {
             Some(id) => self.topics.by_id(id),
             None => self.topics.by_name(name),
@@ -235,11 +235,11 @@ mod tests {
     fn why_a_partition_is_not_here() {
         let image = example::cluster();
         let unknown = Uuid([1; 16]);
-        assert_eq!(image.why_not_here(None, "well", 0), ErrorCode::NotLeaderOrFollower);
-        assert_eq!(image.why_not_here(None, "well", 1), ErrorCode::UnknownTopicOrPartition);
-        assert_eq!(image.why_not_here(None, "unknown", 0), ErrorCode::UnknownTopicOrPartition);
-        assert_eq!(image.why_not_here(Some(WELL), "", 0), ErrorCode::NotLeaderOrFollower);
-        assert_eq!(image.why_not_here(Some(WELL), "", 1), ErrorCode::UnknownTopicOrPartition);
-        assert_eq!(image.why_not_here(Some(unknown), "well", 0), ErrorCode::UnknownTopicId);
+        assert_eq!(image.error_of_missing(None, "well", 0), ErrorCode::NotLeaderOrFollower);
+        assert_eq!(image.error_of_missing(None, "well", 1), ErrorCode::UnknownTopicOrPartition);
+        assert_eq!(image.error_of_missing(None, "unknown", 0), ErrorCode::UnknownTopicOrPartition);
+        assert_eq!(image.error_of_missing(Some(WELL), "", 0), ErrorCode::NotLeaderOrFollower);
+        assert_eq!(image.error_of_missing(Some(WELL), "", 1), ErrorCode::UnknownTopicOrPartition);
+        assert_eq!(image.error_of_missing(Some(unknown), "well", 0), ErrorCode::UnknownTopicId);
     }
 }

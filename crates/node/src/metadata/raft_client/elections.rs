@@ -10,20 +10,20 @@ use crate::host::fault::LoadFault;
 use crate::waiting::gather::Wakes;
 
 impl RaftClient {
-    /// Decides about a vote, which is on the disk before the answer leaves.
+    /// Decides about a vote, which is on the disk before the response leaves.
     ///
     /// # Errors
     /// FENCED_LEADER_EPOCH; KAFKA_STORAGE_ERROR from the disk.
     pub fn vote(&self, request: &VoteRequest, now: Now) -> Result<bool, ErrorCode> {
-        let answer = self.change(|state| {
+        let response = self.change(|state| {
             let end = state.end();
-            let (actions, answer) = state.quorum.vote(request, end, now.mono);
+            let (actions, response) = state.quorum.vote(request, end, now.mono);
             state.carry_out(actions, now).map_err(|fault| self.failed(state, fault))?;
-            answer
+            response
         });
         // The epoch may have changed.
         self.note_quorum_work();
-        answer
+        response
     }
 
     /// Whether [`RaftClient::quorum_turn`] has something to do. One atomic read.
@@ -35,7 +35,7 @@ impl RaftClient {
         self.has_quorum_work.store(true, Ordering::Release);
     }
 
-    /// Answers of other voters.
+    /// Responses of other voters.
     pub fn answered(&self, events: impl IntoIterator<Item = Event>) {
         self.state.lock().answers.extend(events);
         self.note_quorum_work();

@@ -64,7 +64,7 @@ struct State {
     observers: Observers,
     /// Pending requests to the leader or the other voters.
     to_controllers: Vec<ToControllers>,
-    /// Answers of other voters that the quorum has not received yet.
+    /// Responses of other voters that the quorum has not received yet.
     answers: Vec<Event>,
     /// Fetches of replicas that wait for new records.
     waiting_fetches: Vec<Arc<Gather>>,

@@ -165,8 +165,8 @@ impl Groups {
 
     /// The error code of a commit; `None` while it waits.
     pub fn commit_error(&mut self, pending: Pending) -> Option<i16> {
-        let answer = self.client.receive::<OffsetCommitResponse>(&mut self.sim, pending)?;
-        Some(answer.expect("an answer").topics[0].partitions[0].error_code)
+        let response = self.client.receive::<OffsetCommitResponse>(&mut self.sim, pending)?;
+        Some(response.expect("an answer").topics[0].partitions[0].error_code)
     }
 
     /// Everything that a group has committed.
@@ -247,7 +247,7 @@ impl Groups {
 
     /// The response to a request that must be complete.
     pub fn received<R: klamm_base::codec::Message>(&mut self, pending: Pending) -> R {
-        let answer = self.client.receive(&mut self.sim, pending);
-        answer.expect("answered by now").expect("an answer")
+        let response = self.client.receive(&mut self.sim, pending);
+        response.expect("answered by now").expect("an answer")
     }
 }

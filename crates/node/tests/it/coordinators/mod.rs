@@ -147,9 +147,9 @@ fn records_of_other_programs_in_the_topic_are_ignored() {
     let mut write = |value| {
         let records = keyed(b"\x00\x01short", value);
         let request = klamm_sim::requests::produce("__consumer_offsets", &[(0, records)]);
-        let answer: klamm_wire::ProduceResponse =
+        let response: klamm_wire::ProduceResponse =
             admin.call(&mut groups.sim, klamm_wire::ApiKey::Produce, 12, &request);
-        answer.responses[0].partition_responses[0].error_code
+        response.responses[0].partition_responses[0].error_code
     };
     // Only the coordinator may write what a start reads into memory; others may delete records.
     assert_eq!(write(Some(b"?")), ErrorCode::InvalidRecord.code());
@@ -222,8 +222,8 @@ fn records_that_compaction_could_not_write_again_are_refused() {
             assignments: vec![given],
             ..SyncGroupRequest::default()
         };
-        let answer: SyncGroupResponse = groups.client.call(&mut groups.sim, ApiKey::SyncGroup, 3, &request);
-        ErrorCode::from_code(answer.error_code)
+        let response: SyncGroupResponse = groups.client.call(&mut groups.sim, ApiKey::SyncGroup, 3, &request);
+        ErrorCode::from_code(response.error_code)
     };
     assert_eq!(sync("small", 1_000_000), ErrorCode::None);
     assert_eq!(sync("large", 1_100_000), ErrorCode::UnknownServerError);

@@ -16,8 +16,9 @@ fn repeated_deletions_of_an_offset_are_one_record() {
     let partitions = vec![OffsetDeleteRequestPartition { partition_index: 0 }; 30_000];
     let topic = OffsetDeleteRequestTopic { name: "t".to_owned(), partitions };
     let request = OffsetDeleteRequest { group_id: "g".to_owned(), topics: vec![topic.clone(), topic] };
-    let answer: OffsetDeleteResponse = groups.client.call(&mut groups.sim, ApiKey::OffsetDelete, 0, &request);
-    assert_eq!((answer.error_code, answer.topics.len(), answer.topics[0].partitions.len()), (0, 1, 1));
+    let response: OffsetDeleteResponse =
+        groups.client.call(&mut groups.sim, ApiKey::OffsetDelete, 0, &request);
+    assert_eq!((response.error_code, response.topics.len(), response.topics[0].partitions.len()), (0, 1, 1));
     assert_eq!(groups.sim.node().figures(10).groups.all.offset_deletions, 1);
     assert_eq!(groups.offset("g", "t", 0), None);
 }
@@ -44,8 +45,8 @@ fn a_long_list_of_offsets_has_one_response() {
             OffsetFetchRequest { groups: vec![group], require_stable, ..OffsetFetchRequest::default() };
         let pending = groups.client.send(&mut groups.sim, ApiKey::OffsetFetch, 8, &request);
         groups.sim.run();
-        let answer: OffsetFetchResponse = groups.received(pending);
-        let told = answer.groups[0].topics.iter().map(|topic| {
+        let response: OffsetFetchResponse = groups.received(pending);
+        let told = response.groups[0].topics.iter().map(|topic| {
             let found = topic.partitions.iter().filter(|partition| partition.committed_offset == 5);
             (topic.name.as_str(), topic.partitions.len(), found.count())
         });
@@ -65,7 +66,7 @@ fn a_group_that_is_named_repeatedly_has_one_result() {
     let mut asked = vec![named("g"); 500];
     asked.push(named("h"));
     let request = OffsetFetchRequest { groups: asked, ..OffsetFetchRequest::default() };
-    let answer: OffsetFetchResponse = groups.client.call(&mut groups.sim, ApiKey::OffsetFetch, 8, &request);
-    let told = answer.groups.iter().map(|group| (group.group_id.as_str(), group.topics.len()));
+    let response: OffsetFetchResponse = groups.client.call(&mut groups.sim, ApiKey::OffsetFetch, 8, &request);
+    let told = response.groups.iter().map(|group| (group.group_id.as_str(), group.topics.len()));
     assert_eq!(told.collect::<Vec<_>>(), [("g", 1), ("h", 0)]);
 }

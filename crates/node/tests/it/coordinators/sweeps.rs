@@ -23,8 +23,9 @@ pub fn commit_all(groups: &mut Groups, group: &str, topic: &str) -> i16 {
         topics: vec![topic],
         ..OffsetCommitRequest::default()
     };
-    let answer: OffsetCommitResponse = groups.client.call(&mut groups.sim, ApiKey::OffsetCommit, 8, &request);
-    answer.topics[0].partitions[0].error_code
+    let response: OffsetCommitResponse =
+        groups.client.call(&mut groups.sim, ApiKey::OffsetCommit, 8, &request);
+    response.topics[0].partitions[0].error_code
 }
 
 #[test]

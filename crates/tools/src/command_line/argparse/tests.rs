@@ -88,11 +88,11 @@ fn one_option_of_a_group_can_be_required() {
         SERVERS.parse(&args).map_err(|fault| fault.to_string())
     };
     assert!(parse("-i 1 -s a").is_ok() && parse("--config x -c a -i -1").is_ok());
-    let said = |line: &str| parse(line).expect_err("a fault");
-    assert_eq!(said(""), "argument --id/-i is required");
-    assert_eq!(said("-i 1"), "one of the arguments --server/-s --controller/-c is required");
-    assert_eq!(said("-i x"), "argument --id/-i: could not convert 'x' to Integer (For input string: \"x\")");
-    assert_eq!(said("-i 1 -c a -s b"), "argument --server/-s: not allowed with argument --controller/-c");
+    let text = |line: &str| parse(line).expect_err("a fault");
+    assert_eq!(text(""), "argument --id/-i is required");
+    assert_eq!(text("-i 1"), "one of the arguments --server/-s --controller/-c is required");
+    assert_eq!(text("-i x"), "argument --id/-i: could not convert 'x' to Integer (For input string: \"x\")");
+    assert_eq!(text("-i 1 -c a -s b"), "argument --server/-s: not allowed with argument --controller/-c");
     let usage = "usage: tool [-h] --id ID [--config CONFIG] (--server SERVER |\n            --controller CONTROLLER)\n";
     assert_eq!(SERVERS.usage(&SERVERS), usage);
 }

@@ -56,8 +56,8 @@ impl ArgParser {
 
     /// The message for an invalid command line; `main` is the parser of the program, or this one.
     pub fn fault(&self, main: &ArgParser, fault: &UsageFault) -> String {
-        let said = justified(&format!("{}: error: {fault}\n", main.prog), WIDTH);
-        let mut text = format!("{}{said}", self.usage(main));
+        let message = justified(&format!("{}: error: {fault}\n", main.prog), WIDTH);
+        let mut text = format!("{}{message}", self.usage(main));
         let names: Vec<String> = match fault {
             UsageFault::InvalidChoice { choices, .. } => choices.iter().map(ToString::to_string).collect(),
             UsageFault::Unrecognized { given } if given.starts_with('-') => {

@@ -115,9 +115,9 @@ fn confirms(question: &str, env: &mut Environment<'_>) -> Result<bool, Exit> {
             "There is no terminal to read the answer from; use --force to remove ACLs without a question";
         return Err(Exception::new("java.lang.IllegalStateException", message).into());
     }
-    let mut answer = String::new();
-    env.input.read_line(&mut answer)?;
-    Ok(answer.trim_end_matches(['\r', '\n']).eq_ignore_ascii_case("y"))
+    let mut response = String::new();
+    env.input.read_line(&mut response)?;
+    Ok(response.trim_end_matches(['\r', '\n']).eq_ignore_ascii_case("y"))
 }
 
 async fn list(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {

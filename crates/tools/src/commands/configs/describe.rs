@@ -163,10 +163,10 @@ async fn names(cluster: &Cluster, entity: Entity) -> Result<Vec<String>, Exit> {
 }
 
 async fn groups(cluster: &Cluster) -> Result<Vec<String>, Exit> {
-    let answers = list_groups(cluster, &GroupFilter::default()).await;
+    let responses = list_groups(cluster, &GroupFilter::default()).await;
     let mut names = Vec::new();
-    for (_, answer) in answers.map_err(|fault| of_future(fault, "listGroups"))? {
-        let groups = answer.map_err(|fault| of_future(fault, "listGroups"))?;
+    for (_, response) in responses.map_err(|fault| of_future(fault, "listGroups"))? {
+        let groups = response.map_err(|fault| of_future(fault, "listGroups"))?;
         names.extend(groups.into_iter().map(|group| group.group_id));
     }
     Ok(names)
@@ -190,22 +190,22 @@ mod tests {
 
     #[test]
     fn names_are_checked_before_a_request_is_sent() {
-        let said = |entity, name: &str| match check_name(entity, name) {
+        let text = |entity, name: &str| match check_name(entity, name) {
             Ok(()) => "fine".to_owned(),
             Err(Exit::Exception(exception)) => exception.message().to_owned(),
             Err(other) => format!("{other:?}"),
         };
-        assert_eq!(said(Entity::Topics, "a.b_c-1"), "fine");
-        assert_eq!(said(Entity::Topics, ".."), "Topic name is invalid: '..' is not allowed");
+        assert_eq!(text(Entity::Topics, "a.b_c-1"), "fine");
+        assert_eq!(text(Entity::Topics, ".."), "Topic name is invalid: '..' is not allowed");
         assert_eq!(
-            said(Entity::Topics, "a b"),
+            text(Entity::Topics, "a b"),
             "Topic name is invalid: 'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and \
              '-'"
         );
         assert_eq!(
-            said(Entity::Brokers, "x"),
+            text(Entity::Brokers, "x"),
             "The entity name for brokers must be a valid integer broker id, found: x"
         );
-        assert_eq!(said(Entity::Brokers, ""), "fine");
+        assert_eq!(text(Entity::Brokers, ""), "fine");
     }
 }

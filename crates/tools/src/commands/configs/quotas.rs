@@ -69,11 +69,11 @@ async fn entries(cluster: &Cluster, target: &Target) -> Result<Vec<describe_clie
     };
     let components = target.types.iter().enumerate().map(component).collect();
     let request = DescribeClientQuotasRequest { components, strict: true };
-    let answer = cluster.ask_any(&request).await;
-    let answer = answer.and_then(|answer| {
-        ClientFault::check(answer.error_code, answer.error_message.clone()).map(|()| answer)
+    let response = cluster.ask_any(&request).await;
+    let response = response.and_then(|response| {
+        ClientFault::check(response.error_code, response.error_message.clone()).map(|()| response)
     });
-    Ok(answer.map_err(|fault| of_future(fault, "describeClientQuotas"))?.entries.unwrap_or_default())
+    Ok(response.map_err(|fault| of_future(fault, "describeClientQuotas"))?.entries.unwrap_or_default())
 }
 
 /// Sets and removes quotas of one owner.
@@ -104,10 +104,10 @@ pub async fn alter(cluster: &Cluster, target: &Target, changes: &Changes) -> Res
     let entries = vec![EntryData { entity: owner.collect(), ops }];
     let request = AlterClientQuotasRequest { entries, validate_only: false };
     let of_future = |fault| of_future(fault, "alterClientQuotas");
-    let answer =
-        cluster.ask_controller(&request, |answer| answer.entries.first().map_or(0, |entry| entry.error_code));
-    let answer = answer.await.map_err(of_future)?;
-    for entry in answer.entries {
+    let response = cluster
+        .ask_controller(&request, |response| response.entries.first().map_or(0, |entry| entry.error_code));
+    let response = response.await.map_err(of_future)?;
+    for entry in response.entries {
         ClientFault::check(entry.error_code, entry.error_message).map_err(of_future)?;
     }
     Ok(())

@@ -27,11 +27,11 @@ fn name_of(mechanism: i8) -> &'static str {
 pub async fn describe(cluster: &Cluster, names: &[String], env: &mut Environment<'_>) -> Result<(), Exit> {
     let users = names.iter().map(|name| UserName { name: name.clone() }).collect::<Vec<UserName>>();
     let request = DescribeUserScramCredentialsRequest { users: (!users.is_empty()).then_some(users) };
-    let answer = cluster.ask_any(&request).await;
-    let answer = answer.and_then(|answer| {
-        ClientFault::check(answer.error_code, answer.error_message.clone()).map(|()| answer)
+    let response = cluster.ask_any(&request).await;
+    let response = response.and_then(|response| {
+        ClientFault::check(response.error_code, response.error_message.clone()).map(|()| response)
     });
-    for user in answer.map_err(|fault| of_future(fault, "describeUserScramCredentials"))?.results {
+    for user in response.map_err(|fault| of_future(fault, "describeUserScramCredentials"))?.results {
         let name = &user.user;
         match ErrorCode::from_code(user.error_code) {
             ErrorCode::None => {
@@ -83,10 +83,10 @@ pub async fn alter(
         .map(|mechanism| ScramCredentialDeletion { name: user.to_owned(), mechanism: mechanism as i8 });
     let request = AlterUserScramCredentialsRequest { deletions: deletions.collect(), upsertions };
     let of_future = |fault| of_future(fault, "alterUserScramCredentials");
-    let answer = cluster
-        .ask_controller(&request, |answer| answer.results.first().map_or(0, |result| result.error_code));
-    let answer = answer.await.map_err(of_future)?;
-    for result in answer.results {
+    let response = cluster
+        .ask_controller(&request, |response| response.results.first().map_or(0, |result| result.error_code));
+    let response = response.await.map_err(of_future)?;
+    for result in response.results {
         ClientFault::check(result.error_code, result.error_message).map_err(of_future)?;
     }
     Ok(())
@@ -127,7 +127,7 @@ mod tests {
         assert_eq!(read("password=a,b"), Ok((4096, "a,b")));
         assert_eq!(read("iterations=8192,password=p"), Ok((8192, "p")));
         assert_eq!(read("iterations=-1,password=p"), Ok((4096, "p")));
-        for (text, said) in [
+        for (text, output) in [
             ("secret", "Invalid credential property SCRAM_SHA_256=secret"),
             ("iterations=x,password=p", "Invalid credential property SCRAM_SHA_256=iterations=x,password=p"),
             ("iterations=,password=p", "For input string: \"\""),
@@ -136,7 +136,7 @@ mod tests {
                 "Iterations 5 is less than the minimum 4096 required for SCRAM-SHA-256",
             ),
         ] {
-            assert_eq!(read(text).expect_err(text).message(), said);
+            assert_eq!(read(text).expect_err(text).message(), output);
         }
     }
 }

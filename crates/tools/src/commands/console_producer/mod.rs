@@ -6,7 +6,7 @@
 //!
 //! - [`options`]: the command line; [`input`]: the thread that reads
 //! - [`lines`]: lines out of bytes; [`reader`]: a record out of a line
-//! - [`session`]: from the first record to the last answer; [`failure`]: what Java would have thrown
+//! - [`session`]: from the first record to the last response; [`failure`]: what Java would have thrown
 
 pub mod failure;
 mod input;

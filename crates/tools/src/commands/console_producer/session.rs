@@ -1,4 +1,4 @@
-//! From the first record to the last answer (Kafka: `ConsoleProducer.loopReader`).
+//! From the first record to the last response (Kafka: `ConsoleProducer.loopReader`).
 
 use std::io;
 

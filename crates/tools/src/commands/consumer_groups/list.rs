@@ -57,12 +57,12 @@ pub async fn listings(
     filter: &GroupFilter,
     is_wanted: impl Fn(&GroupListing) -> bool,
 ) -> Result<JavaHashMap<String, GroupListing>, Exception> {
-    let answers = list_groups(cluster, filter)
+    let responses = list_groups(cluster, filter)
         .await
         .map_err(|_| Exception::new(KAFKA, "Failed to find brokers to send ListGroups").in_future())?;
     let mut groups = JavaHashMap::default();
-    for (node, answer) in answers {
-        let listed = answer.map_err(|fault| refusal(&node, fault).in_future())?;
+    for (node, response) in responses {
+        let listed = response.map_err(|fault| refusal(&node, fault).in_future())?;
         let listed = listed.into_iter().filter(&is_wanted);
         listed.for_each(|group| groups.insert(group.group_id.clone(), group));
     }

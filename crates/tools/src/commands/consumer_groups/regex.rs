@@ -395,8 +395,8 @@ mod tests {
         assert!(INVALID.lines().count() > 70);
         for line in INVALID.lines() {
             let (expression, description) = line.split_once('\t').expect("a tab");
-            let said = validate(expression).map_err(|invalid| invalid.to_string());
-            assert_eq!(said, Err(description.to_owned()), "{expression}");
+            let text = validate(expression).map_err(|invalid| invalid.to_string());
+            assert_eq!(text, Err(description.to_owned()), "{expression}");
         }
     }
 }

@@ -55,8 +55,8 @@ impl Request {
     ) -> Result<(), Exit> {
         let group_ids = chosen_groups(cluster, options).await?;
         let mut plans: JavaHashMap<String, Offsets> = JavaHashMap::default();
-        for (group_id, answer) in answers(cluster, &group_ids).await {
-            let state = match answer {
+        for (group_id, response) in answers(cluster, &group_ids).await {
+            let state = match response {
                 Ok(group) => group.state,
                 // A group that does not exist is created.
                 Err(thrown) if is_not_found(&thrown) => GroupState::Empty,

@@ -44,7 +44,9 @@ pub async fn describe(
     let names: Vec<String> = names.iter().cloned().collect();
     let thrown = |fault: ClientFault| Exception::of_fault(fault, "listNodes").in_future();
     match describe_topics(cluster, &names, PARTITIONS_PER_ANSWER).await {
-        Ok(described) => described.into_iter().map(|(name, answer)| (name, answer.map_err(thrown))).collect(),
+        Ok(described) => {
+            described.into_iter().map(|(name, response)| (name, response.map_err(thrown))).collect()
+        }
         Err(fault) => names.into_iter().map(|name| (name, Err(thrown(fault.clone())))).collect(),
     }
 }

@@ -62,7 +62,7 @@ mod tests {
     #[test]
     fn everything_else_has_its_own_words() {
         let one = |fields: &str| format!(r#"{{"partitions":[{{{fields}}}]}}"#);
-        for (text, said) in [
+        for (text, message) in [
             (String::new(), "The input string is not a valid JSON"),
             ("no json".to_owned(), "The input string is not a valid JSON"),
             ("[]".to_owned(), "Expected JSON object, received []"),
@@ -77,7 +77,7 @@ mod tests {
             (one(r#""topic":"a","partition":3000000000"#), "Expected `Integer` value, received 3000000000"),
             (one(r#""topic":"a","partition":0,"offset":3.5"#), "Expected `Long` value, received 3.5"),
         ] {
-            assert_eq!(shown(&text), said);
+            assert_eq!(shown(&text), message);
         }
     }
 }

@@ -46,8 +46,8 @@ fn marker(name: &str, record: &Entry<'_>) -> Result<String, Exception> {
 /// The version is in the message's first field.
 fn json(schema: &'static MessageSchema, record: &Entry<'_>) -> Result<String, Exception> {
     let value = record.value.unwrap_or_default();
-    let said = value.first_chunk::<2>().map_or(0, |version| i16::from_be_bytes(*version));
-    let version = if schema.versions.contains(said) { said } else { schema.versions.max };
+    let declared = value.first_chunk::<2>().map_or(0, |version| i16::from_be_bytes(*version));
+    let version = if schema.versions.contains(declared) { declared } else { schema.versions.max };
     to_json(schema, version, Bytes::copy_from_slice(value), |_, _| None)
         .map_err(|fault| invalid(format!("Invalid control record at offset {}: {fault}", record.offset)))
 }

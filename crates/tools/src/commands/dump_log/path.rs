@@ -47,24 +47,24 @@ impl FilePath {
         stem.parse().map_err(|_| not_a_number(stem))
     }
 
-    /// With the folder in which the tool runs, unless the path begins with a slash.
+    /// With the directory in which the tool runs, unless the path begins with a slash.
     pub fn absolute(&self) -> String {
         if self.text.starts_with('/') {
             return self.text.clone();
         }
-        let folder = std::env::current_dir().unwrap_or_default();
-        let folder = folder.to_string_lossy();
+        let directory = std::env::current_dir().unwrap_or_default();
+        let directory = directory.to_string_lossy();
         if self.text.is_empty() {
-            return folder.into_owned();
+            return directory.into_owned();
         }
-        format!("{}/{}", folder.trim_end_matches('/'), self.text)
+        format!("{}/{}", directory.trim_end_matches('/'), self.text)
     }
 
     /// The file of the same segment that has another suffix.
     pub fn with_suffix(&self, suffix: &str) -> FilePath {
         let absolute = self.absolute();
-        let folder = absolute.rsplit_once('/').map_or("", |(folder, _)| folder);
-        FilePath { text: format!("{folder}/{}{suffix}", self.stem()) }
+        let directory = absolute.rsplit_once('/').map_or("", |(directory, _)| directory);
+        FilePath { text: format!("{directory}/{}{suffix}", self.stem()) }
     }
 
     /// The name up to its first dot.

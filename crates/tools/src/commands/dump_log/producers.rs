@@ -86,11 +86,11 @@ pub fn dump_aborted(path: &FilePath, disk: &dyn Disk, out: &mut dyn Write) -> Re
 
 fn unknown_version(why: Malformed, path: &FilePath) -> Exception {
     let file = path.absolute();
-    let said = match why {
+    let text = match why {
         Malformed::UnknownVersion { found } => format!(
             "Unexpected aborted transaction version {found} in transaction index {file}, supported version range is 0 to 0"
         ),
         other => format!("Failed to read from the transaction index {file}: {other:?}"),
     };
-    Exception::new(KAFKA, said)
+    Exception::new(KAFKA, text)
 }

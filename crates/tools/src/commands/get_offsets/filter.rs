@@ -179,8 +179,8 @@ mod tests {
         assert_eq!(of_rules("a:"), "a0 a1 a2 a3");
         assert_eq!(of_rules("a:-"), "a0 a1 a2 a3");
         for bad in ["a:x", "a:1:2", "a:1-2-3"] {
-            let said = format!("org.apache.kafka.tools.TerseException: Invalid rule specification: {bad}");
-            assert_eq!(of_rules(bad), said);
+            let text = format!("org.apache.kafka.tools.TerseException: Invalid rule specification: {bad}");
+            assert_eq!(of_rules(bad), text);
         }
         assert_eq!(of_rules("a:3000000000"), "For input string: \"3000000000\"");
     }

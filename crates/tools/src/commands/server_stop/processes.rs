@@ -35,12 +35,12 @@ fn server(pid: Pid) -> Option<Server> {
     if pid == getpid() {
         return None;
     }
-    let folder = Path::new("/proc").join(pid.as_raw_nonzero().to_string());
-    let line = std::fs::read(folder.join("cmdline")).ok()?;
+    let directory = Path::new("/proc").join(pid.as_raw_nonzero().to_string());
+    let line = std::fs::read(directory.join("cmdline")).ok()?;
     let words: Vec<String> =
         line.split(|byte| *byte == 0).map(|word| String::from_utf8_lossy(word).into_owned()).collect();
     let told = told(&words)?;
-    let dir = std::fs::read_link(folder.join("cwd")).unwrap_or_default();
+    let dir = std::fs::read_link(directory.join("cwd")).unwrap_or_default();
     Some(Server { pid, told, dir })
 }
 
@@ -65,7 +65,7 @@ fn told(words: &[String]) -> Option<Told> {
     }
 }
 
-/// The name of a program without its folder and `.sh`.
+/// The name of a program without its directory and `.sh`.
 fn bare(program: &str) -> &str {
     let name = program.rsplit('/').next().unwrap_or(program);
     name.strip_suffix(".sh").unwrap_or(name)
@@ -147,10 +147,10 @@ mod tests {
 
     #[test]
     fn the_command_line_counts_before_the_file() {
-        let folder = tempfile::tempdir().expect("a folder");
-        std::fs::write(folder.path().join("a"), "node.id=1\nprocess.roles=broker\n").expect("a file");
+        let directory = tempfile::tempdir().expect("a folder");
+        std::fs::write(directory.path().join("a"), "node.id=1\nprocess.roles=broker\n").expect("a file");
         let told = read("kafka-server-start a --override node.id=7").expect("a server");
-        let server = Server { pid: getpid(), told, dir: folder.path().to_owned() };
+        let server = Server { pid: getpid(), told, dir: directory.path().to_owned() };
         let settings = server.settings().expect("readable");
         let setting = |name: &str| settings.get(name).map(String::as_str);
         assert_eq!((setting("node.id"), setting("process.roles")), (Some("7"), Some("broker")));

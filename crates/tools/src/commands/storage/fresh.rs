@@ -103,8 +103,8 @@ mod tests {
 
     #[test]
     fn a_fresh_folder_is_formatted_once_and_again_after_a_break() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let dir = folder.path().join("data");
+        let directory = tempfile::tempdir().expect("a temporary folder");
+        let dir = directory.path().join("data");
         let settings = Settings::dev(&dir, 9092, 9093, &[]).expect("valid settings");
         let disk = RealDisk::shared();
         let (out, err, rng) = (&mut std::io::sink(), &mut std::io::sink(), &mut SeededRng::new(1));

@@ -183,13 +183,13 @@ mod tests {
     #[test]
     fn assignments_are_partitions_and_replicas() {
         assert_eq!(parse_assignment("1:2, 2 : 3 ,").ok(), Some(vec![vec![1, 2], vec![2, 3]]));
-        for (text, said) in [
+        for (text, output) in [
             ("1:1", "Partition replica lists may not contain duplicate entries: 1"),
             ("1:2,3", "Partition 1 has different replication factor: [3]"),
             ("a", "For input string: \"a\""),
             ("1,,2", "For input string: \"\""),
         ] {
-            assert_eq!(parse_assignment(text).expect_err(text).message(), said, "{text}");
+            assert_eq!(parse_assignment(text).expect_err(text).message(), output, "{text}");
         }
     }
 
@@ -197,7 +197,7 @@ mod tests {
     fn configs_are_checked_before_anything_is_sent() {
         let good = parse_configs(&["retention.ms = 5", "cleanup.policy=compact"]).expect("valid");
         assert_eq!(good.get("retention.ms").map(String::as_str), Some("5"));
-        for (text, said) in [
+        for (text, output) in [
             ("foo=bar", "Unknown topic config name: foo"),
             (
                 "retention.ms=abc",
@@ -209,7 +209,7 @@ mod tests {
             ),
         ] {
             let refused = parse_configs(&[text, "min.compaction.lag.ms=7"]).expect_err(text);
-            assert_eq!(refused.message(), said);
+            assert_eq!(refused.message(), output);
         }
         for text in ["foo", "foo=", "a=b=c", ""] {
             let refused = parse_configs(&[text]).expect_err(text);

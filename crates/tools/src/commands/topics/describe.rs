@@ -114,18 +114,18 @@ async fn reassignments(cluster: &Cluster, topics: &[TopicDescription]) -> Result
         partition_indexes: topic.partitions.iter().map(|partition| partition.index).collect(),
     });
     let request = ListPartitionReassignmentsRequest { topics: Some(asked.collect()), ..Default::default() };
-    let answer = cluster.ask_controller(&request, |answer| answer.error_code).await;
-    let answer = answer.and_then(|answer| {
-        ClientFault::check(answer.error_code, answer.error_message.clone()).map(|()| answer)
+    let response = cluster.ask_controller(&request, |response| response.error_code).await;
+    let response = response.and_then(|response| {
+        ClientFault::check(response.error_code, response.error_message.clone()).map(|()| response)
     });
-    match answer {
-        Ok(answer) => {
+    match response {
+        Ok(response) => {
             let of_topic = |topic: klamm_wire::list_partition_reassignments::OngoingTopicReassignment| {
                 let name = topic.name;
                 let partitions = topic.partitions.into_iter();
                 partitions.map(move |partition| ((name.clone(), partition.partition_index), partition))
             };
-            Ok(answer.topics.into_iter().flat_map(of_topic).collect())
+            Ok(response.topics.into_iter().flat_map(of_topic).collect())
         }
         Err(fault) => match (&fault, fault.error_code()) {
             (ClientFault::UnsupportedVersion { .. }, _)

@@ -68,12 +68,12 @@ fn a_listener_describes_its_own_kind() {
         assert_eq!(ask(ListenerRole::Broker, "PLAINTEXT", version, &of(CONTROLLERS)), mismatched);
         assert_eq!(ask(ListenerRole::Controller, "CONTROLLER", version, &of(BROKERS)), mismatched);
         for unknown in [-1, 0, 3] {
-            let answer = ask(ListenerRole::Broker, "PLAINTEXT", version, &of(unknown));
-            assert_eq!(answer, Err(ErrorCode::UnsupportedEndpointType));
+            let response = ask(ListenerRole::Broker, "PLAINTEXT", version, &of(unknown));
+            assert_eq!(response, Err(ErrorCode::UnsupportedEndpointType));
         }
     }
-    let answer = ask(ListenerRole::Controller, "CONTROLLER", 0, &DescribeClusterRequest::default());
-    assert_eq!(answer, Err(ErrorCode::InvalidRequest));
+    let response = ask(ListenerRole::Controller, "CONTROLLER", 0, &DescribeClusterRequest::default());
+    assert_eq!(response, Err(ErrorCode::InvalidRequest));
 }
 
 #[test]

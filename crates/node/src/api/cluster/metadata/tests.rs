@@ -5,7 +5,7 @@ use klamm_base::codec::{Message, Reader, Writer};
 use super::*;
 use crate::metadata::image::example::{self, MIXED, WELL};
 
-/// Broker 1's answer on `listener`, after a trip over the wire.
+/// Broker 1's response on `listener`, after a trip over the wire.
 fn ask(version: i16, listener: &str, request: &MetadataRequest) -> MetadataResponse {
     let image = example::cluster();
     let asking = Asking {
@@ -134,8 +134,8 @@ fn duplicate_names_are_answered_once() {
     let long = "x".repeat(250);
     let request = named(&["well", "unknown", "a/b", "well", "", ".", &long, "unknown"]);
     for version in 0..=13 {
-        let answers = [("well", 0), ("unknown", 3), ("a/b", 17), ("", 17), (".", 17), (long.as_str(), 17)];
-        assert_eq!(outline(&ask(version, "PLAINTEXT", &request)), answers, "version {version}");
+        let responses = [("well", 0), ("unknown", 3), ("a/b", 17), ("", 17), (".", 17), (long.as_str(), 17)];
+        assert_eq!(outline(&ask(version, "PLAINTEXT", &request)), responses, "version {version}");
     }
 }
 

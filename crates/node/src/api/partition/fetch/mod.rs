@@ -13,14 +13,14 @@
 //! | 16 | node endpoints (KIP-951) |
 //! | 17, 18 | a replica's directory; its high watermark |
 //!
-//! Zstd in answers below version 10 is not converted or refused, as in Kafka 4. The records of an answer are file slices;
+//! Zstd in answers below version 10 is not converted or refused, as in Kafka 4. The records of a response are file slices;
 //! the connection sends them.
 //!
-//! * [`asked`] – what the request names; [`answer`] – what each partition answers; [`quota`] – throttled consumers
+//! * [`asked`] – what the request names; [`response`] – what each partition answers; [`quota`] – throttled consumers
 
-mod answer;
 mod asked;
 mod quota;
+mod response;
 
 use std::sync::Arc;
 
@@ -35,9 +35,9 @@ use klamm_replica::fetch_session::{
 use klamm_wire::fetch::ReplicaState;
 use klamm_wire::{ApiKey, FetchRequest, FetchResponse};
 
-use self::answer::{Answer, refuse, respond};
 use self::asked::{asked, forgotten, may_exist};
 use self::quota::FetchQuota;
+use self::response::{FetchedPartition, refuse, respond};
 use crate::api::usage::Usage;
 use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
@@ -120,10 +120,10 @@ pub async fn handle(
     let fetch = Fetch::new((replicas, metadata), context, &request, replica, asked);
     // Waiting fetches have their own memory limit.
     drop(request);
-    let (mut answers, for_memory_ms) = fetch.answers().await;
-    let for_quota_ms = quota.map_or(0, |quota| quota.apply(replicas, version, &mut session, &mut answers));
-    let (session_id, error) = finish_session(replicas, context, session, &mut answers);
-    let (response, slices) = respond(replicas, context, session_id, error, (is_follower, answers));
+    let (mut responses, for_memory_ms) = fetch.answers().await;
+    let for_quota_ms = quota.map_or(0, |quota| quota.apply(replicas, version, &mut session, &mut responses));
+    let (session_id, error) = finish_session(replicas, context, session, &mut responses);
+    let (response, slices) = respond(replicas, context, session_id, error, (is_follower, responses));
     (FetchResponse { throttle_time_ms: for_memory_ms.max(for_quota_ms), ..response }, slices)
 }
 
@@ -165,16 +165,16 @@ fn begin_session(
     Ok((session, asked))
 }
 
-/// Opens or updates the session, and removes the answers that it leaves out.
+/// Opens or updates the session, and removes the responses that it leaves out.
 fn finish_session(
     replicas: &ReplicaManager,
     context: &RequestContext,
     session: FetchContext,
-    answers: &mut Vec<Answer>,
+    responses: &mut Vec<FetchedPartition>,
 ) -> (i32, ErrorCode) {
     let (now_ms, mut rng) = (context.now.mono.0 / 1000, replicas.common.host.rng.clone());
-    let opened = SessionPartitions::opened_by(session, answers);
-    replicas.fetch_sessions.lock().finish(session, opened, answers, now_ms, &mut rng)
+    let opened = SessionPartitions::opened_by(session, responses);
+    replicas.fetch_sessions.lock().finish(session, opened, responses, now_ms, &mut rng)
 }
 
 /// Whether a frame that is not decoded yet is the Fetch of another broker of the cluster. Without an authorizer, any
@@ -296,17 +296,17 @@ impl<'a> Fetch<'a> {
     }
 
     /// Reads the partitions. Without enough bytes, waits and reads again. Returns also the throttle time.
-    async fn answers(self) -> (Vec<Answer>, i32) {
+    async fn answers(self) -> (Vec<FetchedPartition>, i32) {
         let first = self.read(None);
         let is_enough = self.max_wait_ms <= 0 || first.bytes >= self.min_bytes || first.urgent;
         let is_empty = self.parts.iter().all(|part| matches!(part.target, Target::Unknown(_)));
         if is_enough || is_empty {
-            return (self.into_answers(first), 0);
+            return (self.into_responses(first), 0);
         }
         let memory = self.replicas.common.request_memory_of(&self.context.connection);
         let Some(_held) = memory.reserve_for_waiting_fetch(self.parts.len() * WAITING_BYTES) else {
             let throttle_ms = self.max_wait_ms.min(NO_ROOM_THROTTLE_MS);
-            return (self.into_answers(first), throttle_ms);
+            return (self.into_responses(first), throttle_ms);
         };
         let gather = Gather::new(self.min_bytes - first.bytes);
         let places = self.wait_for_bytes(&first, &gather);
@@ -321,7 +321,7 @@ impl<'a> Fetch<'a> {
         gather.wait().await;
         drop((deadline, places));
         let second = self.read(Some(&first));
-        (self.into_answers(second), 0)
+        (self.into_responses(second), 0)
     }
 
     /// Reads all partitions in order until the response is full. The first batch is always complete.
@@ -443,16 +443,16 @@ impl<'a> Fetch<'a> {
         places
     }
 
-    fn into_answers(self, reading: Reading) -> Vec<Answer> {
+    fn into_responses(self, reading: Reading) -> Vec<FetchedPartition> {
         // Unknown partitions come last, as in Kafka.
-        let (mut answers, mut unknown) = (Vec::with_capacity(self.parts.len()), Vec::new());
+        let (mut responses, mut unknown) = (Vec::with_capacity(self.parts.len()), Vec::new());
         for (part, found) in self.parts.into_iter().zip(reading.found) {
             let is_known = !matches!(part.target, Target::Unknown(_));
-            let answer = Answer::new(self.context.api_version, part, found);
-            if is_known { answers.push(answer) } else { unknown.push(answer) }
+            let response = FetchedPartition::new(self.context.api_version, part, found);
+            if is_known { responses.push(response) } else { unknown.push(response) }
         }
-        answers.append(&mut unknown);
-        answers
+        responses.append(&mut unknown);
+        responses
     }
 }
 
@@ -471,7 +471,7 @@ fn find(replicas: &ReplicaManager, image: &ImageView, key: &FetchKey) -> Target 
     };
     match found {
         Some(partition) => Target::Here(partition),
-        None => match image.why_not_here(id, name, key.partition) {
+        None => match image.error_of_missing(id, name, key.partition) {
             error @ ErrorCode::NotLeaderOrFollower => Target::NotReadable(error),
             error => Target::Unknown(error),
         },

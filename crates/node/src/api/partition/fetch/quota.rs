@@ -3,7 +3,7 @@
 
 use klamm_replica::fetch_session::FetchContext;
 
-use super::answer::{Answer, response_size};
+use super::response::{FetchedPartition, response_size};
 use crate::api::usage::Usage;
 use crate::broker::ReplicaManager;
 
@@ -29,21 +29,21 @@ impl<'a> FetchQuota<'a> {
         max_bytes.min(self.bytes_max.unwrap_or(i32::MAX))
     }
 
-    /// Counts the response, and returns the throttle time. If it may not be sent, it gets no answers and opens no session.
+    /// Counts the response, and returns the throttle time. If it may not be sent, it gets no responses and opens no session.
     pub(super) fn apply(
         self,
         replicas: &ReplicaManager,
         version: i16,
         session: &mut FetchContext,
-        answers: &mut Vec<Answer>,
+        responses: &mut Vec<FetchedPartition>,
     ) -> i32 {
         let bytes = self.bytes_max.map(|_| {
-            let told = replicas.fetch_sessions.lock().told(*session, answers);
+            let told = replicas.fetch_sessions.lock().told(*session, responses);
             response_size(version, &told)
         });
         let admitted = self.usage.admit_fetch(bytes);
         if !admitted.is_admitted {
-            answers.clear();
+            responses.clear();
             if let FetchContext::Full { .. } = session {
                 *session = FetchContext::Sessionless;
             }

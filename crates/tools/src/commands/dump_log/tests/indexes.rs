@@ -26,18 +26,18 @@ fn segment(offsets: &[(u32, u32)], times: &[(i64, u32)]) -> Folder {
 #[test]
 fn indexes_that_fit_are_printed() {
     // A broker has filled the files with zeros.
-    let folder = segment(&[(2, 138), (5, 345), (0, 0)], &[(1102, 2), (1105, 5), (0, 0)]);
+    let directory = segment(&[(2, 138), (5, 345), (0, 0)], &[(1102, 2), (1105, 5), (0, 0)]);
     let offsets = "offset: 102 position: 138\noffset: 105 position: 345\n";
-    assert_eq!(folder.prints("--files /d/100.index"), offsets);
+    assert_eq!(directory.prints("--files /d/100.index"), offsets);
     let times = "timestamp: 1102 offset: 102\ntimestamp: 1105 offset: 105\n";
-    assert_eq!(folder.prints("--files /d/100.timeindex"), times);
-    assert_eq!(folder.prints("--files /d/100.timeindex --verify-index-only"), "");
+    assert_eq!(directory.prints("--files /d/100.timeindex"), times);
+    assert_eq!(directory.prints("--files /d/100.timeindex --verify-index-only"), "");
 }
 
 #[test]
 fn indexes_that_do_not_fit_are_reported() {
-    let folder = segment(&[(2, 138), (5, 276), (7, 552)], &[(1102, 2), (1109, 5), (1106, 6), (1300, 40)]);
-    let (out, err, code) = folder.run("--files /d/100.index,/d/100.timeindex --verify-index-only");
+    let directory = segment(&[(2, 138), (5, 276), (7, 552)], &[(1102, 2), (1109, 5), (1106, 6), (1300, 40)]);
+    let (out, err, code) = directory.run("--files /d/100.index,/d/100.timeindex --verify-index-only");
     assert_eq!((out.as_str(), code), ("Dumping /d/100.index\nDumping /d/100.timeindex\n", 0));
     assert_eq!(
         err,
@@ -57,11 +57,11 @@ fn indexes_that_do_not_fit_are_reported() {
 fn brokers_reject_some_indexes() {
     const CORRUPT: &str =
         "Exception in thread \"main\" org.apache.kafka.storage.internals.log.CorruptIndexException: ";
-    let folder = segment(&[(2, 138)], &[(1102, 2), (1101, 3)]);
-    folder.put("101.log", b"");
-    folder.put("101.index", &index(&[(u32::MAX, 0)]));
-    folder.put("102.log", b"");
-    folder.put("102.index", &[0; 9]);
+    let directory = segment(&[(2, 138)], &[(1102, 2), (1101, 3)]);
+    directory.put("101.log", b"");
+    directory.put("101.index", &index(&[(u32::MAX, 0)]));
+    directory.put("102.log", b"");
+    directory.put("102.index", &[0; 9]);
     for (file, why) in [
         (
             "100.timeindex",
@@ -78,11 +78,11 @@ fn brokers_reject_some_indexes() {
             "Index file /d/102.index is corrupt, found 9 bytes which is neither positive nor a multiple of 8",
         ),
     ] {
-        let (_, err, code) = folder.run(&format!("--files /d/{file} --index-sanity-check"));
+        let (_, err, code) = directory.run(&format!("--files /d/{file} --index-sanity-check"));
         assert_eq!((err, code), (format!("{CORRUPT}{why}\n"), 1));
     }
     let passed = "/d/100.index passed sanity check.\n";
-    assert_eq!(folder.prints("--files /d/100.index --index-sanity-check"), passed);
+    assert_eq!(directory.prints("--files /d/100.index --index-sanity-check"), passed);
 }
 
 #[test]
@@ -94,19 +94,19 @@ fn entries_may_point_to_no_batch() {
         (690, "java.util.NoSuchElementException".to_owned()),
         (u32::MAX, format!("{argument} Invalid position: -1 in read from {all}")),
     ] {
-        let folder = segment(&[(2, position)], &[]);
-        let (_, err, code) = folder.run("--files /d/100.index");
+        let directory = segment(&[(2, position)], &[]);
+        let (_, err, code) = directory.run("--files /d/100.index");
         assert_eq!((err, code), (format!("Exception in thread \"main\" {why}\n"), 1));
     }
 }
 
 #[test]
 fn a_missing_index_is_not_created() {
-    let folder = Folder::new(&[("0.log", b""), ("0.timeindex", b"")]);
+    let directory = Folder::new(&[("0.log", b""), ("0.timeindex", b"")]);
     let missing = "Exception in thread \"main\" java.nio.file.NoSuchFileException: /d/0.index\n";
-    assert_eq!(folder.run("--files /d/0.index").1, missing);
-    assert_eq!(folder.run("--files /d/0.timeindex").1, missing);
-    assert_eq!(folder.prints("--files /d/0.txnindex"), "");
+    assert_eq!(directory.run("--files /d/0.index").1, missing);
+    assert_eq!(directory.run("--files /d/0.timeindex").1, missing);
+    assert_eq!(directory.prints("--files /d/0.txnindex"), "");
 }
 
 #[test]
@@ -126,15 +126,15 @@ fn producers_and_aborted_transactions() {
     let aborted = AbortedTxn { producer_id: 4, first_offset: 3, last_offset: 9, last_stable_offset: 10 };
     // The second entry is cut off.
     let aborted = [&aborted.to_bytes()[..], &[0; 20]].concat();
-    let folder = Folder::new(&[("21.snapshot", &snapshot), ("0.txnindex", &aborted)]);
+    let directory = Folder::new(&[("21.snapshot", &snapshot), ("0.txnindex", &aborted)]);
     assert_eq!(
-        folder.prints("--files /d/21.snapshot"),
+        directory.prints("--files /d/21.snapshot"),
         "producerId: 4 producerEpoch: 1 coordinatorEpoch: -1 currentTxnFirstOffset: OptionalLong[17] lastTimestamp: 1000 \
          firstSequence: 2147483646 lastSequence: 1 lastOffset: 20 offsetDelta: 3 timestamp: 1000\n\
          producerId: 4 producerEpoch: 1 coordinatorEpoch: -1 currentTxnFirstOffset: OptionalLong.empty lastTimestamp: 1000\n"
     );
     assert_eq!(
-        folder.prints("--files /d/0.txnindex"),
+        directory.prints("--files /d/0.txnindex"),
         "version: 0 producerId: 4 firstOffset: 3 lastOffset: 9 lastStableOffset: 10\n"
     );
     for (damage, why) in [
@@ -146,8 +146,8 @@ fn producers_and_aborted_transactions() {
     ] {
         let mut bad = snapshot.clone();
         bad[damage] ^= 2;
-        folder.put("22.snapshot", &bad);
-        let (_, err, code) = folder.run("--files /d/22.snapshot");
+        directory.put("22.snapshot", &bad);
+        let (_, err, code) = directory.run("--files /d/22.snapshot");
         assert_eq!((err.as_str(), code), (why, 0));
     }
 }

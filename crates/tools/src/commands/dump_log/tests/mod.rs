@@ -15,15 +15,15 @@ use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
 use crate::Environment;
 
-/// A folder `/d` in memory.
+/// A directory `/d` in memory.
 struct Folder(Arc<SimDisk>);
 
 impl Folder {
     fn new(files: &[(&str, &[u8])]) -> Folder {
-        let folder = Folder(Arc::new(SimDisk::new()));
-        folder.0.create_dir(Path::new("/d")).expect("a folder");
-        files.iter().for_each(|(name, bytes)| folder.put(name, bytes));
-        folder
+        let directory = Folder(Arc::new(SimDisk::new()));
+        directory.0.create_dir(Path::new("/d")).expect("a folder");
+        files.iter().for_each(|(name, bytes)| directory.put(name, bytes));
+        directory
     }
 
     fn put(&self, name: &str, bytes: &[u8]) {

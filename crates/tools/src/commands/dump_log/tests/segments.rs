@@ -71,8 +71,8 @@ fn damage_is_shown_where_it_is() {
     let mut log = [small(0), small(1), small(2)].concat();
     log[70 - 2] ^= 1;
     log.truncate(log.len() - 1);
-    let folder = Folder::new(&[("0.log", &log)]);
-    let out = folder.prints("--files /d/0.log");
+    let directory = Folder::new(&[("0.log", &log)]);
+    let out = directory.prints("--files /d/0.log");
     let size = "CreateTime: 100";
     assert_eq!(
         positions(&out),
@@ -86,14 +86,14 @@ fn damage_is_shown_where_it_is() {
         ]
     );
     assert!(out.ends_with("\nFound 68 invalid bytes at the end of 0.log\n"));
-    let cut = folder.prints("--files /d/0.log --max-bytes 100");
+    let cut = directory.prints("--files /d/0.log --max-bytes 100");
     assert_eq!((positions(&cut).len(), cut.contains("Found")), (1, false));
 }
 
 #[test]
 fn zeros_behind_the_last_batch_are_no_batch() {
-    let folder = Folder::new(&[("0.log", &[&small(0)[..], &[0; 40]].concat())]);
-    let (out, err, code) = folder.run("--files /d/0.log,/d/1.log");
+    let directory = Folder::new(&[("0.log", &[&small(0)[..], &[0; 40]].concat())]);
+    let (out, err, code) = directory.run("--files /d/0.log,/d/1.log");
     assert_eq!((positions(&out).len(), out.contains("1.log"), code), (1, false, 1));
     assert_eq!(
         err,
@@ -111,9 +111,9 @@ fn every_damage_ends_in_a_message() {
     for place in 0..good.len() {
         let mut bad = good.clone();
         bad[place] ^= 0xff;
-        let folder = Folder::new(&[("0.log", &bad), ("1.log", &good[..place]), ("2.log", &good[place..])]);
+        let directory = Folder::new(&[("0.log", &bad), ("1.log", &good[..place]), ("2.log", &good[place..])]);
         for file in ["0.log", "1.log", "2.log"] {
-            let (_, err, code) = folder.run(&format!("--files /d/{file} --print-data-log"));
+            let (_, err, code) = directory.run(&format!("--files /d/{file} --print-data-log"));
             assert!(code == 0 || err.starts_with("Exception in thread \"main\" "), "{place}: {err}");
         }
     }

@@ -9,7 +9,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_node::{Answer, Connection};
+use klamm_node::{Connection, RequestOutcome};
 use klamm_wire::ApiKey;
 
 /// The client of a connection.
@@ -54,7 +54,7 @@ impl fmt::Display for RequestKind {
     }
 }
 
-pub type Answering = Pin<Box<dyn Future<Output = Answer>>>;
+pub type Answering = Pin<Box<dyn Future<Output = RequestOutcome>>>;
 
 /// Processes the requests of a shard's connections.
 pub trait Service: 'static {

@@ -7,9 +7,9 @@ use klamm_log::FileSlice;
 use klamm_security::sasl::AuthenticationFailure;
 use klamm_wire::ApiKey;
 
-/// What the connection has to do. Answers go out in the order of the requests.
+/// What the connection has to do. Responses go out in the order of the requests.
 #[derive(Debug)]
-pub enum Answer {
+pub enum RequestOutcome {
     Reply(Reply),
     /// Nothing is sent (Produce with acks=0).
     NoReply,
@@ -17,26 +17,26 @@ pub enum Answer {
     Throttled {
         throttle_ms: u32,
     },
-    /// The connection is closed without an answer.
+    /// The connection is closed without a response.
     Close(CloseReason),
     /// The connection is closed after this response.
     Last(Reply, CloseReason),
 }
 
-impl Answer {
-    /// Gives up an answer of more than `max` bytes, records not counted.
-    pub(crate) fn bounded(self, max: usize, key: ApiKey, api_version: i16) -> Answer {
+impl RequestOutcome {
+    /// Gives up a response of more than `max` bytes, records not counted.
+    pub(crate) fn bounded(self, max: usize, key: ApiKey, api_version: i16) -> RequestOutcome {
         match self {
-            Answer::Reply(reply)
+            RequestOutcome::Reply(reply)
                 if reply.bytes.len() > max || i32::try_from(reply.len_on_wire()).is_err() =>
             {
-                Answer::Close(CloseReason::AnswerTooLarge {
+                RequestOutcome::Close(CloseReason::ResponseTooLarge {
                     api_key: key.key(),
                     api_version,
                     size: reply.bytes.len(),
                 })
             }
-            answer => answer,
+            outcome => outcome,
         }
     }
 }
@@ -91,8 +91,8 @@ pub enum CloseReason {
     /// The request needs more memory than the requests that are being processed leave.
     TooMuchMemory { api_key: i16, api_version: i16, needed: usize },
     /// The response would be larger than `klamm.max.response.bytes`.
-    AnswerTooLarge { api_key: i16, api_version: i16, size: usize },
-    /// The answer says something about a name that is nearly as long as a string can be, and would be longer.
+    ResponseTooLarge { api_key: i16, api_version: i16, size: usize },
+    /// The response says something about a name that is nearly as long as a string can be, and would be longer.
     TextTooLong { api_key: i16, api_version: i16, len: usize },
     /// A Produce with acks=0 failed; closing the connection is the only way to report it.
     ProduceFailed { error: ErrorCode },

@@ -35,8 +35,8 @@ pub(super) fn refuse(version: i16, request: &FetchRequest, error: ErrorCode) -> 
     FetchResponse { error_code: error.code(), responses: topics.collect(), ..FetchResponse::default() }
 }
 
-/// One partition's answer, before the session has decided whether it is sent.
-pub(super) struct Answer {
+/// One partition's response, before the session has decided whether it is sent.
+pub(super) struct FetchedPartition {
     key: FetchKey,
     fetch: PartitionFetch,
     data: PartitionData,
@@ -44,8 +44,8 @@ pub(super) struct Answer {
     target: Option<Arc<Partition>>,
 }
 
-impl Answer {
-    pub(super) fn new(version: i16, part: Part, found: Result<PartitionRead, ErrorCode>) -> Answer {
+impl FetchedPartition {
+    pub(super) fn new(version: i16, part: Part, found: Result<PartitionRead, ErrorCode>) -> FetchedPartition {
         let Part { key, fetch, target } = part;
         let mut data = PartitionData {
             partition_index: key.partition,
@@ -80,16 +80,16 @@ impl Answer {
             Target::Here(partition) => Some(partition),
             Target::NotReadable(_) => None,
             Target::Unknown(_) => {
-                // Kafka makes these answers elsewhere, and leaves the list at its default.
+                // Kafka makes these responses elsewhere, and leaves the list at its default.
                 data.aborted_transactions = Some(Vec::new());
                 None
             }
         };
-        Answer { key, fetch, data, slice, target }
+        FetchedPartition { key, fetch, data, slice, target }
     }
 }
 
-impl Answered for Answer {
+impl Answered for FetchedPartition {
     fn key(&self) -> &FetchKey {
         &self.key
     }
@@ -122,11 +122,11 @@ pub(super) fn respond(
     context: &RequestContext,
     session_id: i32,
     error: ErrorCode,
-    (is_follower, answers): (bool, Vec<Answer>),
+    (is_follower, responses): (bool, Vec<FetchedPartition>),
 ) -> (FetchResponse, Vec<FileSlice>) {
     let mut response = FetchResponse { error_code: error.code(), session_id, ..FetchResponse::default() };
     let mut slices = Vec::new();
-    for mut answer in answers {
+    for mut answer in responses {
         if context.api_version >= 16 {
             add_current_leader(&replicas.common, context, &mut answer, &mut response.node_endpoints);
         }
@@ -146,10 +146,10 @@ pub(super) fn respond(
     (response, slices)
 }
 
-/// Size of a response with these answers and their records, as Kafka counts it for quotas (`FetchResponse.sizeOf`).
-pub(super) fn response_size(version: i16, answers: &[&Answer]) -> usize {
+/// Size of a response with these responses and their records, as Kafka counts it for quotas (`FetchResponse.sizeOf`).
+pub(super) fn response_size(version: i16, responses: &[&FetchedPartition]) -> usize {
     let mut response = FetchResponse::default();
-    answers.iter().for_each(|answer| add_partition(&mut response, &answer.key.topic, answer.data.clone()));
+    responses.iter().for_each(|answer| add_partition(&mut response, &answer.key.topic, answer.data.clone()));
     let size = response.encoded_size(version);
     size_of::<i32>() + size.map_or(0, |size| size.total())
 }
@@ -172,21 +172,21 @@ fn add_partition(response: &mut FetchResponse, topic: &FetchTopic, data: Partiti
 fn add_current_leader(
     common: &Common,
     context: &RequestContext,
-    answer: &mut Answer,
+    response: &mut FetchedPartition,
     endpoints: &mut Vec<NodeEndpoint>,
 ) {
-    let error = ErrorCode::from_code(answer.data.error_code);
+    let error = ErrorCode::from_code(response.data.error_code);
     if !matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch) {
         return;
     }
     let image = common.image.get();
-    let id = match &answer.key.topic {
+    let id = match &response.key.topic {
         FetchTopic::Id(id) => *id,
         FetchTopic::Name(name) => image.topic_id(name),
     };
     let CurrentLeader { leader_id, leader_epoch, endpoint } =
-        image.current_leader(id, answer.key.partition, &context.connection.listener);
-    answer.data.current_leader = LeaderIdAndEpoch { leader_id, leader_epoch };
+        image.current_leader(id, response.key.partition, &context.connection.listener);
+    response.data.current_leader = LeaderIdAndEpoch { leader_id, leader_epoch };
     if let Some((host, port, rack)) =
         endpoint.filter(|_| endpoints.iter().all(|known| known.node_id != leader_id))
     {
