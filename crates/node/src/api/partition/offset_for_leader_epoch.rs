@@ -45,7 +45,7 @@ pub fn handle(
         };
         let response = |asked| {
             let allowed = allowed.map_err(ErrorCode::from);
-            response(asked, allowed.and_then(|()| find(replicas, &topic.topic, asked)))
+            answer(asked, allowed.and_then(|()| find(replicas, &topic.topic, asked)))
         };
         let partitions = topic.partitions.iter().map(response).collect();
         OffsetForLeaderTopicResult { topic: topic.topic, partitions }
