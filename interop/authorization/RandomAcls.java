@@ -91,7 +91,7 @@ public class RandomAcls {
 
     void write() throws Exception {
         boolean allowsEveryone = RANDOM.nextInt(3) == 0;
-        String superUser = RANDOM.nextInt(8) == 0 ? pick(PRINCIPALS) : "User:nobody";
+        String superUser = RANDOM.nextInt(8) == 0 ? pick(PRINCIPALS) : "User:unused";
         authorizer.configure(Map.of("allow.everyone.if.no.acl.found", allowsEveryone, "super.users", superUser, "node.id", 1));
         authorizer.loadSnapshot(Map.of());
         line("set", allowsEveryone, superUser);

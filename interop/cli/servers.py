@@ -71,7 +71,7 @@ class SecuredServer(Server):
         logins = {user: keys.login(user) for user in keys.users} | {
             "plain": keys.login(ADMIN, PLAIN), "unencrypted": replace(admin, ca=None), "anonymous": trusting,
             "certificate": replace(trusting, identity=keys.authority.issue("client", subject="/CN=client")),
-            "wrong-password": replace(admin, password="wrong"), "unknown-user": replace(admin, user="nobody"),
+            "wrong-password": replace(admin, password="wrong"), "unknown-user": replace(admin, user="stranger"),
             "wrong-plain": replace(admin, mechanism=PLAIN, password="wrong"), "wrong-mechanism": keys.login(ADMIN, SCRAM_256),
             "wrong-authority": replace(admin, ca=Authority(keys.folder, "other").certificate)}
         for name, login in logins.items():

@@ -120,7 +120,7 @@ def refusals(site: Site) -> None:
     fails(site.klamm("kafka-topics", "--list", service="other"), invalid)
     wait_for("the log names the service", lambda: "other/localhost" in node.log())
     fails(site.klamm("kafka-topics", "--list", service="missing"), "not found in Kerberos database")
-    fails(site.klamm("kafka-topics", "--list", jaas=realm.jaas("nobody")), "cannot read the keytab")
+    fails(site.klamm("kafka-topics", "--list", jaas=realm.jaas("stranger")), "cannot read the keytab")
     fails(site.klamm("kafka-topics", "--list", jaas=f"{MODULE} useTicketCache=true;"), "No Kerberos credentials")
     unstarted = site.cluster("unstarted", {}, [1], [1]).format().nodes[1]
     wrong = realm.jaas(SERVICE).replace("kafka.keytab", "alice.keytab")

@@ -104,8 +104,8 @@ def hides_unknown_user(broker: Broker) -> None:
             connection.handshake(SCRAM_512)
             return connection.exchange(Scram(broker.login(user)).first()).split(b",")[1:]
 
-    known, unknown = salt_and_iterations("writer"), salt_and_iterations("nobody")
-    assert unknown == salt_and_iterations("nobody") and unknown != salt_and_iterations("no one else")
+    known, unknown = salt_and_iterations("writer"), salt_and_iterations("stranger")
+    assert unknown == salt_and_iterations("stranger") and unknown != salt_and_iterations("no one else")
     assert unknown[1] == known[1], (unknown, known)
 
 
@@ -155,7 +155,7 @@ def mechanisms(broker: Broker) -> None:
             case(mechanism, is_writer, broker, broker.login("writer", mechanism))
             case(f"{mechanism} after version 0", without_requests, broker, mechanism)
             case(f"{mechanism}, wrong password", is_refused, broker, broker.wrong_password(mechanism))
-            case(f"{mechanism}, unknown user", is_refused, broker, broker.login("nobody", mechanism))
+            case(f"{mechanism}, unknown user", is_refused, broker, broker.login("stranger", mechanism))
             for sent in (b"\xff\xfe", secret.encode(), b"\0writer\0", f"admin\0writer\0{secret}".encode(), b"n,a=admin,n=writer,r=abc"):
                 case(f"{mechanism}, message {sent!r}", refuses_message, broker, mechanism, sent)
         case("without TLS", is_writer, broker, dataclasses.replace(broker.login("writer", SCRAM_256), ca=None), "CLEAR")

@@ -86,7 +86,7 @@ def mistakes(broker: Broker) -> dict[str, tuple[Login, str, str]]:
     ca = broker.authority.certificate
     return {
         "wrong password": (broker.wrong_password(PLAIN), MAIN, BAD_PASSWORD),
-        "unknown user": (broker.login("nobody", SCRAM_256), MAIN, BAD_PASSWORD),
+        "unknown user": (broker.login("stranger", SCRAM_256), MAIN, BAD_PASSWORD),
         "wrong mechanism": (dataclasses.replace(good, ca=None), "CLEAR", "mechanism.*not (enabled|supported)|(unsupported|not support).*mechanism"),
         "expired token": (broker.login(LATE, OAUTHBEARER), MAIN, "invalid_token|expired"),
         "expired client certificate": (Login(ca, identity=expired), "MUTUAL", BAD_CERTIFICATE),

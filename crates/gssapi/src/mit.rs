@@ -83,7 +83,7 @@ fn pair(
     Ok((key, CString::new(value.as_bytes()).map_err(fault)?))
 }
 
-/// Empty if `krb5.conf` has none; the rule `DEFAULT` then applies to nobody.
+/// Empty if `krb5.conf` has none; the rule `DEFAULT` then applies to no principal.
 fn default_realm() -> String {
     let name = Name::principal("x").and_then(|name| name.text()).unwrap_or_default();
     name.split_once('@').map(|(_, realm)| realm.to_owned()).unwrap_or_default()

@@ -8,7 +8,7 @@ use crate::tls::session::Session;
 #[derive(Debug)]
 pub struct Encrypted {
     pub tcp: TcpStream,
-    /// Both directions use it. They run in one task, so nobody waits for the lock.
+    /// Both directions use it. They run in one task, so the lock is never contended.
     pub session: Mutex<Session>,
 }
 

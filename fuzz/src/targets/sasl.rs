@@ -21,7 +21,7 @@ use crate::input::{Input, put_piece};
 
 pub const TARGET: Target = Target {
     name: "sasl",
-    meaning: "tokens of PLAIN, SCRAM and OAUTHBEARER: nobody is authenticated without a secret",
+    meaning: "tokens of PLAIN, SCRAM and OAUTHBEARER: no client is authenticated without a secret",
     run: run_exchange,
     seeds: exchange_seeds,
 };
@@ -53,15 +53,15 @@ fn memory_max(len: usize) -> usize {
 }
 
 /// Every name is a user and a delegation token, with keys that belong to no known password.
-struct Everybody;
+struct AllUsers;
 
-impl Accounts for Everybody {
+impl Accounts for AllUsers {
     fn user(&self, hash: Hash, name: &str) -> Option<ScramCredential> {
         self.any_user(hash).filter(|_| name.len() % 2 == 1)
     }
 
     fn any_user(&self, hash: Hash) -> Option<ScramCredential> {
-        let (stored_key, server_key) = hash.keys(b"nobody knows a password for this")?;
+        let (stored_key, server_key) = hash.keys(b"no client knows this password")?;
         Some(ScramCredential { salt: "salt".into(), iterations: 4_096, stored_key, server_key })
     }
 
@@ -115,7 +115,7 @@ static LISTENERS: LazyLock<[Arc<SaslListener>; 2]> = LazyLock::new(|| {
 
 /// The user that a token authenticates.
 fn present(session: &mut Session, token: &[u8], now: Mono) -> Option<String> {
-    let around = &mut Surroundings { now_ms: NOW_MS, rng: &mut SeededRng::new(1), accounts: &Everybody };
+    let around = &mut Surroundings { now_ms: NOW_MS, rng: &mut SeededRng::new(1), accounts: &AllUsers };
     match session.token(token, now, around) {
         Ok(Progress::Authenticated { identity, .. }) => Some(identity.name),
         Ok(Progress::Challenge(_)) => None,

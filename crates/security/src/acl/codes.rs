@@ -91,7 +91,7 @@ impl Operation {
         self == asked || self == Operation::All
     }
 
-    /// Whether whoever is allowed this operation is also allowed `asked`. Denials imply nothing.
+    /// Whether a principal that is allowed this operation is also allowed `asked`. Denials imply nothing.
     pub(super) fn implies(self, asked: Operation) -> bool {
         use Operation::{Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
         matches!((self, asked), (Read | Write | Delete | Alter, Describe) | (AlterConfigs, DescribeConfigs))

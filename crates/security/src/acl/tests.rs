@@ -60,7 +60,7 @@ fn only_allowed_operations_imply_others() {
 }
 
 #[test]
-fn everyone_is_allowed_only_where_nobody_has_an_acl() {
+fn everyone_is_allowed_only_where_no_principal_has_an_acl() {
     let policy = Policy { super_users: ["User:root".to_owned()].into(), allows_without_acl: true };
     let acls = index(&[Acl { principal: "User:bob", ..acl(Deny, Write, Prefixed, "b") }]);
     assert_eq!(policy.decide(&acls, ALICE, Read, (Topic, "a")), Rule::DefaultAllow);

@@ -33,7 +33,7 @@ impl fmt::Debug for ClientStep {
 pub enum ClientFault {
     /// A token of the server does not have the form that the mechanism requires.
     Malformed { what: &'static str },
-    /// The server asks for so few iterations that the password is easy to guess, or so many that the client would hang.
+    /// The server asks for too few iterations to protect the password, or for too many to compute in time.
     Iterations { count: u64 },
     /// The server has not proved that it knows the user's credential.
     ServerSignature,

@@ -88,7 +88,7 @@ impl SaslListener {
         if users.is_empty() {
             let source = context.source();
             self.warnings
-                .push(format!("nobody can log in with PLAIN: add user_NAME=\"PASSWORD\" to {source}"));
+                .push(format!("no user can log in with PLAIN: add user_NAME=\"PASSWORD\" to {source}"));
         }
         Ok(Arc::new(users))
     }
@@ -120,16 +120,16 @@ impl SaslListener {
             }
             return Ok(Arc::new(OAuthAcceptor(validator)));
         }
-        // Kafka ignores the keys then, and lets everybody in.
+        // Kafka ignores the keys then, and accepts every client.
         if own.jwt.jwks_url.is_some() && !classes::names(own.handler.as_ref(), UNSECURED_VALIDATOR) {
             let cause =
                 format!("it is not set, so tokens would not be checked with {}", KeyEndpoint::SETTING);
             let unsecured = classes::full_name(UNSECURED_VALIDATOR);
-            let remedy = format!("set it to {signed}, or to {unsecured} to let everybody in");
+            let remedy = format!("set it to {signed}, or to {unsecured} to accept every client");
             return Err(SetupFault::new(setting, cause, remedy));
         }
         self.warnings.push(format!(
-            "OAUTHBEARER accepts tokens without a signature, so anybody can log in as any user: set {setting}={signed} \
+            "OAUTHBEARER accepts tokens without a signature, so any client can log in as any user: set {setting}={signed} \
              and {}",
             KeyEndpoint::SETTING
         ));

@@ -1,4 +1,4 @@
-//! The TLS handshake of a new connection, and the principal that follows from it. Anybody can make a handshake fail, so the
+//! The TLS handshake of a new connection, and the principal that follows from it. Any client can make a handshake fail, so the
 //! rate of the log lines is limited.
 
 use std::fmt::Display;

@@ -1,4 +1,4 @@
-//! Log lines about failed authentications. Anybody can cause them, so their rate is limited, separately from other lines
+//! Log lines about failed authentications. Any client can cause them, so their rate is limited, separately from other lines
 //! about connections.
 
 use klamm_security::sasl::AuthenticationFailure;

@@ -22,7 +22,7 @@ const LOGGER: &str = "org.apache.kafka.common.security.oauthbearer.internals.sec
 
 /// Maximum size of a set of keys.
 const BYTES_MAX: usize = 1 << 20;
-/// Minimum time between two fetches for unknown keys, which anybody can cause.
+/// Minimum time between two fetches for unknown keys, which any client can cause.
 const UNKNOWN_KEY_PAUSE: Duration = Duration::from_secs(5);
 /// Maximum time until a file is read again.
 const FILE_INTERVAL: Duration = Duration::from_secs(5);

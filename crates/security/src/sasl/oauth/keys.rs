@@ -1,6 +1,6 @@
 //! The public keys of a token issuer (JWKS, RFC 7517), and the algorithms of signatures (RFC 7518, RFC 8037).
 //!
-//! Only asymmetric algorithms exist here: `none` and HMAC would let anybody who knows the public keys make tokens.
+//! Only asymmetric algorithms exist here: `none` and HMAC would let any client that knows the public keys make tokens.
 
 use ring::signature::{
     self, RsaParameters, RsaPublicKeyComponents, UnparsedPublicKey, VerificationAlgorithm,

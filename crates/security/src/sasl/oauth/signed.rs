@@ -20,7 +20,7 @@ const URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 pub trait KeySource: Send + Sync {
     fn keys(&self) -> Arc<KeySet>;
 
-    /// A token names a key that is not among them, so they should be fetched again soon. Anybody can cause this call.
+    /// A token names a key that is not among them, so they should be fetched again soon. Any client can cause this call.
     fn note_unknown_key(&self);
 }
 

@@ -173,7 +173,7 @@ fn unsecured_tokens_need_the_required_scope_and_cause_a_warning() {
     let attempt = |scopes: &str| {
         let mut session =
             listener(&[ENABLED, (".oauthbearer.sasl.jaas.config", &server)]).expect("valid settings");
-        assert!(session.listener().warnings()[0].contains("anybody can log in"));
+        assert!(session.listener().warnings()[0].contains("any client can log in"));
         let client = format!(
             "{OAUTH} unsecuredLoginStringClaim_sub=bob unsecuredLoginListClaim_scope=\"{scopes}\" \
              unsecuredLoginLifetimeSeconds=5 unsecuredLoginExtension_trace=1;"

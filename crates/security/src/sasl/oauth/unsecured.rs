@@ -1,4 +1,4 @@
-//! Tokens without a signature, which anybody can make. Kafka uses them unless it is configured otherwise:
+//! Tokens without a signature, which any client can make. Kafka uses them unless it is configured otherwise:
 //! `OAuthBearerUnsecuredLoginCallbackHandler`, `OAuthBearerUnsecuredValidatorCallbackHandler`.
 
 use klamm_config::settings::security::sasl::Secret;
