@@ -22,10 +22,7 @@ impl TopicRights<'_> {
     pub(super) fn check_quota(&self, partitions: usize) -> Result<(), ApiError> {
         match (self.may_mutate)(partitions) {
             true => Ok(()),
-            false => Err(ApiError::new(
-                ErrorCode::ThrottlingQuotaExceeded,
-                "The throttling quota has been exceeded.",
-            )),
+            false => Err(ApiError::bare(ErrorCode::ThrottlingQuotaExceeded)),
         }
     }
 }

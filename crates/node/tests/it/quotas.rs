@@ -242,7 +242,6 @@ fn new_versions_are_refused_while_the_client_has_a_debt_and_old_ones_are_throttl
         alice.call(sim, ApiKey::CreateTopics, 6, &new_topics(&[("a", 13), ("b", 1)]));
     let errors: Vec<i16> = created.topics.iter().map(|topic| topic.error_code).collect();
     assert_eq!((errors, created.throttle_time_ms), (vec![0, EXCEEDED], 2_000));
-    assert_eq!(created.topics[1].error_message.as_deref(), Some("The throttling quota has been exceeded."));
     let created: CreateTopicsResponse = alice.call(sim, ApiKey::CreateTopics, 5, &new_topics(&[("b", 1)]));
     assert_eq!((created.topics[0].error_code, created.throttle_time_ms), (0, 3_000));
 
