@@ -6,6 +6,7 @@
 //! | `FirstSent` | server-first | client-final | `ProofSent` |
 //! | `ProofSent` | server-final | | `Ended` |
 
+use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
 
@@ -20,14 +21,17 @@ use crate::sasl::client::{ClientExchange, ClientFault, ClientStep};
 use crate::sasl::gs2::{self, PLAIN_HEADER};
 use crate::sasl::hash::{Hash, ITERATIONS_MAX, ITERATIONS_MIN};
 
+/// Maximum number of salted passwords that a login keeps.
+const SALTED_MAX: usize = 16;
+
 /// A user with its password, shared by all connections of a client.
 pub struct ScramLogin {
     hash: Hash,
     user: String,
     password: Secret,
     is_token: bool,
-    /// Hashing takes milliseconds, and all brokers send the same salt.
-    last: Mutex<Option<Salted>>,
+    /// The newest ones, because hashing takes milliseconds. Until the first commit, each controller has a salt of its own.
+    salted: Mutex<VecDeque<Salted>>,
 }
 
 struct Salted {
@@ -38,7 +42,7 @@ struct Salted {
 
 impl ScramLogin {
     pub fn new(hash: Hash, user: &str, password: Secret, is_token: bool) -> ScramLogin {
-        ScramLogin { hash, user: user.to_owned(), password, is_token, last: Mutex::default() }
+        ScramLogin { hash, user: user.to_owned(), password, is_token, salted: Mutex::default() }
     }
 
     pub fn hash(&self) -> Hash {
@@ -50,13 +54,14 @@ impl ScramLogin {
     }
 
     fn salted_password(&self, salt: Vec<u8>, iterations: i32) -> Vec<u8> {
-        if let Some(last) = &*self.last.lock()
-            && (&last.salt, last.iterations) == (&salt, iterations)
-        {
-            return last.password.clone();
+        let is_same = |known: &&Salted| known.salt == salt && known.iterations == iterations;
+        if let Some(known) = self.salted.lock().iter().find(is_same) {
+            return known.password.clone();
         }
         let password = self.hash.salted_password(self.password.expose().as_bytes(), &salt, iterations);
-        *self.last.lock() = Some(Salted { salt, iterations, password: password.clone() });
+        let mut salted = self.salted.lock();
+        salted.truncate(SALTED_MAX - 1);
+        salted.push_front(Salted { salt, iterations, password: password.clone() });
         password
     }
 }
