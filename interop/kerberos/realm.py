@@ -1,6 +1,7 @@
 """A realm of MIT Kerberos in a folder, with a KDC on loopback."""
 import os
 import pathlib
+import re
 import socket
 import subprocess
 from typing import Self
@@ -74,6 +75,6 @@ class Realm:
         return cache
 
     def tickets_issued(self, principal: str) -> int:
-        """The number of initial tickets."""
-        lines = (self.folder / "kdc.log").read_text().splitlines()
-        return sum("AS_REQ" in line and "ISSUE" in line and f" {principal}@{REALM} for" in line for line in lines)
+        """The number of seconds in which the principal got an initial ticket."""
+        issued = rf"AS_REQ.* ISSUE: authtime (\d+),.* {principal}@{REALM} for"
+        return len(set(re.findall(issued, (self.folder / "kdc.log").read_text())))
