@@ -3,6 +3,7 @@ with single commands of keytool and openssl. `interop/security` has stores, fail
 import os
 import pathlib
 import ssl
+import struct
 import subprocess
 import tempfile
 from collections.abc import Mapping
@@ -24,6 +25,10 @@ RULES = (
     r"RULE:^CN=([^,]*)\/(.*)$/$2\/$1/,RULE:CN=([^,]+),(.*)/$1@$3$12/", "RULE:(.*)/<$1>/",
     r"RULE:^(?!OU)(?<first>\w+)=(?i)(ANN|\w+).*/${first}-$2/")
 TOKENS = "delegation.token.secret.key=only-to-learn-principals"
+# CreateDelegationToken 1, for which kafka-python has no class: the header, no renewers, the default lifetime.
+CREATE_TOKEN = struct.pack(">hhihiq", 38, 1, 1, -1, 0, -1)
+# Of its response: the error, the owner's type, and the length of the owner's name.
+OWNER = struct.Struct(">4xh2x4sh")
 
 
 def node_with(home: pathlib.Path, listeners: Mapping[str, Mapping[str, str]]) -> Cluster:
@@ -40,11 +45,13 @@ def principal(port: int, login: Login) -> str | None:
     """The owner of a new delegation token; None if the connection is refused."""
     try:
         with Connection(f"127.0.0.1:{port}", login=login) as connection:
-            answer = connection.ask("CreateDelegationToken", 2, renewers=[], max_lifetime_ms=-1)
+            connection.socket.sendall(len(CREATE_TOKEN).to_bytes(4) + CREATE_TOKEN)
+            response = connection.read(int.from_bytes(connection.read(4)))
     except (ssl.SSLError, ConnectionError):
         return None
-    assert answer.error_code == 0, answer.error_code
-    return answer.principal_name
+    error, kind, length = OWNER.unpack_from(response)
+    assert (error, kind) == (0, b"User"), response
+    return str(response[OWNER.size:OWNER.size + length].decode())
 
 
 def principals(home: pathlib.Path) -> None:
