@@ -16,12 +16,10 @@ ANY = 1
 class Server(Cluster):
     """`with Server("jvm", folder) as server`: formats the folders of all brokers and serves them until the end."""
 
-    # Further placeholders of scenarios, and the masks of their values.
-    values: dict[str, str] = {}
-    masks: dict[str, str] = {}
-
     def __init__(self, kind, home, count=1, settings=()):
         self.kind = kind
+        # Further placeholders of scenarios, and the masks of their values.
+        self.values, self.masks = {}, {}
         home.mkdir(parents=True, exist_ok=True)
         nodes = range(1, count + 1)
         # The controller counts a killed broker among the others until its session ends.
