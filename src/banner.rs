@@ -103,7 +103,9 @@ impl SecureBanner<'_> {
         let file = |name: &str| quoted(&dir.join(name).to_string_lossy());
         let (all, first) = (addresses.join(","), addresses.first().map_or("", String::as_str));
         let client = file("client.properties");
-        let options = format!("--bootstrap-server {first} \\\n               --command-config {client}");
+        let options = format!(
+            "\\\n               --bootstrap-server {first} \\\n               --command-config {client}"
+        );
         format!(
             "
   Klamm {version} is running with TLS, SCRAM and ACLs: Kafka on {all}

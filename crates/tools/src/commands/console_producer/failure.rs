@@ -16,6 +16,10 @@ pub fn exception(fault: ProduceFault, topic: &str, max_block_ms: u128) -> Except
             let message = format!("Invalid topics: [{topic}]");
             Exception::of_code(ErrorCode::InvalidTopicException, Some(message))
         }
+        ProduceFault::Client(ClientFault::Refused { error: ErrorCode::TopicAuthorizationFailed, .. }) => {
+            let message = format!("Not authorized to access topics: [{topic}]");
+            Exception::of_code(ErrorCode::TopicAuthorizationFailed, Some(message))
+        }
         ProduceFault::Client(ClientFault::Refused {
             error: ErrorCode::UnknownTopicOrPartition | ErrorCode::LeaderNotAvailable,
             ..
