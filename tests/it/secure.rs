@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::io::Write;
+use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -105,7 +106,7 @@ fn a_node_admits_only_its_clients_and_keeps_their_keys() {
     let mode = |path: &Path| fs::metadata(path).expect("exists").permissions().mode() & 0o777;
     assert_eq!((mode(dir), FILES.map(|name| mode(&dir.join(name)))), (0o700, [0o600; 7]));
     admin.runs("kafka-topics --create --topic t", "");
-    app.is_refused("kafka-console-consumer --topic t --partition 0", "TopicAuthorizationException");
+    app.is_refused("kafka-topics --create --topic other", "TopicAuthorizationException");
     app.is_refused(ALLOW, "ClusterAuthorizationException");
     admin.runs(ALLOW, "");
     app.runs(PRODUCE, "hello\n");
@@ -190,6 +191,9 @@ fn a_cluster_replicates_and_shows_no_secret_at_the_most_verbose_level() {
     });
     nodes.iter_mut().for_each(|node| drop(node.line_with("Kafka Server started")));
     assert_eq!(admin.runs(CONSUME, ""), "replicated\n");
+    // Only logged at level DEBUG.
+    let servers = &read(&admin.file)["bootstrap.servers"];
+    drop(TcpStream::connect(servers.split(',').next().expect("an address")).expect("the node listens"));
     let mut secrets = plant_secrets(&admin);
     shown.push(admin.runs("kafka-configs --describe --all --broker 1", ""));
     shown.extend(ports.map(|port| get(port, "/metrics").1));
