@@ -556,7 +556,10 @@ fn every_api_asks_for_the_rights_in_its_row() {
             Authorisation::Cluster(operation) => BTreeSet::from([(operation, ResourceType::Cluster)]),
             Authorisation::Resources(rights) => rights.iter().copied().collect(),
         };
-        let asked = node.asked.remove(&(api.key, !api.listeners.broker)).unwrap_or_default();
+        let mut asked = node.asked.remove(&(api.key, !api.listeners.broker)).unwrap_or_default();
+        if api.listeners.broker && api.listeners.controller {
+            asked.extend(node.asked.remove(&(api.key, true)).unwrap_or_default());
+        }
         assert_eq!(asked, expected, "{}", api.key);
     }
 }
