@@ -51,6 +51,10 @@ def masked(world: World, value: Any, key: str = "", keeps_texts: bool = False) -
         return "<bytes>" if value else ""
     if key == "producer_id":
         return value if value < 0 else "<value>"
+    if key == "resource_name" and value == str(world.controller):
+        return str(BROKER)
+    if key == "leader_id" and value == world.controller:
+        return BROKER
     return "<value>" if key in VARYING and value not in (None, "", -1, 0) else value
 
 

@@ -31,9 +31,10 @@ def fields_of(definitions: list[Any], common: dict[str, Any], has_tags: bool) ->
         kind = field["type"].removeprefix("[]").replace("records", "bytes")
         inner = field.get("fields") or common.get(kind)
         nullable = field.get("nullableVersions", "none")
+        first, last = versions(field["versions"])
         fields.append(Field(
             snake_case(field["name"]), "struct" if inner else kind, field["type"].startswith("[]"),
-            *versions(field["versions"]), NEVER if nullable == "none" else versions(nullable)[0], int(field.get("tag", -1)),
+            first, last, NEVER if nullable == "none" else versions(nullable)[0], int(field.get("tag", -1)),
             default_of(kind, field.get("default")), fields_of(inner or [], common, has_tags)))
     return fields
 

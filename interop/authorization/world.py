@@ -32,7 +32,7 @@ HOUR_MS = 3_600_000
 PATIENCE_S = 300
 SETTINGS = (
     AUTHORIZER[0], "allow.everyone.if.no.acl.found=true", *FEW_PARTITIONS, "offsets.topic.num.partitions=1",
-    "transaction.state.log.num.partitions=1", f"transaction.max.timeout.ms={HOUR_MS}",
+    "log.retention.ms=-1", "transaction.state.log.num.partitions=1", f"transaction.max.timeout.ms={HOUR_MS}",
     f"group.consumer.session.timeout.ms={HOUR_MS}", f"group.consumer.max.session.timeout.ms={HOUR_MS}",
     *(f"{name}.timeout.ms={PATIENCE_S * 1000}" for name in ("request", "broker.session", "initial.broker.registration")),
     f"offsets.commit.timeout.ms={PATIENCE_S * 1000}", "delegation.token.secret.key=key", "sasl.enabled.mechanisms=PLAIN",
@@ -61,10 +61,10 @@ class Client(Connection):
         return self.ask(APIS[api], APIS[api].last if version is None else version, body)
 
     def until(self, is_done: Callable[[Message], object], api: str, version: int | None = None, **body: object) -> Message:
-        answers: list[Message] = []
-        wait_for(f"{api} succeeds", lambda: answers.append(self.call(api, version, **body)) or is_done(answers[-1]),
-                 PATIENCE_S)
-        return answers[-1]
+        def attempt() -> Message | None:
+            answer = self.call(api, version, **body)
+            return answer if is_done(answer) else None
+        return wait_for(f"{api} succeeds", attempt, PATIENCE_S)
 
 
 def acl(host: str, right: str, permission: int = ALLOW, is_on_all: bool = False) -> Message:
