@@ -73,7 +73,7 @@ def check(cluster: Cluster, tenant: Tenant) -> None:
 def run(home: pathlib.Path, program: Program) -> None:
     """A node is switched from Kafka to Klamm and back with its ACLs, users, quotas and tokens."""
     cluster = Cluster(home, [1], [1], {1: program}, [SNAPSHOTS], security=Security(home / "certificates")).format()
-    node, tenants, before = cluster.nodes[1], [], None
+    node, tenants, before = cluster.nodes[1], list[Tenant](), None
     try:
         for number, node.program in enumerate((KAFKA, program, KAFKA)):
             cluster.start()
