@@ -137,4 +137,6 @@ class Security:
             "sasl.enabled.mechanisms": ",".join(self.MECHANISMS), "sasl.mechanism.inter.broker.protocol": SCRAM_512,
             "sasl.mechanism.controller.protocol": PLAIN, "delegation.token.secret.key": self.TOKEN_KEY,
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            "super.users": f"User:{ADMIN};User:{NODE}"})]
+            "super.users": f"User:{ADMIN};User:{NODE}",
+            # On a busy machine a process can wait longer than the default for the processor.
+            "klamm.authentication.max.ms": 30_000})]

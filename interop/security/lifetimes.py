@@ -6,7 +6,7 @@ import program
 from asks import SASL_AUTHENTICATION_FAILED
 from broker import LIFETIME_MS, PREFIX, Broker
 from cases import Cases, raises
-from connection import NotAuthenticated
+from connection import Connection, NotAuthenticated
 from logins import check_segments
 from sasl import bearer
 from secured import OAUTHBEARER, PLAIN, SCRAM_256, SCRAM_512, Login, Security
@@ -53,11 +53,18 @@ def is_not_renewed(broker: Broker, login: Login) -> None:
 
 def ends_with_token(broker: Broker) -> None:
     """Also on a listener without `connections.max.reauth.ms`."""
-    with broker.connect(broker.anonymous()) as connection:
+    def connect_in_time() -> Connection | None:
+        connection, expiry = broker.connect(broker.anonymous()), int(time.time() + OVER)
         connection.handshake(OAUTHBEARER)
-        connection.exchange(bearer(broker.provider.token("writer", exp=int(time.time() + 2 * OVER))))
-        assert connection.lifetime_ms <= 2 * OVER * 1000, connection.lifetime_ms
-        time.sleep(2 * OVER + 0.2)
+        connection.exchange(bearer(broker.provider.token("writer", exp=expiry)))
+        if time.time() < expiry:
+            return connection
+        connection.close()
+        return None
+
+    with wait_for("a token is accepted before it expires", connect_in_time) as connection:
+        assert connection.lifetime_ms <= OVER * 1000, connection.lifetime_ms
+        time.sleep(OVER + 0.2)
         with raises(ConnectionError):
             asks.produce(connection, f"{PREFIX}probe")
 

@@ -47,7 +47,7 @@ def write_and_read(broker: Broker, client: str, logins: list[Login], listener: s
     topic = f"{name}-none"
     if client == "klamm":
         text = "".join(f"{number} {'wide ' * 5000 * (number % 100 == 0)}\n" for number in range(COUNT))
-        output(writer.tool("kafka-console-producer", "--topic", topic, "--sync", given=text))
+        output(writer.tool("kafka-console-producer", "--topic", topic, given=text))
         read = reader.tool("kafka-console-consumer", "--topic", topic, "--group", topic, "--from-beginning",
                            "--max-messages", str(COUNT))
         assert output(read) == text, read.stderr

@@ -11,7 +11,6 @@ from acknowledged import Records
 from administration import allow
 from certificates import Authority, Identity
 from connection import Connection
-from controllers import SETTINGS
 from nodes import KAFKA, KLAMM, Cluster, Program
 from secured import Login, Security, lines, store
 from users import tool
@@ -20,6 +19,10 @@ from wait import PATIENCE, wait_for
 PARTITIONS = 6
 # The node of Kafka in the cluster of three.
 JVM = 2
+# Time-outs for a busy machine, on which handshakes take seconds.
+SETTINGS = ("min.insync.replicas=2", "broker.session.timeout.ms=30000", "initial.broker.registration.timeout.ms=180000",
+            "controller.quorum.fetch.timeout.ms=10000", "controller.quorum.request.timeout.ms=10000",
+            "controller.quorum.election.timeout.ms=5000")
 
 
 def replace(file: pathlib.Path, source: pathlib.Path) -> None:

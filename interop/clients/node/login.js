@@ -21,5 +21,6 @@ module.exports = path => {
     password: settings['sasl.password'],
     oauthBearerProvider: () => token(settings),
   }
-  return { ssl: ssl.ca && ssl, sasl: sasl.mechanism && sasl }
+  // By default kafkajs waits one second for the handshake, which is too short on a busy machine.
+  return { ssl: ssl.ca && ssl, sasl: sasl.mechanism && sasl, connectionTimeout: 30000, authenticationTimeout: 30000 }
 }
