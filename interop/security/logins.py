@@ -19,9 +19,12 @@ from users import CLIENTS, User, output
 COUNT = 600
 # What a client's message must match.
 BAD_PASSWORD = "invalid (credentials|username or password)|SASL.?Authentication.?Failed"
-BAD_CERTIFICATE = "(bad|expired|unknown).certificate|certificate.(expired|unknown|required)|unknown.ca"
+BAD_CERTIFICATE = "(bad|expired|unknown).certificate|certificate.?(expired|unknown|required)|unknown.ca"
 # Only Klamm's tools know the cause of a wrong protocol.
 BROKEN = "security.protocol|disconnect|terminated|closed|reset|EOF|memory|size|connection ?error|unable to bootstrap"
+# What clients print that do not pass on the broker's message.
+WITHOUT_CAUSE = {("sarama", "wrong mechanism"): "run out of available brokers", ("kafkajs", "expired token"): "Closed connection",
+                 ("franz-go", "expired token"): "unexpected data in oauth response"}
 
 
 def committed(broker: Broker, group: str) -> int:
@@ -113,7 +116,8 @@ def refused(broker: Broker) -> None:
     with Cases(6) as case:
         for name, (login, listener, expected) in mistakes(broker).items():
             for client in broker.clients:
-                case(f"{client}, {name}", User(broker, client, login, listener).fails_with, expected)
+                case(f"{client}, {name}", User(broker, client, login, listener).fails_with,
+                     WITHOUT_CAUSE.get((client, name), expected))
         for client in broker.clients:
             case(f"{client}, no ACL", is_denied, broker, client)
 
