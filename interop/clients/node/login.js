@@ -1,6 +1,10 @@
 // The security settings of the file that the argument `config` names, as options of kafkajs.
 const fs = require('fs')
 
+// In ms. By default kafkajs waits one second for the handshake, which is too short on a busy machine. In the last ten seconds
+// of a session it authenticates before every request, and brokers allow that once a second.
+const TIMES = { connectionTimeout: 30000, authenticationTimeout: 30000, reauthenticationThreshold: 1000 }
+
 async function token(settings) {
   const setting = name => settings[`sasl.oauthbearer.${name}`]
   const answer = await fetch(setting('token.endpoint.url'), {
@@ -21,6 +25,5 @@ module.exports = path => {
     password: settings['sasl.password'],
     oauthBearerProvider: () => token(settings),
   }
-  // By default kafkajs waits one second for the handshake, which is too short on a busy machine.
-  return { ssl: ssl.ca && ssl, sasl: sasl.mechanism && sasl, connectionTimeout: 30000, authenticationTimeout: 30000 }
+  return { ssl: ssl.ca && ssl, sasl: sasl.mechanism && sasl, ...TIMES }
 }
