@@ -159,6 +159,14 @@ class Node:
         self.process.kill()
         self.process.wait()
 
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        self.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
+
     def stop(self) -> int:
         """A clean stop. Returns the exit code of Klamm; that of Kafka must be the one for SIGTERM."""
         if self.is_running():

@@ -12,6 +12,7 @@ Meanwhile a client creates topics and changes their configs, and in `replaced` a
 Every change and record that was acknowledged must be there at the end, on all nodes.
 """
 import argparse
+import contextlib
 
 import upgrades
 from controllers import Quorum
@@ -53,14 +54,20 @@ def reset() -> None:
 
 
 def mixed() -> None:
-    """Each node leads once: as long as one has not, the active one is stopped."""
+    """Each node leads once: as long as one has not, the active one is stopped.
+
+    A leader that resigns prefers the same successor each time, so two nodes could alternate without end. The one that has
+    led before is therefore paused during the stop: its log is shorter then, and only the third node can be elected.
+    """
     with Quorum({1, 2}) as quorum:
         led: set[int] = set()
         with Changes(quorum.bootstrap) as changes:
             while led != set(quorum.nodes):
                 epoch, leader = quorum.epoch(), quorum.leader()
                 led.add(leader)
-                quorum.nodes[leader].stop()
+                rival = min(led - {leader}) if len(led) == 2 else None
+                with quorum.nodes[rival].paused() if rival else contextlib.nullcontext():
+                    quorum.nodes[leader].stop()
                 quorum.leader(after=epoch)
                 quorum.nodes[leader].start()
         check(quorum, changes.answered)
