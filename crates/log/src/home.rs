@@ -137,27 +137,32 @@ pub fn names_of(
     Ok(entries.into_iter().filter(|entry| entry.kind == kind).map(|entry| entry.name).collect())
 }
 
-/// Removes a directory with everything below it, at most `left` files; false when some are left. Missing entries are no
+/// Removes a directory with everything below it, about `left` files; false when some are left. Missing entries are no
 /// fault. Of symbolic links below it, only the links are removed.
+///
+/// The oldest segments go first, each with all its files: Kafka opens what is left, and reports incomplete segments as errors.
 pub fn remove_tree(disk: &dyn Disk, dir: &Path, left: &mut usize) -> Result<bool, DiskFault> {
     let gone = |error: &std::io::Error| error.kind() == std::io::ErrorKind::NotFound;
-    let entries = match disk.list(dir) {
+    let mut entries = match disk.list(dir) {
         Ok(entries) => entries,
         Err(error) if gone(&error) => return Ok(true),
         Err(error) => return Err(DiskFault::new(DiskOp::List, dir, error)),
     };
-    for entry in entries {
-        let path = dir.join(entry.name);
+    entries.sort_unstable_by(|a, b| a.name.cmp(&b.name));
+    let mut begun = None;
+    for entry in &entries {
+        let path = dir.join(&entry.name);
         if entry.kind == EntryKind::Directory && !entry.is_link {
             if !remove_tree(disk, &path, left)? {
                 return Ok(false);
             }
             continue;
         }
-        if *left == 0 {
+        let segment = Path::new(&entry.name).file_prefix();
+        if *left == 0 && segment != begun {
             return Ok(false);
         }
-        *left -= 1;
+        (*left, begun) = (left.saturating_sub(1), segment);
         match disk.remove_file(&path) {
             Err(error) if !gone(&error) => return Err(DiskFault::new(DiskOp::Remove, path, error)),
             _ => {}
@@ -267,6 +272,20 @@ mod tests {
         assert!(disk.list(Path::new("/a/b")).is_err());
         assert_eq!(disk.list(Path::new("/a")).unwrap().len(), 1);
         assert!(remove_tree(&disk, Path::new("/a/b"), &mut 0).unwrap());
+    }
+
+    #[test]
+    fn a_step_leaves_only_complete_segments() {
+        let (disk, dir) = (SimDisk::new(), Path::new("/t-0"));
+        disk.create_dir(dir).unwrap();
+        let names = ["00.index", "00.log", "00.timeindex", "10.index", "10.log", "partition.metadata"];
+        for name in names.iter().rev() {
+            write_file(&disk, &dir.join(name), b"x", false).unwrap();
+        }
+        assert!(!remove_tree(&disk, dir, &mut 2).unwrap());
+        let mut left: Vec<_> = disk.list(dir).unwrap().into_iter().map(|entry| entry.name).collect();
+        left.sort();
+        assert_eq!(left, names[3..]);
     }
 
     #[test]

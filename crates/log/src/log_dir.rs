@@ -402,7 +402,7 @@ impl LogDir {
         Ok(PartitionDir { name, kind, ..dir.clone() })
     }
 
-    /// Removes a `-delete` directory with its content, at most `most` files; false when some are left. Missing files are no
+    /// Removes a `-delete` directory with its content, about `most` files; false when some are left. Missing files are no
     /// fault.
     pub fn remove_deleted(&self, dir: &PartitionDir, most: usize) -> Result<bool, LogFault> {
         assert_eq!(dir.kind, DirKind::Delete, "{} is not marked as deleted", dir.name);

@@ -14,7 +14,7 @@ use crate::waiting::gather::Wakes;
 /// Maximum number of deleted logs whose files a stop removes. Each may take the disk milliseconds; the next start removes
 /// the others.
 const REMOVALS_MAX: usize = 16;
-/// Maximum number of files that a stop removes of each deleted log.
+/// Number of files of a deleted log after which a stop begins no further segment.
 const REMOVED_FILES_MAX: usize = 16;
 
 impl Node {
