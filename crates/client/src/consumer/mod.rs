@@ -515,13 +515,9 @@ impl Consumer {
         Ok(())
     }
 
-    fn fetched(
-        &mut self,
-        partition: &TopicPartition,
-        response: PartitionResponse,
-    ) -> Result<(), ClientFault> {
+    fn fetched(&mut self, partition: &TopicPartition, part: PartitionResponse) -> Result<(), ClientFault> {
         let Some(position) = self.positions.get_mut(partition) else { return Ok(()) };
-        match response {
+        match part {
             PartitionResponse::Read(read) => {
                 if position.next_offset().is_some_and(|offset| offset < read.next_offset) {
                     self.reads += 1;
