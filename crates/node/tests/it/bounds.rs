@@ -340,6 +340,20 @@ fn batches_of_one_request_keep_their_order_when_one_is_slow_work() {
     assert_eq!(offsets, [(0, 0), (0, 1)]);
 }
 
+/// The write of the first batch fails during the slow work, so the request has nothing left to wait for.
+#[test]
+fn an_append_that_fails_before_the_request_waits_is_not_acknowledged() {
+    let mut sim = SimNode::started(12, &[]);
+    let mut client = Client::new(&sim);
+    create_topic(&mut sim, &mut client, "t", 1, &[]);
+    sim.machine.fail_directory("/data");
+    let request = produce("t", &[(0, batch(&["not written"])), (0, bomb(CompressionType::Zstd, 10 << 20))]);
+    let response: ProduceResponse = client.call(&mut sim, ApiKey::Produce, 9, &request);
+    let parts = &response.responses[0].partition_responses;
+    let outcomes: Vec<_> = parts.iter().map(|part| (part.error_code, part.base_offset)).collect();
+    assert_eq!(outcomes, [(ErrorCode::KafkaStorageError.code(), -1); 2]);
+}
+
 #[test]
 fn the_batches_of_a_request_share_one_limit_of_work_on_a_shard() {
     let mut sim = SimNode::started(11, &[]);

@@ -386,9 +386,21 @@ impl<'a> Appending<'a> {
 
     /// Waits until all appends have ended, and writes the errors of failed ones into the response.
     async fn wait(&mut self, acks: Acks, timeout_ms: i32) {
-        if self.gather.is_complete() {
-            return;
+        let timed_out = match self.gather.is_complete() {
+            true => Vec::new(),
+            false => self.wait_for_parts(acks, timeout_ms).await,
+        };
+        // Also without a wait: another thread may have failed an append since it was made.
+        for (part, error) in self.gather.take_failed().into_iter().chain(timed_out) {
+            let Part { topic, partition, .. } = self.parts[part as usize];
+            let index = self.response_mut(topic, partition).index;
+            *self.response_mut(topic, partition) =
+                PartitionProduceResponse { error_code: error.code(), ..unanswered(index) };
         }
+    }
+
+    /// Returns the appends that have not ended in time, with their errors.
+    async fn wait_for_parts(&self, acks: Acks, timeout_ms: i32) -> Vec<(u32, ErrorCode)> {
         let places = Places { acks, gather: &self.gather, parts: &self.parts };
         let is_slow = acks == Acks::All && self.parts.iter().any(|part| part.target.has_followers());
         let deadline = is_slow.then(|| {
@@ -397,14 +409,7 @@ impl<'a> Appending<'a> {
         });
         self.gather.wait().await;
         drop(deadline);
-        let timed_out = places.take_back();
-        drop(places);
-        for (part, error) in self.gather.take_failed().into_iter().chain(timed_out) {
-            let Part { topic, partition, .. } = self.parts[part as usize];
-            let index = self.response_mut(topic, partition).index;
-            *self.response_mut(topic, partition) =
-                PartitionProduceResponse { error_code: error.code(), ..unanswered(index) };
-        }
+        places.take_back()
     }
 
     /// Answers partitions that exist here with `error`, and all others with their own error.
