@@ -26,8 +26,7 @@ pub(super) const ROWS: &[Definition] = &[
         .at_least(0)
         .works("Maximum size of all client quotas: the names and 500 bytes for each entity."),
     int("klamm.max.quota.usage.bytes", 16_777_216).at_least(65_536).works(
-        "Maximum memory for the usage of clients, for each kind of quota; the clients that have been idle for \
-         longest are forgotten.",
+        "Maximum memory for the usage of clients, for each kind of quota; idle clients are forgotten.",
     ),
     list("metric.reporters", "org.apache.kafka.common.metrics.JmxReporter")
         .cluster()
