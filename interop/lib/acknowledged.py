@@ -144,10 +144,14 @@ def check(quorum: Quorum, answered: dict[str, str]) -> None:
         def is_complete(admin: AdminClient = admin) -> bool:
             return set(answered) <= set(admin.list_topics(timeout=PATIENCE).topics)
 
+        def has_configs(admin: AdminClient = admin) -> bool:
+            configs = admin.describe_configs(resources, request_timeout=PATIENCE)
+            found = {resource.name: config.result()["retention.ms"].value for resource, config in configs.items()}
+            # A change without a response may have been made after the acknowledged one.
+            lost = {name: (value, found[name]) for name, value in answered.items() if value not in (found[name], "7200000")}
+            assert not lost, f"other configs: {lost}"
+            return True
+
         wait_for(f"node {number} knows all topics", is_complete)
-        configs = admin.describe_configs(resources, request_timeout=PATIENCE)
-        found = {resource.name: config.result()["retention.ms"].value for resource, config in configs.items()}
-        lost = {name: (value, found[name]) for name, value in answered.items() if found[name] != value}
-        # A change without an answer may have been made after the answered one.
-        lost = {name: pair for name, pair in lost.items() if pair[0] != "7200000"}
-        assert not lost, f"node {number} has other configs: {lost}"
+        # The client may ask another broker now, which has just started and still applies the metadata.
+        wait_for(f"node {number} knows all configs", has_configs, retried=(KafkaException, AssertionError))
