@@ -197,11 +197,17 @@ impl Cluster {
         }
     }
 
-    /// As [`Cluster::any`], but not to this address while there is another.
-    async fn any_but(&self, refused: &Address) -> Result<Connection, ClientFault> {
+    /// As [`Cluster::any`], but not to these addresses. Forgets them if no other one accepts a connection.
+    async fn any_but(&self, refused: &mut Vec<Address>) -> Result<Connection, ClientFault> {
         let mut others = self.addresses();
-        others.retain(|address| address != refused);
-        if others.is_empty() { self.any().await } else { Box::pin(self.first_of(others)).await }
+        others.retain(|address| !refused.contains(address));
+        if !refused.is_empty()
+            && let Ok(connection) = Box::pin(self.first_of(others)).await
+        {
+            return Ok(connection);
+        }
+        refused.clear();
+        self.any().await
     }
 
     /// A connection to the first address that accepts it. Callers box the future: programs have a limit for the depth of
@@ -377,7 +383,7 @@ impl Cluster {
 
     /// Sends a request that only the active controller answers: to any broker, which forwards it, or to the controller
     /// itself if the bootstrap list names controllers. `error_of` as for [`Cluster::ask_controller`]. After a refusal
-    /// another broker is asked: Kafka's brokers may forward to a former controller until it answers NOT_CONTROLLER, which
+    /// the others are asked in turn: Kafka's brokers may forward to a former controller until it answers NOT_CONTROLLER, which
     /// it does not for changes of voters.
     ///
     /// # Errors
@@ -390,17 +396,13 @@ impl Cluster {
         if self.options().role == Role::Controllers {
             return self.ask_controller(request, error_of).await;
         }
-        let refused = Mutex::new(None);
+        let refused = tokio::sync::Mutex::new(Vec::new());
         let ask = || async {
-            let last = refused.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).take();
-            let connection = match last {
-                Some(address) => self.any_but(&address).await?,
-                None => self.any().await?,
-            };
+            let mut refused = refused.lock().await;
+            let connection = self.any_but(&mut refused).await?;
             let response = has_controller(connection.call(request).await?, &error_of);
             if response.is_err() {
-                let last = connection.address().clone();
-                refused.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).replace(last);
+                refused.push(connection.address().clone());
             }
             response
         };

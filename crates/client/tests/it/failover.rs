@@ -117,10 +117,12 @@ async fn forwarding_broker(error: ErrorCode) -> Broker {
 }
 
 #[tokio::test]
-async fn another_broker_is_asked_when_one_forwards_to_a_former_controller() {
+async fn all_brokers_are_asked_when_some_forward_to_a_former_controller() {
     let outdated = forwarding_broker(ErrorCode::NotLeaderOrFollower).await;
+    let also_outdated = forwarding_broker(ErrorCode::NotLeaderOrFollower).await;
     let current = forwarding_broker(ErrorCode::None).await;
-    let bootstrap = [&outdated, &current].map(|broker| Address::new("127.0.0.1", broker.port));
+    let bootstrap =
+        [&outdated, &also_outdated, &current].map(|broker| Address::new("127.0.0.1", broker.port));
     let cluster = Cluster::new(ClusterOptions::new(bootstrap.to_vec()));
     let removed = tokio::time::timeout(SOON, remove_voter(&cluster, 1, Uuid::ZERO)).await;
     removed.expect("an answer soon").expect("the voter is removed");
