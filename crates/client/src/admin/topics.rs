@@ -100,7 +100,7 @@ pub async fn describe_topics(
         }
         let Some(next) = response.next_cursor else { return Ok(found) };
         let at = (next.topic_name, next.partition_index);
-        // A response that does not get on would be asked for without end.
+        // Without progress, the same page would be requested forever.
         let before = request.cursor.take().map(|cursor| (cursor.topic_name, cursor.partition_index));
         if before.is_some_and(|before| at <= before) {
             return Err(ClientFault::refused(ErrorCode::UnknownServerError));

@@ -25,7 +25,7 @@ pub(super) fn too_large() -> ApiError {
     ApiError::new(ErrorCode::PolicyViolation, "Unable to perform excessively large batch operation.")
 }
 
-/// A response of "no" with the text the client gets.
+/// An error with the message that the client gets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiError {
     pub error: ErrorCode,
@@ -46,7 +46,7 @@ impl ApiError {
     }
 }
 
-/// What a response may still grow by. For responses that can be much larger than their request: what does not fit is
+/// Bytes that a response may still use. For responses that can be much larger than their request: what does not fit is
 /// refused instead of being built.
 #[derive(Debug)]
 pub struct ResponseBudget {

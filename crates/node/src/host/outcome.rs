@@ -1,4 +1,4 @@
-//! What a request comes to.
+//! The outcome of a request: a response, no response, or a closed connection.
 
 use bytes::Bytes;
 use klamm_base::ErrorCode;
@@ -17,7 +17,7 @@ pub enum RequestOutcome {
 }
 
 impl RequestOutcome {
-    /// Gives up a response of more than `max` bytes, records not counted.
+    /// Closes the connection instead of sending more than `max` bytes, records not counted.
     pub(crate) fn bounded(self, max: usize, key: ApiKey, api_version: i16) -> RequestOutcome {
         match self {
             RequestOutcome::Reply(reply)

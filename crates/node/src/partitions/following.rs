@@ -47,7 +47,7 @@ pub enum FromLeader {
         high_watermark: i64,
         log_start: i64,
     },
-    /// Every other answer.
+    /// Every other response.
     Response(LeaderResponse),
 }
 

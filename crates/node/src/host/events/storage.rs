@@ -15,7 +15,7 @@ pub enum StorageEvent {
     DirectoryOffline { dir: PathBuf, fault: LogFault },
     /// A directory that is not in the metadata was renamed.
     Stray { dir: PathBuf, name: String, now: String },
-    /// A directory was renamed, because the metadata names another directory, which has the partition too.
+    /// A partition's directory was renamed, because the metadata names another log directory that has it too.
     Replaced { dir: PathBuf, name: String, now: String },
     /// A checkpoint could not be read; its offsets are taken from the logs.
     CheckpointReset { fault: LogFault },
