@@ -11,7 +11,7 @@ use crate::usage::Topic;
 
 /// Commands that are suggested for a misspelt one.
 const OWN_COMMANDS: [&str; 3] = ["dev", "serve", "install-links"];
-const DEV_OPTIONS: [&str; 5] = ["--dir", "--port", "--nodes", "--ephemeral", "--override"];
+const DEV_OPTIONS: [&str; 6] = ["--dir", "--port", "--nodes", "--secure", "--ephemeral", "--override"];
 /// Maximum number of nodes of `klamm dev`: more do not fit on its screen.
 const NODES_MAX: u16 = 9;
 const SERVE_OPTIONS: [&str; 3] = ["--check", "--format", "--override"];
@@ -53,13 +53,22 @@ pub struct DevArguments {
     pub port: u16,
     /// Number of nodes.
     pub nodes: u16,
+    /// With TLS, SASL and ACLs.
+    pub secure: bool,
     pub ephemeral: bool,
     pub overrides: Vec<(String, String)>,
 }
 
 impl Default for DevArguments {
     fn default() -> Self {
-        DevArguments { dir: None, port: 9092, nodes: 1, ephemeral: false, overrides: Vec::new() }
+        DevArguments {
+            dir: None,
+            port: 9092,
+            nodes: 1,
+            secure: false,
+            ephemeral: false,
+            overrides: Vec::new(),
+        }
     }
 }
 
@@ -107,6 +116,8 @@ pub enum UsageFault {
     DirAndEphemeral,
     /// `--ephemeral` with a directory in `--override`.
     LogDirsAndEphemeral,
+    /// `--secure` with a directory in `--override`.
+    LogDirsAndSecure,
     SecondFile {
         command: &'static str,
         file: String,
@@ -140,6 +151,10 @@ impl fmt::Display for UsageFault {
             UsageFault::LogDirsAndEphemeral => write!(
                 f,
                 "--ephemeral deletes the data at the end, so it cannot be used with --override log.dirs"
+            )?,
+            UsageFault::LogDirsAndSecure => write!(
+                f,
+                "--secure keeps its keys with the data, so use --dir instead of --override log.dirs"
             )?,
             UsageFault::SecondFile { command, file } => {
                 write!(f, "{command} takes only one properties file; unexpected argument {file}")?
@@ -273,6 +288,7 @@ fn dev(mut words: Words<'_>) -> Result<Command, UsageFault> {
             "--dir" => dev.dir = Some(words.value("--dir").and_then(directory)?),
             "--port" => dev.port = port(&words.value("--port")?)?,
             "--nodes" => dev.nodes = nodes(&words.value("--nodes")?)?,
+            "--secure" => dev.secure = true,
             "--ephemeral" => dev.ephemeral = true,
             "--override" => dev.overrides.push(pair(&words.value("--override")?)?),
             "--help" | "-h" => return Ok(Command::Help(Topic::Dev)),
@@ -282,10 +298,11 @@ fn dev(mut words: Words<'_>) -> Result<Command, UsageFault> {
     if dev.ephemeral && dev.dir.is_some() {
         return Err(UsageFault::DirAndEphemeral);
     }
-    if dev.ephemeral && dev.overrides.iter().any(|(name, _)| DIR_SETTINGS.contains(&name.as_str())) {
-        return Err(UsageFault::LogDirsAndEphemeral);
+    match dev.overrides.iter().any(|(name, _)| DIR_SETTINGS.contains(&name.as_str())) {
+        true if dev.ephemeral => Err(UsageFault::LogDirsAndEphemeral),
+        true if dev.secure => Err(UsageFault::LogDirsAndSecure),
+        _ => Ok(Command::Dev(dev)),
     }
-    Ok(Command::Dev(dev))
 }
 
 fn serve(mut words: Words<'_>) -> Result<Command, UsageFault> {
@@ -396,6 +413,7 @@ mod tests {
             dir: Some("/data".into()),
             port: 1234,
             nodes: 3,
+            secure: false,
             ephemeral: false,
             overrides: vec![("a.b".into(), "c=d".into()), ("e".into(), "".into())],
         };

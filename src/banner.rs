@@ -86,6 +86,59 @@ impl ClusterBanner<'_> {
     }
 }
 
+/// Addresses and files of `klamm dev --secure`. The text has no password, since the log is on the same stream.
+pub struct SecureBanner<'a> {
+    /// The command that runs this program.
+    pub program: &'a str,
+    /// From node 1 on.
+    pub addresses: &'a [String],
+    pub dir: &'a Path,
+    pub ephemeral: bool,
+}
+
+impl SecureBanner<'_> {
+    /// The text, with its last newline.
+    pub fn text(&self) -> String {
+        let SecureBanner { program, addresses, dir, ephemeral } = self;
+        let file = |name: &str| quoted(&dir.join(name).to_string_lossy());
+        let (all, first) = (addresses.join(","), addresses.first().map_or("", String::as_str));
+        let client = file("client.properties");
+        let options = format!(
+            "\\\n               --bootstrap-server {first} \\\n               --command-config {client}"
+        );
+        format!(
+            "
+  Klamm {version} is running with TLS, SCRAM and ACLs: Kafka on {all}
+
+  data       {dir} ({kept})
+  clients    {client}  (Klamm's and Kafka's tools, Java)
+             {librdkafka}  (librdkafka, kcat -F)
+             These log in as the super user admin. app.properties and app.librdkafka log in as app,
+             which has no rights until you allow it something.
+
+  write      {program} kafka-console-producer --topic truck_gps {options}
+  read       {program} kafka-console-consumer --topic truck_gps --from-beginning {options}
+  allow      {program} kafka-acls --add --allow-principal User:app --producer --consumer \\
+               --topic truck_gps --group '*' {options}
+  stop       Ctrl-C
+
+",
+            version = env!("CARGO_PKG_VERSION"),
+            dir = dir.display(),
+            kept = if *ephemeral { "deleted at the end" } else { "kept" },
+            librdkafka = file("client.librdkafka"),
+        )
+    }
+}
+
+/// A path as one word of a shell.
+fn quoted(path: &str) -> String {
+    match path.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter)) {
+        true => path.to_owned(),
+        false => format!("'{}'", path.replace('\'', "'\\''")),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -101,6 +154,18 @@ mod tests {
             text.contains("klamm kafka-console-consumer --bootstrap-server localhost:9092 --topic truck_gps")
         );
         assert!(text.contains("/home/me/.local/share/klamm (kept)"));
+    }
+
+    #[test]
+    fn the_secure_text_fits_on_one_screen_and_quotes_its_files() {
+        let addresses = ["localhost:9092".to_owned()];
+        let text = |dir| {
+            SecureBanner { program: "klamm", addresses: &addresses, dir: Path::new(dir), ephemeral: false }
+                .text()
+        };
+        let usual = text("/home/me/.local/share/klamm-secure");
+        assert!(usual.lines().count() <= 24 && usual.lines().all(|line| line.len() <= 110), "{usual}");
+        assert!(text("/my data's").contains(r"--command-config '/my data'\''s/client.properties'"));
     }
 
     #[test]

@@ -1,19 +1,26 @@
-//! `klamm dev`: one combined node on localhost that needs no file and no format step. [`cluster`] runs several.
+//! `klamm dev`: one combined node on localhost that needs no file and no format step. [`cluster`] runs several;
+//! [`secure`] adds TLS, SASL and ACLs; [`files`] writes their settings.
 
 mod cluster;
+mod files;
+mod secure;
 
 use std::ffi::OsString;
+use std::fs::DirBuilder;
 use std::io::{IsTerminal, Write};
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use klamm_server::listener::{BindFault, bind};
-use klamm_server::{Clock, OsRng, RealDisk, Rng, ServerFault, Settings, StartFault, logging};
+use klamm_server::{Clock, OsRng, RealDisk, Rng, ServerFault, Settings, StartFault, dev_properties, logging};
 use klamm_tools::Environment;
-use klamm_tools::commands::storage::fresh::{format_first_start, format_fresh};
+use klamm_tools::command_line::print_stream::print_error;
+use klamm_tools::commands::storage::fresh::format_for_development;
 
 use crate::arguments::DevArguments;
-use crate::banner::Banner;
+use crate::banner::{Banner, SecureBanner};
 use crate::fault::{CommandFault, StartedAs};
+use secure::Secure;
 
 /// File in the data directory with the port of the node that runs there.
 const PORT_FILE: &str = "klamm-dev.port";
@@ -30,6 +37,7 @@ pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
     let level = if on_terminal { logging::Level::WARN } else { logging::Level::INFO };
     logging::init(logging::Levels::all(level));
     let name = if arguments.nodes == 1 { "klamm" } else { "klamm-cluster" };
+    let name = format!("{name}{}", if arguments.secure { "-secure" } else { "" });
     if !arguments.ephemeral {
         let dir = match &arguments.dir {
             Some(dir) => dir.clone(),
@@ -37,7 +45,7 @@ pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
         };
         return run_in(arguments, &dir);
     }
-    let dir = temporary_dir()?;
+    let dir = temporary_dir(if arguments.secure { 0o700 } else { 0o777 })?;
     let done = run_in(arguments, &dir);
     let removed = std::fs::remove_dir_all(&dir);
     done?;
@@ -46,9 +54,10 @@ pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
 
 /// Runs one node or a cluster with its data in `dir`.
 fn run_in(arguments: &DevArguments, dir: &Path) -> Result<(), CommandFault> {
+    let secure = Secure::of(dir, arguments.secure)?;
     match arguments.nodes {
-        1 => serve(arguments, dir),
-        _ => cluster::run(arguments, dir),
+        1 => serve(arguments, dir, secure.as_ref()),
+        _ => cluster::run(arguments, dir, secure.as_ref()),
     }
 }
 
@@ -61,26 +70,26 @@ fn data_dir(variable: impl Fn(&str) -> Option<OsString>) -> Result<PathBuf, Comm
 }
 
 /// Creates a directory for temporary data.
-fn temporary_dir() -> Result<PathBuf, CommandFault> {
+fn temporary_dir(mode: u32) -> Result<PathBuf, CommandFault> {
     // An empty TMPDIR would mean the working directory.
     let parent = Some(std::env::temp_dir()).filter(|dir| !dir.as_os_str().is_empty());
     let dir = parent.unwrap_or_else(|| "/tmp".into()).join(format!("klamm-{:016x}", OsRng.next_u64()));
-    match std::fs::create_dir(&dir) {
+    match DirBuilder::new().mode(mode).create(&dir) {
         Ok(()) => Ok(dir),
         Err(source) => Err(CommandFault::File { file: dir, source }),
     }
 }
 
-fn serve(arguments: &DevArguments, dir: &Path) -> Result<(), CommandFault> {
+fn serve(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Result<(), CommandFault> {
     let mut tries = 0;
     loop {
         tries += 1;
-        let settings = settings(arguments, dir)?;
-        format(&settings, None)?;
+        let settings = settings(arguments, dir, secure)?;
+        format(&settings, None, secure)?;
         let faulted = settings.clone();
         let ready = |settings: &Settings| {
             write_port(dir, settings);
-            show(settings, arguments.ephemeral);
+            show(settings, arguments.ephemeral, secure);
         };
         match klamm_server::serve(settings, ready) {
             Ok(_) => return Ok(()),
@@ -124,21 +133,25 @@ fn port_of_running(fault: &ServerFault, dir: &Path) -> Option<u16> {
 }
 
 /// Formats a new data directory, for `cluster` or for a new cluster.
-pub fn format(settings: &Settings, cluster: Option<&str>) -> Result<(), CommandFault> {
+pub fn format(
+    settings: &Settings,
+    cluster: Option<&str>,
+    secure: Option<&Secure>,
+) -> Result<(), CommandFault> {
     let now_ms = Clock::start().now().wall_ms;
     let (out, err) = (&mut std::io::sink(), &mut std::io::sink());
     let mut rng = OsRng;
     let mut env = Environment::new(out, err, RealDisk::shared(), &mut rng, now_ms);
-    let formatted = match cluster {
-        Some(id) => format_first_start(settings, id, true, &mut env).map(drop),
-        None => format_fresh(settings, &mut env).map(drop),
-    };
+    let users = secure.map(Secure::users).unwrap_or_default();
+    let formatted = format_for_development(settings, cluster, &users, &mut env);
     formatted.map_err(|fault| CommandFault::Format { fault: Box::new(fault) })
 }
 
-fn settings(arguments: &DevArguments, dir: &Path) -> Result<Settings, CommandFault> {
+fn settings(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Result<Settings, CommandFault> {
     let controller_port = bind("localhost", 0).map_err(CommandFault::NoFreePort)?.port;
-    let mut settings = Settings::dev(dir, arguments.port, controller_port, &arguments.overrides)
+    let mut properties = dev_properties(dir, arguments.port, controller_port);
+    secure.inspect(|secure| secure.apply(&mut properties));
+    let mut settings = Settings::from_properties(&properties, &arguments.overrides)
         .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
     // The log names settings without effect only if the user gave them.
     let given = |name: &String| arguments.overrides.iter().any(|(given, _)| given == name);
@@ -146,20 +159,26 @@ fn settings(arguments: &DevArguments, dir: &Path) -> Result<Settings, CommandFau
     Ok(settings)
 }
 
-fn show(settings: &Settings, ephemeral: bool) {
+fn show(settings: &Settings, ephemeral: bool, secure: Option<&Secure>) {
+    let Some(endpoint) = settings.listeners.advertised.first() else { return };
+    let (host, port, dirs) = (&*endpoint.host, endpoint.port, &*settings.log.dirs);
+    let text = match secure {
+        Some(secure) => announce(secure, &[format!("{host}:{port}")], ephemeral),
+        None => Banner { program: &program(), host, port, dirs, ephemeral }.text(),
+    };
     // With JSON log lines, standard output has nothing else.
-    if let Some(endpoint) = settings.listeners.advertised.first().filter(|_| !logging::is_json()) {
-        let program = program();
-        let banner = Banner {
-            program: &program,
-            host: &endpoint.host,
-            port: endpoint.port,
-            dirs: &settings.log.dirs,
-            ephemeral,
-        };
+    if !logging::is_json() {
         // The node also runs when standard output is closed.
-        let _ = std::io::stdout().write_all(banner.text().as_bytes());
+        let _ = std::io::stdout().write_all(text.as_bytes());
     }
+}
+
+/// Writes the addresses into the files of the clients, and returns the text that names these files.
+fn announce(secure: &Secure, addresses: &[String], ephemeral: bool) -> String {
+    if let Err(fault) = secure.write_client_files(Some(&addresses.join(","))) {
+        print_error(format_args!("klamm: {fault}\n"));
+    }
+    SecureBanner { program: &program(), addresses, dir: secure.dir(), ephemeral }.text()
 }
 
 /// The command that runs this program: a path if it is not on the search path.

@@ -77,6 +77,11 @@ pub enum CommandFault {
         dir: PathBuf,
         port: u16,
     },
+    /// `klamm dev` with `--secure` on a directory that was created without, or the reverse.
+    DevSecurity {
+        dir: PathBuf,
+        is_secure: bool,
+    },
     NoDataDirectory,
     NoFreePort(BindFault),
     /// A signal handler or a process could not be created.
@@ -122,6 +127,14 @@ impl fmt::Display for CommandFault {
                 dir.display(),
                 other_port(*port)
             ),
+            CommandFault::DevSecurity { dir, is_secure } => {
+                let (how, remedy) = if *is_secure { ("with", "add") } else { ("without", "remove") };
+                let dir = dir.display();
+                write!(
+                    f,
+                    "{dir} was created {how} --secure; {remedy} that option, or choose another directory with --dir DIR"
+                )
+            }
             CommandFault::DevSetting { fault } => write!(f, "{fault}; check --override"),
             CommandFault::NoDataDirectory => {
                 write!(

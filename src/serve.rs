@@ -110,6 +110,7 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
         overrides: &arguments.overrides,
         variables: &variables,
         formats: arguments.format || has_cluster_id || origin.file.is_none(),
+        check_security: &klamm_server::check_security,
     };
     let now_ms = Clock::start().now().wall_ms;
     let mut out = Vec::new();

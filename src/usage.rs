@@ -22,6 +22,8 @@ dev
   --port PORT                      port for clients (default: 9092); 0 chooses a free port
   --nodes N                        number of nodes, on consecutive ports (default: 1); several nodes have
                                    their data in ~/.local/share/klamm-cluster
+  --secure                         use TLS, SCRAM and ACLs: create an authority, passwords and files for
+                                   clients in the data directory, whose default name then ends in -secure
   --ephemeral                      delete the data when the node stops
   --override NAME=VALUE            setting as in server.properties; may be repeated
 ";

@@ -9,3 +9,14 @@ pub mod datetime;
 pub mod head;
 #[path = "../../crates/tools/src/commands/consumer_groups/regex.rs"]
 pub mod regex;
+
+/// The parts that need no cryptography.
+#[path = "../../crates/transport/src/x509"]
+pub mod x509 {
+    pub mod certificate;
+    pub mod der;
+    pub mod fault;
+    pub mod host;
+    pub mod name;
+    pub mod time;
+}

@@ -183,6 +183,7 @@ def overrides(name):
 def ask_klamm(name):
     """Starts Klamm and compares its answers; returns how many are wrong, and how many there are."""
     from nodes import Dev
+    from wait import wait_for
     kafka = json.loads(gzip.decompress((DATA / f"{name}-4.4.0.json.gz").read_bytes()))
     broker = Dev(overrides(name))
     folder = getattr(FAMILIES[name], "FOLDER", None)
@@ -191,7 +192,9 @@ def ask_klamm(name):
             packed.extractall(broker.data, filter="data")
     with broker:
         def controller_port():
-            return int(re.findall(r"CONTROLLER://[^:]*:(\d+)", broker.log())[-1])
+            # The port for clients opens before the log has this line.
+            ports = wait_for("the controller's port", lambda: re.findall(r"CONTROLLER://[^:]*:(\d+)", broker.log()))
+            return int(ports[-1])
 
         def end(how):
             getattr(broker, how)()

@@ -16,13 +16,15 @@ import tools
 from prepare import Local, Preparer
 from running import Way
 from scenario import File
-from servers import Server
+from servers import SecuredServer, Server
 
 WAYS = ("ours-klamm", "jvm-klamm", "ours-jvm", "jvm-jvm")
 # Tools that run without a broker. They are compared only where tool and broker have the same origin.
 ALONE = ("kafka-storage", "kafka-metadata-shell", "kafka-server-start", "kafka-server-stop")
 # Sessions that need new brokers, and how many.
 FRESH = {"course": 1, "three-brokers": 3}
+# Files whose broker has TLS, SASL and the authorizer.
+SECURED = ("kafka-acls", "kafka-delegation-tokens", "security")
 # Tools that run in their own process namespace, since kafka-server-stop stops every server that it finds.
 APART = ("kafka-server-start", "kafka-server-stop")
 
@@ -61,11 +63,13 @@ def run_way(name, files, arguments):
         if alone and owner == {"klamm": "ours", "jvm": "jvm"}[broker]:
             run_files(Way(kit, None, Local(kit), broker, home), name, alone, arguments, counts)
         sessions = [[file] for file in files if file.tool in FRESH]
-        sessions.append([file for file in files if file.tool not in ALONE and file.tool not in FRESH])
+        sessions.append([file for file in files if file.tool in SECURED])
+        sessions.append([file for file in files if file.tool not in (*ALONE, *FRESH, *SECURED)])
         for number, some in enumerate(filter(None, sessions)):
-            with Server(broker, home / f"server-{number}", FRESH.get(some[0].tool, 1)) as server:
+            place, tool = home / f"server-{number}", some[0].tool
+            with SecuredServer(broker, place) if tool in SECURED else Server(broker, place, FRESH.get(tool, 1)) as server:
                 preparer = Preparer(server.bootstrap)
-                if some[0].tool not in FRESH:
+                if tool not in FRESH:
                     preparer.warm()
                 run_files(Way(kit, server, preparer, broker, home), name, some, arguments, counts)
     finally:

@@ -4,6 +4,7 @@ A token is as wide as what it stands for, and equal things have the same token, 
 scenario. Ports and folders are masked by their value: another port stays visible. A time is masked only when it lies
 within the scenario.
 """
+import calendar
 import re
 import time
 
@@ -17,6 +18,9 @@ MEMBER = re.compile(r"(?<= )[A-Za-z0-9_+/-]{21}[AQgw](?= +/127)")
 PRODUCER = re.compile(r"(?<=\t)\d+ *(?=\t(?:Empty|Ongoing|Prepare\w+|Complete\w+) *\t)")
 STAMP = re.compile(r"((?:CreateTime|LogAppendTime):)(\d{13})\b")
 LOG_DATE = re.compile(r"^\[20\d\d-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\]", re.MULTILINE)
+# HMAC and dates of a delegation token.
+HMAC = re.compile(r"(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{86}==")
+MINUTE = re.compile(r"\b20\d\d-\d\d-\d\dT\d\d:\d\d(?![:\d])")
 # The group that a console consumer makes up.
 MADE_UP_GROUP = re.compile(r"\bconsole-consumer-\d{1,5}\b")
 
@@ -41,6 +45,7 @@ class Masks:
     def apply(self, text):
         for value, name in self.known:
             text = re.sub(rf"(?<![\d.]){value}(?!\d)", name, text) if value.isdigit() else text.replace(value, name)
+        text = MINUTE.sub(self.minute, HMAC.sub(lambda m: self.of("hmac", m.group()), text))
         text = UUID.sub(lambda m: self.of("uuid", m.group()), text)
         text = ID.sub(lambda m: m.group(1) + self.of("id", m.group(2)), text)
         text = MEMBER.sub(lambda m: self.of("id", m.group()), text)
@@ -61,6 +66,12 @@ class Masks:
             else:
                 blocks.append(line)
         return "".join(sorted(blocks, key=lambda block: STAMP.sub(r"\1", ID.sub(r"\1", UUID.sub("", block)))))
+
+    def minute(self, found: re.Match[str]) -> str:
+        """A time in UTC that is a whole number of hours after one within the scenario."""
+        hours, rest = divmod(calendar.timegm(time.strptime(found.group(), "%Y-%m-%dT%H:%M")) - self.start + 61, 3600)
+        is_known = hours >= 0 and rest <= time.time() - self.start + 62
+        return f"<now+{hours:.0f}h".ljust(15, "-") + ">" if is_known else found.group()
 
     def stamp(self, found):
         at = int(found.group(2)) / 1000

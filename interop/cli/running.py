@@ -20,6 +20,9 @@ from wait import wait_for
 TIMEOUT = 45
 # Lines of standard error that are not compared: logs of the Java client and stack traces.
 NOISE = re.compile(r"^\[<date>\] (WARN|INFO) (?!.*\(org\.apache\.kafka\.tools)|^\tat |^\t\.\.\. \d+ more|^\t?(Caused by|Suppressed): |^\s*$|^SLF4J")
+# What the Java client logs about a failed authentication, with the exception below it.
+FAILED_LOGIN = re.compile(r"^\[<date>\] (WARN|ERROR) .*authentication.*\(org\.apache\.kafka\.clients\.(NetworkClient|admin\..*)\)\n"
+                          r"((?<=Manager\)\n).*\n)?", re.MULTILINE)
 FREE_PORTS = 4
 # The error follows in the line after these.
 ANNOUNCEMENTS = ("[<date>] ERROR", "Error while executing config command with args")
@@ -46,6 +49,8 @@ class Context:
                 port, logs, suffix = str(broker.port), str(server.data(node)), "" if node == 1 else str(node)
                 self.values |= {f"port{suffix}": port, f"logs{suffix}": logs}
                 known |= {port: f"#prt{suffix}" if suffix else "#port", logs: f"{{logs{suffix}}}"}
+            self.values |= server.values
+            known |= server.masks
         self.masks = Masks(known)
 
     def fill(self, text):
@@ -59,6 +64,10 @@ class Ran:
 
     def __init__(self, step, context, stdout, stderr, code, took):
         self.step, self.code, self.took = step, code, took
+        if step.option("keep"):
+            name, pattern = step.option("keep").split(" ", 1)
+            context.values |= {f"{name}{at}": value for found in re.finditer(pattern, stdout)
+                               for at, value in enumerate(found.groups(), 1)}
         if "sort" in step.options:
             stdout = Masks.sorted(stdout, lambda line: True)
         if "blocks" in step.options:
@@ -68,7 +77,8 @@ class Ran:
             pattern = re.compile(step.option("grep"))
             self.stdout = "".join("\t".join(found.groups() or [found.group()]) + "\n"
                                   for found in map(pattern.search, self.stdout.splitlines()) if found)
-        lines = [line for line in context.masks.apply(stderr).splitlines() if not NOISE.search(line)]
+        lines = [line for line in FAILED_LOGIN.sub("", context.masks.apply(stderr)).splitlines()
+                 if not NOISE.search(line)]
         wanted = step.option("stderr") or ("first" if code else "none")
         self.stderr = lines if wanted == "all" else first(lines) if wanted == "first" else []
 
@@ -216,6 +226,8 @@ class Way:
             for reader in background.values():
                 reader.end(signal.SIGKILL)
             self.preparer.clean()
+            if self.server:
+                self.server.clean()
             shutil.rmtree(folder, ignore_errors=True)
 
     def step(self, step, context, background):

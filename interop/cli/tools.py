@@ -7,6 +7,8 @@ import jvm
 
 TOOLS = "org.apache.kafka.tools"
 CLASSES = {
+    "kafka-acls": f"{TOOLS}.AclCommand",
+    "kafka-delegation-tokens": f"{TOOLS}.DelegationTokenCommand",
     "kafka-topics": f"{TOOLS}.TopicCommand",
     "kafka-console-producer": f"{TOOLS}.ConsoleProducer",
     "kafka-console-consumer": f"{TOOLS}.consumer.ConsoleConsumer",

@@ -41,7 +41,7 @@ PROGRAMS = {"klamm": dataclasses.replace(KLAMM, patience=START),
 class Cluster(nodes.Cluster):
     """`names` are the programs of the nodes, from node 1 on. Brokers may be controllers too."""
 
-    BROKER_LISTENERS = ("PLAINTEXT", "BETWEEN")
+    MORE_LISTENERS = ("BETWEEN",)
 
     def __init__(self, home: pathlib.Path, controllers: tuple[int, ...], names: list[str], factor: int,
                  recorder: Recorder) -> None:

@@ -2,12 +2,14 @@
 import contextlib
 import threading
 import time
+from collections.abc import Mapping
 from typing import Self
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic
 
 from controllers import Quorum
+from secured import OPEN
 from wait import PATIENCE, wait_for
 
 # Between two topics or records, in seconds.
@@ -64,8 +66,8 @@ class Records:
 
     TOPIC = "records"
 
-    def __init__(self, bootstrap: str, partitions: int = 1) -> None:
-        self.bootstrap = bootstrap
+    def __init__(self, bootstrap: str, partitions: int = 1, security: Mapping[str, str] = OPEN) -> None:
+        self.bootstrap, self.security = bootstrap, security
         self.acknowledged: list[set[int]] = [set() for _ in range(partitions)]
         self.last = [0.0] * partitions
         # Maximum time between two acknowledgements of a partition.
@@ -77,7 +79,8 @@ class Records:
         self.thread = threading.Thread(target=self.run)
 
     def run(self) -> None:
-        producer = Producer({"bootstrap.servers": self.bootstrap, "enable.idempotence": True, "linger.ms": 0, "log_level": 0})
+        producer = Producer({"bootstrap.servers": self.bootstrap, "enable.idempotence": True, "linger.ms": 0, "log_level": 0,
+                             **self.security})
         while not self.is_over.is_set():
             self.sent += 1
 
@@ -122,7 +125,7 @@ class Records:
         """No record was refused, and every acknowledged one is there once, in order."""
         assert not self.errors, f"{len(self.errors)} records were refused: {self.errors[0]}"
         consumer = Consumer({"bootstrap.servers": self.bootstrap, "group.id": "check", "enable.auto.commit": False,
-                             "enable.partition.eof": True})
+                             "enable.partition.eof": True, **self.security})
         for partition, acknowledged in enumerate(self.acknowledged):
             consumer.assign([TopicPartition(self.TOPIC, partition, 0)])
             found: list[int] = []

@@ -2,9 +2,39 @@
 import hashlib
 
 from connection import Connection
+from wait import wait_for
 
 TOPIC, BROKER, GROUP, CLIENT_METRICS = 2, 4, 32, 16
 SET = 0
+# Codes in ACLs.
+OPERATIONS = {name: code for code, name in enumerate(
+    ("All", "Read", "Write", "Create", "Delete", "Alter", "Describe", "ClusterAction", "DescribeConfigs", "AlterConfigs"), 2)}
+RESOURCES = {"Topic": 2, "Group": 3, "Cluster": 4, "TransactionalId": 5}
+ANY, LITERAL, PREFIXED, ALLOW = 1, 3, 4, 3
+
+
+def acls(connection: Connection) -> set[tuple]:
+    """All that this broker has applied, with the fields in the order of CreateAcls."""
+    answer = connection.ask("DescribeAcls", resource_type_filter=ANY, resource_name_filter=None, pattern_type_filter=ANY,
+                            principal_filter=None, host_filter=None, operation=ANY, permission_type=ANY)
+    assert answer.error_code == 0, answer
+    return {(resource.resource_type, resource.resource_name, resource.pattern_type, acl.principal, acl.host, acl.operation,
+             acl.permission_type) for resource in answer.resources for acl in resource.acls}
+
+
+def allow(connection: Connection, user: str, *rights: str) -> None:
+    """Creates ACLs and waits until all brokers have them. A right is written as `Read,Write Topic orders`; a name that ends
+    with * is a prefix."""
+    wanted = set()
+    for operations, kind, name in map(str.split, rights):
+        pattern = (name[:-1], PREFIXED) if name.endswith("*") and name != "*" else (name, LITERAL)
+        wanted |= {(RESOURCES[kind], *pattern, f"User:{user}", "*", OPERATIONS[operation], ALLOW)
+                   for operation in operations.split(",")}
+    fields = ("resource_type", "resource_name", "resource_pattern_type", "principal", "host", "operation", "permission_type")
+    answer = connection.ask("CreateAcls", creations=[dict(zip(fields, acl)) for acl in wanted])
+    assert all(result.error_code == 0 for result in answer.results), answer
+    brokers = [connection.to(broker.node_id) for broker in connection.ask("Metadata", topics=[]).brokers]
+    wait_for(f"all brokers have the ACLs of {user}", lambda: all(wanted <= acls(broker) for broker in brokers))
 
 
 def alter(connection: Connection, kind: int, name: str, settings: dict[str, str]) -> None:

@@ -3,10 +3,13 @@ import itertools
 import socket
 import struct
 
-from kafka.protocol import admin, consumer, metadata, producer
+from kafka.protocol import admin, consumer, metadata, producer, sasl
 from kafka.protocol.api_header import ResponseClassRegistry
 
-MESSAGES = (admin, consumer, metadata, producer)
+from sasl import authenticate
+from secured import Login
+
+MESSAGES = (admin, consumer, metadata, producer, sasl)
 
 
 def message(name):
@@ -21,18 +24,45 @@ class Refused(Exception):
     """The broker does not serve this API."""
 
 
+class NotAuthenticated(Exception):
+    """The error code of SaslHandshake or SaslAuthenticate, and the broker's mechanisms or its message."""
+
+
 class Connection:
     """`ask("Fetch", max_bytes=1, ...)` returns the response, by default in the newest version that both support."""
 
-    def __init__(self, bootstrap, timeout=60):
+    def __init__(self, bootstrap, timeout=60, login=None):
+        self.login = login or Login()
+        # Of the SASL session; 0 if it does not end.
+        self.lifetime_ms = 0
         host, port = bootstrap.rsplit(":", 1)
         self.socket = socket.create_connection((host, int(port)), timeout=timeout)
+        if self.login.ca:
+            self.socket = self.login.context().wrap_socket(self.socket, server_hostname=host)
         self.stream = self.socket.makefile("rb")
         self.ids = itertools.count(1)
         self.port, self.others = int(port), {}
         answer = self.send(message("ApiVersions")(version=3, client_software_name="interop",
                                                   client_software_version="1"))
         self.served = {api.api_key: (api.min_version, api.max_version) for api in answer.api_keys}
+        if self.login.mechanism:
+            self.authenticate(self.login)
+
+    def authenticate(self, login):
+        self.handshake(login.mechanism)
+        authenticate(login, self.exchange)
+
+    def handshake(self, mechanism, version=1):
+        answer = self.ask("SaslHandshake", version, mechanism=mechanism)
+        if answer.error_code:
+            raise NotAuthenticated(answer.error_code, sorted(answer.mechanisms))
+
+    def exchange(self, sent):
+        answer = self.ask("SaslAuthenticate", auth_bytes=sent)
+        if answer.error_code:
+            raise NotAuthenticated(answer.error_code, answer.error_message)
+        self.lifetime_ms = answer.session_lifetime_ms
+        return bytes(answer.auth_bytes)
 
     def serves(self, name):
         return message(name).API_KEY in self.served
@@ -68,7 +98,7 @@ class Connection:
         if port == self.port:
             return self
         if port not in self.others:
-            self.others[port] = Connection(f"127.0.0.1:{port}")
+            self.others[port] = Connection(f"127.0.0.1:{port}", login=self.login)
         return self.others[port]
 
     def leader(self, topic, partition):

@@ -15,6 +15,7 @@ from types import MappingProxyType
 from typing import Any, Self
 
 from jvm import FRUGAL, INTEROP, tool
+from secured import ADMIN, Login, Security
 from wait import wait_for
 
 CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw"
@@ -23,7 +24,7 @@ DEFAULTS = ("offsets.topic.replication.factor=1", "transaction.state.log.replica
             "transaction.state.log.min.isr=1", "group.initial.rebalance.delay.ms=0")
 # For share groups on one broker.
 SHARE_GROUPS = ("share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1")
-# Klamm's nodes do not start with these.
+# For clusters without authentication.
 AUTHORIZER = ("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
               "super.users=User:ANONYMOUS")
 # Settings of `single_node`.
@@ -95,6 +96,8 @@ class Node:
     def __init__(self, home: pathlib.Path, name: object, port: int, program: Program = KLAMM) -> None:
         self.properties, self.port, self.program = home / f"{name}.properties", port, program
         self.process: Any = None
+        # Further variables of the process. Kafka gets the words of KAFKA_OPTS as options, as from its start script.
+        self.variables: dict[str, str] = {}
 
     @property
     def bootstrap(self) -> str:
@@ -118,9 +121,9 @@ class Node:
     def line(self) -> list[str]:
         if not self.program.jars:
             return [os.environ["KLAMM_BIN"], "serve", str(self.properties)]
-        return ["java", *self.program.options, f"-Dlog4j2.configurationFile={INTEROP}/broker/log4j2.xml",
-                f"-Dbroker.log={self.log_file}", "-cp", f"{os.environ[self.program.jars]}/*", "kafka.Kafka",
-                str(self.properties)]
+        return ["java", *self.program.options, *self.variables.get("KAFKA_OPTS", "").split(),
+                f"-Dlog4j2.configurationFile={INTEROP}/broker/log4j2.xml", f"-Dbroker.log={self.log_file}",
+                "-cp", f"{os.environ[self.program.jars]}/*", "kafka.Kafka", str(self.properties)]
 
     def launch(self) -> None:
         """Starts the process and does not wait for it."""
@@ -129,7 +132,8 @@ class Node:
             output.unlink(missing_ok=True)
             output = output.with_suffix(".out")
         with open(output, "a") as log:
-            self.process = subprocess.Popen(self.line(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=variables())
+            self.process = subprocess.Popen(self.line(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                            env=variables() | self.variables)
 
     def start(self) -> Self:
         self.launch()
@@ -208,20 +212,23 @@ class Cluster:
     """Nodes by their ids. A node may be a broker and a controller.
 
     Those in `programs` run another program than Klamm. `settings` are lines of the properties of all nodes, `own` those of
-    some. With `first`, the voters are dynamic, and only that node is one at the beginning."""
+    some. With `first`, the voters are dynamic, and only that node is one at the beginning. With `security`, all
+    listeners use SASL_SSL, and the one for clients has that name."""
 
-    # The first one is that of clients.
-    BROKER_LISTENERS: tuple[str, ...] = ("PLAINTEXT",)
+    # Listeners of brokers besides that for clients.
+    MORE_LISTENERS: tuple[str, ...] = ()
 
     def __init__(self, home: pathlib.Path, brokers: Iterable[int], controllers: Collection[int],
                  programs: Mapping[int, Program] | None = None, settings: Iterable[str] = (),
-                 own: Mapping[int, Iterable[str]] | None = None, first: int | None = None) -> None:
-        self.home, self.controllers, self.first = home, controllers, first
-        names = {node: [*self.BROKER_LISTENERS] for node in brokers}
+                 own: Mapping[int, Iterable[str]] | None = None, first: int | None = None,
+                 security: Security | None = None) -> None:
+        self.home, self.controllers, self.first, self.security = home, controllers, first, security
+        self.listener = "SASL_SSL" if security else "PLAINTEXT"
+        names = {node: [self.listener, *self.MORE_LISTENERS] for node in brokers}
         for node in controllers:
             names.setdefault(node, []).append("CONTROLLER")
         self.ports = {node: {name: free_port() for name in names[node]} for node in sorted(names)}
-        reached = {node: {name: port if name == "PLAINTEXT" else self.forwarded(node, port) for name, port in ports.items()}
+        reached = {node: {name: port if name == self.listener else self.forwarded(node, port) for name, port in ports.items()}
                    for node, ports in self.ports.items()}
         voters = {node: f"127.0.0.1:{reached[node]['CONTROLLER']}" for node in controllers}
         self.nodes: dict[int, Node] = {}
@@ -229,7 +236,7 @@ class Cluster:
             made = Node(home, node, next(iter(ports.values())), (programs or {}).get(node, KLAMM))
             made.properties.write_text(server_properties(
                 node, {name: f"127.0.0.1:{port}" for name, port in ports.items()}, voters, [self.data(node)],
-                [*settings, *(own or {}).get(node, ())],
+                [*settings, *(security.settings(node, names[node]) if security else ()), *(own or {}).get(node, ())],
                 {name: f"127.0.0.1:{port}" for name, port in reached[node].items() if port != ports[name]}, first is not None))
             self.nodes[node] = made
 
@@ -241,9 +248,10 @@ class Cluster:
         return self.home / f"data-{node}"
 
     def format(self, *arguments: str) -> Self:
+        users = self.security.format_arguments() if self.security else []
         for node, made in self.nodes.items():
             voters = [] if self.first is None else ["--standalone" if node == self.first else "--no-initial-controllers"]
-            made.format(*voters, *arguments)
+            made.format(*voters, *users, *arguments)
         return self
 
     def start(self, *nodes: int) -> Self:
@@ -255,11 +263,18 @@ class Cluster:
 
     @property
     def brokers(self) -> dict[int, Node]:
-        return {node: self.nodes[node] for node, ports in self.ports.items() if "PLAINTEXT" in ports}
+        return {node: self.nodes[node] for node, ports in self.ports.items() if self.listener in ports}
 
     @property
     def bootstrap(self) -> str:
         return ",".join(broker.bootstrap for broker in self.brokers.values())
+
+    def login(self, user: str = ADMIN) -> Login:
+        return self.security.login(user) if self.security else Login()
+
+    def command_config(self) -> list[str]:
+        """The options with which a tool acts as a super user."""
+        return ["--command-config", str(self.login().write(self.home / "admin.properties"))] if self.security else []
 
     def stop(self) -> None:
         """Stops the controllers last, because the controlled shutdown of the brokers needs them."""

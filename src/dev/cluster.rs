@@ -14,7 +14,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
-use std::io::{self, Write};
+use std::io::Write;
 use std::net::TcpStream;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -33,6 +33,8 @@ use klamm_tools::commands::storage::directories::cluster_id;
 use crate::arguments::DevArguments;
 use crate::banner::ClusterBanner;
 use crate::dev;
+use crate::dev::files::{at, properties_text, write_private};
+use crate::dev::secure::Secure;
 use crate::fault::{CommandFault, StartedAs};
 use crate::names::SERVER_START;
 
@@ -61,12 +63,12 @@ struct Node {
 }
 
 /// Runs the cluster until a signal stops it.
-pub fn run(arguments: &DevArguments, dir: &Path) -> Result<(), CommandFault> {
+pub fn run(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Result<(), CommandFault> {
     let signals = forward_signals().map_err(CommandFault::System)?;
     let _lock = lock(arguments, dir)?;
     let mut nodes = Vec::new();
-    let done =
-        start(arguments, dir, &mut nodes).and_then(|()| supervise(arguments, dir, &mut nodes, &signals));
+    let done = start(arguments, dir, secure, &mut nodes)
+        .and_then(|()| supervise(arguments, dir, secure, &mut nodes, &signals));
     let stopped = stop(&mut nodes, &signals);
     done.and(stopped)
 }
@@ -96,10 +98,6 @@ fn port_of_first(dir: &Path) -> Option<u16> {
     port.parse().ok()
 }
 
-fn at(file: &Path) -> impl FnOnce(io::Error) -> CommandFault {
-    move |source| CommandFault::File { file: file.to_owned(), source }
-}
-
 /// The fault with the advice that `klamm dev` gives.
 fn refused(arguments: &DevArguments, dir: &Path, fault: ServerFault) -> CommandFault {
     match Settings::dev(dir, arguments.port, 0, &arguments.overrides) {
@@ -113,15 +111,20 @@ fn refused(arguments: &DevArguments, dir: &Path, fault: ServerFault) -> CommandF
 }
 
 /// Formats the directories that are new, and starts all nodes.
-fn start(arguments: &DevArguments, dir: &Path, nodes: &mut Vec<Node>) -> Result<(), CommandFault> {
+fn start(
+    arguments: &DevArguments,
+    dir: &Path,
+    secure: Option<&Secure>,
+    nodes: &mut Vec<Node>,
+) -> Result<(), CommandFault> {
     let controllers = controllers(arguments.nodes, fs::read(properties_file(dir, 1)).ok().as_deref());
     let (controllers, ports) = free_ports(arguments, dir, controllers)?;
     let mut cluster = None;
     for (id, port) in (1..).zip(ports) {
-        let properties = properties(arguments, dir, (id, port), &controllers);
+        let properties = properties(arguments, dir, (id, port), &controllers, secure);
         let settings = Settings::from_properties(&properties, &[])
             .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
-        dev::format(&settings, cluster.as_deref())?;
+        dev::format(&settings, cluster.as_deref(), secure)?;
         cluster = cluster.or_else(|| cluster_id(RealDisk::shared().as_ref(), &settings));
         nodes.push(start_node(dir, (id, port), &properties)?);
     }
@@ -170,6 +173,7 @@ fn properties(
     dir: &Path,
     (id, port): (u16, u16),
     controllers: &Controllers,
+    secure: Option<&Secure>,
 ) -> Properties {
     let controller_port = controllers.get(&id).copied();
     let mut properties = dev_properties(&dir.join(id.to_string()), port, controller_port.unwrap_or_default());
@@ -192,13 +196,14 @@ fn properties(
         set("process.roles", "broker".to_owned());
         set("listeners", format!("PLAINTEXT://localhost:{port}"));
     }
+    secure.inspect(|secure| secure.apply(&mut properties));
     properties.extend(arguments.overrides.iter().cloned());
     properties
 }
 
 fn start_node(dir: &Path, (id, port): (u16, u16), properties: &Properties) -> Result<Node, CommandFault> {
     let file = properties_file(dir, id);
-    fs::write(&file, text(properties)).map_err(at(&file))?;
+    write_private(&file, &properties_text(properties))?;
     let log = dir.join(format!("{id}.log"));
     let output = File::create(&log).map_err(at(&log))?;
     let errors = output.try_clone().map_err(at(&log))?;
@@ -211,16 +216,11 @@ fn start_node(dir: &Path, (id, port): (u16, u16), properties: &Properties) -> Re
     Ok(Node { id, port, is_controller, process, log, has_ended: false })
 }
 
-/// The properties as a file that Java reads too.
-fn text(properties: &Properties) -> String {
-    let escape = |value: &str| value.replace('\\', "\\\\").replace('\n', "\\n").replace('\r', "\\r");
-    properties.iter().map(|(name, value)| format!("{name}={}\n", escape(value))).collect()
-}
-
 /// Shows the addresses when all nodes accept connections, then waits for a signal or the end of all nodes.
 fn supervise(
     arguments: &DevArguments,
     dir: &Path,
+    secure: Option<&Secure>,
     nodes: &mut [Node],
     signals: &Receiver<()>,
 ) -> Result<(), CommandFault> {
@@ -236,11 +236,9 @@ fn supervise(
             return Ok(());
         }
     }
-    let shown: Vec<_> = nodes.iter().map(|node| (node.port, node.is_controller)).collect();
-    let banner =
-        ClusterBanner { program: &dev::program(), nodes: &shown, dir, ephemeral: arguments.ephemeral };
+    let text = banner(arguments.ephemeral, dir, secure, nodes);
     // The nodes also run when standard output is closed.
-    let _ = std::io::stdout().write_all(banner.text().as_bytes());
+    let _ = std::io::stdout().write_all(text.as_bytes());
     while signals.recv_timeout(CHECK_INTERVAL).is_err() {
         for node in nodes.iter_mut().filter(|node| !node.has_ended) {
             if let Err(fault) = node.check() {
@@ -252,6 +250,15 @@ fn supervise(
         }
     }
     Ok(())
+}
+
+fn banner(ephemeral: bool, dir: &Path, secure: Option<&Secure>, nodes: &[Node]) -> String {
+    if let Some(secure) = secure {
+        let addresses: Vec<_> = nodes.iter().map(|node| format!("localhost:{}", node.port)).collect();
+        return dev::announce(secure, &addresses, ephemeral);
+    }
+    let shown: Vec<_> = nodes.iter().map(|node| (node.port, node.is_controller)).collect();
+    ClusterBanner { program: &dev::program(), nodes: &shown, dir, ephemeral }.text()
 }
 
 /// Stops all nodes. Another signal kills those that are still stopping.
@@ -307,7 +314,7 @@ mod tests {
     fn one_replica_of_a_topic_may_be_missing() {
         for (nodes, replicas, in_sync) in [(2, "2", "1"), (3, "3", "2"), (9, "3", "2")] {
             let arguments = DevArguments { nodes, ..DevArguments::default() };
-            let properties = properties(&arguments, Path::new("/data"), (1, 9092), &[(1, 9991)].into());
+            let properties = properties(&arguments, Path::new("/data"), (1, 9092), &[(1, 9991)].into(), None);
             for topics in
                 ["default", "offsets.topic", "transaction.state.log", "share.coordinator.state.topic"]
             {
@@ -332,8 +339,9 @@ mod tests {
         };
         let ports: Controllers = [(1, 9991), (2, 9992), (3, 9993)].into();
         let of_node = |id, port| {
-            let properties = properties(&arguments, Path::new("/data"), (id, port), &ports);
-            let read = klamm_server::parse_properties(text(&properties).as_bytes()).expect("valid escapes");
+            let properties = properties(&arguments, Path::new("/data"), (id, port), &ports, None);
+            let read = klamm_server::parse_properties(properties_text(&properties).as_bytes())
+                .expect("valid escapes");
             assert_eq!(read, properties);
             Settings::from_properties(&properties, &[]).expect("valid settings")
         };

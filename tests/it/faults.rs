@@ -96,20 +96,16 @@ fn refused(more: &str) -> String {
 #[test]
 fn one_start_names_all_refused_settings() {
     let settings = [
-        "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:SASL_SSL",
-        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:SSL",
+        "authorizer.class.name=com.example.Authorizer",
         "config.providers=file",
         "num.partitions=many",
     ];
     let error = refused(&settings.join("\n"));
     assert!(error.contains(": 4 settings are refused:\n"), "{error}");
-    for word in [
-        "SASL_SSL",
-        "anyone who can connect to this port",
-        "authorizer.class.name",
-        "config.providers",
-        "many",
-    ] {
+    for word in
+        ["TLS needs a key", "set ssl.keystore.location", "authorizer.class.name", "config.providers", "many"]
+    {
         assert!(error.contains(word), "no {word} in {error}");
     }
 }

@@ -107,11 +107,11 @@ fn what_is_not_served_is_refused_in_one_line() {
     let cases: [Case<'_>; 4] = [
         (
             &[("listeners", secured), ("listener.security.protocol.map", &map("SSL"))],
-            &["listener SAFE", "SSL is not supported", "PLAINTEXT"],
+            &["listener SAFE", "TLS needs a key", "ssl.keystore.location"],
         ),
         (
             &[("listeners", secured), ("listener.security.protocol.map", &map("SASL_PLAINTEXT"))],
-            &["listener SAFE", "SASL_PLAINTEXT is not supported", "PLAINTEXT"],
+            &["SAFE", "GSSAPI"],
         ),
         (&[("listeners", "PLAINTEXT://127.0.0.1:0")], &["controller.listener.names", "'listeners'"]),
         (

@@ -15,5 +15,7 @@ mod process;
 mod readers;
 mod readme;
 mod scripts;
+mod secure;
 mod stopping;
+mod tls;
 mod variables;

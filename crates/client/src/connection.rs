@@ -1,46 +1,47 @@
 //! A connection to a node. Requests are sent in the order of the calls; responses arrive in the same order.
 //!
 //! One task per connection reads and writes, so that a cancelled call leaves neither a partly written request nor an
-//! unread response. When the connection ends, every pending call gets [`ClientFault::Disconnected`].
+//! unread response. When the connection ends, every pending call gets [`ClientFault::Disconnected`], or the fault of a
+//! failed re-authentication.
 //!
 //! - [`exchange`]: state shared by the task and the callers: pending requests and the throttle time (KIP-219)
+//! - `dial`: TCP and TLS; `session`: SASL; `driver`: the task; `frame`: headers
 
+mod dial;
+mod driver;
 mod exchange;
+mod frame;
+mod session;
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
-use bytes::{Buf, BufMut, Bytes, BytesMut};
+use bytes::Bytes;
 use klamm_base::ErrorCode;
-use klamm_base::codec::{EncodeError, Message, Reader, Versions, Writer};
-use klamm_transport::{BufferSizes, ReadHalf, Stream, WriteHalf};
-use klamm_wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse, RequestHeader, ResponseHeader};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use klamm_base::codec::{EncodeError, Message, Versions, Writer};
+use klamm_transport::BufferSizes;
+use klamm_wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
 use crate::clock::{bound, bounded};
-use crate::concurrent::first_ok;
 use crate::fault::Unsupported;
+use crate::security::Sasl;
 use crate::versions::ApiRanges;
-use crate::{Address, ClientFault, Request};
+use crate::{Address, ClientFault, Request, Security};
+use driver::{Driver, Outgoing};
 use exchange::Exchange;
-
-/// Maximum size of a response. The request limits the size of its records; the rest is small.
-const RESPONSE_BYTES_MAX: usize = 1 << 30;
-/// Minimum free space of the buffer before each read from the socket.
-const READ_BYTES: usize = 64 << 10;
-/// Delay after which the next IP address of a host is tried in parallel (RFC 8305).
-const NEXT_IP_DELAY: Duration = Duration::from_millis(250);
+use frame::Encode;
+use session::Session;
 
 /// Options of a connection.
 #[derive(Clone, Debug)]
 pub struct ConnectionOptions {
     pub client_id: String,
-    /// Maximum time for the TCP connection and the exchange of versions (Kafka: `socket.connection.setup.timeout.ms`).
+    /// Maximum time for the TCP connection, TLS, the exchange of versions and SASL
+    /// (Kafka: `socket.connection.setup.timeout.ms`).
     pub setup_timeout: Duration,
     /// Maximum time for each response (Kafka: `request.timeout.ms`).
     pub request_timeout: Duration,
@@ -95,15 +96,6 @@ impl Drop for Shared {
     }
 }
 
-/// Encodes the body of a request in the given version.
-type Encode<'a> = dyn Fn(&mut Writer, i16) -> Result<(), EncodeError> + 'a;
-
-/// An encoded request. `written` completes a request without a response once its bytes are written to the socket.
-struct Outgoing {
-    frame: Bytes,
-    written: Option<oneshot::Sender<()>>,
-}
-
 /// A request whose response is awaited.
 struct Pending {
     response: oneshot::Receiver<Bytes>,
@@ -116,14 +108,33 @@ struct Pending {
 }
 
 impl Connection {
-    /// Connects and asks for the API versions that the node supports.
+    /// Connects with PLAINTEXT, and asks for the API versions that the node supports.
     ///
     /// # Errors
     /// [`ClientFault::Unresolvable`], [`ClientFault::Unreachable`], or the fault of the ApiVersions request.
     pub async fn open(address: Address, options: ConnectionOptions) -> Result<Connection, ClientFault> {
+        Connection::open_with(address, options, &Security::default()).await
+    }
+
+    /// As [`Connection::open`], with TLS and SASL. The connection authenticates again before its session ends.
+    ///
+    /// # Errors
+    /// As [`Connection::open`]; see also [`ClientFault::authentication`].
+    pub async fn open_with(
+        address: Address,
+        options: ConnectionOptions,
+        security: &Security,
+    ) -> Result<Connection, ClientFault> {
+        // The endpoint has its own timeouts, and a node allows little time for the authentication.
+        if let Some(tokens) = security.sasl.as_ref().and_then(|sasl| sasl.tokens.as_ref()) {
+            tokens.current().await.map_err(|fault| ClientFault::unauthenticated(&address, fault))?;
+        }
         let options = options.bounded();
         let setup = options.setup_timeout;
-        match tokio::time::timeout(setup, Connection::set_up(address.clone(), options)).await {
+        // Boxed, since the state of a TLS handshake would enlarge the future of every request.
+        match tokio::time::timeout(setup, Box::pin(Connection::set_up(address.clone(), options, security)))
+            .await
+        {
             Ok(connection) => connection,
             Err(_) => Err(ClientFault::Unreachable {
                 address,
@@ -132,15 +143,29 @@ impl Connection {
         }
     }
 
-    async fn set_up(address: Address, options: ConnectionOptions) -> Result<Connection, ClientFault> {
-        let stream = connect(&address, &options).await?;
+    async fn set_up(
+        address: Address,
+        options: ConnectionOptions,
+        security: &Security,
+    ) -> Result<Connection, ClientFault> {
+        let size = |bytes: Option<u32>| bytes.map(|bytes| bytes as usize);
+        let sizes = BufferSizes {
+            send: size(options.send_buffer_bytes),
+            receive: size(options.receive_buffer_bytes),
+        };
+        let stream = dial::dial(&address, sizes, security.tls.as_ref()).await?;
         let exchange = Arc::new(Exchange::default());
         let (out, outgoing) = mpsc::unbounded_channel();
-        let task = tokio::spawn(drive(stream, outgoing, exchange.clone(), options.idle_max)).abort_handle();
+        let driver =
+            Driver { address: address.clone(), exchange: exchange.clone(), idle_max: options.idle_max };
+        let task = tokio::spawn(driver.run(stream, outgoing)).abort_handle();
         let next_correlation_id = AtomicI32::new(0);
         let ranges = ApiRanges::unknown();
         let mut shared = Shared { address, options, ranges, out, exchange, next_correlation_id, task };
         shared.ranges = shared.ask_versions().await?;
+        if let Some(sasl) = &security.sasl {
+            shared.authenticate(sasl.clone()).await?;
+        }
         Ok(Connection { shared: Arc::new(shared) })
     }
 
@@ -252,7 +277,7 @@ impl Connection {
             return Err(self.shared.disconnected());
         }
         let (written, is_written) = oneshot::channel();
-        let sent = self.shared.out.send(Outgoing { frame, written: Some(written) });
+        let sent = self.shared.out.send(Outgoing { frame, written: Some(written), session: None });
         sent.map_err(|_| self.shared.disconnected())?;
         let shared = self.shared.clone();
         Ok(async move { is_written.await.map_err(|_| shared.disconnected()) })
@@ -261,7 +286,17 @@ impl Connection {
 
 impl Shared {
     fn disconnected(&self) -> ClientFault {
-        ClientFault::Disconnected { address: self.address.clone() }
+        self.exchange.cause().unwrap_or_else(|| ClientFault::Disconnected { address: self.address.clone() })
+    }
+
+    /// Hands the session to the connection's task, and waits for its first authentication.
+    async fn authenticate(&self, sasl: Arc<Sasl>) -> Result<(), ClientFault> {
+        let session = Session::new(sasl, self.address.clone(), self.options.client_id.clone(), &self.ranges)?;
+        let (written, is_authenticated) = oneshot::channel();
+        let nothing =
+            Outgoing { frame: Bytes::new(), written: Some(written), session: Some(Box::new(session)) };
+        self.out.send(nothing).map_err(|_| self.disconnected())?;
+        is_authenticated.await.map_err(|_| self.disconnected())
     }
 
     /// Ends the connection: every pending call gets [`ClientFault::Disconnected`].
@@ -272,26 +307,8 @@ impl Shared {
 
     /// An encoded request, its size in front, and its correlation id.
     fn frame(&self, key: ApiKey, version: i16, encode: &Encode<'_>) -> Result<(Bytes, i32), ClientFault> {
-        let correlation_id = self.next_correlation_id.fetch_add(1, Ordering::Relaxed);
-        let header = RequestHeader {
-            request_api_key: key.key(),
-            request_api_version: version,
-            correlation_id,
-            client_id: Some(self.options.client_id.clone()),
-        };
-        let mut writer = Writer::new();
-        writer.buf.put_i32(0);
-        header
-            .encode(&mut writer, key.request_header_version(version))
-            .and_then(|()| encode(&mut writer, version))
-            .map_err(|error| ClientFault::UnsupportedVersion {
-                api: key,
-                why: Unsupported::Inexpressible(error),
-            })?;
-        let size = writer.buf.len() - size_of::<i32>();
-        let size = i32::try_from(size).unwrap_or_else(|_| panic!("a request of {size} bytes"));
-        (&mut writer.buf[..size_of::<i32>()]).put_i32(size);
-        Ok((writer.into_bytes(), correlation_id))
+        let correlation_id = self.next_correlation_id.fetch_add(1, Ordering::Relaxed) & frame::CALL_ID_MASK;
+        Ok((frame::request((key, version), correlation_id, &self.options.client_id, encode)?, correlation_id))
     }
 
     /// Hands a request to the connection's task.
@@ -304,7 +321,7 @@ impl Shared {
         let (sender, response) = oneshot::channel();
         let (now, throttled) = (Instant::now(), self.exchange.throttled_total());
         let sent = self.exchange.throttled_until(now).unwrap_or(now);
-        let hand_over = || self.out.send(Outgoing { frame, written: None }).is_ok();
+        let hand_over = || self.out.send(Outgoing { frame, written: None, session: None }).is_ok();
         match self.exchange.begin(sender, now, hand_over) {
             true => Ok(Pending { response, correlation_id, version, sent, throttled }),
             false => Err(self.disconnected()),
@@ -344,14 +361,12 @@ impl Shared {
                 }
             }
         };
-        let mut reader = Reader::new(frame);
-        let header = ResponseHeader::decode(&mut reader, key.response_header_version(version))
-            .map_err(|error| ClientFault::Malformed { api: key, error })?;
-        if header.correlation_id != correlation_id {
+        let (responded_id, body) = frame::response((key, version), frame)?;
+        if responded_id != correlation_id {
             self.close();
             return Err(self.disconnected());
         }
-        Ok(reader.rest())
+        Ok(body)
     }
 
     /// Asks in the newest version. A node that does not support it responds in version 0, with the versions that it
@@ -383,106 +398,6 @@ impl Shared {
                 return Err(ClientFault::UnsupportedVersion { api, why: Unsupported::NoCommonVersion });
             }
             version = next;
-        }
-    }
-}
-
-/// Connects to the first IP address of the host that accepts a connection.
-async fn connect(address: &Address, options: &ConnectionOptions) -> Result<Stream, ClientFault> {
-    let resolved = tokio::net::lookup_host((address.host.as_str(), address.port)).await;
-    let resolved = resolved
-        .map_err(|source| ClientFault::Unresolvable { address: address.clone(), source: Arc::new(source) })?;
-    let attempts = resolved.map(|ip| connect_to(ip, options)).collect();
-    first_ok(attempts, NEXT_IP_DELAY).await.map_err(|error| {
-        let source = error.unwrap_or_else(|| std::io::ErrorKind::AddrNotAvailable.into());
-        ClientFault::Unreachable { address: address.clone(), source: Arc::new(source) }
-    })
-}
-
-async fn connect_to(ip: SocketAddr, options: &ConnectionOptions) -> std::io::Result<Stream> {
-    let size = |bytes: Option<u32>| bytes.map(|bytes| bytes as usize);
-    let sizes =
-        BufferSizes { send: size(options.send_buffer_bytes), receive: size(options.receive_buffer_bytes) };
-    let stream = Stream::connect(ip, sizes).await?;
-    // Sends small requests without delay. The connection also works without this option.
-    let _ = stream.set_nodelay();
-    Ok(stream)
-}
-
-/// Reads and writes until either side closes the connection, its last clone is dropped, or there was no request for
-/// `idle_max`.
-async fn drive(
-    mut stream: Stream,
-    outgoing: mpsc::UnboundedReceiver<Outgoing>,
-    exchange: Arc<Exchange>,
-    idle_max: Duration,
-) {
-    let (read, write) = stream.split();
-    tokio::select! {
-        () = write_requests(write, outgoing, &exchange, idle_max) => {}
-        () = read_responses(read, &exchange) => {}
-    }
-    exchange.end();
-}
-
-/// Writes requests; those that wait are written together.
-async fn write_requests(
-    mut write: WriteHalf<'_>,
-    mut outgoing: mpsc::UnboundedReceiver<Outgoing>,
-    exchange: &Exchange,
-    idle_max: Duration,
-) {
-    /// Maximum number of requests per write.
-    const JOINED_MAX: usize = 64;
-    let mut batch = Vec::new();
-    loop {
-        match tokio::time::timeout(idle_max, outgoing.recv_many(&mut batch, JOINED_MAX)).await {
-            Ok(0) => return,
-            Err(_) if exchange.in_flight() == 0 => return,
-            Err(_) => continue,
-            Ok(_) => {}
-        }
-        while let Some(until) = exchange.throttled_until(Instant::now()) {
-            tokio::time::sleep_until(until).await;
-        }
-        let mut bytes = BytesMut::new();
-        batch.iter().for_each(|request| bytes.extend_from_slice(&request.frame));
-        if write.write_all(&bytes).await.is_err() {
-            return;
-        }
-        for request in batch.drain(..) {
-            // The caller may have stopped waiting.
-            request.written.map(|written| written.send(()));
-        }
-    }
-}
-
-/// Passes responses to their callers until the node closes the connection, or sends a response without a request.
-async fn read_responses(mut read: ReadHalf<'_>, exchange: &Exchange) {
-    let mut buffer = BytesMut::with_capacity(READ_BYTES);
-    while let Some(frame) = next_frame(&mut read, &mut buffer).await {
-        if !exchange.complete(frame) {
-            return;
-        }
-    }
-}
-
-/// The next frame without its size. The buffer grows with the bytes that have arrived, not to the size in the frame.
-async fn next_frame(read: &mut ReadHalf<'_>, buffer: &mut BytesMut) -> Option<Bytes> {
-    loop {
-        if let Some(size) = buffer.first_chunk::<4>() {
-            let size = usize::try_from(i32::from_be_bytes(*size)).ok()?;
-            if size > RESPONSE_BYTES_MAX {
-                return None;
-            }
-            if buffer.len() >= size + 4 {
-                buffer.advance(4);
-                return Some(buffer.split_to(size).freeze());
-            }
-        }
-        buffer.reserve(READ_BYTES);
-        if read.read_buf(buffer).await.ok()? == 0 {
-            return None;
         }
     }
 }

@@ -9,13 +9,15 @@ use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::ApiKey;
 
 use crate::Address;
+use crate::security::authentication::AuthenticationFault;
 
 /// Why a request has no response, or the response is an error.
 #[derive(Clone, Debug)]
 pub enum ClientFault {
     /// The host name cannot be resolved.
     Unresolvable { address: Address, source: Arc<io::Error> },
-    /// The TCP connection was refused, or not set up in time.
+    /// The TCP connection was refused or not set up in time, or the [authentication](ClientFault::authentication) has
+    /// failed.
     Unreachable { address: Address, source: Arc<io::Error> },
     /// The connection ended before the response arrived.
     Disconnected { address: Address },
@@ -60,8 +62,20 @@ impl fmt::Display for Advertised {
 impl std::error::Error for Advertised {}
 
 impl ClientFault {
+    pub(crate) fn unauthenticated(address: &Address, fault: AuthenticationFault) -> ClientFault {
+        let source = Arc::new(io::Error::new(io::ErrorKind::PermissionDenied, fault));
+        ClientFault::Unreachable { address: address.clone(), source }
+    }
+
+    /// Why TLS or SASL has failed. Such a fault is not retriable, so an operation returns it at once.
+    pub fn authentication(&self) -> Option<&AuthenticationFault> {
+        let ClientFault::Unreachable { source, .. } = self else { return None };
+        source.get_ref()?.downcast_ref()
+    }
+
     /// Names the node that has advertised the address.
     pub(crate) fn advertised(self, node_id: i32) -> ClientFault {
+        let is_about_address = self.authentication().is_none();
         let named = |source: Arc<io::Error>| {
             Arc::new(io::Error::new(source.kind(), Advertised { node_id, source: source.clone() }))
         };
@@ -69,7 +83,7 @@ impl ClientFault {
             ClientFault::Unresolvable { address, source } => {
                 ClientFault::Unresolvable { address, source: named(source) }
             }
-            ClientFault::Unreachable { address, source } => {
+            ClientFault::Unreachable { address, source } if is_about_address => {
                 ClientFault::Unreachable { address, source: named(source) }
             }
             fault => fault,
@@ -102,8 +116,8 @@ impl ClientFault {
     /// Whether a later attempt may succeed: the node was not reached or has not responded, or the error is retriable.
     pub fn is_retriable(&self) -> bool {
         match self {
+            ClientFault::Unreachable { .. } => self.authentication().is_none(),
             ClientFault::Unresolvable { .. }
-            | ClientFault::Unreachable { .. }
             | ClientFault::UnknownNode { .. }
             | ClientFault::Disconnected { .. }
             | ClientFault::TimedOut { .. } => true,
@@ -219,6 +233,9 @@ impl fmt::Display for ClientFault {
             }
             ClientFault::Unresolvable { address, source } => {
                 write!(f, "{address} cannot be resolved: {source}")
+            }
+            ClientFault::Unreachable { address, source } if self.authentication().is_some() => {
+                write!(f, "authentication with {address} has failed: {source}")
             }
             ClientFault::Unreachable { address, source } => write!(f, "{address} is not reachable: {source}"),
             ClientFault::Disconnected { address } => write!(f, "{address} closed the connection"),

@@ -5,7 +5,7 @@
 //! Options have the defaults of Kafka's clients, and [`properties`] reads them from Kafka's properties.
 //!
 //! It runs on the caller's tokio runtime, so that records are sent and fetched while the application awaits something. Only
-//! the heartbeats of groups have a thread, one for the whole process: members stay in their groups while the application
+//! the heartbeats of groups and requests for OAuth tokens have a thread, one for the whole process: members stay in their groups while the application
 //! computes.
 //!
 //! # Writing and reading
@@ -56,6 +56,12 @@
 #![doc = include_str!("../examples/exactly_once.rs")]
 //! ```
 //!
+//! # TLS and SASL
+//!
+//! [`Security::take`] reads Kafka's properties `security.protocol`, `ssl.*` and `sasl.*`, and [`Cluster::with_security`] uses
+//! them on every connection; [`security`] has an example. A failed [authentication](ClientFault::authentication) is not
+//! repeated.
+//!
 //! # Errors
 //!
 //! Requests that can succeed later are repeated until a timeout of the options. [`ClientFault`] is the result of a
@@ -68,13 +74,13 @@
 //!
 //! # Not supported
 //!
-//! TLS and SASL; share groups; two-phase commit (KIP-939); metrics.
+//! SASL with brokers before Kafka 1.0; share groups; two-phase commit (KIP-939); metrics.
 //!
 //! # Modules
 //!
 //! - [`address`]: `host:port`; [`fault`]: errors of requests
 //! - [`request`]: requests and their responses; [`versions`]: the API versions that a node supports
-//! - [`connection`]: one connection, requests pipelined
+//! - [`connection`]: one connection, requests pipelined; [`security`]: its TLS and SASL
 //! - [`cluster`]: nodes, controller, coordinators, leaders, retries
 //! - [`partitioner`]: partitions of records; [`producer`]: sends records; [`consumer`]: reads partitions;
 //!   [`group`]: members of consumer groups
@@ -97,6 +103,7 @@ pub mod partitioner;
 pub mod producer;
 pub mod properties;
 pub mod request;
+pub mod security;
 pub mod versions;
 
 pub use address::{Address, NoAddress};
@@ -110,4 +117,5 @@ pub use klamm_base::TopicPartition;
 pub use klamm_base::rng::{Rng, SeededRng};
 pub use producer::{Producer, ProducerOptions};
 pub use request::Request;
+pub use security::{AuthenticationFault, Security, SecurityFault};
 pub use versions::ApiRanges;

@@ -75,6 +75,13 @@ requests! {
     from 0: RemoveRaftVoterRequest => RemoveRaftVoterResponse;
     from 0: AlterPartitionReassignmentsRequest => AlterPartitionReassignmentsResponse;
     from 1: AlterReplicaLogDirsRequest => AlterReplicaLogDirsResponse;
+    from 1: DescribeAclsRequest => DescribeAclsResponse;
+    from 1: CreateAclsRequest => CreateAclsResponse;
+    from 1: DeleteAclsRequest => DeleteAclsResponse;
+    from 1: CreateDelegationTokenRequest => CreateDelegationTokenResponse;
+    from 1: RenewDelegationTokenRequest => RenewDelegationTokenResponse;
+    from 1: ExpireDelegationTokenRequest => ExpireDelegationTokenResponse;
+    from 1: DescribeDelegationTokenRequest => DescribeDelegationTokenResponse;
 }
 
 /// Responses without a throttle time.

@@ -18,6 +18,9 @@ use std::fmt;
 
 const PREFIX: &str = "KAFKA_";
 
+/// Where the image has stores and the files with their passwords.
+pub const SECRETS: &str = "/etc/kafka/secrets";
+
 /// Variables with the prefix that configure the image or the JVM, not the broker.
 const NO_PROPERTIES: [&str; 11] = [
     "KAFKA_GC_LOG_OPTS",
@@ -40,6 +43,8 @@ pub enum EnvironmentFault {
     AdvertisedOnController,
     /// A value holds a `\u` without four hexadecimal digits.
     Escape(MalformedEscape),
+    /// The file with a password that a variable names cannot be read.
+    Secret { variable: &'static str, why: std::io::ErrorKind },
 }
 
 impl fmt::Display for EnvironmentFault {
@@ -49,6 +54,9 @@ impl fmt::Display for EnvironmentFault {
                 f.write_str("KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller.")
             }
             EnvironmentFault::Escape(fault) => fault.fmt(f),
+            EnvironmentFault::Secret { variable, why } => {
+                write!(f, "cannot read the file in {SECRETS} that {variable} names: {why}")
+            }
         }
     }
 }

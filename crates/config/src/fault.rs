@@ -2,12 +2,14 @@
 //!
 //! In the order of the checks: one value ([`ConfigFault`]), listeners and voters ([`ListenerFault`],
 //! [`QuorumFault`]), combinations of settings ([`Rule`], [`Conflict`]), changes at run time
-//! ([`DynamicFault`]), settings of groups and subscriptions ([`GroupFault`], [`ClientMetricsFault`]).
+//! ([`DynamicFault`]), settings of groups and subscriptions ([`GroupFault`], [`ClientMetricsFault`]), settings of
+//! security ([`SecurityFault`]).
 
 mod dynamic;
 mod listener;
 mod resource;
 mod rule;
+mod security;
 
 use crate::definition::{Kind, Refusal};
 use crate::zookeeper::Replacement;
@@ -17,6 +19,7 @@ pub use dynamic::{DynamicFault, Reconfiguration};
 pub use listener::{ListWhy, ListenerFault, ListenerRule, QuorumFault};
 pub use resource::{ClientMetricsFault, GroupFault};
 pub use rule::{Conflict, Relation, Rule};
+pub use security::SecurityFault;
 
 /// A rejected setting. `Display` is one line and Kafka's message where Kafka has one.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,6 +61,7 @@ pub enum ConfigFault {
     Dynamic(DynamicFault),
     Group(GroupFault),
     ClientMetrics(ClientMetricsFault),
+    Security(SecurityFault),
     /// Kafka accepts the value; Klamm refuses it.
     Refused {
         name: &'static str,
@@ -115,6 +119,7 @@ impl fmt::Display for ConfigFault {
             ConfigFault::Dynamic(fault) => fault.fmt(f),
             ConfigFault::Group(fault) => fault.fmt(f),
             ConfigFault::ClientMetrics(fault) => fault.fmt(f),
+            ConfigFault::Security(fault) => fault.fmt(f),
             ConfigFault::Refused { name, refusal } => write!(f, "{name} is refused: {}", refusal.reason),
             ConfigFault::ZooKeeper(replacement) => replacement.fmt(f),
         }
@@ -152,7 +157,7 @@ impl ConfigFault {
     pub fn advice(&self) -> Option<&'static str> {
         match self {
             ConfigFault::Refused { refusal, .. } => Some(refusal.advice),
-            ConfigFault::Listener(fault) => fault.advice(),
+            ConfigFault::Security(fault) => fault.advice,
             ConfigFault::ListElementEmpty { .. } => Some("remove the extra comma"),
             ConfigFault::Invalid { value, .. } if value.starts_with(['"', '\'']) => {
                 Some("values in a properties file have no quotation marks: remove them")
@@ -220,5 +225,11 @@ impl From<GroupFault> for ConfigFault {
 impl From<ClientMetricsFault> for ConfigFault {
     fn from(fault: ClientMetricsFault) -> ConfigFault {
         ConfigFault::ClientMetrics(fault)
+    }
+}
+
+impl From<SecurityFault> for ConfigFault {
+    fn from(fault: SecurityFault) -> ConfigFault {
+        ConfigFault::Security(fault)
     }
 }

@@ -1,4 +1,5 @@
-//! Options of Java in the environment of a Kafka node that Klamm ignores, and what replaces them.
+//! Options of Java in the environment of a Kafka node: the login file of SASL, those that Klamm ignores, and what replaces
+//! them.
 //!
 //! | Option | Variables |
 //! |---|---|
@@ -8,6 +9,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::path::PathBuf;
 
 const PORTS: [&str; 2] = ["JMX_PORT", "KAFKA_JMX_PORT"];
 const OPTIONS: [&str; 5] =
@@ -15,7 +17,7 @@ const OPTIONS: [&str; 5] =
 
 const JMX_PORT: &str = "-Dcom.sun.management.jmxremote.port=";
 const AGENT: &str = "-javaagent:";
-const LOGIN_FILE: &str = "-Djava.security.auth.login.config=";
+const QUOTES: [char; 2] = ['"', '\''];
 
 /// The port of the examples in the documentation, which most Prometheus setups know.
 const USUAL_PORT: u16 = 9404;
@@ -39,7 +41,24 @@ pub enum JvmFeature {
     Agent {
         file: String,
     },
-    LoginFile,
+}
+
+/// The file with JAAS entries that `-Djava.security.auth.login.config` names.
+pub fn login_file(variables: &BTreeMap<String, String>) -> Option<PathBuf> {
+    let value = system_property(variables, "java.security.auth.login.config")?;
+    // Java reads no other file if the value begins with a second equals sign, and accepts URLs.
+    let value = value.strip_prefix('=').unwrap_or(value);
+    let path = value.strip_prefix("file://").or(value.strip_prefix("file:")).unwrap_or(value);
+    Some(PathBuf::from(path))
+}
+
+/// The value of `-Dname=value`. Of several in one variable, the last one counts.
+pub fn system_property<'a>(variables: &'a BTreeMap<String, String>, name: &str) -> Option<&'a str> {
+    let prefix = format!("-D{name}=");
+    let value = |option: &'a str| option.trim_matches(QUOTES).strip_prefix(&prefix);
+    let mut options = OPTIONS.iter().filter_map(|variable| variables.get(*variable));
+    let found = options.find_map(|options| options.split_whitespace().rev().find_map(value));
+    found.map(|value| value.trim_matches(QUOTES)).filter(|value| !value.is_empty())
 }
 
 /// The options in `variables` that Klamm ignores, each once. Those about metrics count only as long as `klamm.http.listener`
@@ -60,13 +79,11 @@ pub fn ignored_options(variables: &BTreeMap<String, String>, has_http: bool) -> 
     }
     for variable in OPTIONS {
         for option in value(variable).unwrap_or_default().split_whitespace() {
-            let option = option.trim_matches(['"', '\'']);
+            let option = option.trim_matches(QUOTES);
             if option.starts_with(JMX_PORT) {
                 add(variable, JvmFeature::Jmx);
             } else if let Some(agent) = option.strip_prefix(AGENT) {
                 add(variable, agent_of(agent));
-            } else if option.starts_with(LOGIN_FILE) {
-                add(variable, JvmFeature::LoginFile);
             }
         }
     }
@@ -95,9 +112,6 @@ impl fmt::Display for JvmOption {
             JvmFeature::Agent { file } => {
                 write!(f, "the agent {file} in {variable} is not loaded: Klamm is not a Java program")
             }
-            JvmFeature::LoginFile => {
-                write!(f, "the login file in {variable} has no effect: SASL is not supported")
-            }
         }
     }
 }
@@ -109,7 +123,6 @@ impl JvmOption {
             JvmFeature::Jmx => metrics_at(USUAL_PORT),
             JvmFeature::MetricsAgent { port } => metrics_at(port),
             JvmFeature::Agent { .. } => "remove it".to_string(),
-            JvmFeature::LoginFile => "clients have to connect with security.protocol=PLAINTEXT".to_string(),
         }
     }
 }
@@ -146,7 +159,21 @@ mod tests {
         assert_eq!(lines.len(), 2, "{lines:?}");
         assert!(lines[1].contains("apm.jar in KAFKA_JMX_OPTS"), "{lines:?}");
         let login = [("KAFKA_OPTS", "-Djava.security.auth.login.config=/etc/jaas.conf")];
-        assert!(told(&login, true)[0].contains("SASL"));
+        assert_eq!(told(&login, true), Vec::<String>::new());
         assert_eq!(told(&[("KAFKA_HEAP_OPTS", "-Xmx1G"), ("JMX_PORT", "")], false), Vec::<String>::new());
+    }
+
+    #[test]
+    fn the_login_file_is_found_in_all_forms_of_java() {
+        let found = |value: &str| {
+            let options = format!("-Xmx1G -Djava.security.auth.login.config={value} -Dx=y");
+            login_file(&BTreeMap::from([("KAFKA_OPTS".to_owned(), options)]))
+        };
+        for value in
+            ["/etc/a.conf", "=/etc/a.conf", "file:/etc/a.conf", "file:///etc/a.conf", "'/etc/a.conf'"]
+        {
+            assert_eq!(found(value), Some("/etc/a.conf".into()), "{value}");
+        }
+        assert_eq!(found(""), None);
     }
 }

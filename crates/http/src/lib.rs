@@ -5,9 +5,11 @@
 //! * [`head`] – parses method, target and header fields
 //! * [`message`] – requests and responses
 //! * [`host`] – protects listeners on loopback from web pages
+//! * [`client`] – a client for small documents, also over TLS
 //!
-//! Not supported: HTTP/2, requests in chunks (the response is 411), compression.
+//! Not supported by the server: HTTP/2, requests in chunks (the response is 411), compression.
 
+pub mod client;
 pub mod head;
 mod host;
 pub mod message;

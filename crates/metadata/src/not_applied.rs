@@ -3,9 +3,10 @@
 
 use std::fmt;
 
+use klamm_config::Settings;
 use klamm_config::settings::LimitSettings;
 
-use crate::image::{ConfigResourceType, MetadataImage, QuotaEntity};
+use crate::image::{ConfigResourceType, MetadataImage};
 
 /// Maximum number of names in a message.
 const NAMES_MAX: usize = 3;
@@ -20,14 +21,17 @@ pub struct Counted {
 /// One such part of the metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NotApplied {
-    /// Entities with quotas.
+    /// Host names with connection quotas.
     ClientQuotas(Counted),
+    /// On a node without an authorizer.
     Acls {
         count: usize,
     },
+    /// On a broker without SASL.
     ScramCredentials {
         count: usize,
     },
+    /// On a node without their key.
     DelegationTokens {
         count: usize,
     },
@@ -42,20 +46,25 @@ pub enum NotApplied {
 }
 
 /// Examines an image. Reads only settings, quotas and numbers, so that it does not delay a start.
-pub fn not_applied(image: &MetadataImage, limits: &LimitSettings) -> Vec<NotApplied> {
-    let quotas = image.client_quotas.iter().map(|(entity, _)| text_of(entity));
+pub fn not_applied(image: &MetadataImage, settings: &Settings) -> Vec<NotApplied> {
+    let (acls, users, tokens) = (image.acls.len(), image.scram.len(), image.delegation_tokens.len());
+    let has_sasl = settings.listeners.bound().any(|endpoint| endpoint.protocol.uses_sasl());
     let security = [
-        (image.acls.len(), NotApplied::Acls { count: image.acls.len() }),
-        (image.scram.len(), NotApplied::ScramCredentials { count: image.scram.len() }),
+        (acls > 0 && !settings.security.authorization.is_enabled, NotApplied::Acls { count: acls }),
         (
-            image.delegation_tokens.len(),
-            NotApplied::DelegationTokens { count: image.delegation_tokens.len() },
+            users > 0 && settings.identity.is_broker && !has_sasl,
+            NotApplied::ScramCredentials { count: users },
+        ),
+        (
+            tokens > 0 && settings.security.tokens.secret_key.is_none(),
+            NotApplied::DelegationTokens { count: tokens },
         ),
     ];
+    let quotas = image.client_quotas.host_names().map(str::to_owned);
     let mut found: Vec<NotApplied> = counted(quotas).map(NotApplied::ClientQuotas).into_iter().collect();
-    found.extend(security.into_iter().filter(|(count, _)| *count > 0).map(|(_, found)| found));
+    found.extend(security.into_iter().filter_map(|(is_lost, found)| is_lost.then_some(found)));
     found.extend(counted(tiered_topics(image)).map(NotApplied::TieredTopics));
-    found.extend(above_limits(image, limits));
+    found.extend(above_limits(image, &settings.limits));
     found
 }
 
@@ -98,13 +107,6 @@ fn counted(names: impl Iterator<Item = String>) -> Option<Counted> {
     (counted.count > 0).then_some(counted)
 }
 
-/// `client-id=import, user=<default>`.
-fn text_of(entity: &QuotaEntity) -> String {
-    let parts =
-        entity.iter().map(|(kind, name)| format!("{kind}={}", name.as_deref().unwrap_or("<default>")));
-    parts.collect::<Vec<_>>().join(" and ")
-}
-
 /// The names, and whether there are more.
 impl fmt::Display for Counted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -121,7 +123,9 @@ impl fmt::Display for Counted {
 impl fmt::Display for NotApplied {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            NotApplied::ClientQuotas(quotas) => write!(f, "client quotas are not enforced: {quotas}"),
+            NotApplied::ClientQuotas(quotas) => {
+                write!(f, "connection quotas of host names are not enforced: {quotas}")
+            }
             NotApplied::Acls { count } => write!(f, "ACLs are not enforced (stored: {count})"),
             NotApplied::ScramCredentials { count } => {
                 write!(f, "SCRAM users cannot log in (stored credentials: {count})")
@@ -143,15 +147,20 @@ impl NotApplied {
     /// What to do about it.
     pub fn advice(&self) -> String {
         match self {
-            NotApplied::ClientQuotas(_) => "limit these clients outside of Klamm if they can disturb others",
+            NotApplied::ClientQuotas(_) => "set them for addresses with kafka-configs --entity-type ips",
             NotApplied::Acls { .. } => {
-                "anyone who can connect can read, write and delete all data: restrict access to the ports, for example with a \
-                 firewall"
+                "anyone who can connect can read, write and delete all data: set \
+                 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
             }
-            NotApplied::ScramCredentials { .. } | NotApplied::DelegationTokens { .. } => {
-                "clients have to connect with security.protocol=PLAINTEXT"
+            NotApplied::ScramCredentials { .. } => {
+                "add a listener with SASL_SSL, and SCRAM to sasl.enabled.mechanisms"
             }
-            NotApplied::TieredTopics(_) => "copy the records that are still needed to another topic before leaving Kafka",
+            NotApplied::DelegationTokens { .. } => {
+                "set delegation.token.secret.key as on the nodes that issued them"
+            }
+            NotApplied::TieredTopics(_) => {
+                "copy the records that are still needed to another topic before leaving Kafka"
+            }
             NotApplied::AboveLimit { setting, .. } => return format!("raise {setting}"),
         }
         .to_owned()
@@ -163,11 +172,12 @@ mod tests {
     use std::path::Path;
 
     use klamm_base::Uuid;
-    use klamm_config::Settings;
+    use klamm_config::settings::security::authorization::STANDARD_AUTHORIZER;
 
     use super::*;
     use crate::MetadataRecord;
     use crate::delta::{ImageHistory, LogBatch};
+    use crate::image::QuotaEntity;
     use crate::records::{
         AccessControlEntryRecord, ClientQuotaRecord, ConfigRecord, DelegationTokenRecord, TopicRecord,
         UserScramCredentialRecord,
@@ -181,15 +191,15 @@ mod tests {
         MetadataImage::clone(history.latest())
     }
 
-    fn limits(overrides: &[(&str, &str)]) -> LimitSettings {
+    fn settings(overrides: &[(&str, &str)]) -> Settings {
         let overrides: Vec<_> =
             overrides.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
-        Settings::dev(Path::new("/nowhere"), 0, 0, &overrides).expect("valid settings").limits
+        Settings::dev(Path::new("/nowhere"), 0, 0, &overrides).expect("valid settings")
     }
 
-    fn quota(client: Option<&str>) -> MetadataRecord {
-        let entity = QuotaEntity::from([("client-id".to_owned(), client.map(str::to_owned))]);
-        ClientQuotaRecord::of(&entity, "producer_byte_rate", Some(100_000.0)).into()
+    fn quota(address: Option<&str>) -> MetadataRecord {
+        let entity = QuotaEntity::from([("ip".to_owned(), address.map(str::to_owned))]);
+        ClientQuotaRecord::of(&entity, "connection_creation_rate", Some(100.0)).into()
     }
 
     fn config(topic: &str, name: &str, value: &str) -> MetadataRecord {
@@ -202,7 +212,9 @@ mod tests {
         let image = image(vec![
             quota(Some("a")),
             quota(None),
+            quota(Some("10.0.0.1")),
             quota(Some("b")),
+            quota(Some("d")),
             quota(Some("c")),
             AccessControlEntryRecord { id: Uuid::ONE, ..Default::default() }.into(),
             UserScramCredentialRecord { name: "anna".to_owned(), mechanism: 1, ..Default::default() }.into(),
@@ -210,25 +222,28 @@ mod tests {
             config("archive", "remote.storage.enable", "true"),
             config("orders", "remote.storage.enable", "false"),
         ]);
-        let told: Vec<String> = not_applied(&image, &limits(&[])).iter().map(ToString::to_string).collect();
+        let told: Vec<String> = not_applied(&image, &settings(&[])).iter().map(ToString::to_string).collect();
         assert_eq!(
             told,
             [
-                "client quotas are not enforced: client-id=<default>, client-id=a, client-id=b and 1 more",
+                "connection quotas of host names are not enforced: a, b, c and 1 more",
                 "ACLs are not enforced (stored: 1)",
                 "SCRAM users cannot log in (stored credentials: 1)",
                 "delegation tokens are not accepted (stored: 1)",
                 "records in remote storage cannot be read: remote.storage.enable=true for archive",
             ]
         );
+        let secured =
+            settings(&[("authorizer.class.name", STANDARD_AUTHORIZER), ("delegation.token.secret.key", "k")]);
+        assert_eq!(not_applied(&image, &secured).len(), told.len() - 2);
     }
 
     #[test]
     fn a_cluster_above_a_limit_is_told_which_setting_to_raise() {
         let topic = TopicRecord { name: "t".to_owned(), topic_id: Uuid::ONE }.into();
         let image = image(vec![topic, config("t", "retention.ms", "5"), config("u", "retention.ms", "5")]);
-        assert_eq!(not_applied(&image, &limits(&[])), []);
-        let low = limits(&[("klamm.max.config.resources", "0"), ("klamm.max.config.bytes", "200")]);
+        assert_eq!(not_applied(&image, &settings(&[])), []);
+        let low = settings(&[("klamm.max.config.resources", "0"), ("klamm.max.config.bytes", "200")]);
         let advice: Vec<String> = not_applied(&image, &low).iter().map(NotApplied::advice).collect();
         assert_eq!(advice, ["raise klamm.max.config.resources", "raise klamm.max.config.bytes"]);
     }

@@ -7,6 +7,7 @@
 //! | `max.connections` of one listener | the same for that listener |
 //! | `max.connection.creation.rate` of all listeners or of one | connections are accepted at that rate |
 //! | `max.connections.per.ip` | further connections from that address are closed at once |
+//! | the quota `connection_creation_rate` of an address | further connections from that address are closed after their throttle time, so that the client does not try again at once |
 //!
 //! The limits of all listeners do not apply to the inter-broker listener if there are others, so that clients cannot
 //! keep brokers from connecting. When the limit is reached, Kafka closes a client's connection for each new one of a
@@ -20,7 +21,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
 /// Interval at which the limits are read again while no connection can be accepted: they may have been raised.
@@ -28,6 +29,10 @@ const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
 /// Maximum burst after an idle time: the connections that the rate allows in this time.
 const BURST: Duration = Duration::from_secs(1);
+
+/// Maximum number of throttled connections that wait to be closed, because each has a file descriptor. Further ones are
+/// closed at once.
+const THROTTLED_MAX: usize = 128;
 
 /// Maximum number of connections, and of new connections per second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +57,11 @@ pub trait BoundsNow: Send + Sync {
     fn of_all(&self) -> Bounds;
     fn of_listener(&self, name: &str) -> Bounds;
     fn of_address(&self, address: IpAddr) -> usize;
+
+    /// Counts a connection against the quota of its address. Returns the throttle time if it exceeds the quota.
+    fn throttle(&self, _address: IpAddr) -> Option<Duration> {
+        None
+    }
 }
 
 /// Connection counts of all listeners.
@@ -60,7 +70,7 @@ pub struct AdmissionFigures {
     /// Number of open connections.
     pub connections: usize,
     pub accepted: u64,
-    /// Connections closed at once because of `max.connections.per.ip`.
+    /// Connections closed because of `max.connections.per.ip` or `connection_creation_rate`.
     pub refused: u64,
 }
 
@@ -80,6 +90,8 @@ pub struct Admission {
     accepted: AtomicU64,
     refused: AtomicU64,
     left: Notify,
+    /// Places for throttled connections.
+    throttled: Arc<Semaphore>,
 }
 
 #[derive(Default)]
@@ -141,6 +153,7 @@ impl Admission {
             accepted: AtomicU64::new(0),
             refused: AtomicU64::new(0),
             left: Notify::new(),
+            throttled: Arc::new(Semaphore::new(THROTTLED_MAX)),
         })
     }
 
@@ -210,6 +223,22 @@ impl Gate {
             return Some(Full::OfListener);
         }
         (!self.is_for_brokers && counts.all >= of_all.connections).then_some(Full::OfAll)
+    }
+
+    /// Returns an accepted socket if its address is within `connection_creation_rate`. Otherwise it is dropped after its
+    /// throttle time, and does not count for other limits: it must not make the clients of other addresses wait.
+    pub fn within_quota<S: Send + 'static>(&self, socket: S, address: IpAddr) -> Option<S> {
+        let admission = &self.admission;
+        let Some(time) = admission.bounds.throttle(address) else { return Some(socket) };
+        admission.counts.lock().by_listener.entry(self.listener.clone()).or_default().refused += 1;
+        admission.refused.fetch_add(1, Ordering::Relaxed);
+        if let Ok(place) = admission.throttled.clone().try_acquire_owned() {
+            tokio::spawn(async move {
+                tokio::time::sleep(time).await;
+                drop((socket, place));
+            });
+        }
+        None
     }
 
     /// Counts an accepted connection; `None` when its address has reached `max.connections.per.ip`.
@@ -287,6 +316,10 @@ mod tests {
         fn of_address(&self, address: IpAddr) -> usize {
             if address == A { self.2 } else { usize::MAX }
         }
+
+        fn throttle(&self, address: IpAddr) -> Option<Duration> {
+            (address == A).then_some(Duration::from_millis(1))
+        }
     }
 
     fn admission(all: usize, of_b: Bounds, of_a: usize) -> (Arc<Admission>, Arc<AtomicUsize>) {
@@ -309,6 +342,24 @@ mod tests {
         let listeners = admission.listeners();
         assert_eq!(listeners.iter().map(|of| of.accepted).sum::<u64>(), 4);
         assert_eq!(listeners.iter().map(|of| of.refused).sum::<u64>(), 1);
+    }
+
+    #[test]
+    fn a_bounded_number_of_throttled_connections_wait_to_be_closed() {
+        let (admission, _) = admission(10, Bounds::NONE, usize::MAX);
+        let (gate, socket) = (admission.gate("A".into(), false), Arc::new(()));
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().expect("a runtime");
+        runtime.block_on(async {
+            for _ in 0..2 * THROTTLED_MAX {
+                assert!(gate.within_quota(socket.clone(), A).is_none());
+            }
+            assert!(gate.within_quota(socket.clone(), B).is_some());
+            assert_eq!(Arc::strong_count(&socket), 1 + THROTTLED_MAX);
+            let _all = admission.throttled.acquire_many(THROTTLED_MAX as u32).await;
+            assert_eq!(Arc::strong_count(&socket), 1);
+        });
+        let refused = 2 * THROTTLED_MAX as u64;
+        assert_eq!(admission.figures(), AdmissionFigures { connections: 0, accepted: 0, refused });
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Starts and stops the node. Kafka: `KafkaRaftServer`, `BrokerServer`, `SocketServer`.
 //!
-//! Start: bind the listeners, which finds ports in use → open the node → disk threads and shards → accept connections on the
+//! Start: bind the listeners, which finds ports in use → read key stores and logins → open the node → disk threads and shards → accept connections on the
 //! controller's listener → the broker registers, opens its logs and is unfenced → accept connections on the broker's
 //! listeners → log the start.
 //!
@@ -39,6 +39,7 @@ use crate::random::OsRng;
 use crate::scheduling::BySender;
 use crate::scheduling::pool::Pools;
 use crate::scheduling::request_threads::RequestThreads;
+use crate::security::NodeSecurity;
 use crate::service::NodeService;
 use crate::shard::Shard;
 use crate::signals::{StopSignals, StoppedBy};
@@ -51,7 +52,8 @@ const LOGGER: &str = "kafka.server.KafkaRaftServer";
 
 /// A listener that is bound and does not accept connections yet.
 struct BoundListener {
-    listener: Listener,
+    name: String,
+    role: ListenerRole,
     bound: Bound,
 }
 
@@ -86,6 +88,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let http = BoundHttp::bind(settings.observing.http.as_mut())?;
     make_absolute(&mut settings)?;
     name_ignored_settings(&settings);
+    let mut security = NodeSecurity::prepare(&settings).await?;
     let options = NodeOptions {
         disk: RealDisk::shared(),
         settings: settings.clone(),
@@ -113,31 +116,27 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let mut open_listeners =
         OpenListeners { tasks: JoinSet::new(), shards: Rc::new(shards), admissions, pools: pools.clone() };
     let (controller_listeners, broker_listeners): (Vec<_>, Vec<_>) =
-        listeners.into_iter().partition(|bound| bound.listener.role == ListenerRole::Controller);
+        listeners.into_iter().partition(|bound| bound.role == ListenerRole::Controller);
     let observed =
         Observed::new(work.clone(), requests, open_listeners.admissions.clone().into(), pools.clients);
     let observed = Arc::new(observed);
     let _ = dumped.set(Arc::downgrade(&observed));
     *subject.borrow_mut() = Some(observed);
     // Opened before this node's broker has started, because brokers of other nodes need the controller.
-    open_listeners.open(controller_listeners, &settings)?;
-    let timed = work.clone();
-    open_listeners.tasks.spawn_local(async move { timed.run_timers().await });
-    let client_id = format!("klamm-{node_id}");
-    let control = peers::send_requests(work.clone(), client_id.clone(), Traffic::Control);
-    open_listeners.tasks.spawn_local(control);
-    for traffic in [Traffic::Replication, Traffic::CatchUp] {
-        open_listeners.tasks.spawn_local(peers::copy_records(work.clone(), client_id.clone(), traffic));
-    }
+    open_listeners.open(controller_listeners, &settings, &security)?;
+    start_tasks(&mut open_listeners.tasks, &work, &security);
     let started = tokio::select! {
-        started = start_broker(&work, &settings) => started,
+        started = start_broker(&work, &settings) => started.map_err(|fault| Some(ServerFault::Start(fault))),
         _ = signals.next() => {
             info!(target: LOGGER, "[KafkaRaftServer nodeId={node_id}] stopping before the broker has started");
             Err(None)
         }
     };
+    let started = started.and_then(|()| security.adopt(&work.node).map_err(Some));
     if started.is_ok() {
-        open_listeners.open(broker_listeners, &settings)?;
+        open_listeners.open(broker_listeners, &settings, &security)?;
+        open_listeners.tasks.spawn_local(security.follow_changes(&work.node));
+        security.announce(&settings);
         announce(&settings);
         logging::bound(&settings.observing);
         ready(&settings);
@@ -162,16 +161,27 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         on_own_thread("klamm-stop", move || stop((shards, answering), &work, disk_threads, node_id))?;
     let stopped = signals.or_exit_on_signal(stopped).await;
     match started {
-        Err(Some(fault)) => Err(fault.into()),
+        Err(Some(fault)) => Err(fault),
         Ok(()) | Err(None) => stopped.map(|()| signals.stopped_by()),
     }
+}
+
+/// Starts the tasks that run until the node stops: timers, requests to other nodes, the refresh of OAuth keys.
+fn start_tasks(tasks: &mut JoinSet<()>, work: &Arc<Work>, security: &NodeSecurity) {
+    let (timed, caller) = (work.clone(), security.caller());
+    tasks.spawn_local(async move { timed.run_timers().await });
+    tasks.spawn_local(peers::send_requests(work.clone(), caller.clone(), Traffic::Control));
+    for traffic in [Traffic::Replication, Traffic::CatchUp] {
+        tasks.spawn_local(peers::copy_records(work.clone(), caller.clone(), traffic));
+    }
+    tasks.spawn_local(security.sasl().maintain());
 }
 
 /// Waits until the broker runs, and logs why it is not registered when that takes long.
 ///
 /// # Errors
-/// The reason why the broker cannot start. The caller uses `None` for a start that a signal has ended.
-async fn start_broker(work: &Work, settings: &Settings) -> Result<(), Option<StartFault>> {
+/// The reason why the broker cannot start.
+async fn start_broker(work: &Work, settings: &Settings) -> Result<(), StartFault> {
     let node_id = settings.identity.node_id;
     let timeout_ms = settings.lifecycle.initial_registration_timeout_ms;
     let timeout = Duration::from_millis(timeout_ms.max(0).unsigned_abs().into());
@@ -181,11 +191,11 @@ async fn start_broker(work: &Work, settings: &Settings) -> Result<(), Option<Sta
         let left = Some(timeout.saturating_sub(begin.elapsed())).filter(|left| !left.is_zero());
         let pause = left.map_or(WAITING_LOG_DELAY, |left| left.min(WAITING_LOG_DELAY));
         if let Ok(reached) = tokio::time::timeout(pause, &mut reached).await {
-            return reached.map_err(Some);
+            return reached;
         }
         let Some(why) = work.node.registration_fault() else { continue };
         if begin.elapsed() >= timeout {
-            return Err(Some(StartFault::NotRegistered { timeout_ms, why }));
+            return Err(StartFault::NotRegistered { timeout_ms, why });
         }
         if logged.as_ref() != Some(&why) {
             warn!(target: LIFECYCLE_LOGGER, "[BrokerLifecycleManager id={node_id}] waiting to start: {why}; {}", why.advice());
@@ -205,18 +215,30 @@ struct OpenListeners {
 
 impl OpenListeners {
     /// Accepts connections on bound listeners.
-    fn open(&mut self, listeners: Vec<BoundListener>, settings: &Settings) -> Result<(), ServerFault> {
+    fn open(
+        &mut self,
+        listeners: Vec<BoundListener>,
+        settings: &Settings,
+        security: &NodeSecurity,
+    ) -> Result<(), ServerFault> {
         let sockets = &settings.sockets;
         let of_broker = settings.listeners.broker.len();
-        for BoundListener { listener, bound } in listeners {
-            let name = listener.name.to_string();
+        for BoundListener { name, role, bound } in listeners {
+            let listener = Listener {
+                tls: security.tls_of(&name),
+                sasl: security.sasl().listener(&name),
+                ..Listener::plaintext(&name, role)
+            };
             let open = bound
                 .listen(sockets.listen_backlog)
                 .map_err(|fault| ServerFault::Listener { name: name.clone(), fault })?;
             let is_brokers = listener.role == ListenerRole::Broker;
             let is_for_brokers = is_brokers && of_broker > 1 && name == settings.listeners.inter_broker;
             let gate = self.admissions[usize::from(is_brokers)].gate(listener.name.clone(), is_for_brokers);
-            let limits = ConnectionLimits::of_listener(sockets, &name);
+            let mut limits = ConnectionLimits::of_listener(sockets, &name);
+            if let Some(sasl) = &listener.sasl {
+                limits.unauthenticated_frame_bytes_max = sasl.frame_bytes_max().min(limits.frame_bytes_max);
+            }
             let pools = self.pools.of(!is_brokers).clone();
             let acceptor = Acceptor { gate, listener, limits, pools };
             for socket in open {
@@ -320,8 +342,7 @@ fn bind_role(
         for told in advertised.iter_mut().filter(|told| told.name == endpoint.name && told.port == 0) {
             told.port = bound.port;
         }
-        listeners
-            .push(BoundListener { listener: Listener { name: endpoint.name.as_str().into(), role }, bound });
+        listeners.push(BoundListener { name: endpoint.name.clone(), role, bound });
     }
     Ok(listeners)
 }

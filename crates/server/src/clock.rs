@@ -35,6 +35,10 @@ impl WallClock for Clock {
     fn wall_ms(&self) -> i64 {
         wall_ms()
     }
+
+    fn mono(&self) -> Mono {
+        Clock::mono(self)
+    }
 }
 
 fn wall_ms() -> i64 {

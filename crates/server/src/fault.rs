@@ -15,6 +15,8 @@ pub enum ServerFault {
         name: String,
         fault: BindFault,
     },
+    /// A setting of TLS or SASL cannot be honoured. The text names the setting, the cause and the remedy.
+    Security(String),
     Start(StartFault),
     /// The system gave no thread, descriptor or timer.
     System {
@@ -31,6 +33,7 @@ impl fmt::Display for ServerFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ServerFault::Listener { name, fault } => write!(f, "listener {name}: {fault}"),
+            ServerFault::Security(line) => f.write_str(line),
             ServerFault::Start(fault) => write!(f, "{fault}"),
             ServerFault::System { what, source } => write!(f, "operating system error ({what}): {source}"),
             ServerFault::Node(fault) => write!(f, "cannot continue: {fault}"),

@@ -32,6 +32,16 @@ impl RequestKind {
         let word = |at: usize| frame.get(at..at + 2).map_or(-1, |b| i16::from_be_bytes([b[0], b[1]]));
         RequestKind { api_key: word(0), api_version: word(2) }
     }
+
+    /// As [`RequestKind::of`], but a SASL token without a header, which may begin with a password, counts as
+    /// SaslAuthenticate.
+    pub fn on(connection: &Connection, frame: &[u8]) -> Self {
+        let (kind, api_key) = (RequestKind::of(frame), ApiKey::SaslAuthenticate.key());
+        match connection.is_exchanging_tokens() && kind.api_key != api_key {
+            true => RequestKind { api_key, api_version: 0 },
+            false => kind,
+        }
+    }
 }
 
 /// As log lines name it: `Fetch 12`.

@@ -4,6 +4,7 @@
 //!
 //! * [`boot`] – the order of starting and stopping
 //! * [`listener`] – binds addresses and accepts connections
+//! * `security` – TLS and SASL of the listeners and of connections to other nodes; `sasl` – the mechanisms
 //! * [`admission`] – limits on connections; `limits` – their values from the settings
 //! * [`shard`] – a thread with its share of the connections
 //! * [`connection`] – receives frames of a client and sends responses in order
@@ -23,7 +24,6 @@ mod activity;
 pub mod admission;
 pub mod boot;
 mod clock;
-mod closed_connections;
 pub mod connection;
 mod controlled_shutdown;
 mod counting;
@@ -39,7 +39,9 @@ mod node_events;
 pub mod panics;
 mod peers;
 mod random;
+mod sasl;
 pub mod scheduling;
+mod security;
 mod service;
 pub mod shard;
 mod signals;
@@ -51,14 +53,16 @@ pub use boot::serve;
 pub use clock::Clock;
 pub use fault::ServerFault;
 pub use random::OsRng;
+pub use security::{check_security, properties_of_variables};
 pub use signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, forward_signals};
 
 // Used by the `klamm` program, which depends on this crate only.
 pub use klamm_base::rng::Rng;
-pub use klamm_config::environment::{EnvironmentFault, properties_of_variables};
+pub use klamm_config::environment::EnvironmentFault;
 pub use klamm_config::jvm::ignored_options;
 pub use klamm_config::properties::MalformedEscape;
 pub use klamm_config::settings::dev_properties;
 pub use klamm_config::{ConfigFault, Properties, Settings, SettingsFindings, nearest, parse_properties};
 pub use klamm_log::disk::real::RealDisk;
 pub use klamm_node::StartFault;
+pub use klamm_transport::tls::{Issued, Profile};

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::net::{IpAddr, ToSocketAddrs};
 use std::sync::Arc;
+use std::time::Duration;
 
 use klamm_base::lock::Mutex;
 use klamm_config::Settings;
@@ -38,6 +39,11 @@ impl BoundsNow for OfSettings {
 
     fn of_address(&self, address: IpAddr) -> usize {
         of_address(&self.node.settings(), address, &mut self.known.lock())
+    }
+
+    fn throttle(&self, address: IpAddr) -> Option<Duration> {
+        let throttle_ms = self.node.admit_connection(address).err()?;
+        Some(Duration::from_millis(throttle_ms.unsigned_abs().into()))
     }
 }
 

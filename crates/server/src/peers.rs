@@ -8,14 +8,62 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use klamm_client::{Address, ClientFault, Connection, ConnectionOptions};
+use klamm_client::{Address, ClientFault, Connection, ConnectionOptions, Security};
 use klamm_node::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::Instant;
+use tracing::warn;
 
+use crate::logging::RateLimit;
 use crate::scheduling::priority::lower_priority;
 use crate::work::Work;
+
+const LOGGER: &str = "org.apache.kafka.common.network.Selector";
+
+/// Rate of the lines about failed authentications. Every channel tries again and again.
+static LINES: RateLimit = RateLimit::per_second(1);
+
+/// How this node presents itself to others.
+#[derive(Clone)]
+pub struct Caller {
+    pub client_id: String,
+    /// For the inter-broker listener.
+    pub to_brokers: Security,
+    /// For the first of `controller.listener.names`.
+    pub to_controllers: Security,
+}
+
+impl Caller {
+    fn route(&self, to: &Peer, channel: Channel) -> Route {
+        use Channel as C;
+        let security = match channel {
+            C::Transactions | C::Markers | C::Metrics | C::Replication(_) | C::CatchUp(_) => &self.to_brokers,
+            C::Metadata | C::Lifecycle | C::Quorum | C::Forwarding | C::ProducerIds | C::IsrChanges => {
+                &self.to_controllers
+            }
+        };
+        let options = ConnectionOptions { client_id: self.client_id.clone(), ..Default::default() };
+        Route { address: Address::new(&*to.host, to.port), options, security: security.clone() }
+    }
+}
+
+/// All that is needed to open the connection of a channel.
+struct Route {
+    address: Address,
+    options: ConnectionOptions,
+    security: Security,
+}
+
+impl Route {
+    async fn open(&self, timeout: Duration) -> Result<Connection, PeerFault> {
+        let options = ConnectionOptions {
+            setup_timeout: self.options.setup_timeout.min(timeout),
+            ..self.options.clone()
+        };
+        Connection::open_with(self.address.clone(), options, &self.security).await.map_err(setup_fault)
+    }
+}
 
 /// A thread that copies records. Dropping it ends the thread, after what it is doing now.
 struct CopyingThread {
@@ -26,7 +74,7 @@ struct CopyingThread {
 }
 
 impl CopyingThread {
-    fn start(work: Arc<Work>, client_id: String, traffic: Traffic) -> io::Result<CopyingThread> {
+    fn start(work: Arc<Work>, caller: Caller, traffic: Traffic) -> io::Result<CopyingThread> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (stop, stopped) = oneshot::channel();
         let (running, ended) = oneshot::channel();
@@ -39,7 +87,7 @@ impl CopyingThread {
             LocalSet::new().block_on(&runtime, async {
                 tokio::select! {
                     _ = stopped => {}
-                    () = send_requests(work, client_id, traffic) => {}
+                    () = send_requests(work, caller, traffic) => {}
                 }
             });
         };
@@ -59,17 +107,17 @@ impl Drop for CopyingThread {
 
 /// Starts the thread that copies new or old records when there is the first such request. Returns only if the thread has
 /// panicked.
-pub async fn copy_records(work: Arc<Work>, client_id: String, traffic: Traffic) {
+pub async fn copy_records(work: Arc<Work>, caller: Caller, traffic: Traffic) {
     work.outgoing(traffic).await;
-    match CopyingThread::start(work.clone(), client_id.clone(), traffic) {
+    match CopyingThread::start(work.clone(), caller.clone(), traffic) {
         Ok(mut thread) => drop((&mut thread.ended).await),
         // The system allows no further thread.
-        Err(_) => send_requests(work, client_id, traffic).await,
+        Err(_) => send_requests(work, caller, traffic).await,
     }
 }
 
 /// Takes requests from the node and passes each to the task of its channel. Never returns.
-pub async fn send_requests(work: Arc<Work>, client_id: String, traffic: Traffic) {
+pub async fn send_requests(work: Arc<Work>, caller: Caller, traffic: Traffic) {
     let mut channels = BTreeMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
     // Dropping the set ends the tasks together with this one.
     let mut tasks = JoinSet::new();
@@ -77,11 +125,10 @@ pub async fn send_requests(work: Arc<Work>, client_id: String, traffic: Traffic)
         for outgoing in work.node.take_outgoing(traffic) {
             let channel = channels.entry((outgoing.to.clone(), outgoing.channel)).or_insert_with(|| {
                 let (sender, requests) = mpsc::unbounded_channel();
-                let options = ConnectionOptions { client_id: client_id.clone(), ..Default::default() };
-                let address = Address::new(&*outgoing.to.host, outgoing.to.port);
+                let route = caller.route(&outgoing.to, outgoing.channel);
                 let work = work.clone();
                 let deliver = move |recipient, response| work.deliver(traffic, recipient, response);
-                tasks.spawn_local(run_channel(deliver, address, options, requests));
+                tasks.spawn_local(run_channel(deliver, route, requests));
                 sender
             });
             // Cannot fail: the channel's task ends only together with this one.
@@ -95,8 +142,7 @@ pub async fn send_requests(work: Arc<Work>, client_id: String, traffic: Traffic)
 /// the time for which it waits for the connection.
 async fn run_channel(
     deliver: impl Fn(Recipient, PeerResponse) + Clone + 'static,
-    address: Address,
-    options: ConnectionOptions,
+    route: Route,
     mut requests: mpsc::UnboundedReceiver<(Instant, Outgoing)>,
 ) {
     let mut connection: Option<Connection> = None;
@@ -110,12 +156,7 @@ async fn run_channel(
         }
         let open = match connection.take().filter(Connection::is_open) {
             Some(open) => Ok(open),
-            None => {
-                let setup_timeout = options.setup_timeout.min(timeout);
-                Connection::open(address.clone(), ConnectionOptions { setup_timeout, ..options.clone() })
-                    .await
-                    .map_err(setup_fault)
-            }
+            None => route.open(timeout).await,
         };
         let begun = open.and_then(|open| {
             let encode = |writer: &mut _, version| outgoing.encode(writer, version);
@@ -144,6 +185,11 @@ fn setup_fault(fault: ClientFault) -> PeerFault {
 }
 
 fn peer_fault(fault: ClientFault) -> PeerFault {
+    if fault.authentication().is_some()
+        && let Some(suppressed) = LINES.admit()
+    {
+        warn!(target: LOGGER, suppressed, "cannot connect to another node: {fault}");
+    }
     match fault {
         ClientFault::TimedOut { .. } => PeerFault::TimedOut,
         ClientFault::UnsupportedVersion { .. } => PeerFault::UnsupportedVersion,
@@ -182,8 +228,12 @@ mod tests {
         let counted = faults.clone();
         let deliver =
             move |_, response: PeerResponse| counted.set(counted.get() + i32::from(response.is_err()));
-        let channel =
-            run_channel(deliver, Address::new(&*to.host, port), ConnectionOptions::default(), requests);
+        let route = Route {
+            address: Address::new(&*to.host, port),
+            options: ConnectionOptions::default(),
+            security: Security::default(),
+        };
+        let channel = run_channel(deliver, route, requests);
         LocalSet::new().run_until(channel).await;
         assert_eq!((faults.get(), begin.elapsed().as_millis() / 100), (3, 2));
     }

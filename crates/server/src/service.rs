@@ -25,8 +25,8 @@ impl NodeService {
 
 impl Service for NodeService {
     fn answer(&self, peer: &Peer, frame: Bytes) -> Answering {
-        let (clock, kind, meter) = (self.work.clock, RequestKind::of(&frame), self.meter.clone());
-        let now = clock.now();
+        let (clock, meter) = (self.work.clock, self.meter.clone());
+        let (kind, now) = (RequestKind::on(&peer.connection, &frame), clock.now());
         let class = self.work.node.classify(&peer.connection, &frame);
         // The classification has noted whether the connection belongs to a follower.
         let is_of_node = peer.connection.is_of_node();

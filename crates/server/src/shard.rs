@@ -11,13 +11,16 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use klamm_node::ListenerRole;
 use klamm_transport::Detached;
+use klamm_transport::tls::HandshakeQueue;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::LocalSet;
+use tokio::time::Instant;
 
 use crate::admission::Ticket;
-use crate::closed_connections;
-use crate::connection::{Connection, ConnectionLimits, Shared, evict};
+use crate::connection::handshake::TlsListener;
+use crate::connection::{Connection, ConnectionLimits, Shared, closed, evict};
 use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
 use crate::scheduling::pool::Pools;
@@ -30,6 +33,8 @@ const DRAIN_MAX: Duration = Duration::from_millis(300);
 pub struct Accepted {
     pub socket: Detached,
     pub peer: Peer,
+    /// The shard performs the handshake.
+    pub tls: Option<Arc<TlsListener>>,
     pub ticket: Ticket,
     pub limits: ConnectionLimits,
 }
@@ -90,6 +95,15 @@ impl Shard {
     }
 }
 
+/// What the tasks of a shard's connections use.
+struct State<S> {
+    service: Rc<S>,
+    shared: BySender<Rc<Shared>>,
+    /// Of the broker's listeners, then of the controller's: voters do not wait behind clients.
+    handshakes: [HandshakeQueue; 2],
+    counts: Arc<Counts>,
+}
+
 async fn serve<S: Service>(
     mut arrivals: UnboundedReceiver<Accepted>,
     service: Rc<S>,
@@ -97,19 +111,12 @@ async fn serve<S: Service>(
     counts: Arc<Counts>,
 ) {
     let shared = BySender { clients: share(pools.clients), nodes: share(pools.nodes) };
-    while let Some(Accepted { socket, peer, ticket, limits }) = arrivals.recv().await {
-        counts.given.fetch_sub(1, Ordering::Relaxed);
-        match socket.attach() {
-            Ok(socket) => {
-                let connection = Connection::new(socket, peer, service.clone(), &shared, limits);
-                tokio::task::spawn_local(run(connection, ticket, counts.clone()));
-            }
-            Err(error) => {
-                closed_connections::report_lost(&peer, &error);
-                counts.live.fetch_sub(1, Ordering::Relaxed);
-            }
-        }
+    let state = Rc::new(State { service, shared, handshakes: Default::default(), counts });
+    while let Some(accepted) = arrivals.recv().await {
+        state.counts.given.fetch_sub(1, Ordering::Relaxed);
+        tokio::task::spawn_local(run(accepted, state.clone()));
     }
+    let shared = &state.shared;
     let stop = async { tokio::join!(shared.clients.stop(), shared.nodes.stop()) };
     let _ = tokio::time::timeout(DRAIN_MAX, stop).await;
 }
@@ -124,16 +131,29 @@ fn share(pools: Arc<Pools>) -> Rc<Shared> {
 }
 
 /// Runs a connection to its end, also when its task panics.
-async fn run<S: Service>(connection: Connection<S>, ticket: Ticket, counts: Arc<Counts>) {
+async fn run<S: Service>(accepted: Accepted, state: Rc<State<S>>) {
     struct Leave(Arc<Counts>);
     impl Drop for Leave {
         fn drop(&mut self) {
             self.0.live.fetch_sub(1, Ordering::Relaxed);
         }
     }
-    let _leave = Leave(counts);
-    // Dropped before `live` is decremented.
-    let _ticket = ticket;
-    let peer = connection.peer().clone();
-    closed_connections::report(&peer, &connection.await);
+    let _leave = Leave(state.counts.clone());
+    // The ticket is dropped before `live` is decremented.
+    let Accepted { socket, peer, tls, ticket: _ticket, limits } = accepted;
+    let deadline = Instant::now() + limits.authentication_max;
+    let mut socket = match socket.attach() {
+        Ok(socket) => socket,
+        Err(error) => return closed::report_lost(&peer, &error),
+    };
+    if let Some(tls) = tls {
+        let queue = &state.handshakes[usize::from(peer.connection.role == ListenerRole::Controller)];
+        // Boxed, so that the task of a connection does not keep the size of a handshake.
+        let Some(encrypted) = Box::pin(tls.accept(socket, &peer, queue, deadline)).await else { return };
+        socket = encrypted;
+    }
+    let end = Connection::new(socket, peer.clone(), state.service.clone(), &state.shared, limits)
+        .authenticated_by(deadline)
+        .await;
+    closed::report(&peer, &end);
 }

@@ -58,9 +58,11 @@ impl Client {
     /// The decoded response to a request, if it has arrived.
     pub fn receive<R: Message>(&self, sim: &mut SimNode, pending: Pending) -> Option<Result<R, CloseReason>> {
         sim.answer(pending.task).map(|outcome| match outcome {
-            RequestOutcome::Reply(reply) => Ok(pending.decode(&reply)),
+            RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _) => Ok(pending.decode(&reply)),
             RequestOutcome::Close(reason) => Err(reason),
-            RequestOutcome::NoReply => panic!("{} was not answered", pending.key),
+            RequestOutcome::NoReply | RequestOutcome::Throttled { .. } => {
+                panic!("{} was not answered", pending.key)
+            }
         })
     }
 

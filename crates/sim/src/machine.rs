@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use klamm_base::rng::{Rng, SeededRng};
@@ -29,20 +29,36 @@ pub(crate) const WALL_MS: i64 = 1_700_000_000_000;
 /// Maximum difference between the wall clocks of two machines in milliseconds.
 const WALL_DIFFERENCE_MAX_MS: u64 = 60_000;
 
-/// The wall clock as the node reads it: `SimNode::now` as of the last call into the node.
+/// The clocks as the node reads them: `SimNode::now` as of the last call into the node.
 #[derive(Clone, Debug, Default)]
-pub struct SimClock(Arc<AtomicI64>);
+pub struct SimClock(Arc<Shown>);
+
+#[derive(Debug, Default)]
+struct Shown {
+    wall_ms: AtomicI64,
+    mono: AtomicU64,
+    micros_per_reading: AtomicU64,
+}
 
 impl SimClock {
     /// Sets the time that the node reads, in milliseconds since 1970.
     pub fn set(&self, wall_ms: i64) {
-        self.0.store(wall_ms, Ordering::Relaxed);
+        self.0.wall_ms.store(wall_ms, Ordering::Relaxed);
+    }
+
+    /// Lets requests take time: each reading of the monotonic clock advances it, until the next call into the node.
+    pub fn set_micros_per_reading(&self, micros: u64) {
+        self.0.micros_per_reading.store(micros, Ordering::Relaxed);
     }
 }
 
 impl WallClock for SimClock {
     fn wall_ms(&self) -> i64 {
-        self.0.load(Ordering::Relaxed)
+        self.0.wall_ms.load(Ordering::Relaxed)
+    }
+
+    fn mono(&self) -> Mono {
+        Mono(self.0.mono.fetch_add(self.0.micros_per_reading.load(Ordering::Relaxed), Ordering::Relaxed))
     }
 }
 
@@ -186,6 +202,7 @@ impl Machine {
     pub fn read_clocks(&self, now: Now) -> Now {
         let shown = self.clocks.read(now);
         self.clock.set(shown.wall_ms);
+        self.clock.0.mono.store(shown.mono.0, Ordering::Relaxed);
         shown
     }
 

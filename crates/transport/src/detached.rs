@@ -24,8 +24,8 @@ impl Stream {
     /// Removes the connection from its runtime.
     ///
     /// # Errors
-    /// The runtime cannot release the socket.
+    /// The runtime cannot release the socket, or the connection is encrypted already.
     pub fn detach(self) -> io::Result<Detached> {
-        Ok(Detached { tcp: self.into_tcp().into_std()? })
+        Ok(Detached { tcp: self.into_tcp()?.into_std()? })
     }
 }

@@ -1,13 +1,22 @@
-//! Connections of servers and clients: [`Stream`]. Today each is a TCP connection; callers need not change when some of
-//! them are encrypted.
+//! Connections of servers and clients: [`Stream`], which is TCP or TLS.
 //!
-//! * [`stream`] – the connection; [`halves`] – its two directions
+//! * [`stream`] – the connection; `encrypted` – its state with TLS; [`halves`] – its two directions
 //! * [`detached`] – a connection on its way to another thread
+//! * [`tls`] – handshakes and encryption
+//! * `stores` – key stores and trust stores: PEM, JKS, PKCS12
+//! * `x509` – certificates, and whether they are trusted
+
+#![forbid(unsafe_code)]
 
 pub mod detached;
+mod encrypted;
 pub mod halves;
+mod stores;
 pub mod stream;
+pub mod tls;
+mod x509;
 
 pub use detached::Detached;
 pub use halves::{ReadHalf, WriteHalf};
 pub use stream::{BufferSizes, Stream};
+pub use tls::{HandshakeFault, TlsAcceptor, TlsConnector, TlsSetupFault, looks_like_tls};

@@ -7,17 +7,28 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use klamm_base::lock::Mutex;
 use rustix::net::{SendAncillaryBuffer, SendFlags};
 use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
 use tokio::net::{TcpSocket, TcpStream};
 
+use crate::encrypted::Encrypted;
 use crate::halves::{ReadHalf, WriteHalf};
+use crate::tls::session::Session;
 
-/// A connection. Private, so that it can also hold the state of an encrypted one.
+/// A connection. It begins as TCP; [`TlsConnector`](crate::TlsConnector) and [`TlsAcceptor`](crate::TlsAcceptor) make
+/// it an encrypted one.
+///
+/// After a write has returned `Pending`, the next one must begin with the same bytes: a part of them may be encrypted
+/// already.
 #[derive(Debug)]
-pub struct Stream {
-    tcp: TcpStream,
+pub struct Stream(Kind);
+
+#[derive(Debug)]
+enum Kind {
+    Plain(TcpStream),
+    Tls(Box<Encrypted>),
 }
 
 /// Sizes of the kernel's buffers of a connection. `None` leaves a size to the kernel, which adapts it to the connection.
@@ -29,7 +40,7 @@ pub struct BufferSizes {
 
 impl From<TcpStream> for Stream {
     fn from(tcp: TcpStream) -> Stream {
-        Stream { tcp }
+        Stream(Kind::Plain(tcp))
     }
 }
 
@@ -44,14 +55,44 @@ impl Stream {
         socket.connect(address).await.map(Stream::from)
     }
 
-    pub(crate) fn into_tcp(self) -> TcpStream {
-        self.tcp
+    pub(crate) fn encrypted(tcp: TcpStream, session: Session) -> Stream {
+        Stream(Kind::Tls(Box::new(Encrypted { tcp, session: Mutex::new(session) })))
+    }
+
+    pub(crate) fn into_tcp(self) -> io::Result<TcpStream> {
+        match self.0 {
+            Kind::Plain(tcp) => Ok(tcp),
+            Kind::Tls(_) => Err(io::Error::new(io::ErrorKind::Unsupported, "the connection is encrypted")),
+        }
+    }
+
+    fn tcp(&self) -> &TcpStream {
+        match &self.0 {
+            Kind::Plain(tcp) => tcp,
+            Kind::Tls(tls) => &tls.tcp,
+        }
+    }
+
+    fn session(&self) -> Option<&Mutex<Session>> {
+        match &self.0 {
+            Kind::Plain(_) => None,
+            Kind::Tls(tls) => Some(&tls.session),
+        }
+    }
+
+    pub fn is_encrypted(&self) -> bool {
+        self.session().is_some()
+    }
+
+    /// The distinguished name (RFC 2253) in the certificate of the other side, if it has presented one.
+    pub fn peer_name(&self) -> Option<String> {
+        self.session()?.lock().peer_name()
     }
 
     /// # Errors
     /// The connection has ended.
     pub fn peer_address(&self) -> io::Result<SocketAddr> {
-        self.tcp.peer_addr()
+        self.tcp().peer_addr()
     }
 
     /// Sends small writes without delay (`TCP_NODELAY`).
@@ -59,7 +100,7 @@ impl Stream {
     /// # Errors
     /// The connection has ended.
     pub fn set_nodelay(&self) -> io::Result<()> {
-        self.tcp.set_nodelay(true)
+        self.tcp().set_nodelay(true)
     }
 
     /// Makes the system check whether the other side still exists (`SO_KEEPALIVE`).
@@ -67,13 +108,13 @@ impl Stream {
     /// # Errors
     /// The connection has ended.
     pub fn set_keepalive(&self) -> io::Result<()> {
-        SockRef::from(&self.tcp).set_keepalive(true)
+        SockRef::from(self.tcp()).set_keepalive(true)
     }
 
     /// # Errors
     /// The system refuses a size.
     pub fn set_buffer_sizes(&self, sizes: BufferSizes) -> io::Result<()> {
-        set_buffer_sizes(&SockRef::from(&self.tcp), sizes)
+        set_buffer_sizes(&SockRef::from(self.tcp()), sizes)
     }
 
     /// The present sizes. Linux doubles those that were set.
@@ -81,7 +122,7 @@ impl Stream {
     /// # Errors
     /// The connection has ended.
     pub fn buffer_sizes(&self) -> io::Result<BufferSizes> {
-        let socket = SockRef::from(&self.tcp);
+        let socket = SockRef::from(self.tcp());
         Ok(BufferSizes { send: Some(socket.send_buffer_size()?), receive: Some(socket.recv_buffer_size()?) })
     }
 
@@ -90,12 +131,15 @@ impl Stream {
     /// # Errors
     /// The connection has ended.
     pub async fn readable(&self) -> io::Result<()> {
-        self.tcp.readable().await
+        if self.session().is_some_and(|session| session.lock().has_unread()) {
+            return Ok(());
+        }
+        self.tcp().readable().await
     }
 
     /// Waits until [`Stream::try_send`] and [`Stream::try_send_file`] are likely to send something.
     pub fn poll_write_ready(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.tcp.poll_write_ready(cx)
+        self.tcp().poll_write_ready(cx)
     }
 
     /// Sends a part of the slices with one system call, and returns the number of bytes. With `has_more`, the system may
@@ -104,19 +148,22 @@ impl Stream {
     /// # Errors
     /// After `WouldBlock`, the next call must begin with the same bytes: a part of them may be encrypted already.
     pub fn try_send(&mut self, slices: &[IoSlice<'_>], has_more: bool) -> io::Result<usize> {
+        if let Some(session) = self.session() {
+            return session.lock().try_send(self.tcp(), slices);
+        }
         let mut flags = SendFlags::NOSIGNAL;
         if has_more {
             flags |= SendFlags::MORE;
         }
-        self.tcp.try_io(Interest::WRITABLE, || match slices {
-            [one] => Ok(rustix::net::send(&self.tcp, one, flags)?),
-            _ => Ok(rustix::net::sendmsg(&self.tcp, slices, &mut SendAncillaryBuffer::default(), flags)?),
+        self.tcp().try_io(Interest::WRITABLE, || match slices {
+            [one] => Ok(rustix::net::send(self.tcp(), one, flags)?),
+            _ => Ok(rustix::net::sendmsg(self.tcp(), slices, &mut SendAncillaryBuffer::default(), flags)?),
         })
     }
 
     /// Whether the system can send files on this connection.
     pub fn sends_files(&self) -> bool {
-        true
+        !self.is_encrypted()
     }
 
     /// Sends up to `count` bytes of a file from the page cache with one system call, and returns their number; 0 at the end
@@ -125,9 +172,12 @@ impl Stream {
     /// # Errors
     /// `WouldBlock` until the connection takes more.
     pub fn try_send_file(&mut self, file: BorrowedFd<'_>, position: u64, count: usize) -> io::Result<usize> {
+        if !self.sends_files() {
+            return Err(io::ErrorKind::Unsupported.into());
+        }
         let mut position = position;
-        self.tcp.try_io(Interest::WRITABLE, || {
-            Ok(rustix::fs::sendfile(&self.tcp, file, Some(&mut position), count)?)
+        self.tcp().try_io(Interest::WRITABLE, || {
+            Ok(rustix::fs::sendfile(self.tcp(), file, Some(&mut position), count)?)
         })
     }
 
@@ -136,13 +186,19 @@ impl Stream {
     /// # Errors
     /// The connection has ended.
     pub fn reset(self) -> io::Result<()> {
-        SockRef::from(&self.tcp).set_linger(Some(Duration::ZERO))
+        if let Some(session) = self.session() {
+            session.lock().abandon();
+        }
+        SockRef::from(self.tcp()).set_linger(Some(Duration::ZERO))
     }
 
     /// Both directions, for a task that uses them at the same time.
     pub fn split(&mut self) -> (ReadHalf<'_>, WriteHalf<'_>) {
-        let (read, write) = self.tcp.split();
-        (ReadHalf { tcp: read }, WriteHalf { tcp: write })
+        let ((read, write), session) = match &mut self.0 {
+            Kind::Plain(tcp) => (tcp.split(), None),
+            Kind::Tls(tls) => (tls.tcp.split(), Some(&tls.session)),
+        };
+        (ReadHalf { tcp: read, session }, WriteHalf { tcp: write, session })
     }
 }
 
@@ -162,21 +218,21 @@ impl AsyncRead for Stream {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.tcp).poll_read(cx, buffer)
+        Pin::new(&mut self.split().0).poll_read(cx, buffer)
     }
 }
 
 impl AsyncWrite for Stream {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.tcp).poll_write(cx, bytes)
+        Pin::new(&mut self.split().1).poll_write(cx, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.tcp).poll_flush(cx)
+        Pin::new(&mut self.split().1).poll_flush(cx)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.tcp).poll_shutdown(cx)
+        Pin::new(&mut self.split().1).poll_shutdown(cx)
     }
 }
 

@@ -7,8 +7,10 @@
 //! - [`logs`]: directories of partitions; [`files`]: the small files of a log directory
 //! - [`properties`]: settings of all kinds; [`patterns`]: regular expressions of clients
 //! - [`words`]: what tools read of command lines, and heads of HTTP requests
+//! - [`sasl`]: tokens of SASL, OAuth tokens and keys, JAAS; [`certificates`]: X.509 certificates of TLS
 //! - [`node`]: a whole node, and frames to it
 
+pub mod certificates;
 pub mod compression;
 mod consumer_groups;
 pub mod files;
@@ -20,6 +22,7 @@ pub mod node;
 pub mod patterns;
 pub mod properties;
 pub mod records;
+pub mod sasl;
 pub mod transactions;
 pub mod words;
 
@@ -42,5 +45,9 @@ pub const ALL: &[Target] = &[
     properties::TARGET,
     patterns::TARGET,
     words::TARGET,
+    sasl::TARGET,
+    sasl::JWT_TARGET,
+    sasl::JAAS_TARGET,
+    certificates::TARGET,
     node::TARGET,
 ];

@@ -5,7 +5,7 @@ use crate::Target;
 use crate::input::{Input, put_piece};
 use crate::targets::messages;
 use bytes::Bytes;
-use klamm_node::{ListenerRole, RequestOutcome};
+use klamm_node::{RequestOutcome, ListenerRole};
 use klamm_sim::SimNode;
 use klamm_wire::ApiKey;
 use std::cell::RefCell;
@@ -61,8 +61,8 @@ fn talk(sim: &mut SimNode, mut input: Input<'_>) {
     }
     for task in waiting {
         match sim.answer(task) {
-            Some(RequestOutcome::Reply(reply)) => check_size(&reply),
-            Some(RequestOutcome::NoReply | RequestOutcome::Close(_)) => {}
+            Some(RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _)) => check_size(&reply),
+            Some(RequestOutcome::NoReply | RequestOutcome::Throttled { .. } | RequestOutcome::Close(_)) => {}
             None => sim.give_up(task),
         }
     }

@@ -138,7 +138,6 @@ def users() -> Iterator[Question]:
 CHAPTERS = [listed, sasl, acls, tokens, quotas, users]
 
 DELIBERATE = {
-    "quotas: set, AlterClientQuotas v1": "quotas are not enforced yet, so they are refused",
     "users: after a kill, DescribeUserScramCredentials v0":
         "Kafka forgets users when it loads a deletion of the same mechanism before them (ScramDelta.apply)",
 }

@@ -1,4 +1,4 @@
-// franz-go; ../README.md describes the arguments and the output.
+// franz-go and sarama; ../README.md describes the arguments and the output.
 package main
 
 import (
@@ -18,7 +18,12 @@ func main() {
 		name, value, _ := strings.Cut(argument, "=")
 		options[name] = value
 	}
-	modes := map[string]func(map[string]string) error{"produce": produce, "consume": consume, "offsets": offsets}
+	modes := map[string]func(map[string]string) error{
+		"connect": connect, "produce": produce, "consume": consume, "offsets": offsets,
+	}
+	if options["library"] == "sarama" {
+		modes = saramaModes
+	}
 	err := modes[os.Args[1]](options)
 	out.Flush()
 	if err != nil {
@@ -28,5 +33,6 @@ func main() {
 }
 
 func client(options map[string]string, more ...kgo.Opt) (*kgo.Client, error) {
+	more = append(more, readLogin(options).franzGo()...)
 	return kgo.NewClient(append(more, kgo.SeedBrokers(options["bootstrap"]))...)
 }

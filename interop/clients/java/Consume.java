@@ -2,7 +2,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -33,8 +32,9 @@ final class Consume implements ConsumerRebalanceListener {
     }
 
     private Consume(Map<String, String> options) throws Exception {
-        Map<String, Object> config = new HashMap<>(Map.of(
-            "bootstrap.servers", options.get("bootstrap"), "group.id", options.get("group"),
+        Map<String, Object> config = Login.settings(options);
+        config.putAll(Map.of(
+            "group.id", options.get("group"),
             "auto.offset.reset", "earliest", "enable.auto.commit", "false", "max.poll.records", "2000"));
         if (options.containsKey("protocol")) {
             // The broker's settings for the group apply instead of those below.

@@ -10,6 +10,7 @@ final class Main {
             options.put(pair[0], pair[1]);
         }
         switch (arguments[0]) {
+            case "connect" -> Login.connect(options);
             case "produce" -> Produce.run(options);
             case "consume" -> Consume.run(options);
             case "offsets" -> Offsets.run(options);

@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 final class Offsets {
     static void run(Map<String, String> options) throws Exception {
         List<String> topics = Arrays.asList(options.get("topics").split(","));
-        try (Admin admin = Admin.create(Map.of("bootstrap.servers", options.get("bootstrap")))) {
+        try (Admin admin = Admin.create(Login.settings(options))) {
             Map<TopicPartition, OffsetAndMetadata> committed =
                 admin.listConsumerGroupOffsets(options.get("group")).partitionsToOffsetAndMetadata().get();
             Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();

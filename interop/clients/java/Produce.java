@@ -15,8 +15,8 @@ final class Produce {
         Records records = new Records(options.get("records"));
         for (String codec : options.get("codecs").split(",")) {
             String topic = options.get("prefix") + "-" + codec;
-            Map<String, Object> config = Map.of(
-                "bootstrap.servers", options.get("bootstrap"), "compression.type", codec, "linger.ms", 20, "batch.size", 65536);
+            Map<String, Object> config = Login.settings(options);
+            config.putAll(Map.of("compression.type", codec, "linger.ms", 20, "batch.size", 65536));
             try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
                  var out = new PrintWriter(Path.of(options.get("folder"), topic).toFile())) {
                 List<Future<RecordMetadata>> sent = new ArrayList<>();

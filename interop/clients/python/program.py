@@ -18,8 +18,8 @@ Record = collections.namedtuple("Record", "timestamp key value headers")
 
 
 def arguments():
-    """The mode, and NAME=VALUE for the rest."""
-    return sys.argv[1], dict(argument.split("=", 1) for argument in sys.argv[2:])
+    """The mode, and NAME=VALUE for the rest except `config`, which login.py reads."""
+    return sys.argv[1], dict(argument.split("=", 1) for argument in sys.argv[2:] if not argument.startswith("config="))
 
 
 def say(*words):

@@ -1,13 +1,28 @@
 """The client program of confluent-kafka, which contains a current librdkafka."""
+import contextlib
 from collections.abc import Callable
 
 import confluent_kafka
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import AdminClient, OffsetSpec
 
+import login
 import program
 
 CODECS_WITH_IDEMPOTENCE = ("gzip", "zstd")
+SECURITY = login.librdkafka()
+
+
+def connect(bootstrap: str) -> None:
+    """librdkafka tries again after every error, so the first one ends the program."""
+    errors: list[confluent_kafka.KafkaError] = []
+    producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap, "error_cb": errors.append, **SECURITY})
+    while not errors:
+        with contextlib.suppress(confluent_kafka.KafkaException):
+            producer.list_topics(timeout=1)
+            return
+        producer.poll(0)
+    raise confluent_kafka.KafkaException(errors[0])
 
 
 def produce(bootstrap, records, prefix, folder, codecs):
@@ -15,7 +30,7 @@ def produce(bootstrap, records, prefix, folder, codecs):
     for codec in codecs.split(","):
         producer = confluent_kafka.Producer({
             "bootstrap.servers": bootstrap, "compression.type": codec, "linger.ms": 20,
-            "enable.idempotence": codec in CODECS_WITH_IDEMPOTENCE})
+            "enable.idempotence": codec in CODECS_WITH_IDEMPOTENCE, **SECURITY})
         acknowledged = [None] * len(records)
 
         def delivery(index, acknowledged=acknowledged):
@@ -38,7 +53,7 @@ def produce(bootstrap, records, prefix, folder, codecs):
 
 def consume(bootstrap, group, topics, strategy=None, instance=None, session="45000", count=None, protocol=None):
     config = {"bootstrap.servers": bootstrap, "group.id": group, "auto.offset.reset": "earliest",
-              "enable.auto.commit": False, "check.crcs": True}
+              "enable.auto.commit": False, "check.crcs": True, **SECURITY}
     if protocol:
         # The broker's settings for the group apply instead of those below.
         config["group.protocol"] = protocol
@@ -82,7 +97,7 @@ def consume(bootstrap, group, topics, strategy=None, instance=None, session="450
 
 
 def offsets(bootstrap, group, topics):
-    admin = AdminClient({"bootstrap.servers": bootstrap})
+    admin = AdminClient({"bootstrap.servers": bootstrap, **SECURITY})
     asked = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group)])
     committed = asked[group].result(30).topic_partitions
     wanted = [TopicPartition(p.topic, p.partition) for p in committed if p.topic in topics.split(",")]
@@ -95,5 +110,5 @@ def offsets(bootstrap, group, topics):
 
 if __name__ == "__main__":
     mode, options = program.arguments()
-    modes: dict[str, Callable] = {"produce": produce, "consume": consume, "offsets": offsets}
+    modes: dict[str, Callable] = {"connect": connect, "produce": produce, "consume": consume, "offsets": offsets}
     modes[mode](**options)

@@ -1,4 +1,5 @@
 """The client program of kafka-python: protocol, framing of codecs and groups in pure Python."""
+import logging
 from collections.abc import Callable
 
 from kafka import ConsumerRebalanceListener, KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
@@ -6,18 +7,36 @@ from kafka.coordinator.assignors.cooperative_sticky import CooperativeStickyAssi
 from kafka.coordinator.assignors.range import RangePartitionAssignor
 from kafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
 from kafka.errors import KafkaError
+from kafka.net.sasl.oauth import AbstractTokenProvider
 
+import login
 import program
 
 STRATEGIES = {"range": RangePartitionAssignor, "roundrobin": RoundRobinPartitionAssignor,
               "cooperative-sticky": CooperativeStickyAssignor}
 
 
+class Tokens(AbstractTokenProvider):
+    def token(self) -> str:
+        return login.token()
+
+
+SECURITY = login.keywords(Tokens())
+
+
+def connect(bootstrap: str) -> None:
+    """The client logs why a connection failed, and tries again."""
+    logging.basicConfig()
+    admin = KafkaAdminClient(bootstrap_servers=bootstrap, **SECURITY)
+    admin.list_topics()
+    admin.close()
+
+
 def produce(bootstrap, records, prefix, folder, codecs):
     records = list(program.read_records(records))
     for codec in codecs.split(","):
         producer = KafkaProducer(bootstrap_servers=bootstrap, linger_ms=20, batch_size=65_536,
-                                 compression_type=None if codec == "none" else codec)
+                                 compression_type=None if codec == "none" else codec, **SECURITY)
         topic = f"{prefix}-{codec}"
         futures = [producer.send(topic, key=record.key, value=record.value, headers=record.headers,
                                  timestamp_ms=record.timestamp) for record in records]
@@ -48,7 +67,7 @@ def consume(bootstrap, group, topics, strategy=None, instance=None, session="450
     consumer = KafkaConsumer(
         bootstrap_servers=bootstrap, group_id=group, auto_offset_reset="earliest", auto_commit_interval_ms=500,
         max_poll_records=2000, session_timeout_ms=int(session), heartbeat_interval_ms=program.HEARTBEAT,
-        group_instance_id=instance, **more)
+        group_instance_id=instance, **more, **SECURITY)
     stop, segments = program.told(), program.Segments()
     consumer.subscribe(topics.split(","), listener=Listener(segments))
     while not stop.is_set() and not (count and segments.count >= int(count)):
@@ -67,9 +86,9 @@ def consume(bootstrap, group, topics, strategy=None, instance=None, session="450
 
 
 def offsets(bootstrap, group, topics):
-    admin = KafkaAdminClient(bootstrap_servers=bootstrap)
+    admin = KafkaAdminClient(bootstrap_servers=bootstrap, **SECURITY)
     committed = admin.list_group_offsets({group: None})[group]
-    consumer = KafkaConsumer(bootstrap_servers=bootstrap)
+    consumer = KafkaConsumer(bootstrap_servers=bootstrap, **SECURITY)
     wanted = [p for p in committed if p.topic in topics.split(",")]
     ends = consumer.end_offsets([TopicPartition(p.topic, p.partition) for p in wanted])
     for p in wanted:
@@ -80,5 +99,5 @@ def offsets(bootstrap, group, topics):
 
 if __name__ == "__main__":
     mode, options = program.arguments()
-    modes: dict[str, Callable] = {"produce": produce, "consume": consume, "offsets": offsets}
+    modes: dict[str, Callable] = {"connect": connect, "produce": produce, "consume": consume, "offsets": offsets}
     modes[mode](**options)

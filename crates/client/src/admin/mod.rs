@@ -11,8 +11,11 @@
 //! - [`nodes`]: the cluster itself; [`log_dirs`]: their log directories
 //! - [`transactions`]: list, describe and abort transactions, and the producers of partitions
 //! - [`groups`]: list, delete, and the offsets of groups; [`describe_groups`]: their members; [`group_state`]: words
+//! - [`acls`]: describe, create and delete ACLs; [`delegation_tokens`]: create, renew, expire and describe tokens
 
+pub mod acls;
 pub mod configs;
+pub mod delegation_tokens;
 pub mod describe_groups;
 pub mod elections;
 pub mod features;

@@ -74,7 +74,11 @@ impl Cluster {
                 (response.error_code, response.error_message, response.node_id, response.host, response.port)
             }
         };
-        ClientFault::check(error, message)?;
+        let is_denied = error == ErrorCode::GroupAuthorizationFailed.code();
+        ClientFault::check(
+            error,
+            is_denied.then(|| format!("Not authorized to access group: {key}")).or(message),
+        )?;
         // The metadata of the nodes may be older than this response.
         let port = u16::try_from(port).map_err(|_| ClientFault::UnknownNode { node_id: id })?;
         let node = Node { id, address: Address { host, port }, rack: None, is_fenced: false };

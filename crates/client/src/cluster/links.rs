@@ -15,7 +15,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::{ClusterOptions, SILENT_AFTER};
-use crate::{Address, ClientFault, Connection, ConnectionOptions};
+use crate::{Address, ClientFault, Connection, Security};
 
 /// Time after which [`ClusterOptions::on_unreachable`] learns that a broker has not answered yet at the address that it
 /// advertises.
@@ -33,6 +33,7 @@ pub enum Purpose {
 
 #[derive(Default)]
 pub struct Links {
+    pub security: Security,
     links: Mutex<BTreeMap<(Purpose, Address), Arc<Link>>>,
     /// Addresses at which a connection was opened.
     reached: Mutex<BTreeSet<Address>>,
@@ -73,6 +74,10 @@ pub struct LeastLoaded {
 }
 
 impl Links {
+    pub fn new(security: Security) -> Links {
+        Links { security, ..Links::default() }
+    }
+
     fn links(&self) -> MutexGuard<'_, BTreeMap<(Purpose, Address), Arc<Link>>> {
         self.links.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
@@ -104,7 +109,7 @@ impl Links {
     /// the address; faults name it until the first connection is open.
     ///
     /// # Errors
-    /// The fault of [`Connection::open`].
+    /// The fault of [`Connection::open_with`].
     pub async fn connect(
         &self,
         purpose: Purpose,
@@ -138,9 +143,10 @@ impl Links {
         let mut connection = options.connection.clone();
         connection.setup_timeout = link.state().backoff.setup_timeout(options);
         let advertiser = advertiser.filter(|_| !self.reached().contains(address));
+        let opening = Connection::open_with(address.clone(), connection, &self.security);
         let opened = match advertiser {
-            Some(node_id) => open_advertised(address, node_id, connection, options).await,
-            None => Connection::open(address.clone(), connection).await,
+            Some(node_id) => open_advertised(address, node_id, opening, options).await,
+            None => opening.await,
         };
         let mut state = link.state();
         state.attempts += 1;
@@ -214,10 +220,9 @@ impl Links {
 async fn open_advertised(
     address: &Address,
     node_id: i32,
-    connection: ConnectionOptions,
+    opening: impl Future<Output = Result<Connection, ClientFault>>,
     options: &ClusterOptions,
 ) -> Result<Connection, ClientFault> {
-    let opening = Connection::open(address.clone(), connection);
     tokio::pin!(opening);
     let opened = match tokio::time::timeout(SLOW_AFTER, &mut opening).await {
         Ok(opened) => opened,

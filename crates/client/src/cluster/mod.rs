@@ -29,7 +29,7 @@ pub use topics::{PartitionLeader, Topic, TopicsByName};
 use crate::clock::{bound, bounded};
 use crate::concurrent::first_ok;
 use crate::connection::ConnectionOptions;
-use crate::{Address, ClientFault, Connection, Request};
+use crate::{Address, ClientFault, Connection, Request, Security};
 
 /// Delay after which the next address is tried in parallel.
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_secs(1);
@@ -160,9 +160,14 @@ struct Known {
 }
 
 impl Cluster {
-    /// The first request connects. Without a bootstrap address, every request returns INVALID_CONFIG.
+    /// The first request connects, with PLAINTEXT. Without a bootstrap address, every request returns INVALID_CONFIG.
     pub fn new(options: ClusterOptions) -> Cluster {
-        let (options, links, known) = (options.bounded(), Links::default(), Arc::default());
+        Cluster::with_security(options, Security::default())
+    }
+
+    /// As [`Cluster::new`], with TLS and SASL on every connection.
+    pub fn with_security(options: ClusterOptions, security: Security) -> Cluster {
+        let (options, links, known) = (options.bounded(), Links::new(security), Arc::default());
         Cluster { shared: Arc::new(Shared { options, links, known }) }
     }
 
@@ -170,11 +175,15 @@ impl Cluster {
     /// on which it was opened.
     pub(crate) fn with_own_connections(&self) -> Cluster {
         let (options, known) = (self.shared.options.clone(), self.shared.known.clone());
-        Cluster { shared: Arc::new(Shared { options, links: Links::default(), known }) }
+        Cluster { shared: Arc::new(Shared { options, links: Links::new(self.security().clone()), known }) }
     }
 
     pub fn options(&self) -> &ClusterOptions {
         &self.shared.options
+    }
+
+    pub fn security(&self) -> &Security {
+        &self.shared.links.security
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -185,7 +194,7 @@ impl Cluster {
     /// address that accepts it. The next address is tried after one second.
     ///
     /// # Errors
-    /// The fault of the last address.
+    /// The first failed authentication, or the fault of the last address.
     pub async fn any(&self) -> Result<Connection, ClientFault> {
         let busy = match self.shared.links.least_loaded(Instant::now()) {
             Some(LeastLoaded { connection, is_free: true }) => return Ok(connection),
@@ -219,9 +228,15 @@ impl Cluster {
         }
         let now = Instant::now();
         addresses.sort_by_cached_key(|address| self.shared.links.rank(address, now));
-        let attempts = addresses.iter().map(|address| self.connect(Purpose::Any, address)).collect();
-        let connected = first_ok(attempts, NEXT_ADDRESS_DELAY).await;
-        connected.map_err(|fault| fault.unwrap_or(ClientFault::UnknownNode { node_id: -1 }))
+        let attempt = |address| async move {
+            match self.connect(Purpose::Any, address).await {
+                Err(fault) if fault.authentication().is_none() => Err(fault),
+                // Credentials that one node has refused are not sent to the others.
+                decided => Ok(decided),
+            }
+        };
+        let connected = first_ok(addresses.iter().map(attempt).collect(), NEXT_ADDRESS_DELAY).await;
+        connected.map_err(|fault| fault.unwrap_or(ClientFault::UnknownNode { node_id: -1 }))?
     }
 
     /// Addresses for a first request: the bootstrap list, then the known nodes.

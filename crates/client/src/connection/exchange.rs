@@ -4,15 +4,18 @@
 //! pending requests are extended by that time (KIP-219; Kafka: `NetworkClient.maybeThrottle`).
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use crate::fault::ClientFault;
+
 pub struct Exchange {
     state: Mutex<State>,
+    cause: OnceLock<ClientFault>,
 }
 
 struct State {
@@ -33,6 +36,7 @@ impl Default for Exchange {
         let waiting = Some(VecDeque::new());
         Exchange {
             state: Mutex::new(State { waiting, throttled_until: None, throttled_total: Duration::ZERO }),
+            cause: OnceLock::new(),
         }
     }
 }
@@ -75,6 +79,15 @@ impl Exchange {
     pub fn end(&self) {
         let waiting = self.state().waiting.take();
         drop(waiting);
+    }
+
+    /// Notes why the connection ends, before the pending calls do. The first cause counts.
+    pub fn set_cause(&self, fault: ClientFault) {
+        self.cause.get_or_init(|| fault);
+    }
+
+    pub fn cause(&self) -> Option<ClientFault> {
+        self.cause.get().cloned()
     }
 
     pub fn is_open(&self) -> bool {

@@ -243,6 +243,19 @@ impl Accumulator {
         self.end(ended);
     }
 
+    /// Ends the batches of these partitions that are not in flight. A transaction must be aborted then.
+    pub fn fail_waiting(&self, partitions: &[TopicPartition], fault: &ProduceFault) {
+        let mut ended = Vec::new();
+        for partition in partitions {
+            let mut state = self.state();
+            let topic = state.topics.get_mut(&*partition.topic);
+            if let Some(queue) = topic.and_then(|topic| topic.queues.get_mut(&partition.partition)) {
+                ended.extend(queue.fail(Which::Waiting, fault));
+            }
+        }
+        self.end_sent(ended);
+    }
+
     /// Whether a batch has no result yet.
     pub fn has_open(&self) -> bool {
         self.state().open > 0

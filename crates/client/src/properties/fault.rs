@@ -131,6 +131,11 @@ impl fmt::Display for PropertiesFault {
             ),
             PropertiesFault::Provider { text } => f.write_str(text),
             PropertiesFault::InvalidPattern { pattern } => write!(f, "invalid regular expression: {pattern}"),
+            PropertiesFault::NotServed { name: "security.protocol", value } => write!(
+                f,
+                "security.protocol={value} needs Security::take before the other properties are read, and \
+                 Cluster::with_security"
+            ),
             PropertiesFault::NotServed { name, value } => {
                 write!(f, "{name}={value} is not supported by Klamm's client")
             }

@@ -3,6 +3,9 @@
 //!
 //! Values are refused with Kafka's messages. An unknown name is not refused; it adds a [`PropertiesNote`].
 //!
+//! [`Security::take`](crate::Security::take) must first remove the settings of TLS and SASL. A `security.protocol` other
+//! than PLAINTEXT is refused here, so that no program connects without them by mistake.
+//!
 //! - [`table`]: names, types and defaults; [`values`]: parsed and checked values
 //! - [`providers`]: variables in values, such as `${env:NAME}`; [`duration`]: durations such as `P2DT3H`
 //! - [`fault`]: refused properties, and warnings
@@ -17,11 +20,11 @@ mod values;
 
 use std::time::Duration;
 
-use klamm_config::Properties;
 use klamm_config::definition::Definition;
 use klamm_records::{Compression, CompressionType};
 
 pub use fault::{PropertiesFault, PropertiesNote};
+pub use klamm_config::{Properties, parse_properties};
 
 use crate::cluster::{ClusterOptions, Role};
 use crate::connection::ConnectionOptions;
@@ -161,6 +164,19 @@ fn read(
     let environment = |name: &str| std::env::var(name).ok();
     let properties = providers::resolve(properties, &environment, notes)?;
     Ok(Values::read(rows, &properties)?)
+}
+
+/// `security.protocol` in upper case, and the selected properties with their variables replaced.
+pub(crate) fn security_protocol(
+    properties: &Properties,
+    is_selected: impl Fn(&str) -> bool,
+) -> Result<(String, Properties), PropertiesFault> {
+    let mut selected = properties.clone();
+    selected.retain(|name, _| is_selected(name) || name.starts_with("config.providers"));
+    let mut notes = Vec::new();
+    let resolved = providers::resolve(&selected, &|name| std::env::var(name).ok(), &mut notes)?;
+    let protocol = Values::read(&[], &resolved)?.text("security.protocol").map(str::to_ascii_uppercase);
+    Ok((protocol.unwrap_or_default(), resolved))
 }
 
 /// The options of all kinds of clients.

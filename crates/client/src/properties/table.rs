@@ -1,10 +1,10 @@
 //! The properties of Kafka's clients (Kafka: `AdminClientConfig`, `ProducerConfig`, `ConsumerConfig`), except those of
-//! TLS and SASL, which have no effect with PLAINTEXT.
+//! TLS and SASL, which [`Security`](crate::Security) reads.
 //!
 //! Checked, and without effect in this client: metrics, interceptors, serializers, DNS lookup and bootstrap timeouts,
 //! `metadata.recovery.*`, `metadata.cluster.check.enable`, `metadata.max.idle.ms`, `buffer.memory.allocation.strategy`,
-//! `partitioner.availability.timeout.ms`, `partitioner.rack.aware`. Two-phase commit, partitioners except
-//! `RoundRobinPartitioner` and other security protocols are refused.
+//! `partitioner.availability.timeout.ms`, `partitioner.rack.aware`. Two-phase commit and partitioners except
+//! `RoundRobinPartitioner` are refused.
 
 use klamm_config::definition::{
     Bounds, Definition, Kind, boolean, class, int, list, long, null, required, string,

@@ -103,7 +103,11 @@ fn invalid_values_are_refused_with_kafkas_messages() {
             "6",
             "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. Current value is 6.",
         ),
-        ("security.protocol", "ssl", "security.protocol=SSL is not supported by Klamm's client"),
+        (
+            "security.protocol",
+            "ssl",
+            "security.protocol=SSL needs Security::take before the other properties are read, and Cluster::with_security",
+        ),
         (
             "security.protocol",
             "x",

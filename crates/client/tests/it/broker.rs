@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::{BufMut, Bytes, BytesMut};
 use klamm_base::codec::{Message, Reader, Writer};
 use klamm_base::{ErrorCode, Uuid};
-use klamm_client::{Address, Cluster, ClusterOptions, Request};
+use klamm_client::{Address, Cluster, ClusterOptions};
 use klamm_wire::api_versions::ApiVersion;
 use klamm_wire::find_coordinator::Coordinator;
 use klamm_wire::metadata::{MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic};
@@ -27,7 +27,7 @@ pub struct Asked {
 }
 
 impl Asked {
-    pub fn read<Q: Request>(&self) -> Q {
+    pub fn read<Q: klamm_wire::Request>(&self) -> Q {
         assert_eq!(self.api, Q::KEY);
         Q::from_bytes(self.body.clone(), self.version).expect("our client's own request")
     }

@@ -10,4 +10,5 @@ mod hostile;
 mod membership;
 mod producer_limits;
 mod producing;
+mod security;
 mod transactions;

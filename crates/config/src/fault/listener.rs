@@ -33,11 +33,6 @@ pub enum ListenerFault {
     EarlyStartUnknown {
         listener: String,
     },
-    /// Kafka accepts the protocol; Klamm does not support it yet.
-    ProtocolNotServed {
-        listener: String,
-        protocol: &'static str,
-    },
 }
 
 /// A rule of listeners whose message names no values.
@@ -83,14 +78,6 @@ pub enum ListWhy {
 }
 
 impl ListenerFault {
-    /// What to do about a value that only Klamm refuses.
-    pub(super) fn advice(&self) -> Option<&'static str> {
-        matches!(self, ListenerFault::ProtocolNotServed { .. }).then_some(
-            "use PLAINTEXT in listener.security.protocol.map; anyone who can connect to this port can then read, write \
-             and delete all data",
-        )
-    }
-
     /// Whether Kafka checks the rule with Scala's `require`.
     pub(super) fn is_scala_require(&self) -> bool {
         match self {
@@ -137,9 +124,6 @@ impl fmt::Display for ListenerFault {
                 "early.start.listeners contains listener {listener}, but this is not contained in listeners or \
                  controller.listener.names"
             ),
-            ListenerFault::ProtocolNotServed { listener, protocol } => {
-                write!(f, "listener {listener} is refused: {protocol} is not supported")
-            }
         }
     }
 }

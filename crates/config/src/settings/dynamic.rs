@@ -102,6 +102,11 @@ impl Settings {
     /// `DynamicBrokerConfig.validate`; it responds to a fault with INVALID_REQUEST and the fault's
     /// [`ConfigFault::java_message`].
     pub fn check_dynamic(&self, proposed: &Properties, level: DynamicLevel) -> Result<(), ConfigFault> {
+        self.after_change(proposed, level).map(drop)
+    }
+
+    /// As [`Settings::check_dynamic`], with the settings that the change would lead to.
+    pub fn after_change(&self, proposed: &Properties, level: DynamicLevel) -> Result<Settings, ConfigFault> {
         check_names(proposed, level)?;
         let mut layers = self.layers.clone();
         match level {
@@ -110,7 +115,8 @@ impl Settings {
         }
         let then = Settings::resolve(layers.merged(), layers)?;
         super::reconfigure::check(self, &then)?;
-        check_served(proposed)
+        check_served(proposed)?;
+        Ok(then)
     }
 }
 

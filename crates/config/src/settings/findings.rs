@@ -92,8 +92,8 @@ mod tests {
     #[test]
     fn all_refused_settings_of_a_secured_cluster_are_named() {
         let file = [
-            ("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:SASL_SSL"),
-            ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+            ("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:SSL"),
+            ("authorizer.class.name", "com.example.Authorizer"),
             ("config.providers", "file"),
             ("client.quota.callback.class", "com.example.Quotas"),
             ("create.topic.policy.class.name", "com.example.Policy"),
@@ -101,7 +101,7 @@ mod tests {
             ("remote.log.storage.system.enable", "true"),
         ];
         let mut names: Vec<&str> = file.iter().map(|(name, _)| *name).collect();
-        names[0] = "listener PLAINTEXT is refused: SASL_SSL";
+        names[0] = "listener PLAINTEXT: TLS needs a key";
         assert_named(&file, &names);
         assert!(findings(&file).refused.iter().all(|fault| fault.advice().is_some()));
     }
@@ -135,10 +135,10 @@ mod tests {
     #[test]
     fn a_valid_file_has_only_settings_without_effect() {
         let findings =
-            findings(&[("super.users", "User:admin"), ("num.partition", "2"), ("num.io.threads", "9")]);
+            findings(&[("rsm.config.bucket", "b"), ("num.partition", "2"), ("num.io.threads", "9")]);
         assert_eq!(findings.refused, []);
         assert_eq!(findings.unknown, ["num.partition"]);
-        assert_eq!(findings.without_effect, ["num.io.threads", "super.users"]);
+        assert_eq!(findings.without_effect, ["num.io.threads", "rsm.config.bucket"]);
     }
 
     #[test]

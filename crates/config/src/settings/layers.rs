@@ -18,7 +18,7 @@ pub enum ConfigSource {
 }
 
 /// The texts of a broker's values by level, the weakest first.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Default, PartialEq)]
 pub(crate) struct Layers {
     /// Defaults that differ from the table's on this machine.
     pub machine: Properties,
@@ -28,6 +28,15 @@ pub(crate) struct Layers {
     pub cluster: Properties,
     /// Stored under resource BROKER, name = node id.
     pub own: Properties,
+}
+
+/// Without the values, which may be passwords.
+impl std::fmt::Debug for Layers {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_map()
+            .entries(self.levels().map(|(source, level)| (source, level.keys().collect::<Vec<_>>())))
+            .finish()
+    }
 }
 
 impl Layers {

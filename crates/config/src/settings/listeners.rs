@@ -30,8 +30,16 @@ impl SecurityProtocol {
         }
     }
 
+    pub fn uses_tls(self) -> bool {
+        matches!(self, SecurityProtocol::Ssl | SecurityProtocol::SaslSsl)
+    }
+
+    pub fn uses_sasl(self) -> bool {
+        matches!(self, SecurityProtocol::SaslPlaintext | SecurityProtocol::SaslSsl)
+    }
+
     /// Ignores case.
-    fn from_name(name: &str) -> Option<SecurityProtocol> {
+    pub fn from_name(name: &str) -> Option<SecurityProtocol> {
         use SecurityProtocol::{Plaintext, SaslPlaintext, SaslSsl, Ssl};
         [Plaintext, Ssl, SaslPlaintext, SaslSsl].into_iter().find(|p| p.name().eq_ignore_ascii_case(name))
     }
@@ -63,9 +71,11 @@ pub struct ListenerSettings {
     /// Addresses that a controller registers, in the order of `controller_names`.
     pub advertised_controller: Vec<Endpoint>,
     pub inter_broker: String,
+    protocols: ProtocolMap,
 }
 
 /// `listener.security.protocol.map` with the defaults Kafka adds.
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct ProtocolMap(BTreeMap<String, SecurityProtocol>);
 
 impl ListenerSettings {
@@ -96,7 +106,23 @@ impl ListenerSettings {
             controller,
             advertised_controller,
             controller_names,
+            protocols,
         })
+    }
+
+    /// The protocol of a listener, also of one that only other nodes bind.
+    pub fn protocol_of(&self, name: &str) -> Option<SecurityProtocol> {
+        self.protocols.0.get(name).or_else(|| self.protocols.0.get(&name.to_uppercase())).copied()
+    }
+
+    /// All listeners that this node binds: those of the broker, then those of the controller.
+    pub fn bound(&self) -> impl Iterator<Item = &Endpoint> {
+        self.broker.iter().chain(&self.controller)
+    }
+
+    /// The listener on which this node connects to controllers.
+    pub fn to_controllers(&self) -> &str {
+        self.controller_names.first().map_or("", String::as_str)
     }
 }
 

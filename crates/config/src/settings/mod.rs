@@ -18,6 +18,7 @@ mod observing;
 mod quorum;
 mod reconfigure;
 mod rules;
+pub mod security;
 mod sockets;
 mod synonyms;
 #[cfg(test)]
@@ -32,6 +33,7 @@ use crate::properties::Properties;
 use crate::table;
 use crate::value::Value;
 use layers::Layers;
+use security::SecuritySettings;
 use std::path::Path;
 use std::sync::Arc;
 use topic::{TopicConfig, TopicValues};
@@ -78,6 +80,7 @@ pub struct Settings {
     pub replication: ReplicationSettings,
     pub limits: LimitSettings,
     pub observing: ObservingSettings,
+    pub security: SecuritySettings,
     /// The config of a topic that sets nothing: defaults and broker-level synonyms.
     pub topic_defaults: TopicConfig,
     /// Names in the file that Kafka does not know, sorted. They are accepted, as by Kafka, and logged once at the start.
@@ -177,6 +180,7 @@ impl Settings {
             replication: ReplicationSettings::from_values(&values),
             limits: LimitSettings::from_values(&values),
             observing: ObservingSettings::from_values(&values)?,
+            security: SecuritySettings::from_values(&values)?,
             topic_defaults: TopicConfig::from_values(&TopicValues::of_broker(&values)),
             unknown: unknown_names(&layers.file),
             without_effect: names_without_effect(&layers.file, &values),
@@ -287,7 +291,13 @@ fn unknown_names(file: &Properties) -> Vec<String> {
 fn names_without_effect(file: &Properties, values: &Values) -> Vec<String> {
     let without_effect = |name: &str| match table::broker().get(name) {
         Some(row) => row.status == Status::NoEffectYet && *values.get(name) != Value::default_of(row),
-        None => is_known_beside_the_table(name) && !sockets::is_limit_of_a_listener(name),
+        None if sockets::is_limit_of_a_listener(name) || security::authorization::is_read(name, values) => {
+            false
+        }
+        None => {
+            is_known_beside_the_table(name)
+                && synonyms::row_of(name).is_none_or(|row| row.status == Status::NoEffectYet)
+        }
     };
     file.keys().filter(|name| without_effect(name)).cloned().collect()
 }

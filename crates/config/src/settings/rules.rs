@@ -6,7 +6,7 @@ use crate::definition::Status;
 use crate::fault::{Conflict, ListenerFault, ListenerRule, Rule};
 use crate::replica_selector::ReplicaSelector;
 use crate::settings::Settings;
-use crate::settings::listeners::{Endpoint, SecurityProtocol, pairs};
+use crate::settings::listeners::{Endpoint, pairs};
 use crate::settings::values::Values;
 use crate::table;
 use crate::value::Value;
@@ -169,20 +169,9 @@ pub(super) fn check_served(settings: &Settings, values: &Values) -> Check {
     refused.into_iter().next().map_or(Ok(()), Err)
 }
 
-/// Listeners with a protocol that only Kafka supports.
+/// Listeners whose security settings cannot be honoured. Kafka finds these when it opens the listeners.
 pub(super) fn refused_listeners(settings: &Settings) -> Vec<ConfigFault> {
-    let listeners = &settings.listeners;
-    let bound = listeners.broker.iter().chain(&listeners.controller);
-    let mut faults: Vec<ConfigFault> = Vec::new();
-    for endpoint in bound.chain(&listeners.advertised) {
-        let (listener, protocol) = (endpoint.name.clone(), endpoint.protocol.name());
-        let fault = ListenerFault::ProtocolNotServed { listener, protocol }.into();
-        // A listener is bound and advertised.
-        if endpoint.protocol != SecurityProtocol::Plaintext && !faults.contains(&fault) {
-            faults.push(fault);
-        }
-    }
-    faults
+    settings.security.tls.faults(&settings.listeners)
 }
 
 /// Values that only Kafka supports.
@@ -196,5 +185,5 @@ pub(super) fn refused_values(values: &Values) -> Vec<ConfigFault> {
         }
         _ => None,
     });
-    selector.into_iter().chain(refused).collect()
+    selector.into_iter().chain(super::security::authorization::refused(values)).chain(refused).collect()
 }

@@ -189,12 +189,7 @@ fn a_node_refuses_what_only_kafka_supports_and_a_tool_accepts_it() {
     let cases = [
         (
             ("listener.security.protocol.map", "PLAINTEXT:SSL,CONTROLLER:PLAINTEXT"),
-            "listener PLAINTEXT is refused: SSL is not supported",
-        ),
-        (
-            ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
-            "authorizer.class.name is refused: authorizers are not supported, and without one every client \
-             could access all data",
+            "listener PLAINTEXT: TLS needs a key and a certificate",
         ),
         (
             ("remote.log.storage.system.enable", "true"),
@@ -216,16 +211,16 @@ fn unknown_names_and_those_without_effect_are_collected() {
     let read = settings(&[
         ("zookeeper.connect", "z:2181"),
         ("segment.bytes", "1"),
-        ("listener.name.plaintext.sasl.enabled.mechanisms", "PLAIN"),
-        ("super.users", "User:admin"),
+        ("listener.name.plaintext.ssl.provider", "SunJSSE"),
+        ("rsm.config.bucket", "b"),
         ("background.threads", "2"),
         ("num.io.threads", "8"),
         ("num.partitions", "4"),
     ]);
     assert_eq!(read.unknown, ["segment.bytes", "zookeeper.connect"]);
     let told: Vec<&str> = read.without_effect.iter().map(String::as_str).collect();
-    assert!(told.contains(&"background.threads") && told.contains(&"super.users"), "{told:?}");
-    assert!(told.contains(&"listener.name.plaintext.sasl.enabled.mechanisms"), "{told:?}");
+    assert!(told.contains(&"background.threads") && told.contains(&"rsm.config.bucket"), "{told:?}");
+    assert!(told.contains(&"listener.name.plaintext.ssl.provider"), "{told:?}");
     assert!(!told.contains(&"num.io.threads"), "set to its default: {told:?}");
     assert!(!told.contains(&"num.partitions"), "works: {told:?}");
 }

@@ -14,11 +14,18 @@ const REQUIRED: [&str; 3] = ["process.roles", "node.id", "controller.listener.na
 ///
 /// The typed accessors assert that the table has a property of that name and type: they are called with
 /// literals only.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, PartialEq)]
 pub(crate) struct Values {
     parsed: BTreeMap<&'static str, Value>,
     /// The texts that were set, unknown names among them.
     originals: Properties,
+}
+
+/// Without the values, which may be passwords.
+impl std::fmt::Debug for Values {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_set().entries(self.originals.keys()).finish()
+    }
 }
 
 impl Values {

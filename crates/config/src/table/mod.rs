@@ -7,6 +7,7 @@
 //! | group | 27 | `GroupConfig` |
 //! | client metrics | 3 | `ClientMetricsConfigs` |
 
+mod authorization;
 mod client_metrics;
 mod group;
 mod groups;
@@ -17,8 +18,10 @@ mod observing;
 mod quotas;
 mod remote;
 mod replication;
-mod security;
+mod sasl;
 mod sockets;
+mod tls;
+mod tokens;
 mod topic;
 mod transactions;
 
@@ -50,7 +53,10 @@ static BROKER: LazyLock<Table> = LazyLock::new(|| {
         transactions::ROWS,
         quotas::ROWS,
         remote::ROWS,
-        security::ROWS,
+        authorization::ROWS,
+        sasl::ROWS,
+        tls::ROWS,
+        tokens::ROWS,
     ])
 });
 static BROKER_DYNAMIC: LazyLock<Table> = LazyLock::new(|| table(&[quotas::DYNAMIC_ROWS]));

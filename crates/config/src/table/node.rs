@@ -54,8 +54,9 @@ pub(super) const ROWS: &[Definition] = &[
     list("controller.quorum.voters", "")
         .bounds(Bounds::Voters)
         .works("Static voters of the quorum, `id@host:port` each."),
-    null("early.start.listeners", Kind::List)
-        .doc("Listeners that open before the authorizer is initialized."),
+    null("early.start.listeners", Kind::List).works(
+        "Listeners that serve super users before the ACLs are loaded; by default those of the controller.",
+    ),
     int("initial.broker.registration.timeout.ms", 60_000)
         .works("Maximum time that a starting broker tries to register with the controller."),
     null("metadata.log.dir", Kind::String)

@@ -10,26 +10,32 @@ pub(super) const ROWS: &[Definition] = &[
         .at_least(1)
         .doc("Length of a sample for the rate of moving replicas between log directories."),
     null("client.quota.callback.class", Kind::Class)
-        .refused("Java plug-ins cannot be loaded", "remove the line; clients are then not limited")
+        .refused("Java plug-ins cannot be loaded", "remove the line, and set quotas with kafka-configs")
         .doc("Java class that determines the quotas of clients."),
     int("controller.quota.window.num", 11)
         .at_least(1)
-        .doc("Number of samples for the rate of changes that clients make to the cluster."),
+        .works("Number of samples for the rate of changes that clients make to the cluster."),
     int("controller.quota.window.size.seconds", 1)
         .at_least(1)
-        .doc("Length of a sample for the rate of changes that clients make to the cluster."),
+        .works("Length of a sample for the rate of changes that clients make to the cluster."),
     int("kafka.metrics.polling.interval.secs", 10)
         .at_least(1)
         .doc("Interval at which the classes of kafka.metrics.reporters read metrics."),
     list("kafka.metrics.reporters", "").doc("Java classes that report Yammer metrics."),
+    int("klamm.max.quota.bytes", 67_108_864)
+        .at_least(0)
+        .works("Maximum size of all client quotas: the names and 500 bytes for each entity."),
+    int("klamm.max.quota.usage.bytes", 16_777_216).at_least(65_536).works(
+        "Maximum memory for the usage of clients, for each kind of quota; idle clients are forgotten.",
+    ),
     list("metric.reporters", "org.apache.kafka.common.metrics.JmxReporter")
         .cluster()
         .doc("Java classes that report metrics."),
     int("metrics.num.samples", 2).at_least(1).doc("Number of samples of a metric."),
     string("metrics.recording.level", "INFO").doc("Level of detail of the metrics: INFO, DEBUG or TRACE."),
     long("metrics.sample.window.ms", 30_000).at_least(1).doc("Length of a sample of a metric."),
-    int("quota.window.num", 11).at_least(1).doc("Number of samples for the rates of clients."),
-    int("quota.window.size.seconds", 1).at_least(1).doc("Length of a sample for the rates of clients."),
+    int("quota.window.num", 11).at_least(1).works("Number of samples for the rates of clients."),
+    int("quota.window.size.seconds", 1).at_least(1).works("Length of a sample for the rates of clients."),
     int("replication.quota.window.num", 11)
         .at_least(1)
         .doc("Number of samples for the rate of throttled replication."),

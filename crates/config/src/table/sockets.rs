@@ -8,7 +8,7 @@ pub(super) const ROWS: &[Definition] = &[
         .works("Addresses that clients connect to; unset, those of listeners."),
     int("connection.failed.authentication.delay.ms", 100)
         .at_least(0)
-        .doc("Time before the response to a failed authentication is sent."),
+        .works("Time before the response to a failed authentication is sent."),
     long("connections.max.idle.ms", 600_000).works("Idle time after which a connection is closed."),
     int("fetch.max.bytes", 57_671_680).at_least(1024).works("Maximum number of bytes in one fetch response."),
     null("inter.broker.listener.name", Kind::String).works("Listener that other brokers connect to."),

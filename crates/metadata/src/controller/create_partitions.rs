@@ -40,7 +40,8 @@ pub(super) fn decide(
     results.extend(denied.into_iter().map(|topic| result(&topic.name, denial())));
     let mut records = Vec::new();
     for topic in allowed {
-        let error = match extend(view, topic, MAX_RECORDS_PER_BATCH - records.len(), rng) {
+        let extended = extend(view, topic, MAX_RECORDS_PER_BATCH - records.len(), rng);
+        let error = match extended.and_then(|more| rights.check_quota(more.len()).map(|()| more)) {
             Ok(more) => {
                 records.extend(more);
                 ApiError::bare(ErrorCode::None)

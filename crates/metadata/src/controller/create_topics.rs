@@ -53,6 +53,7 @@ pub(super) fn decide(
     for topic in topics {
         let created = create(view, rights, topic, &mut budget, rng).and_then(|new| {
             check_cluster_size(view, partitions + new.partitions)?;
+            rights.check_quota(new.partitions)?;
             Ok(new)
         });
         match created {

@@ -62,12 +62,13 @@ pub(super) fn decide(
     by_name(committed, rights, &named, &mut doomed, &mut answers);
     let mut records = Vec::new();
     for (topic_id, name) in doomed {
-        let error = match view.image.topics.by_id(topic_id) {
-            Some(_) => {
+        let topic = view.image.topics.by_id(topic_id).ok_or_else(unknown_id);
+        let error = match topic.and_then(|topic| rights.check_quota(topic.num_partitions())) {
+            Ok(()) => {
                 records.push(VersionedRecord::new(RemoveTopicRecord { topic_id }, 0));
                 ApiError::bare(ErrorCode::None)
             }
-            None => unknown_id(),
+            Err(error) => error,
         };
         answers.push(Some(&name), topic_id, error);
     }

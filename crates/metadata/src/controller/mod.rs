@@ -14,12 +14,15 @@
 //! - `requests`: one method for each request
 //! - `activation`, `alter_partition`, `broker_registration`, `controller_registration`, `heartbeat`, `create_topics`,
 //!   `create_partitions`, `delete_topics`, `directory_assignment`, `features`, `leader_election`,
-//!   `periodic_elections`, `producer_ids`, `reassignments`, `configs`, `client_quotas`, `scram`: one concern each
+//!   `periodic_elections`, `producer_ids`, `reassignments`, `configs`, `client_quotas`, `scram`,
+//!   `acls`: one concern each
+//! - [`delegation_tokens`]: creates, renews and removes tokens
 //! - [`elections_outside_isr`]: finds the elections that may have lost records
 //! - `fencing`, `leadership`, `partition_change`, `reassignment`, `assignment`: code that several of them use
 //!
 //! Kafka: `QuorumController` and its control managers.
 
+mod acls;
 mod activation;
 mod alter_partition;
 mod assignment;
@@ -30,6 +33,7 @@ mod controller_registration;
 mod create_partitions;
 mod create_topics;
 pub mod decision;
+pub mod delegation_tokens;
 mod delete_topics;
 mod directory_assignment;
 pub mod elections_outside_isr;
@@ -54,6 +58,7 @@ use std::sync::Arc;
 use klamm_base::{Mono, Uuid};
 use klamm_config::Settings;
 
+pub use acls::read_filter as read_acl_filter;
 pub use activation::ActivationFault;
 pub use decision::{ApiError, Decision, MAX_RECORDS_PER_BATCH, ResponseBudget};
 pub use elections_outside_isr::{ElectionsOutsideIsr, UncleanElection};

@@ -8,9 +8,10 @@ use klamm_wire::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, AssignReplicasToDirsRequest,
     AssignReplicasToDirsResponse, BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest,
     BrokerRegistrationResponse, ControllerRegistrationRequest, ControllerRegistrationResponse,
-    CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
-    DeleteTopicsRequest, DeleteTopicsResponse, UnregisterBrokerRequest, UnregisterBrokerResponse,
-    UnregisterControllerRequest, UnregisterControllerResponse, UpdateFeaturesRequest,
+    CreateAclsRequest, CreateAclsResponse, CreatePartitionsRequest, CreatePartitionsResponse,
+    CreateTopicsRequest, CreateTopicsResponse, DeleteAclsRequest, DeleteAclsResponse, DeleteTopicsRequest,
+    DeleteTopicsResponse, UnregisterBrokerRequest, UnregisterBrokerResponse, UnregisterControllerRequest,
+    UnregisterControllerResponse, UpdateFeaturesRequest,
 };
 
 use super::decision::{ApiError, Decision};
@@ -18,7 +19,7 @@ use super::features::{Features, FeaturesUpdated};
 use super::heartbeat::{self, Heartbeat};
 use super::rights::TopicRights;
 use super::{
-    Controller, alter_partition, broker_registration, client_quotas, controller_registration,
+    Controller, acls, alter_partition, broker_registration, client_quotas, controller_registration,
     create_partitions, create_topics, delete_topics, directory_assignment, features, fencing, producer_ids,
     scram, view_of,
 };
@@ -128,6 +129,20 @@ impl Controller {
         request: &AlterUserScramCredentialsRequest,
     ) -> Result<Decision<AlterUserScramCredentialsResponse>, ApiError> {
         scram::decide(&self.view(), request)
+    }
+
+    /// CreateAcls. `Err` is the response for all ACLs of the request.
+    pub fn create_acls(
+        &self,
+        request: &CreateAclsRequest,
+        rng: &mut dyn Rng,
+    ) -> Result<Decision<CreateAclsResponse>, ApiError> {
+        acls::create(&self.view(), request, rng)
+    }
+
+    /// DeleteAcls. `Err` is the response for all filters of the request.
+    pub fn delete_acls(&self, request: &DeleteAclsRequest) -> Result<Decision<DeleteAclsResponse>, ApiError> {
+        acls::delete(&self.view(), request)
     }
 
     /// CreatePartitions. `Err` is the response for all topics of the request.

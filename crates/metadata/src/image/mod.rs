@@ -4,24 +4,30 @@
 //! nodes, and an image never changes while it is held. Images are made by [`delta`](crate::delta), never by hand.
 //! Kafka: `MetadataImage`.
 
+mod acls;
 mod broker;
+mod client_quotas;
 mod cluster;
 mod configs;
 mod controller_registration;
+mod delegation_tokens;
 mod features;
-mod kept;
 mod partition;
 mod producer_ids;
+mod scram;
 mod topics;
 
+pub use acls::AclsImage;
 pub use broker::{BrokerRegistration, Endpoint};
+pub use client_quotas::{ClientQuotasImage, QuotaEntity};
 pub use cluster::ClusterImage;
 pub use configs::{ConfigMap, ConfigResource, ConfigResourceType, ConfigsImage};
 pub use controller_registration::ControllerRegistration;
+pub use delegation_tokens::DelegationTokensImage;
 pub use features::FeaturesImage;
-pub use kept::{AclsImage, ClientQuotasImage, DelegationTokensImage, QuotaEntity, ScramImage};
 pub use partition::{LeaderRecoveryState, NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration};
 pub use producer_ids::ProducerIdsImage;
+pub use scram::ScramImage;
 pub use topics::{TopicImage, TopicsImage};
 
 use crate::record::VersionedRecord;

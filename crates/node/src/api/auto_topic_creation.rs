@@ -2,10 +2,12 @@
 //! The request does not wait for them: clients repeat it until the image contains the topics.
 
 use klamm_base::ErrorCode;
+use klamm_wire::create_topics::CreatableTopic;
 use klamm_wire::{CreateTopicsRequest, CreateTopicsResponse, EnvelopeRequest};
 
 use super::controller::create_topics;
 use super::forward;
+use super::mutations::Mutations;
 use crate::broker::{Common, MetadataManager};
 use crate::host::events::RequestEvent;
 use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, RequestedTopics, read};
@@ -34,9 +36,24 @@ pub fn create<'a>(
     let settings = metadata.common.settings();
     let topics = names.into_iter().map(|name| creatable(name, &settings.internal_topics));
     let mut topics: Vec<_> = topics.collect();
+    // Another node checks the rights and the quota of the client. The caller has checked the rights for the controller
+    // of this node.
+    let forwarded_to = metadata.controller_address().filter(|_| creator == Creator::Client);
+    let is_forwarded = forwarded_to.is_some();
+    let mutations = Mutations::new(&metadata.common, context, true);
+    let is_within_quota = |topic: &CreatableTopic| {
+        let partitions =
+            if topic.num_partitions > 0 { topic.num_partitions } else { settings.topics.num_partitions };
+        is_forwarded || creator == Creator::Broker || mutations.admit(partitions.unsigned_abs() as usize)
+    };
     {
         let mut requested = metadata.requested_topics.lock();
-        topics.retain(|topic| requested.len() < REQUESTED_MAX && requested.insert(topic.name.clone()));
+        topics.retain(|topic| {
+            requested.len() < REQUESTED_MAX
+                && !requested.contains(&topic.name)
+                && is_within_quota(topic)
+                && requested.insert(topic.name.clone())
+        });
     }
     if topics.is_empty() {
         return;
@@ -44,9 +61,6 @@ pub fn create<'a>(
     let names = topics.iter().map(|topic| topic.name.clone()).collect();
     let timeout_ms = REQUEST_TIMEOUT_MS as i32;
     let request = CreateTopicsRequest { topics, timeout_ms, ..CreateTopicsRequest::default() };
-    // Another node checks the rights of the client again. The caller has checked them for the controller of this node.
-    let forwarded_to = metadata.controller_address().filter(|_| creator == Creator::Client);
-    let is_forwarded = forwarded_to.is_some();
     let recipient = Recipient::CreatedTopics(RequestedTopics { names, is_forwarded });
     let Some(controller) = forwarded_to else {
         let (channel, now) = (Channel::Forwarding, context.now);
@@ -81,8 +95,11 @@ fn version() -> i16 {
 fn log_refused(common: &Common, response: CreateTopicsResponse) {
     for topic in response.topics {
         let error = ErrorCode::from_code(topic.error_code);
-        // Another request may have created the topic meanwhile.
-        if matches!(error, ErrorCode::None | ErrorCode::TopicAlreadyExists) {
+        // Another request may have created the topic meanwhile. A client above its quota asks again.
+        if matches!(
+            error,
+            ErrorCode::None | ErrorCode::TopicAlreadyExists | ErrorCode::ThrottlingQuotaExceeded
+        ) {
             continue;
         }
         let settings = common.settings();

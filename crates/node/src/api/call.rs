@@ -8,6 +8,7 @@ use klamm_base::codec::{DecodeError, EncodeError, Message, Reader, Sink, Writer}
 use klamm_log::FileSlice;
 use klamm_wire::{ApiKey, ResponseHeader};
 
+use super::usage::{Usage, throttle_field};
 use super::{Api, Authorisation};
 use crate::broker::Broker;
 use crate::broker::authorizer::{Denied, Resource};
@@ -89,17 +90,26 @@ pub struct Call<'a> {
     pub broker: &'a Broker,
     pub context: &'a RequestContext,
     pub api: &'static Api,
+    /// `None` if the request uses no quota.
+    pub usage: Option<&'a Usage<'a>>,
     body: Reader,
     /// Memory of the decoded body, charged until the response exists.
     held: Held<'a>,
 }
 
 impl<'a> Call<'a> {
-    pub fn new(broker: &'a Broker, context: &'a RequestContext, api: &'static Api, body: Reader) -> Call<'a> {
+    pub fn new(
+        broker: &'a Broker,
+        context: &'a RequestContext,
+        api: &'static Api,
+        body: Reader,
+        usage: Option<&'a Usage<'a>>,
+    ) -> Call<'a> {
         Call {
             broker,
             context,
             api,
+            usage,
             body,
             held: broker.common.request_memory_of(&context.connection).begin(),
         }
@@ -140,10 +150,24 @@ impl<'a> Call<'a> {
         }
     }
 
+    /// Encodes the response, with the throttle time of the client's quotas unless it has a longer one.
     pub fn answer<M: Message>(&self, response: impl Into<Response<M>>) -> RequestOutcome {
         let RequestContext { api_version, correlation_id, .. } = *self.context;
         let (key, max) = (self.api.key, self.broker.common.access.response_max);
-        encode(key, api_version, correlation_id, response.into()).bounded(max, key, api_version)
+        let mut response = response.into();
+        let throttle_ms = self.usage.map_or(0, Usage::throttle_ms);
+        if throttle_ms > 0
+            && throttle_field(M::SCHEMA, api_version).is_some()
+            && let Some(field) = response.message.throttle_time_ms()
+        {
+            *field = throttle_ms.max(*field);
+        }
+        let mut outcome = encode(key, api_version, correlation_id, response).bounded(max, key, api_version);
+        // The connection is muted even if the response cannot tell the client.
+        if let RequestOutcome::Reply(reply) = &mut outcome {
+            reply.throttle_ms = reply.throttle_ms.max(throttle_ms.unsigned_abs());
+        }
+        outcome
     }
 }
 

@@ -48,6 +48,10 @@ const SHORT_BYTES_MAX: usize = 32 * 1024;
 /// The class of a request, from its connection, its API and the beginning of its frame. Also records whether the
 /// connection belongs to a follower.
 pub fn classify(common: &Common, connection: &Connection, frame: &Bytes) -> RequestClass {
+    // These frames are small, and may be tokens without a header.
+    if connection.must_authenticate() || connection.is_exchanging_tokens() {
+        return RequestClass::Short;
+    }
     let Some(&[a, b, c, d]) = frame.first_chunk() else { return RequestClass::Short };
     let version = i16::from_be_bytes([c, d]);
     let key = ApiKey::from_key(i16::from_be_bytes([a, b]));

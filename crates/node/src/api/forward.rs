@@ -15,7 +15,7 @@ use crate::api::{Api, Owner};
 use crate::broker::{Common, MetadataManager};
 use crate::host::outcome::{Reply, RequestOutcome};
 use crate::host::peers::{Channel, PeerFault, REQUEST_TIMEOUT_MS};
-use crate::host::request::{ListenerRole, Principal, RequestContext};
+use crate::host::request::{Connection, ListenerRole, RequestContext};
 use crate::waiting::gather::Gather;
 
 /// Time between two attempts (Kafka: `retry.backoff.ms`).
@@ -92,7 +92,7 @@ pub fn envelope(context: &RequestContext, frame: Bytes) -> EnvelopeRequest {
     let client = &context.connection;
     EnvelopeRequest {
         request_data: frame,
-        request_principal: Some(principal(&client.principal())),
+        request_principal: Some(principal(client)),
         client_host_address: address(client.client_address),
     }
 }
@@ -133,11 +133,12 @@ async fn sleep_until(common: &Common, at: Mono) {
 }
 
 /// Kafka: `DefaultKafkaPrincipalBuilder.serialize`.
-fn principal(principal: &Principal) -> Bytes {
+fn principal(client: &Connection) -> Bytes {
+    let principal = client.principal();
     let data = DefaultPrincipalData {
         r#type: principal.kind.to_string(),
         name: principal.name.to_string(),
-        token_authenticated: false,
+        token_authenticated: client.is_token_authenticated(),
     };
     let data = data.to_bytes(PRINCIPAL_VERSION).unwrap_or_else(|error| panic!("a principal: {error}"));
     let mut bytes = BytesMut::with_capacity(size_of::<i16>() + data.len());

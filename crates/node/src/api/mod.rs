@@ -1,8 +1,10 @@
 //! The APIs: one file each, in a folder for each owner. The file contains the API's row, and `table` lists the rows.
 //!
 //! * [`pipeline`] – the path of every request; `call` – its body, handler and response
+//! * `dispatch` – from the header to the handler; `usage`, `mutations` – what a request uses of its client's quotas
 //! * `forward` – forwards clients' requests to the active controller on another node
 //! * `auto_topic_creation` – creates the missing topics that a request names
+//! * `token_requests` – what the requests about delegation tokens have in common
 //! * `cost` – what requests cost, and which thread answers them
 //! * [`connection`] – the start of a connection: ApiVersions, SaslHandshake, SaslAuthenticate
 //! * [`cluster`] – answered from the image: Metadata, DescribeCluster, DescribeTopicPartitions
@@ -21,13 +23,17 @@ pub mod config;
 pub mod connection;
 pub mod controller;
 mod cost;
+mod dispatch;
 mod forward;
 pub mod group;
+mod mutations;
 pub mod partition;
 pub mod pipeline;
 pub mod security;
 mod table;
+mod token_requests;
 pub mod transaction;
+mod usage;
 
 use std::ops::RangeInclusive;
 
@@ -51,7 +57,6 @@ pub struct Api {
     pub owner: Owner,
     pub listeners: Listeners,
     pub authorisation: Authorisation,
-    /// Quotas are not enforced.
     pub quota: QuotaClass,
     pub cost: Cost,
     pub handler: Handler,

@@ -1,4 +1,4 @@
-//! The path of every request: header, row of the API, forwarding, body, rights, handler, response.
+//! The path of every request: authentication, header, row of the API, forwarding, body, rights, handler, response.
 
 use std::sync::Arc;
 
@@ -7,9 +7,9 @@ use klamm_base::Now;
 use klamm_base::codec::{Message, Reader};
 use klamm_wire::{ApiKey, RequestHeader};
 
-use super::call::{Call, Handler, Response, Undecoded, encode};
-use super::partition::produce::Produced;
-use super::{Api, Cost, connection, find, forward, partition};
+use super::call::{Response, encode};
+use super::dispatch::{self, Body};
+use super::{Api, Cost, connection, find};
 use crate::broker::Broker;
 use crate::host::outcome::{CloseReason, RequestOutcome};
 use crate::host::request::{Connection, RequestContext};
@@ -19,20 +19,19 @@ const KEY_AND_VERSION: usize = 4;
 
 /// Serves one frame from the first byte behind its size.
 pub async fn serve(broker: &Broker, connection: Arc<Connection>, frame: Bytes, now: Now) -> RequestOutcome {
+    if let Some(sasl) = &connection.sasl
+        && !sasl.is_open(now.mono)
+        && let Some(outcome) =
+            Box::pin(connection::gate::stop(&broker.metadata, &connection, &frame, now)).await
+    {
+        return outcome;
+    }
     // The active controller forwards no requests.
     let forwardable = (!broker.metadata.raft.leads()).then(|| frame.clone());
+    let frame_bytes = frame.len();
     match open(connection, frame, broker.common.access.request_memory.request_max, now) {
-        Ok((api, context, body)) => {
-            if let Some(frame) = forwardable
-                && forward::is_forwarded(&broker.metadata, api, &context)
-                && let Some(outcome) = Box::pin(forward::frame(&broker.metadata, &context, frame)).await
-            {
-                return outcome;
-            }
-            match dispatch(Call::new(broker, &context, api, body)).await {
-                Ok(outcome) => outcome,
-                Err(why) => RequestOutcome::Close(why.close_reason(api.key, context.api_version)),
-            }
+        Ok((api, context, reader)) => {
+            dispatch::answer(broker, api, &context, Body { reader, frame_bytes, forwardable }).await
         }
         Err(Refused::Close(reason)) => RequestOutcome::Close(reason),
         Err(Refused::UnknownApiVersions(correlation_id)) => {
@@ -80,7 +79,9 @@ fn open(
     let RequestHeader { correlation_id, client_id, .. } = header;
     // No response contains the client id, so the memory limits do not count it.
     reader.set_text_around(0);
-    Ok((api, RequestContext { connection, api_version, correlation_id, client_id, now }, reader))
+    let context =
+        RequestContext { connection, api_key: api.key, api_version, correlation_id, client_id, now };
+    Ok((api, context, reader))
 }
 
 /// The requests with which a client authenticates itself (Kafka: `SaslServerAuthenticator`).
@@ -94,26 +95,4 @@ fn memory_justified(cost: Cost, frame_bytes: usize) -> usize {
     const LEAST: usize = 64 * 1024;
     const MOST: usize = 1 << 20;
     if matches!(cost, Cost::Records) { frame_bytes.min(MOST) + LEAST } else { usize::MAX }
-}
-
-/// Decodes the body and calls the function of the API.
-async fn dispatch(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
-    let Call { broker, context, .. } = call;
-    match call.api.handler {
-        Handler::Produce => {
-            let produced = partition::produce::handle(&broker.replicas, context, call.decode()?).await;
-            Ok(match produced {
-                Produced::Response(message) => call.answer(message),
-                Produced::NoReply => RequestOutcome::NoReply,
-                Produced::Failed(error) => RequestOutcome::Close(CloseReason::ProduceFailed { error }),
-            })
-        }
-        Handler::Fetch => {
-            let (message, records) =
-                partition::fetch::handle(&broker.replicas, &broker.metadata, context, call.decode_charged()?)
-                    .await;
-            Ok(call.answer(Response { message, records }))
-        }
-        Handler::Boxed(handle) => handle(call).await,
-    }
 }

@@ -3,50 +3,44 @@
 
 use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;
+use klamm_security::acl::{AclIndex, CLUSTER_NAME};
+pub use klamm_security::acl::{Operation, ResourceType};
 
-use crate::host::request::Connection;
-
-/// Operations on resources, with their codes in the protocol (Kafka: `AclOperation`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum Operation {
-    Read = 3,
-    Write = 4,
-    Create = 5,
-    Delete = 6,
-    Alter = 7,
-    Describe = 8,
-    ClusterAction = 9,
-    DescribeConfigs = 10,
-    AlterConfigs = 11,
-    IdempotentWrite = 12,
-}
-
-/// Types of resources (Kafka: `ResourceType`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum ResourceType {
-    Topic,
-    Group,
-    Cluster,
-    TransactionalId,
-}
+use crate::host::request::{Connection, RequestContext};
 
 /// A resource with its name (Kafka: `Resource`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Resource<'a> {
     Topic(&'a str),
     Group(&'a str),
     Cluster,
     TransactionalId(&'a str),
+    /// The id of a token.
+    DelegationToken(&'a str),
+    /// The owner of tokens: `User:alice`.
+    User(&'a str),
 }
 
-impl Resource<'_> {
+impl<'a> Resource<'a> {
     pub fn resource_type(self) -> ResourceType {
         match self {
             Resource::Topic(_) => ResourceType::Topic,
             Resource::Group(_) => ResourceType::Group,
             Resource::Cluster => ResourceType::Cluster,
             Resource::TransactionalId(_) => ResourceType::TransactionalId,
+            Resource::DelegationToken(_) => ResourceType::DelegationToken,
+            Resource::User(_) => ResourceType::User,
+        }
+    }
+
+    pub fn name(self) -> &'a str {
+        match self {
+            Resource::Cluster => CLUSTER_NAME,
+            Resource::Topic(name)
+            | Resource::Group(name)
+            | Resource::TransactionalId(name)
+            | Resource::DelegationToken(name)
+            | Resource::User(name) => name,
         }
     }
 }
@@ -63,32 +57,64 @@ pub trait Authorizer: Send + Sync {
         operation: Operation,
         resource_type: ResourceType,
     ) -> bool;
+
+    /// False while it denies clients because it does not have the ACLs yet.
+    fn is_ready(&self) -> bool {
+        true
+    }
+
+    /// Takes the ACLs of an image that is about to be published.
+    fn publish(&self, _acls: &AclIndex) {}
+
+    /// Logs that a request was denied something that it has asked for.
+    fn log_denial(&self, _context: &RequestContext, _operation: Operation, _resource: Resource<'_>) {}
 }
 
 /// The rights of one client.
 #[derive(Clone, Copy)]
-pub struct Rights<'a>(Option<(&'a dyn Authorizer, &'a Connection)>);
+pub struct Rights<'a> {
+    checked: Option<(&'a dyn Authorizer, &'a Connection)>,
+    /// The request for which denials are logged.
+    logged: Option<&'a RequestContext>,
+}
 
 impl<'a> Rights<'a> {
     /// Every right, as without an authorizer.
-    pub const ALL: Rights<'static> = Rights(None);
+    pub const ALL: Rights<'static> = Rights { checked: None, logged: None };
 
+    /// Rights whose denials are not logged.
     pub fn new(authorizer: Option<&'a dyn Authorizer>, client: &'a Connection) -> Rights<'a> {
-        Rights(authorizer.map(|authorizer| (authorizer, client)))
+        Rights { checked: authorizer.map(|authorizer| (authorizer, client)), logged: None }
+    }
+
+    /// The same rights, whose denials are logged.
+    pub fn logged_for(self, request: &'a RequestContext) -> Rights<'a> {
+        Rights { logged: Some(request), ..self }
+    }
+
+    /// The same rights without a log, for checks that only filter a response, or that another check follows (Kafka:
+    /// `logIfDenied`).
+    pub fn quiet(self) -> Rights<'a> {
+        Rights { logged: None, ..self }
     }
 
     /// Whether there is no authorizer.
     pub fn are_all(self) -> bool {
-        self.0.is_none()
+        self.checked.is_none()
     }
 
     pub fn allow(self, operation: Operation, resource: Resource<'_>) -> bool {
-        self.0.is_none_or(|(authorizer, client)| authorizer.authorize(client, operation, resource))
+        let Some((authorizer, client)) = self.checked else { return true };
+        let is_allowed = authorizer.authorize(client, operation, resource);
+        if !is_allowed && let Some(request) = self.logged {
+            authorizer.log_denial(request, operation, resource);
+        }
+        is_allowed
     }
 
     /// Whether the client has the right to at least one resource of the type.
     pub fn allow_any(self, operation: Operation, resource_type: ResourceType) -> bool {
-        self.0.is_none_or(|(authorizer, client)| {
+        self.checked.is_none_or(|(authorizer, client)| {
             authorizer.authorize_by_resource_type(client, operation, resource_type)
         })
     }
@@ -96,12 +122,19 @@ impl<'a> Rights<'a> {
     /// # Errors
     /// The client does not have the right.
     pub fn check(self, operation: Operation, resource: Resource<'_>) -> Result<(), Denied> {
-        if self.allow(operation, resource) { Ok(()) } else { Err(Denied(resource.resource_type())) }
+        // Read first, because the ACLs may arrive during the decision.
+        let is_ready = self.checked.is_none_or(|(authorizer, _)| authorizer.is_ready());
+        match self.allow(operation, resource) {
+            true => Ok(()),
+            false if is_ready => Err(Denied::Resource(resource.resource_type())),
+            false => Err(Denied::NotReady),
+        }
     }
 
     /// The operations that the client may do with a resource, as bits (KIP-430).
     pub fn operations(self, resource: Resource<'_>) -> i32 {
-        let allowed = supported(resource.resource_type()).iter().filter(|&&o| self.allow(o, resource));
+        let allowed =
+            supported(resource.resource_type()).iter().filter(|&&o| self.quiet().allow(o, resource));
         allowed.fold(0, |bits, &operation| bits | 1 << operation as i32)
     }
 
@@ -123,35 +156,56 @@ fn supported(resource_type: ResourceType) -> &'static [Operation] {
         ResourceType::Cluster => {
             &[Create, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite]
         }
-        ResourceType::TransactionalId => &[Write, Describe],
+        ResourceType::TransactionalId => &[Write, Describe, TwoPhaseCommit],
+        ResourceType::DelegationToken => &[Describe],
+        ResourceType::User => &[CreateTokens, DescribeTokens],
     }
 }
 
-/// The client does not have a right to a resource of this type.
+/// Why a client is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Denied(pub ResourceType);
+pub enum Denied {
+    /// It does not have a right to a resource of this type.
+    Resource(ResourceType),
+    /// The ACLs are not loaded yet. This is no authorization error, at which a node of Kafka would stop.
+    NotReady,
+}
 
-impl From<Denied> for ErrorCode {
-    fn from(Denied(resource_type): Denied) -> ErrorCode {
-        match resource_type {
-            ResourceType::Topic => ErrorCode::TopicAuthorizationFailed,
-            ResourceType::Group => ErrorCode::GroupAuthorizationFailed,
-            ResourceType::Cluster => ErrorCode::ClusterAuthorizationFailed,
-            ResourceType::TransactionalId => ErrorCode::TransactionalIdAuthorizationFailed,
+impl Denied {
+    /// The error code, and Kafka's text for it.
+    fn error(self) -> (ErrorCode, &'static str) {
+        use ErrorCode as E;
+        match self {
+            Denied::NotReady => (E::UnknownServerError, "The authorizer has not loaded the ACLs yet."),
+            Denied::Resource(ResourceType::Topic) => {
+                (E::TopicAuthorizationFailed, "Topic authorization failed.")
+            }
+            Denied::Resource(ResourceType::Group) => {
+                (E::GroupAuthorizationFailed, "Group authorization failed.")
+            }
+            Denied::Resource(ResourceType::Cluster) => {
+                (E::ClusterAuthorizationFailed, "Cluster authorization failed.")
+            }
+            Denied::Resource(ResourceType::TransactionalId) => {
+                (E::TransactionalIdAuthorizationFailed, "Transactional Id authorization failed.")
+            }
+            Denied::Resource(ResourceType::DelegationToken | ResourceType::User) => {
+                (E::DelegationTokenAuthorizationFailed, "Delegation Token authorization failed.")
+            }
         }
     }
 }
 
-/// With Kafka's message for the code.
+impl From<Denied> for ErrorCode {
+    fn from(denied: Denied) -> ErrorCode {
+        denied.error().0
+    }
+}
+
 impl From<Denied> for ApiError {
     fn from(denied: Denied) -> ApiError {
-        let message = match denied.0 {
-            ResourceType::Topic => "Topic authorization failed.",
-            ResourceType::Group => "Group authorization failed.",
-            ResourceType::Cluster => "Cluster authorization failed.",
-            ResourceType::TransactionalId => "Transactional Id authorization failed.",
-        };
-        ApiError::new(denied.into(), message)
+        let (error, message) = denied.error();
+        ApiError::new(error, message)
     }
 }
 

@@ -7,10 +7,12 @@ use klamm_base::owned::RwLock;
 use klamm_base::{ErrorCode, Uuid};
 use klamm_config::{Settings, TopicConfig};
 use klamm_metadata::MetadataImage;
+use klamm_wire::ApiKey;
 
 use super::authorizer::{Authorizer, Operation, Resource, Rights};
+use super::quotas::Quotas;
 use crate::host::clock::WallClock;
-use crate::host::events::{EventLog, LogEvent};
+use crate::host::events::{AuthorizerEvent, EventLog, LogEvent};
 use crate::host::loggers::Loggers;
 use crate::host::peers::Peers;
 use crate::host::random::SharedRng;
@@ -44,6 +46,7 @@ pub struct Common {
 pub struct Access {
     /// Without one, every client has every right.
     pub authorizer: OnceLock<Box<dyn Authorizer>>,
+    pub quotas: Quotas,
     /// Memory of the decoded requests of clients.
     pub request_memory: RequestMemory,
     /// The same for other nodes, with limits of the same size.
@@ -63,7 +66,11 @@ pub struct Host {
     pub loggers: Arc<Loggers>,
     /// Has a thread of its own.
     pub slow_work: SlowWorkQueue,
+    pub settings_check: OnceLock<SettingsCheck>,
 }
+
+/// Checks proposed settings in ways that need files, such as key stores. The error is the message for the client.
+pub type SettingsCheck = Box<dyn Fn(&Settings) -> Result<(), String> + Send + Sync>;
 
 impl Common {
     /// Epoch of this broker's registration; -1 before the registration.
@@ -76,6 +83,11 @@ impl Common {
         self.host.events.add(event);
     }
 
+    /// Logs an error in the response to a request of this node if it says that the node lacks a right.
+    pub fn log_if_denied(&self, request: ApiKey, error: ErrorCode) {
+        AuthorizerEvent::of_response(request, error).into_iter().for_each(|event| self.log(event));
+    }
+
     /// The current settings.
     pub fn settings(&self) -> Arc<Settings> {
         self.settings.read().clone()
@@ -86,12 +98,12 @@ impl Common {
         Arc::new(self.settings().topic_config(image.configs.topic(topic)))
     }
 
-    /// The rights of the client that has sent a request.
+    /// The rights of the client that has sent a request. Denials are logged.
     pub fn rights<'a>(&'a self, context: &'a RequestContext) -> Rights<'a> {
-        self.rights_of(&context.connection)
+        self.rights_of(&context.connection).logged_for(context)
     }
 
-    /// The rights of the client of a connection.
+    /// The rights of the client of a connection. Denials are not logged.
     pub fn rights_of<'a>(&'a self, connection: &'a Connection) -> Rights<'a> {
         Rights::new(self.access.authorizer.get().map(|authorizer| &**authorizer), connection)
     }
@@ -104,11 +116,11 @@ impl Common {
         }
     }
 
-    /// Checks the right to a topic that the request names by id or by name. The right to a topic with an unknown id is not
-    /// checked: the caller responds that the topic is unknown.
+    /// Checks the right to a topic that the request names by id or by name.
     ///
     /// # Errors
-    /// TOPIC_AUTHORIZATION_FAILED
+    /// TOPIC_AUTHORIZATION_FAILED. UNKNOWN_TOPIC_ID if the image has no name for the id: the partitions of a deleted topic
+    /// exist a little longer, and those of a new topic may exist when the caller looks for them.
     pub fn check_topic(
         &self,
         context: &RequestContext,
@@ -122,10 +134,7 @@ impl Common {
         }
         let image = self.image.get();
         let name = match id {
-            Some(id) => match image.topics.by_id(id) {
-                Some(topic) => &topic.name,
-                None => return Ok(()),
-            },
+            Some(id) => &image.topics.by_id(id).ok_or(ErrorCode::UnknownTopicId)?.name,
             None => name,
         };
         Ok(rights.check(operation, Resource::Topic(name))?)

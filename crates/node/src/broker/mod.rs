@@ -4,13 +4,17 @@
 //! * [`metadata_manager`] – the quorum, the controller
 //! * [`replicas`] – partitions, log directories, replication
 //! * [`coordinators`] – groups and transactions
-//! * [`authorizer`] – rights of clients
+//! * [`quotas`] – quotas of clients, and their usage
+//! * [`authorizer`] – rights of clients; [`standard_authorizer`] – decides them by ACLs; `denial_log` – its log
 
 pub mod authorizer;
 pub mod common;
 pub mod coordinators;
+mod denial_log;
 pub mod metadata_manager;
+pub mod quotas;
 pub mod replicas;
+pub mod standard_authorizer;
 
 use std::sync::Arc;
 

@@ -20,13 +20,13 @@ use klamm_coordinator::txn::records::PartitionsSchema;
 use klamm_coordinator::txn::shard::TransactionShard;
 use klamm_coordinator::txn::transitions::WITH_EPOCH_BUMP;
 use klamm_records::{EndTxnMarker, end_txn_batch};
-use klamm_wire::WriteTxnMarkersRequest;
 use klamm_wire::write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic};
+use klamm_wire::{ApiKey, WriteTxnMarkersRequest};
 
 use super::groups::{GROUP_METADATA_TOPIC, GroupCoordinators};
 use super::shard::{HostedShard, ShardContext};
 use super::waiting::{ResponseFuture, WaitingRequest};
-use crate::host::events::EventLog;
+use crate::host::events::{AuthorizerEvent, EventLog};
 use crate::host::peers::{
     Channel, Peer, PeerFault, PeerResponse, Peers, REQUEST_TIMEOUT_MS, Recipient, read,
 };
@@ -157,7 +157,7 @@ impl Markers {
         }
         for (request, response) in std::mem::take(&mut *self.responses.lock()) {
             let marker = written.all.iter_mut().find(|marker| marker.sent.contains_key(&request));
-            marker.into_iter().for_each(|marker| marker.responded(request, &response));
+            marker.into_iter().for_each(|marker| marker.responded(request, &response, owners.events));
         }
         let done = written.all.extract_if(.., |marker| !marker.is_waiting());
         done.for_each(|marker| marker.report(context, wakes));
@@ -285,7 +285,7 @@ impl WrittenMarker {
     }
 
     /// Another leader has responded, or has not: then all its partitions may lack the marker.
-    fn responded(&mut self, request: u64, response: &PeerResponse) {
+    fn responded(&mut self, request: u64, response: &PeerResponse, events: &EventLog) {
         let Some(partitions) = self.sent.remove(&request) else { return };
         match read::<WriteTxnMarkersRequest>(response.clone()) {
             Ok(response) => {
@@ -294,6 +294,8 @@ impl WrittenMarker {
                     .flat_map(|topic| topic.partitions.iter().map(|partition| (&topic.name, partition)));
                 for (topic, partition) in results.filter(|(_, partition)| partition.error_code != 0) {
                     let error = ErrorCode::from_code(partition.error_code);
+                    let denied = AuthorizerEvent::of_response(ApiKey::WriteTxnMarkers, error);
+                    denied.into_iter().for_each(|event| events.add(event));
                     self.take(topic, partition.partition_index, Err(error));
                 }
             }

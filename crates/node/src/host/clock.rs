@@ -1,9 +1,16 @@
-//! The wall clock of the machine, for the one decision that cannot take the time as an argument: LogAppendTime is read
-//! under the partition's lock, where the batch gets its offset (Kafka: `UnifiedLog.append`). So it follows the order of
-//! the log, however long a batch was validated before.
+//! The clocks of the machine, for the two things that cannot take the time as an argument.
+//!
+//! * LogAppendTime is read under the partition's lock, where the batch gets its offset (Kafka: `UnifiedLog.append`). So it
+//!   follows the order of the log, however long a batch was validated before.
+//! * Quotas measure for how long a request runs, and count it when it ends.
+
+use klamm_base::Mono;
 
 /// Implemented by the server and the simulator.
 pub trait WallClock: Send + Sync {
     /// Milliseconds since 1970.
     fn wall_ms(&self) -> i64;
+
+    /// The monotonic time that the host passes to the node. Only for quotas.
+    fn mono(&self) -> Mono;
 }

@@ -72,12 +72,17 @@ impl RegistrationFault {
                     "correct the setting: the port of a controller is that of its listener in controller.listener.names"
                 }
                 ErrorCode::UnknownLeaderEpoch => "restore metadata.log.dir of the controller",
+                ErrorCode::ClusterAuthorizationFailed => NODE_REMEDY,
                 ErrorCode::UnsupportedVersion => "see kafka-features describe",
                 _ => "see the log of the controller",
             },
         }
     }
 }
+
+/// What to do when a node is denied.
+pub const NODE_REMEDY: &str = "add the node's principal to super.users on all nodes, or allow it ClusterAction and \
+                               Create on the cluster and Describe on all topics with kafka-acls";
 
 /// The settings with the addresses of controllers.
 const CONTROLLERS: &str = "controller.quorum.voters, controller.quorum.bootstrap.servers";
@@ -250,6 +255,9 @@ impl fmt::Display for RegistrationFault {
                     ErrorCode::UnknownLeaderEpoch => {
                         "the controller's epoch is older than this broker's; the controller may have lost \
                          its metadata"
+                    }
+                    ErrorCode::ClusterAuthorizationFailed => {
+                        "the controller does not allow this node ClusterAction"
                     }
                     ErrorCode::UnsupportedVersion => {
                         "the cluster uses a feature that this broker does not support"

@@ -1,6 +1,7 @@
 //! The interfaces between the node and its host: the server, the simulator or a test.
 //!
 //! * [`request`], [`outcome`], [`fault`], [`events`] – requests, responses, faults, log lines
+//! * [`sasl_state`] – the authentication of a connection
 //! * [`peers`] – requests to other nodes, which the host sends
 //! * [`clock`], [`random`], [`workers`] – wall clock, randomness, threads of the host
 //! * [`loggers`] – levels of log lines
@@ -13,4 +14,5 @@ pub mod outcome;
 pub mod peers;
 pub mod random;
 pub mod request;
+pub mod sasl_state;
 pub mod workers;

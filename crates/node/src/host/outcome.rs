@@ -4,6 +4,7 @@ use bytes::Bytes;
 use klamm_base::ErrorCode;
 use klamm_base::codec::DecodeError;
 use klamm_log::FileSlice;
+use klamm_security::sasl::AuthenticationFailure;
 use klamm_wire::ApiKey;
 
 /// What the connection has to do. Responses go out in the order of the requests.
@@ -12,8 +13,14 @@ pub enum RequestOutcome {
     Reply(Reply),
     /// Nothing is sent (Produce with acks=0).
     NoReply,
+    /// The same for a client above its quota: the connection must not read from it for this time.
+    Throttled {
+        throttle_ms: u32,
+    },
     /// The connection is closed without a response.
     Close(CloseReason),
+    /// The connection is closed after this response.
+    Last(Reply, CloseReason),
 }
 
 impl RequestOutcome {
@@ -77,6 +84,8 @@ pub enum CloseReason {
     UnknownApi { api_key: i16, api_version: i16 },
     /// The client has not authenticated itself.
     NotAuthenticated { api_key: i16, api_version: i16 },
+    /// SASL has failed, or the client's session has expired.
+    Authentication(Box<AuthenticationFailure>),
     /// A known key in a version that is not served.
     UnsupportedVersion { api_key: i16, api_version: i16 },
     /// The request needs more memory than the requests that are being processed leave.

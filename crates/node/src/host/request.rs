@@ -6,7 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::time::Now;
+use klamm_security::sasl::{AuthenticationFailure, SaslListener};
 
+use super::sasl_state::SaslState;
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::slow_work::ProduceOrder;
 
@@ -28,7 +30,11 @@ pub struct Principal {
 impl Principal {
     /// `User:ANONYMOUS`, the client of a listener without authentication.
     pub fn anonymous() -> Principal {
-        Principal { kind: "User".into(), name: "ANONYMOUS".into() }
+        Principal::user("ANONYMOUS")
+    }
+
+    pub fn user(name: impl Into<Arc<str>>) -> Principal {
+        Principal { kind: "User".into(), name: name.into() }
     }
 }
 
@@ -38,6 +44,9 @@ pub struct Connection {
     principal: RwLock<Principal>,
     /// The client may only send requests about its authentication.
     must_authenticate: AtomicBool,
+    is_token_authenticated: AtomicBool,
+    /// On listeners with SASL.
+    pub(crate) sasl: Option<Box<SaslState>>,
     /// Name of the listener, for example `PLAINTEXT`. Responses contain the addresses of brokers on this listener.
     pub listener: Arc<str>,
     pub role: ListenerRole,
@@ -61,6 +70,8 @@ impl Connection {
         Connection {
             principal: RwLock::new(principal),
             must_authenticate: AtomicBool::new(false),
+            is_token_authenticated: AtomicBool::new(false),
+            sasl: None,
             listener,
             role,
             client_address,
@@ -78,6 +89,17 @@ impl Connection {
         Connection { must_authenticate: AtomicBool::new(true), ..connection }
     }
 
+    /// A connection whose client has to authenticate itself with one of the mechanisms of `sasl`.
+    pub fn with_sasl(
+        sasl: Arc<SaslListener>,
+        listener: Arc<str>,
+        role: ListenerRole,
+        client_address: IpAddr,
+    ) -> Connection {
+        let sasl = Some(Box::new(SaslState::new(sasl)));
+        Connection { sasl, ..Connection::unauthenticated(listener, role, client_address) }
+    }
+
     /// The client has proved who it is, for the first time or again.
     pub fn authenticated(&self, principal: Principal) {
         *self.principal.write() = principal;
@@ -88,8 +110,29 @@ impl Connection {
         self.principal.read().clone()
     }
 
-    pub(crate) fn must_authenticate(&self) -> bool {
+    /// True until the client has authenticated itself for the first time.
+    pub fn must_authenticate(&self) -> bool {
         self.must_authenticate.load(Ordering::Acquire)
+    }
+
+    /// Whether the client has logged in with a delegation token of its principal.
+    pub fn is_token_authenticated(&self) -> bool {
+        self.is_token_authenticated.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn set_token_authenticated(&self, is_token: bool) {
+        self.is_token_authenticated.store(is_token, Ordering::Release);
+    }
+
+    /// Whether the next frame must have a token of SASL. After SaslHandshake in version 0, it has no header and may begin
+    /// with a password.
+    pub fn is_exchanging_tokens(&self) -> bool {
+        self.sasl.as_ref().is_some_and(|sasl| sasl.is_exchanging_tokens())
+    }
+
+    /// When the client has closed the connection: the failure of its authentication, if it has not waited for the error.
+    pub fn abandoned_authentication(&self) -> Option<AuthenticationFailure> {
+        self.sasl.as_ref()?.change(|session| session.abandoned())
     }
 
     /// Whether the client may have a fetch session with thousands of partitions, so that each of its fetches takes long.
@@ -104,7 +147,8 @@ impl Connection {
     /// Whether another node has opened the connection: a connection to the controller's listener, or a broker that has
     /// sent a Fetch as a follower. Its requests wait for nothing that clients use up.
     pub fn is_of_node(&self) -> bool {
-        (self.role == ListenerRole::Controller && !self.is_forwarded) || self.is_of_follower()
+        (self.role == ListenerRole::Controller && !self.is_forwarded && !self.must_authenticate())
+            || self.is_of_follower()
     }
 
     pub(crate) fn is_of_follower(&self) -> bool {
@@ -136,6 +180,7 @@ impl Connection {
 #[derive(Clone, Debug)]
 pub struct RequestContext {
     pub connection: Arc<Connection>,
+    pub api_key: klamm_wire::ApiKey,
     pub api_version: i16,
     pub correlation_id: i32,
     pub client_id: Option<String>,

@@ -1,5 +1,5 @@
-//! Applies each new image to this broker: image, broker settings, partitions, coordinators, topic settings, in this order
-//! (Kafka: `BrokerMetadataPublisher`).
+//! Applies each new image to this broker: ACLs, image, broker settings, partitions, coordinators, topic settings, in this
+//! order (Kafka: `BrokerMetadataPublisher`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,6 +26,8 @@ pub struct Publisher {
 impl Publisher {
     /// Publishes and applies one step of the image. Returns what the caller has to do.
     pub fn publish(&self, broker: &Broker, step: &Published, now: Now, wakes: &mut Wakes) -> Aftermath {
+        publish_acls(broker, &step.image, || is_current(broker, &step.image));
+        broker.common.access.quotas.publish(&step.image.client_quotas);
         broker.common.image.publish(step.image.clone());
         broker.coordinators.groups.publish(step);
         let image = &*step.image;
@@ -60,6 +62,7 @@ impl Publisher {
     pub fn publish_all(&self, broker: &Broker, now: Now, wakes: &mut Wakes) -> Aftermath {
         self.is_serving.store(true, Ordering::Release);
         let image = broker.common.image.get();
+        publish_acls(broker, &image, || true);
         broker.coordinators.groups.publish_all(image.clone().into_inner());
         self.refresh_settings(broker, &image);
         let mut applying = Applying::new(&self.disposal, broker, &image, None, now);
@@ -120,6 +123,24 @@ impl Publisher {
             // With a lower min.insync.replicas, more records may be committed.
             broker.replicas.high_watermark_moved(&partition, now, wakes);
         }
+    }
+}
+
+/// Passes the ACLs to the authorizer, from the first image on that is current: older ACLs may allow what is denied now.
+fn publish_acls(broker: &Broker, image: &MetadataImage, is_current: impl FnOnce() -> bool) {
+    if let Some(authorizer) = broker.common.access.authorizer.get()
+        && (authorizer.is_ready() || is_current())
+    {
+        authorizer.publish(image.acls.index());
+    }
+}
+
+/// Whether an image has all records that were committed when this node last heard of the quorum.
+fn is_current(broker: &Broker, image: &MetadataImage) -> bool {
+    let end_offset = image.provenance.last_contained_offset + 1;
+    match broker.metadata.raft.leads() {
+        true => broker.metadata.raft.active_epoch() == Some(image.provenance.last_contained_epoch),
+        false => broker.metadata.fetcher.lock().has_committed(end_offset),
     }
 }
 

@@ -9,7 +9,7 @@ use klamm_base::{ErrorCode, Now};
 use klamm_log::{SnapshotId, Writes};
 use klamm_raft::{Event, OffsetAndEpoch};
 use klamm_wire::fetch::PartitionData;
-use klamm_wire::{FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse};
+use klamm_wire::{ApiKey, FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse};
 
 use super::Node;
 use crate::api::auto_topic_creation;
@@ -188,6 +188,7 @@ impl Node {
     fn apply_fetch(&self, response: FetchResponse, now: Now) -> Result<bool, LoadFault> {
         let refusal = ErrorCode::from_code(response.error_code);
         if !refusal.is_none() {
+            self.broker.common.log_if_denied(ApiKey::Fetch, refusal);
             self.broker.metadata.fetcher.lock().refused(refusal);
             return Ok(false);
         }

@@ -37,6 +37,7 @@ pub use figures::{
 };
 pub use in_sync::ReplicaSync;
 
+use core::net::IpAddr;
 use std::future::Future;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -47,10 +48,12 @@ use klamm_base::owned::Mutex;
 use klamm_base::rng::Rng;
 use klamm_config::Settings;
 use klamm_log::{Disk, LogFault};
+use klamm_security::quota::UsageFigures;
 
 use crate::api::{RequestClass, classify, pipeline};
 use crate::broker::Broker;
 use crate::broker::authorizer::Authorizer;
+use crate::broker::common::SettingsCheck;
 use crate::host::clock::WallClock;
 use crate::host::events::LogEvent;
 use crate::host::fault::{NodeFault, StartFault};
@@ -148,9 +151,29 @@ impl Node {
         self.broker.common.access.authorizer.set(authorizer).is_ok()
     }
 
+    /// Lets the host refuse changes of this broker's dynamic settings. Only the first call has an effect.
+    pub fn set_settings_check(&self, check: SettingsCheck) {
+        self.broker.common.host.settings_check.get_or_init(|| check);
+    }
+
     /// The current settings, including dynamic ones. They may change at any time, so get them for each use.
     pub fn settings(&self) -> Arc<Settings> {
         self.broker.common.settings()
+    }
+
+    /// Counts a new connection against the `connection_creation_rate` of its address.
+    ///
+    /// # Errors
+    /// The connection exceeds it: the host closes it after this number of milliseconds, without reading from it.
+    pub fn admit_connection(&self, address: IpAddr) -> Result<(), i32> {
+        let common = &self.broker.common;
+        common.access.quotas.admit_connection(address, common.host.clock.mono())
+    }
+
+    /// What the clients with quotas have used, sorted by kind, user and client id.
+    pub fn quota_usage(&self) -> Vec<UsageFigures> {
+        let common = &self.broker.common;
+        common.access.quotas.figures(common.host.clock.mono())
     }
 
     /// The levels of the loggers, which clients can change.

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use klamm_base::Now;
 use klamm_log::{AppendOrigin, Checkpoint};
+use klamm_replica::LeaderResponse;
+use klamm_wire::ApiKey;
 
 use super::Node;
 use crate::host::events::StorageEvent;
@@ -32,6 +34,11 @@ impl Node {
             if let FromLeader::Records { records, .. } = &answer {
                 let throttles = &broker.replicas.fetchers.throttles;
                 throttles.copied(&partition, broker.common.node_id, records.len(), settings, now.mono);
+            }
+            if let FromLeader::Response(LeaderResponse::Failed(error)) = answer {
+                broker
+                    .common
+                    .log_if_denied(if is_fetch { ApiKey::Fetch } else { ApiKey::ListOffsets }, error);
             }
             match partition.copy(step, answer, copying, &mut wakes) {
                 Ok(truncation) => truncations.extend(truncation),

@@ -13,8 +13,11 @@ use klamm_replica::fetch_session::FetchSessionCache;
 
 use super::{Node, NodeOptions};
 use crate::api::partition::fetch;
+use crate::broker::authorizer::Authorizer;
 use crate::broker::common::{Access, Host};
 use crate::broker::metadata_manager::addresses;
+use crate::broker::quotas::Quotas;
+use crate::broker::standard_authorizer::StandardAuthorizer;
 use crate::broker::{Broker, Common, Coordinators, MetadataManager, ReplicaManager};
 use crate::coordinators::producer_ids::ProducerIds;
 use crate::coordinators::{GroupCoordinators, TransactionCoordinators};
@@ -72,7 +75,7 @@ impl Node {
         let directories = directories::open(&disk, &settings, &mut rng, now)?;
         let mut loaded = boot::load_metadata(&directories, &settings, now)?;
         let (cut, start) = (loaded.cut.take(), loaded.start.clone());
-        let not_applied = not_applied(loaded.images.latest(), &settings.limits);
+        let not_applied = not_applied(loaded.images.latest(), &settings);
         let node = Node::assemble(&directories, settings.clone(), loaded, clock, rng, now);
         if let Some(truncation) = cut {
             let dir = directories.metadata.path().to_owned();
@@ -136,7 +139,8 @@ impl Node {
             image: ImageCell::new(Arc::default()),
             settings: RwLock::new(settings.clone()),
             access: Access {
-                authorizer: OnceLock::new(),
+                authorizer: authorizer(&settings, &events),
+                quotas: Quotas::new(&settings),
                 request_memory: request_memory(&settings.limits),
                 node_request_memory: request_memory(&settings.limits),
                 response_max: settings.limits.response,
@@ -149,6 +153,7 @@ impl Node {
                 events,
                 loggers: Arc::default(),
                 slow_work: SlowWorkQueue::default(),
+                settings_check: std::sync::OnceLock::new(),
             },
             is_stopping: AtomicBool::new(false),
         });
@@ -314,6 +319,16 @@ fn replica_manager(
             decompressed_max: settings.limits.decompressed_batch,
             rewritten_max: settings.limits.rewritten_batch,
         },
+    }
+}
+
+fn authorizer(settings: &Settings, events: &Arc<EventLog>) -> OnceLock<Box<dyn Authorizer>> {
+    let settings = &settings.security.authorization;
+    match settings.is_enabled {
+        true => {
+            OnceLock::from(Box::new(StandardAuthorizer::new(settings, events.clone())) as Box<dyn Authorizer>)
+        }
+        false => OnceLock::new(),
     }
 }
 

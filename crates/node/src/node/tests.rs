@@ -38,6 +38,10 @@ impl WallClock for Clock {
     fn wall_ms(&self) -> i64 {
         NOW.wall_ms
     }
+
+    fn mono(&self) -> Mono {
+        NOW.mono
+    }
 }
 
 #[derive(Clone, Copy, Debug)]

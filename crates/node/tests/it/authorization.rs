@@ -27,6 +27,7 @@ const TOPIC: i16 = 29;
 const GROUP: i16 = 30;
 const CLUSTER: i16 = 31;
 const TRANSACTIONAL_ID: i16 = 53;
+const DELEGATION_TOKEN: i16 = 65;
 
 #[derive(Clone, Default)]
 pub struct Recorder(Arc<Mutex<Records>>);
@@ -87,7 +88,7 @@ struct Guarded {
 
 impl Guarded {
     fn new() -> Guarded {
-        let mut sim = SimNode::started(1, &[]);
+        let mut sim = SimNode::started(1, &[("delegation.token.secret.key", "key")]);
         let mut broker = Client::new(&sim);
         create_topic(&mut sim, &mut broker, "t", 1, &[]);
         let controller = Client::on(sim.connect_to("CONTROLLER", ListenerRole::Controller));
@@ -497,7 +498,9 @@ fn configs(node: &mut Guarded) {
         };
         let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
         assert_eq!(node.ask(1, &request, &denied).responses[0].error_code, error, "type {resource_type}");
-        let response = node.ask_controller(1, &request, &denied);
+        let on_controller =
+            if resource_type == BROKER_LOGGER { [(Operation::ClusterAction, guard)] } else { denied };
+        let response = node.ask_controller(1, &request, &on_controller);
         assert_eq!(response.responses[0].error_code, error, "type {resource_type}");
         if resource_type != BROKER_LOGGER {
             let resource =
@@ -506,6 +509,35 @@ fn configs(node: &mut Guarded) {
             assert_eq!(node.ask(2, &request, &denied).responses[0].error_code, error, "type {resource_type}");
         }
     }
+}
+
+/// Only clients that have authenticated themselves get tokens.
+fn tokens(node: &mut Guarded) {
+    use ResourceType::{DelegationToken, User};
+    let client = |name: &str| {
+        let address = IpAddr::V4(Ipv4Addr::LOCALHOST);
+        Client::on(Arc::new(Connection::new(
+            Principal::user(name),
+            "PLAINTEXT".into(),
+            ListenerRole::Broker,
+            address,
+        )))
+    };
+    let anonymous = std::mem::replace(&mut node.broker, client("alice"));
+    let request = CreateDelegationTokenRequest {
+        owner_principal_type: Some("User".to_owned()),
+        owner_principal_name: Some("bob".to_owned()),
+        ..Default::default()
+    };
+    assert_eq!(node.ask(3, &request, &[(Operation::CreateTokens, User)]).error_code, DELEGATION_TOKEN);
+    assert_eq!(node.ask(3, &request, &[]).error_code, 0);
+    node.broker = client("carol");
+    let request = DescribeDelegationTokenRequest { owners: None };
+    let denied = [(Operation::Describe, DelegationToken), (Operation::DescribeTokens, User)];
+    let shown =
+        [&denied[..], &denied[..1], &denied[1..]].map(|denied| node.ask(3, &request, denied).tokens.len());
+    assert_eq!(shown, [0, 1, 1]);
+    node.broker = anonymous;
 }
 
 #[test]
@@ -517,13 +549,17 @@ fn every_api_asks_for_the_rights_in_its_row() {
     metadata(&mut node);
     groups(&mut node);
     transactions(&mut node);
+    tokens(&mut node);
     for api in TABLE {
         let expected: BTreeSet<Right> = match api.authorisation {
             Authorisation::None => BTreeSet::new(),
             Authorisation::Cluster(operation) => BTreeSet::from([(operation, ResourceType::Cluster)]),
             Authorisation::Resources(rights) => rights.iter().copied().collect(),
         };
-        let asked = node.asked.remove(&(api.key, !api.listeners.broker)).unwrap_or_default();
+        let mut asked = node.asked.remove(&(api.key, !api.listeners.broker)).unwrap_or_default();
+        if api.listeners.broker && api.listeners.controller {
+            asked.extend(node.asked.remove(&(api.key, true)).unwrap_or_default());
+        }
         assert_eq!(asked, expected, "{}", api.key);
     }
 }

@@ -24,12 +24,14 @@ use klamm_wire::fetch::{
 };
 use klamm_wire::metadata::MetadataRequestTopic;
 use klamm_wire::{
-    ApiKey, CreateTopicsRequest, CreateTopicsResponse, DescribeQuorumRequest, EnvelopeResponse, FetchRequest,
-    FetchResponse, MetadataRequest, Request, RequestHeader, UnregisterBrokerRequest,
-    UnregisterBrokerResponse,
+    ApiKey, CreateDelegationTokenRequest, CreateTopicsRequest, CreateTopicsResponse, DescribeQuorumRequest,
+    EnvelopeResponse, ExpireDelegationTokenRequest, FetchRequest, FetchResponse, MetadataRequest, Request,
+    RequestHeader, UnregisterBrokerRequest, UnregisterBrokerResponse,
 };
 
 use crate::authorization::{Recorder, envelope};
+use crate::delegation_tokens;
+use crate::quotas::{MUTATIONS, new_topics, set_quota};
 
 const BROKER_ID: i32 = 5;
 const NOT_CONTROLLER: i16 = 41;
@@ -340,4 +342,54 @@ fn not_controller_in_the_inner_response_becomes_the_error_of_the_envelope() {
     let mut client = Client::on(controller.connect_to("CONTROLLER", ListenerRole::Controller));
     let response: EnvelopeResponse = client.call(&mut controller, ApiKey::Envelope, 0, &envelope(2, &quorum));
     assert!(response.error_code == 0 && response.response_data.is_some());
+}
+
+/// The reply of a broker to alice after it has asked the controller.
+fn forwarded<Q: Request>(
+    broker: &mut Broker,
+    controller: &mut SimNode,
+    version: i16,
+    request: &Q,
+) -> (Q::Response, u32) {
+    let mut answering =
+        broker.send(&connection("alice", "PLAINTEXT", ListenerRole::Broker), version, request);
+    assert!(poll(&mut answering).is_pending());
+    broker.exchange(controller);
+    let Poll::Ready(RequestOutcome::Reply(reply)) = poll(&mut answering) else { panic!("no response") };
+    (Q::Response::from_bytes(body(&reply, Q::KEY, version), version).expect("readable"), reply.throttle_ms)
+}
+
+#[test]
+fn the_broker_throttles_its_client_for_the_controllers_quota_and_for_its_own() {
+    let (mut broker, mut controller) = Broker::running();
+    set_quota(&mut controller, &[("user", None)], MUTATIONS, Some(0.25));
+    let validate =
+        |name, partitions| CreateTopicsRequest { validate_only: true, ..new_topics(&[(name, partitions)]) };
+    let (response, muted_ms) = forwarded(&mut broker, &mut controller, 4, &validate("a", 20));
+    assert_eq!((response.topics[0].error_code, response.throttle_time_ms, muted_ms), (0, 69_000, 69_000));
+    let (response, muted_ms) = forwarded(&mut broker, &mut controller, 7, &validate("b", 1));
+    assert_eq!(ErrorCode::from_code(response.topics[0].error_code), ErrorCode::ThrottlingQuotaExceeded);
+    assert!(muted_ms > 60_000 && response.throttle_time_ms.unsigned_abs() == muted_ms, "{muted_ms}");
+
+    set_quota(&mut controller, &[("user", Some("alice"))], "request_percentage", Some(0.001));
+    while broker.node().image().client_quotas.iter().count() < 2 {
+        broker.exchange(&mut controller);
+    }
+    broker.sim.machine.clock().set_micros_per_reading(10_000);
+    let (response, muted_ms) =
+        forwarded(&mut broker, &mut controller, 0, &UnregisterBrokerRequest { broker_id: 9 });
+    assert_eq!((response.throttle_time_ms, muted_ms), (1_000, 1_000));
+    assert_eq!(ErrorCode::from_code(response.error_code), ErrorCode::BrokerIdNotRegistered);
+}
+
+#[test]
+fn the_controller_creates_tokens_for_the_brokers_client() {
+    let mut controller = SimNode::started(1, &delegation_tokens::SETTINGS);
+    let mut broker = Broker::open(&controller.machine.cluster_id);
+    broker.node().advance(broker.sim.now);
+    broker.exchange(&mut controller);
+    let (token, _) = forwarded(&mut broker, &mut controller, 3, &CreateDelegationTokenRequest::default());
+    assert_eq!((token.error_code, &*token.principal_name), (0, "alice"));
+    let expire = ExpireDelegationTokenRequest { hmac: token.hmac, expiry_time_period_ms: -1 };
+    assert_eq!(forwarded(&mut broker, &mut controller, 2, &expire).0.error_code, 0);
 }

@@ -1,5 +1,6 @@
 //! The node through encoded frames, on a simulated disk.
 
+mod acls;
 mod authorization;
 mod bounds;
 mod cluster_admin;
@@ -7,6 +8,7 @@ mod compaction;
 mod configs;
 mod consumer_groups;
 mod coordinators;
+mod delegation_tokens;
 mod deletions;
 mod directories;
 mod durability;
@@ -24,7 +26,9 @@ mod moves;
 mod offsets;
 mod produce;
 mod producer_ids;
+mod quotas;
 mod restarts;
+mod sasl;
 mod scheduling;
 mod sessions;
 mod topics;

@@ -149,6 +149,20 @@ impl FetchSessionCache {
         Ok(FetchContext::Incremental { session_id: request.session_id, epoch })
     }
 
+    /// The responses that [`FetchSessionCache::finish`] would leave in the response.
+    pub fn told<'a, A: Answered>(&self, context: FetchContext, responses: &'a [A]) -> Vec<&'a A> {
+        let FetchContext::Incremental { session_id, epoch } = context else {
+            return responses.iter().collect();
+        };
+        let Some(session) = self.sessions.get(&session_id).filter(|session| session.epoch == epoch) else {
+            return Vec::new();
+        };
+        responses
+            .iter()
+            .filter(|response| session.partitions.would_tell(response.key(), &response.news()))
+            .collect()
+    }
+
     /// Completes the response: removes from `answers` what an incremental one leaves out, or opens the new session with
     /// [what it begins with](SessionPartitions::opened_by).
     /// Returns the session id of the response.

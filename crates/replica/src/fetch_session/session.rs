@@ -16,6 +16,16 @@ struct CachedPartition {
     log_start_offset: i64,
 }
 
+impl CachedPartition {
+    fn is_changed_by(&self, news: &PartitionNews) -> bool {
+        news.has_records
+            || news.must_tell
+            || news.error != ErrorCode::None
+            || news.high_watermark != self.high_watermark
+            || news.log_start_offset != self.log_start_offset
+    }
+}
+
 /// Partitions by their turn: those that got records go to the end, so that all get theirs.
 #[derive(Clone, Debug, Default)]
 pub struct SessionPartitions {
@@ -74,15 +84,19 @@ impl SessionPartitions {
         });
     }
 
+    /// What [`SessionPartitions::tell`] would return.
+    pub(super) fn would_tell(&self, key: &FetchKey, news: &PartitionNews) -> bool {
+        self.turns
+            .get(key)
+            .and_then(|turn| self.by_turn.get(turn))
+            .is_some_and(|cached| cached.is_changed_by(news))
+    }
+
     /// Stores the values of the response; false if nothing has changed, so the response omits the partition.
     pub(super) fn tell(&mut self, key: &FetchKey, news: PartitionNews) -> bool {
         let Some(&turn) = self.turns.get(key) else { return false };
         let cached = self.by_turn.get_mut(&turn).expect("every turn has its partition");
-        let must_tell = news.has_records
-            || news.must_tell
-            || news.error != ErrorCode::None
-            || news.high_watermark != cached.high_watermark
-            || news.log_start_offset != cached.log_start_offset;
+        let must_tell = cached.is_changed_by(&news);
         cached.log_start_offset = news.log_start_offset;
         // After an error the partition is named once more when the error is gone.
         cached.high_watermark = if news.error == ErrorCode::None { news.high_watermark } else { -1 };

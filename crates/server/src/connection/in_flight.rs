@@ -118,6 +118,7 @@ impl Slot {
 
     fn is_throttled(&self) -> bool {
         matches!(&self.state, State::Answered(RequestOutcome::Reply(reply)) if reply.throttle_ms > 0)
+            || matches!(&self.state, State::Answered(RequestOutcome::Throttled { .. }))
     }
 
     fn poll(&mut self, cx: &mut Context<'_>) -> Result<(), Panicked> {

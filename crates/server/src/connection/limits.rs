@@ -12,6 +12,10 @@ const NEVER: Duration = Duration::from_secs(30 * 365 * 24 * 3600);
 pub struct ConnectionLimits {
     /// `socket.request.max.bytes`, of the listener if it has its own.
     pub frame_bytes_max: usize,
+    /// The same until the client has authenticated itself with SASL.
+    pub unauthenticated_frame_bytes_max: usize,
+    /// `klamm.authentication.max.ms`
+    pub authentication_max: Duration,
     /// `connections.max.idle.ms`
     pub idle_max: Duration,
     /// `klamm.connection.max.requests.in.flight`; further requests stay in the socket.
@@ -41,6 +45,8 @@ impl ConnectionLimits {
     pub fn new(frame_bytes_max: usize, idle_max: Duration) -> Self {
         ConnectionLimits {
             frame_bytes_max,
+            unauthenticated_frame_bytes_max: frame_bytes_max,
+            authentication_max: Duration::from_secs(10),
             idle_max,
             in_flight_max: 64,
             in_flight_bytes_max: 4 * 1024 * 1024,
@@ -62,6 +68,7 @@ impl ConnectionLimits {
             in_flight_max: count(connection.max_requests_in_flight),
             in_flight_bytes_max: count(connection.max_request_bytes_in_flight),
             unsent_bytes_max: count(connection.max_unsent_bytes),
+            authentication_max: time(connection.authentication_max_ms),
             first_request_max: time(connection.first_request_max_ms),
             frame_max: time(connection.frame_max_ms),
             frame_bytes_per_second: connection.frame_min_bytes_per_second.max(1) as u32,

@@ -3,6 +3,7 @@
 //! A turn reads from the socket, begins the requests that are complete, lets the service write what they appended, and
 //! sends all responses that are ready. Between turns the task sleeps until the socket or a response wakes it.
 //!
+//! * `handshake` – TLS before the first turn; `closed` – the log line after the last one
 //! * [`turn`] – the steps of a turn
 //! * [`receive`] – bytes to frames; [`buffers`] – receive buffers
 //! * [`in_flight`] – requests that are being answered
@@ -15,7 +16,9 @@
 //! `scheduling` has the order of the connections on a busy shard, and the memory limits.
 
 mod buffers;
+pub(crate) mod closed;
 mod eviction;
+pub(crate) mod handshake;
 mod in_flight;
 mod limits;
 mod memory_use;
@@ -59,6 +62,8 @@ pub enum End {
     /// The client closed or reset it.
     Client,
     Idle,
+    /// The TLS handshake and SASL were not complete within `authentication_max`.
+    NotAuthenticated,
     /// The first request was not complete within `first_request_max`.
     NoRequest,
     /// A request was not complete within its time.
@@ -130,8 +135,13 @@ impl<S: Service> Connection<S> {
         }
     }
 
-    pub fn peer(&self) -> &Peer {
-        &self.peer
+    /// If the client has yet to authenticate itself: limits its frames until it has, and its time to `deadline`.
+    pub fn authenticated_by(mut self, deadline: Instant) -> Self {
+        if self.peer.connection.must_authenticate() {
+            self.times.await_authentication(deadline);
+            self.receive.set_frame_bytes_max(self.limits.unauthenticated_frame_bytes_max);
+        }
+        self
     }
 
     /// From now on, the connection waits only for other nodes.

@@ -4,6 +4,8 @@
 //! them; larger slices go from the page cache to the socket by sendfile. MSG_MORE keeps the bytes before a slice from
 //! being sent as a separate packet. A file is opened and read only when its bytes are sent, so a client that does not
 //! read holds no record data and no file descriptors.
+//!
+//! TLS has no sendfile. There, slices of all sizes are read in parts, each just before it is encrypted.
 
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};
@@ -26,6 +28,12 @@ const WIDE_BUFFER_BYTES: usize = 256 * 1024;
 
 /// Maximum bytes of one gathered write, exceeded by at most one piece.
 const GATHERED_BYTES_MAX: usize = 512 * 1024;
+
+/// The same on encrypted connections: what they encrypt at a time, while it is still in the CPU cache.
+const ENCRYPTED_BYTES_MAX: usize = 128 * 1024;
+
+/// The same when memory is short: one record of TLS.
+const LEAN_ENCRYPTED_BYTES_MAX: usize = 16 * 1024;
 
 /// Maximum number of pieces of one gathered write.
 const GATHERED_PIECES_MAX: usize = 64;
@@ -122,12 +130,17 @@ impl Outgoing {
 
     fn send_once(&mut self, socket: &mut Stream, most: usize) -> io::Result<usize> {
         self.read_small_slices(socket.sends_files())?;
+        let is_large = matches!(self.pieces.front(), Some(Piece::File(_)))
+            || (socket.is_encrypted() && self.memory_bytes >= ENCRYPTED_BYTES_MAX);
+        if is_large
+            && !self.is_lean
+            && self.socket_buffer_bytes.is_some_and(|bytes| bytes < WIDE_BUFFER_BYTES)
+        {
+            socket.set_buffer_sizes(BufferSizes { send: Some(WIDE_BUFFER_BYTES), receive: None })?;
+            self.socket_buffer_bytes = Some(WIDE_BUFFER_BYTES);
+        }
         match self.pieces.front_mut() {
             Some(Piece::File(slice)) => {
-                if !self.is_lean && self.socket_buffer_bytes.is_some_and(|bytes| bytes < WIDE_BUFFER_BYTES) {
-                    socket.set_buffer_sizes(BufferSizes { send: Some(WIDE_BUFFER_BYTES), receive: None })?;
-                    self.socket_buffer_bytes = Some(WIDE_BUFFER_BYTES);
-                }
                 let bytes = send_file(socket, slice, most)?;
                 if slice.len == 0 {
                     self.pieces.pop_front();
@@ -142,9 +155,14 @@ impl Outgoing {
     /// when the connection or the file does not support sendfile.
     fn read_small_slices(&mut self, sends_files: bool) -> io::Result<()> {
         let sendfile_min = if self.is_lean { 1 } else { SENDFILE_BYTES_MIN };
+        let most = match (sends_files, self.is_lean) {
+            (true, _) => GATHERED_BYTES_MAX,
+            (false, false) => ENCRYPTED_BYTES_MAX,
+            (false, true) => LEAN_ENCRYPTED_BYTES_MAX,
+        };
         let mut gathered = 0;
         let mut at = 0;
-        while at < self.pieces.len().min(GATHERED_PIECES_MAX) && gathered < GATHERED_BYTES_MAX {
+        while at < self.pieces.len().min(GATHERED_PIECES_MAX) && gathered < most {
             match &mut self.pieces[at] {
                 Piece::Bytes(bytes) => gathered += bytes.len(),
                 Piece::File(slice)
@@ -153,7 +171,7 @@ impl Outgoing {
                     break;
                 }
                 Piece::File(slice) => {
-                    let part = slice.len.min(GATHERED_BYTES_MAX as u32);
+                    let part = slice.len.min(if sends_files { most } else { most - gathered } as u32);
                     let bytes = read_slice(slice, part)?;
                     gathered += bytes.len();
                     self.memory_bytes += bytes.len();

@@ -61,7 +61,7 @@ const WIDE_BUFFER_BYTES: usize = 512 * 1024;
 pub enum FrameFault {
     /// The size is zero or negative.
     Size(i32),
-    /// The size is above the listener's limit (`socket.request.max.bytes`).
+    /// The size is above the listener's limit (`socket.request.max.bytes`), or the limit before authentication.
     TooLarge { size: i32, size_max: usize },
 }
 
@@ -99,6 +99,7 @@ impl FrameFault {
 pub struct Receive {
     buffer: Buffer,
     frame_bytes_max: usize,
+    allows_empty: bool,
     /// Size of the largest completed frame, up to [`TRUSTED_BYTES_MAX`]: the buffer may have this size at once.
     trusted_bytes: usize,
     /// Size of the kernel's receive buffer; `None` when the kernel chooses it.
@@ -107,7 +108,22 @@ pub struct Receive {
 
 impl Receive {
     pub fn new(frame_bytes_max: usize, socket_buffer_bytes: Option<usize>) -> Self {
-        Receive { buffer: Buffer::default(), frame_bytes_max, trusted_bytes: 0, socket_buffer_bytes }
+        Receive {
+            buffer: Buffer::default(),
+            frame_bytes_max,
+            allows_empty: false,
+            trusted_bytes: 0,
+            socket_buffer_bytes,
+        }
+    }
+
+    pub fn set_frame_bytes_max(&mut self, bytes: usize) {
+        self.frame_bytes_max = bytes;
+    }
+
+    /// A SASL token without a header may be empty.
+    pub fn set_allows_empty(&mut self, allows_empty: bool) {
+        self.allows_empty = allows_empty;
     }
 
     /// The size of the next frame; `None` until its four bytes have arrived.
@@ -115,6 +131,7 @@ impl Receive {
         let Some(size) = self.buffer.bytes.first_chunk::<SIZE_BYTES>() else { return Ok(None) };
         let size = i32::from_be_bytes(*size);
         match usize::try_from(size) {
+            Ok(0) if self.allows_empty => Ok(Some(0)),
             Ok(0) | Err(_) => Err(FrameFault::Size(size)),
             Ok(bytes) if bytes > self.frame_bytes_max => {
                 Err(FrameFault::TooLarge { size, size_max: self.frame_bytes_max })

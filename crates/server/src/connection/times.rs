@@ -2,12 +2,14 @@
 //!
 //! | What | From | For |
 //! |---|---|---|
+//! | authentication with SASL | the beginning, before the TLS handshake | `klamm.authentication.max.ms`, whatever the server does meanwhile |
 //! | first request | the beginning | `klamm.first.request.max.ms`, until it is there |
 //! | an incomplete request | its first byte | `klamm.frame.max.ms` and the time that its bytes may take |
 //! | responses that the client does not read | the last byte read | `klamm.send.stall.max.ms` |
 //! | no activity | the last byte | `connections.max.idle.ms`, also while a request waits, as in Kafka, because the client may be gone |
 //!
-//! Time in which the server itself does not read (the client is throttled, or memory is exhausted) does not count.
+//! Time in which the server itself does not read (the client is throttled, or memory is exhausted) does not count, but
+//! a connection that is throttled for longer than it may be idle is closed, as in Kafka.
 //! The timer is only set again if it must fire earlier, so a busy connection does not touch it.
 
 use std::pin::Pin;
@@ -28,6 +30,8 @@ pub struct Moment {
 
 pub struct Times {
     last_active: Instant,
+    /// None once the client is authenticated, and without SASL.
+    authentication_end: Option<Instant>,
     /// None once the first request is there.
     first_request_end: Option<Instant>,
     unfinished_since: Option<Instant>,
@@ -43,6 +47,7 @@ impl Times {
         let rings_at = first_request_end.min(now + limits.idle_max);
         Times {
             last_active: now,
+            authentication_end: None,
             first_request_end: Some(first_request_end),
             unfinished_since: None,
             unsent_since: None,
@@ -50,6 +55,20 @@ impl Times {
             rings_at,
             timer: Box::pin(tokio::time::sleep_until(rings_at)),
         }
+    }
+
+    /// The connection ends at `end` unless its client has authenticated itself.
+    pub fn await_authentication(&mut self, end: Instant) {
+        self.authentication_end = Some(end);
+        self.ring_by(end);
+    }
+
+    pub fn awaits_authentication(&self) -> bool {
+        self.authentication_end.is_some()
+    }
+
+    pub fn note_authenticated(&mut self) {
+        self.authentication_end = None;
     }
 
     pub fn is_muted(&self) -> bool {
@@ -128,7 +147,12 @@ impl Times {
                 unmuted = true;
             }
             if was_muted || moment.is_held_back {
+                let last_active = self.last_active;
                 self.forgive(now, limits);
+                // A throttle time may be days, and a muted connection does not notice that its client has left.
+                if self.is_muted() {
+                    self.last_active = last_active;
+                }
             }
             self.rings_at = self.next(limits, &moment, now)?;
             self.timer.as_mut().reset(self.rings_at);
@@ -140,6 +164,7 @@ impl Times {
     fn next(&self, limits: &ConnectionLimits, moment: &Moment, now: Instant) -> Result<Instant, End> {
         let frame_bytes = moment.unfinished.unwrap_or(0);
         let ends = [
+            (self.authentication_end, End::NotAuthenticated),
             (self.first_request_end, End::NoRequest),
             (
                 self.unfinished_since.map(|since| since + limits.frame_time(frame_bytes)),

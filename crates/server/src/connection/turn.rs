@@ -68,6 +68,7 @@ impl<S: Service> Connection<S> {
                 }
             }
             self.collect_responses();
+            self.follow_authentication();
             if self.next_request().is_some() && done.may_begin() {
                 continue;
             }
@@ -156,7 +157,7 @@ impl<S: Service> Connection<S> {
         if !self.may_read() || !self.has_room() {
             return None;
         }
-        let kind = RequestKind::of(self.receive.peek()?);
+        let kind = RequestKind::on(&self.peer.connection, self.receive.peek()?);
         let overlaps = self.service.overlaps(kind);
         self.in_flight.admits(overlaps).then_some((kind, overlaps))
     }
@@ -199,11 +200,29 @@ impl<S: Service> Connection<S> {
                     self.outgoing.push(reply);
                 }
                 RequestOutcome::NoReply => {}
+                RequestOutcome::Throttled { throttle_ms } => {
+                    self.times.mute(Duration::from_millis(throttle_ms.into()))
+                }
+                RequestOutcome::Last(reply, reason) => {
+                    self.outgoing.push(reply);
+                    self.in_flight = InFlight::default();
+                    self.closing = Some(End::Refused(reason));
+                }
                 RequestOutcome::Close(reason) => {
                     self.in_flight = InFlight::default();
                     self.closing = Some(End::Refused(reason));
                 }
             }
+        }
+    }
+
+    /// Adapts the limits to the progress of SASL.
+    fn follow_authentication(&mut self) {
+        let connection = &self.peer.connection;
+        self.receive.set_allows_empty(connection.is_exchanging_tokens());
+        if self.times.awaits_authentication() && !connection.must_authenticate() {
+            self.times.note_authenticated();
+            self.receive.set_frame_bytes_max(self.limits.frame_bytes_max);
         }
     }
 

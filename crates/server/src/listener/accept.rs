@@ -78,6 +78,7 @@ impl Acceptor {
     }
 
     fn let_in(&self, stream: Stream, address: SocketAddr, shards: &[Shard]) {
+        let Some(stream) = self.gate.within_quota(stream, address.ip().to_canonical()) else { return };
         let Some(ticket) = self.gate.ticket(address.ip().to_canonical()) else {
             if let Some(suppressed) = LINES.admit() {
                 let listener = &*self.listener.name;
@@ -89,17 +90,22 @@ impl Acceptor {
             return;
         };
         if let Ok(socket) = prepare(stream, &self.limits) {
-            let peer = self.listener.peer(address);
-            hand_over(Accepted { socket, peer, ticket, limits: self.limits }, shards);
+            let (peer, tls) = (self.listener.peer(address), self.listener.tls.clone());
+            hand_over(Accepted { socket, peer, tls, ticket, limits: self.limits }, shards);
         }
     }
 }
 
 impl Listener {
     fn peer(&self, address: SocketAddr) -> Peer {
-        let principal = Principal::anonymous();
-        let ip = address.ip().to_canonical();
-        Peer { address, connection: Arc::new(Connection::new(principal, self.name.clone(), self.role, ip)) }
+        let (name, ip) = (self.name.clone(), address.ip().to_canonical());
+        let connection = match (&self.sasl, &self.tls) {
+            (Some(sasl), _) => Connection::with_sasl(sasl.clone(), name, self.role, ip),
+            // The handshake provides the principal.
+            (None, Some(_)) => Connection::unauthenticated(name, self.role, ip),
+            (None, None) => Connection::new(Principal::anonymous(), name, self.role, ip),
+        };
+        Peer { address, connection: Arc::new(connection) }
     }
 }
 

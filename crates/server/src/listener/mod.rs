@@ -7,15 +7,25 @@ mod machine;
 use std::sync::Arc;
 
 use klamm_node::ListenerRole;
+use klamm_security::sasl::SaslListener;
 
+pub use crate::connection::handshake::TlsListener;
 pub use accept::{Acceptor, accept};
 pub use bind::{BindFault, Bound, bind};
 pub use machine::machine_name;
 
 /// One listener of this node.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone)]
 pub struct Listener {
     /// Upper case, e.g. `PLAINTEXT`.
     pub name: Arc<str>,
     pub role: ListenerRole,
+    pub tls: Option<Arc<TlsListener>>,
+    pub sasl: Option<Arc<SaslListener>>,
+}
+
+impl Listener {
+    pub fn plaintext(name: &str, role: ListenerRole) -> Listener {
+        Listener { name: name.into(), role, tls: None, sasl: None }
+    }
 }

@@ -40,8 +40,9 @@ pub use tracing::level_filters::LevelFilter as Level;
 const FORMAT_VARIABLE: &str = "KLAMM_LOG_FORMAT";
 
 /// The loggers in use and some of their parents, as `AdminClient` lists them.
-const LOGGERS: [&str; 15] = [
+const LOGGERS: [&str; 18] = [
     "kafka",
+    "kafka.authorizer.logger",
     "kafka.log.LogLoader",
     "kafka.log.LogManager",
     "kafka.network.SocketServer",
@@ -55,6 +56,8 @@ const LOGGERS: [&str; 15] = [
     "kafka.server.ReplicaManager",
     "kafka.tools.StorageTool",
     "org.apache.kafka",
+    "org.apache.kafka.common.network.Selector",
+    "org.apache.kafka.common.security.ssl.SslFactory",
     "org.apache.kafka.image.publisher.SnapshotGenerator",
 ];
 

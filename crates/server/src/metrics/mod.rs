@@ -7,7 +7,7 @@
 //! * `beans` – the names of the same metrics without rules; `meters` – their rates
 //! * `windows` – quantiles of the last minutes; `rates` – of counters; `process` – what the system knows of the process
 //! * `end_offsets` – ends of partitions that other brokers lead
-//! * `broker`, `partitions`, `controller`, `groups`, `transactions`, `network` – names; `text` – their form
+//! * `broker`, `partitions`, `controller`, `groups`, `transactions`, `network`, `quotas` – names; `text` – their form
 
 mod beans;
 mod broker;
@@ -18,6 +18,7 @@ mod meters;
 mod network;
 mod partitions;
 mod process;
+mod quotas;
 mod rates;
 pub mod requests;
 mod text;
@@ -135,6 +136,7 @@ impl Observed {
             network::write_requests(&mut text, &self.requests, &mut memory.windows, now.mono);
             network::write_flushes(&mut text, &self.work.flushes, &mut memory.windows, now.mono);
             network::write_listeners(&mut text, &self.admissions);
+            quotas::write(&mut text, node.quota_usage());
             network::write_pools(&mut text, self.pools.figures());
             network::write_threads(&mut text, &process.shards_idle);
             process::write_of_kafka(&mut text, &process, figures.node_id);

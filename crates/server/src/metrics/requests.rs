@@ -203,8 +203,12 @@ impl Meter {
         let (local, remote) = (first_step.micros_since(begun.at), answered.micros_since(first_step));
         let figures = &in_flight.meter.0;
         match &response {
-            RequestOutcome::Reply(reply) => figures.answered(begun, local, remote, &reply.errors),
-            RequestOutcome::NoReply => figures.answered(begun, local, remote, &[]),
+            RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _) => {
+                figures.answered(begun, local, remote, &reply.errors)
+            }
+            RequestOutcome::NoReply | RequestOutcome::Throttled { .. } => {
+                figures.answered(begun, local, remote, &[])
+            }
             RequestOutcome::Close(CloseReason::ProduceFailed { error }) => {
                 figures.answered(begun, local, remote, &[(error.code(), 1)]);
             }

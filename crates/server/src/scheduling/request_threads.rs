@@ -205,8 +205,8 @@ async fn steps(
     })
     .await?;
     let bytes = match &response {
-        RequestOutcome::Reply(reply) => reply.bytes.len(),
-        RequestOutcome::NoReply | RequestOutcome::Close(_) => 0,
+        RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _) => reply.bytes.len(),
+        RequestOutcome::NoReply | RequestOutcome::Throttled { .. } | RequestOutcome::Close(_) => 0,
     };
     Ok((response, pools.on_its_way(bytes)))
 }

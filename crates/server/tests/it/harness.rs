@@ -234,7 +234,7 @@ impl Server {
             let runtime =
                 tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime");
             let acceptor = |role, bounds, pools| Acceptor {
-                listener: Listener { name: "PLAINTEXT".into(), role },
+                listener: Listener::plaintext("PLAINTEXT", role),
                 gate: Admission::new(Box::new(bounds)).gate("PLAINTEXT".into(), false),
                 limits,
                 pools,

@@ -276,8 +276,11 @@ impl Network {
                         }
                         None => closed.push(*id),
                     },
-                    RequestOutcome::Reply(_) | RequestOutcome::NoReply => {}
-                    RequestOutcome::Close(reason) => panic!("node {node} closes a connection: {reason:?}"),
+                    RequestOutcome::Reply(_) | RequestOutcome::NoReply | RequestOutcome::Throttled { .. } => {
+                    }
+                    RequestOutcome::Close(reason) | RequestOutcome::Last(_, reason) => {
+                        panic!("node {node} closes a connection: {reason:?}")
+                    }
                 }
             }
         }

@@ -4,7 +4,7 @@ use std::io;
 use std::net::ToSocketAddrs;
 
 use klamm_client::properties::{self, ConsumerSettings, ProducerSettings, PropertiesFault};
-use klamm_client::{Address, Cluster, ClusterOptions};
+use klamm_client::{Address, Cluster, ClusterOptions, Security, SecurityFault};
 use klamm_config::Properties;
 
 use crate::Environment;
@@ -26,7 +26,8 @@ const UNRESOLVABLE: &str = "No resolvable bootstrap urls given in bootstrap.serv
 /// # Errors
 /// The exception that constructing Kafka's admin client ends in.
 pub fn cluster(properties: &Properties, env: &mut Environment<'_>) -> Result<Cluster, Exit> {
-    let mut settings = properties::admin(properties).map_err(|fault| no_admin(&fault))?;
+    let (security, properties) = security(properties, NO_ADMIN)?;
+    let mut settings = properties::admin(&properties).map_err(|fault| no_admin(&fault))?;
     log_notes(&settings.notes, "org.apache.kafka.clients.admin.AdminClientConfig", env)?;
     if !resolve(&mut settings.cluster.bootstrap, env)? {
         return Err(Exception::new(KAFKA, NO_ADMIN).caused_by(CONFIG, UNRESOLVABLE).into());
@@ -37,7 +38,28 @@ pub fn cluster(properties: &Properties, env: &mut Environment<'_>) -> Result<Clu
     };
     let client = format!("AdminClient clientId={client_id}");
     log_unreachable_servers(&mut settings.cluster, client);
-    Ok(Cluster::new(settings.cluster))
+    Ok(Cluster::with_security(settings.cluster, security))
+}
+
+/// TLS and SASL of a client, and its other properties.
+///
+/// # Errors
+/// The exception that constructing Kafka's client ends in; `headline` is its message.
+pub fn security(properties: &Properties, headline: &str) -> Result<(Security, Properties), Exception> {
+    let mut others = properties.clone();
+    match Security::take(&mut others) {
+        Ok(security) => Ok((security, others)),
+        Err(SecurityFault::Properties(fault)) => Err(Exception::new(class_of(&fault), fault.to_string())),
+        Err(fault) => Err(Exception::new(KAFKA, headline).caused_by(KAFKA, fault)),
+    }
+}
+
+/// As [`security`], of a `client` (`producer`, `consumer`).
+///
+/// # Errors
+/// The exception that constructing Kafka's client ends in.
+pub fn client_security(properties: &Properties, client: &str) -> Result<(Security, Properties), Exception> {
+    security(properties, &format!("Failed to construct kafka {client}"))
 }
 
 /// The settings of a consumer, with a server that has an address. Warnings of Kafka's client go to standard error.
@@ -47,12 +69,13 @@ pub fn cluster(properties: &Properties, env: &mut Environment<'_>) -> Result<Clu
 pub fn consumer_settings(
     properties: &Properties,
     env: &mut Environment<'_>,
-) -> Result<ConsumerSettings, Exit> {
+) -> Result<(ConsumerSettings, Security), Exit> {
+    let (security, properties) = client_security(properties, "consumer")?;
     let mut settings =
-        properties::consumer(properties).map_err(|fault| invalid_settings(&fault, "consumer"))?;
+        properties::consumer(&properties).map_err(|fault| invalid_settings(&fault, "consumer"))?;
     log_notes(&settings.notes, "org.apache.kafka.clients.consumer.ConsumerConfig", env)?;
     resolve_names(&mut settings.cluster, "consumer", env)?;
-    Ok(settings)
+    Ok((settings, security))
 }
 
 /// As [`consumer_settings`], of a producer.
@@ -62,12 +85,13 @@ pub fn consumer_settings(
 pub fn producer_settings(
     properties: &Properties,
     env: &mut Environment<'_>,
-) -> Result<ProducerSettings, Exit> {
+) -> Result<(ProducerSettings, Security), Exit> {
+    let (security, properties) = client_security(properties, "producer")?;
     let mut settings =
-        properties::producer(properties).map_err(|fault| invalid_settings(&fault, "producer"))?;
+        properties::producer(&properties).map_err(|fault| invalid_settings(&fault, "producer"))?;
     log_notes(&settings.notes, "org.apache.kafka.clients.producer.ProducerConfig", env)?;
     resolve_names(&mut settings.cluster, "producer", env)?;
-    Ok(settings)
+    Ok((settings, security))
 }
 
 /// The exception that making a `client` (`producer`, `consumer`) of such settings ends in. Some are checked before it is

@@ -1,5 +1,6 @@
 //! Settings of clients from command lines and files (Kafka: `ToolsUtils`, `Utils.getPort`).
 
+use klamm_client::admin::delegation_tokens::{NoPrincipal, Principal};
 use klamm_config::{Properties, parse_properties};
 
 use crate::command_line::argparse::{ArgOpt, ArgTakes, Matches};
@@ -62,6 +63,17 @@ pub fn bootstrap_properties(file: Option<&str>, matches: &Matches) -> Result<Pro
         }
     }
     Ok(properties)
+}
+
+/// The values of an option such as `--allow-principal User:alice`.
+///
+/// # Errors
+/// A value has no type.
+pub fn principals(options: &Options, option: &Opt) -> Result<Vec<Principal>, Exception> {
+    let principals = options.values(option).into_iter().map(|text| text.trim().parse());
+    principals
+        .collect::<Result<_, _>>()
+        .map_err(|fault: NoPrincipal| Exception::illegal_argument(fault.to_string()))
 }
 
 /// Every server of the list has a port (Kafka: `ToolsUtils.validateBootstrapServer`).

@@ -25,8 +25,10 @@ pub fn log_unreachable_servers(options: &mut ClusterOptions, client: String) {
     let bootstrap = options.bootstrap.clone();
     options.on_unreachable = OnUnreachable::new(move |address, fault| {
         log_advertised_address(address, fault);
+        log_security(&format!("[{client}] "), address, fault);
         let Some(place) = bootstrap.iter().position(|server| server == address) else { return };
         let (text, thrown) = match fault {
+            _ if is_about_security(fault) => return,
             ClientFault::Unreachable { .. } => (not_established(&client, place, address), String::new()),
             ClientFault::Unresolvable { .. } => (
                 format!("[{client}] Error connecting to node {}", node_text(place, address)),
@@ -40,9 +42,36 @@ pub fn log_unreachable_servers(options: &mut ClusterOptions, client: String) {
     });
 }
 
-/// Has the client log that a broker cannot be reached at the address that it advertises.
+/// Has the client log that a broker cannot be reached at the address that it advertises, and failures of TLS and SASL.
 pub fn log_advertised_addresses(options: &mut ClusterOptions) {
-    options.on_unreachable = OnUnreachable::new(log_advertised_address);
+    options.on_unreachable = OnUnreachable::new(|address, fault| {
+        log_advertised_address(address, fault);
+        log_security("", address, fault);
+    });
+}
+
+/// A failed authentication, or a connection that has ended during the TLS handshake.
+fn is_about_security(fault: &ClientFault) -> bool {
+    let is_aborted = |source: &io::Error| source.kind() == io::ErrorKind::ConnectionAborted;
+    fault.authentication().is_some()
+        || matches!(fault, ClientFault::Unreachable { source, .. } if is_aborted(source))
+}
+
+/// Logs each cause once per process. Not every command prints the cause of the exception that ends it.
+fn log_security(prefix: &str, address: &Address, fault: &ClientFault) {
+    static LOGGED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let ClientFault::Unreachable { source, .. } = fault else { return };
+    let verb = if fault.is_retriable() {
+        "terminated during authentication"
+    } else {
+        "failed authentication due to"
+    };
+    let text = format!("Connection to {address} {verb}: {source}");
+    let mut logged = LOGGED.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
+    if is_about_security(fault) && logged.insert(text.clone()) {
+        // A line that cannot be written cannot be reported either.
+        let _ = log::warn_to(&mut io::stderr(), NETWORK_CLIENT, format_args!("{prefix}{text}"));
+    }
 }
 
 /// Logs a broker's wrong address once per process, since clients try it again and again.
@@ -62,7 +91,9 @@ pub fn log_no_connection(
     fault: &ClientFault,
     env: &mut Environment<'_>,
 ) -> io::Result<()> {
-    if !matches!(fault, ClientFault::Unreachable { .. } | ClientFault::Disconnected { .. }) {
+    if is_about_security(fault)
+        || !matches!(fault, ClientFault::Unreachable { .. } | ClientFault::Disconnected { .. })
+    {
         return Ok(());
     }
     for (place, address) in cluster.options().bootstrap.iter().enumerate() {

@@ -1,5 +1,6 @@
 //! The commands, one folder each, and the table of all.
 
+pub mod acls;
 pub mod broker_api_versions;
 pub mod cluster;
 pub mod configs;
@@ -7,6 +8,7 @@ pub mod console_consumer;
 pub mod console_producer;
 pub mod consumer_groups;
 pub mod consumer_perf_test;
+pub mod delegation_tokens;
 pub mod delete_records;
 pub mod dump_log;
 pub mod e2e_latency;
@@ -36,6 +38,7 @@ pub(crate) type Command = fn(&[String], &mut Environment<'_>) -> io::Result<u8>;
 
 /// Every command by its bare name.
 const COMMANDS: &[(&str, Command)] = &[
+    ("kafka-acls", acls::run),
     ("kafka-broker-api-versions", broker_api_versions::run),
     ("kafka-cluster", cluster::run),
     ("kafka-configs", configs::run),
@@ -43,6 +46,7 @@ const COMMANDS: &[(&str, Command)] = &[
     ("kafka-console-producer", console_producer::run),
     ("kafka-consumer-groups", consumer_groups::run),
     ("kafka-consumer-perf-test", consumer_perf_test::run),
+    ("kafka-delegation-tokens", delegation_tokens::run),
     ("kafka-delete-records", delete_records::run),
     ("kafka-dump-log", dump_log::run),
     ("kafka-e2e-latency", e2e_latency::run),

@@ -6,8 +6,8 @@ use std::borrow::Cow;
 use std::fmt;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::ClientFault;
 use klamm_client::fault::Unsupported;
+use klamm_client::{AuthenticationFault, ClientFault};
 
 /// Java's exception for an invalid argument.
 pub const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
@@ -52,6 +52,9 @@ impl Exception {
 
     /// What Kafka's admin client would have thrown from the call that it names `call`, such as `createTopics`.
     pub fn of_fault(fault: ClientFault, call: &str) -> Exception {
+        if let Some(fault) = fault.authentication() {
+            return Exception::of_authentication(fault);
+        }
         let is_missing_offset = fault.is_missing_offset();
         match fault {
             ClientFault::Refused { message: Some(message), .. } if is_missing_offset => {
@@ -71,7 +74,13 @@ impl Exception {
                 };
                 Exception::of_code(ErrorCode::UnsupportedVersion, Some(reason))
             }
-            ClientFault::TimedOut { .. } | ClientFault::Disconnected { .. } => {
+            ClientFault::Disconnected { .. } => {
+                let cause =
+                    format!("{fault}. If its listener requires SASL, set security.protocol and sasl.*");
+                Exception::new(TIMEOUT, format!("Timed out waiting to send the call. Call: {call}"))
+                    .caused_by("org.apache.kafka.common.errors.DisconnectException", cause)
+            }
+            ClientFault::TimedOut { .. } => {
                 Exception::new(TIMEOUT, format!("Timed out waiting to send the call. Call: {call}"))
             }
             ClientFault::Unresolvable { .. }
@@ -80,6 +89,19 @@ impl Exception {
                 Exception::new(TIMEOUT, format!("Timed out waiting for a node assignment. Call: {call}"))
             }
             ClientFault::Malformed { .. } => Exception::new(KAFKA, fault.to_string()),
+        }
+    }
+
+    /// Kafka's message for TLS names no cause; here it follows on its own line.
+    fn of_authentication(fault: &AuthenticationFault) -> Exception {
+        match fault {
+            AuthenticationFault::Sasl { error, cause } => Exception::of_code(*error, Some(cause.clone())),
+            AuthenticationFault::Tls { cause } => Exception::new(
+                "org.apache.kafka.common.errors.SslAuthenticationException",
+                "SSL handshake failed",
+            )
+            .caused_by("javax.net.ssl.SSLHandshakeException", cause),
+            _ => Exception::of_code(ErrorCode::SaslAuthenticationFailed, Some(fault.to_string())),
         }
     }
 

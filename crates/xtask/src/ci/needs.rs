@@ -18,9 +18,15 @@ pub enum Need {
     Go,
     /// With make and the headers of zlib.
     Cxx,
+    /// The programs and libraries of MIT Kerberos.
+    Kerberos,
     /// The release build of this checkout.
     Klamm,
 }
+
+/// Debian's packages for [`Need::Kerberos`].
+const KERBEROS: &[&str] =
+    &["krb5-kdc", "krb5-admin-server", "krb5-user", "libkrb5-dev", "libsasl2-modules-gssapi-mit"];
 
 /// Installs what is missing, or returns the name of what cannot be installed.
 pub fn satisfy(needs: &[Need]) -> Result<(), String> {
@@ -54,6 +60,7 @@ impl Need {
             Need::Node => "Node.js with npm",
             Need::Go => "Go",
             Need::Cxx => "a C++ compiler with make and zlib",
+            Need::Kerberos => "MIT Kerberos with its KDC",
             Need::Klamm => "the release build of klamm",
         }
     }
@@ -72,6 +79,7 @@ impl Need {
                 run("make", &["--version"])
                     && run("g++", &["-fsyntax-only", "-x", "c++", "-include", "zlib.h", "/dev/null"])
             }
+            Need::Kerberos => run("dpkg", &[&["--status"], KERBEROS].concat()),
             Need::Klamm => crate::repo::Repo::open().klamm_binary("release").is_file(),
         }
     }
@@ -89,6 +97,7 @@ impl Need {
             Need::Node => debian(&["npm"]),
             Need::Go => debian(&["golang-go"]),
             Need::Cxx => debian(&["g++", "make", "zlib1g-dev"]),
+            Need::Kerberos => debian(KERBEROS),
             Need::Klamm => None,
         }
     }

@@ -7,7 +7,7 @@ use super::steps::{Run, Step};
 const ON_CLUSTER: &[(&str, &str)] = &[("KLAMM_CLUSTER", "2")];
 
 /// Some suites run again in another way.
-pub const SUITES: [Step; 29] = [
+pub const SUITES: [Step; 34] = [
     Step {
         name: "golden",
         meaning: "the golden bytes are those that Kafka's classes write",
@@ -76,6 +76,46 @@ pub const SUITES: [Step; 29] = [
         seconds: 94,
         covers: &["crates/server", "crates/base"],
         run: Run::Suite { folder: "hostile", arguments: &["--ci"], variables: &[] },
+    },
+    Step {
+        name: "tls",
+        meaning: "principals and generated certificates are what Java expects",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 15,
+        covers: &["crates/transport"],
+        run: Run::Suite { folder: "tls", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "security",
+        meaning: "clients and nodes of Kafka use TLS and SASL with Klamm",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
+        seconds: 240,
+        covers: &["crates/security", "crates/transport"],
+        run: Run::Suite { folder: "security", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "kerberos",
+        meaning: "GSSAPI works with a KDC of MIT Kerberos",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Kerberos],
+        seconds: 120,
+        covers: &["crates/gssapi"],
+        run: Run::Suite { folder: "kerberos", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "authorization",
+        meaning: "rights of every API, and random ACLs, equal those of Kafka",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 60,
+        covers: &["crates/security/src/acl", "crates/node/src/api", "crates/node/src/broker"],
+        run: Run::Suite { folder: "authorization", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "quotas",
+        meaning: "real clients are throttled as by Kafka",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 60,
+        covers: &["crates/security/src/quota"],
+        run: Run::Suite { folder: "quotas", arguments: &[], variables: &[] },
     },
     Step {
         name: "kill9",

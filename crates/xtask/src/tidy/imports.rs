@@ -21,30 +21,62 @@ const fn with_io(name: &'static str, may_import: &'static [&'static str]) -> Ent
     Entry { name, may_import, is_pure: false }
 }
 
-const CRATES: [Entry; 21] = [
+const CRATES: [Entry; 23] = [
     pure("base", &[]),
     pure("java", &["base"]),
     with_io("wire-derive", &[]),
     pure("wire", &["base", "wire-derive"]),
     pure("records", &["base"]),
     pure("config", &["base", "java"]),
+    pure("security", &["base", "java", "config"]),
     pure("raft", &["base", "wire-derive"]),
     pure("replica", &["base"]),
     // The metadata log and its snapshots are batches that hold the quorum's control records too (ADR 0002).
-    pure("metadata", &["base", "java", "wire-derive", "wire", "records", "config", "raft"]),
+    pure("metadata", &["base", "java", "wire-derive", "wire", "records", "config", "security", "raft"]),
     pure("coordinator", &["base", "wire-derive", "wire", "config"]),
     pure("log", &["base", "java", "records"]),
     pure(
         "node",
-        &["base", "java", "wire", "records", "config", "raft", "replica", "metadata", "coordinator", "log"],
+        &[
+            "base",
+            "java",
+            "wire",
+            "records",
+            "config",
+            "security",
+            "raft",
+            "replica",
+            "metadata",
+            "coordinator",
+            "log",
+        ],
     ),
-    with_io("transport", &[]),
+    with_io("gssapi", &["base", "config", "security"]),
+    with_io("transport", &["base", "java", "config"]),
     with_io("http", &["transport"]),
-    with_io("client", &["base", "wire", "records", "config", "transport"]),
-    with_io("server", &["base", "wire", "config", "log", "node", "client", "transport", "http"]),
+    with_io(
+        "client",
+        &["base", "wire", "records", "config", "security", "gssapi", "java", "transport", "http"],
+    ),
+    with_io(
+        "server",
+        &["base", "wire", "config", "security", "gssapi", "log", "node", "client", "transport", "http"],
+    ),
     with_io(
         "tools",
-        &["base", "java", "wire", "config", "records", "raft", "log", "metadata", "coordinator", "client"],
+        &[
+            "base",
+            "java",
+            "wire",
+            "config",
+            "security",
+            "records",
+            "raft",
+            "log",
+            "metadata",
+            "coordinator",
+            "client",
+        ],
     ),
     with_io("klamm", &["server", "tools"]),
     with_io(

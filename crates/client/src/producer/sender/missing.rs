@@ -40,8 +40,10 @@ impl Sender {
     }
 
     /// Connects to a leader. Until then the metadata of its partitions is requested repeatedly: they may have moved.
+    /// If the authentication fails, so do their batches.
     pub(super) fn connect(&mut self, node: i32, batches: &[Destination]) {
         let topics: BTreeSet<Arc<str>> = batches.iter().map(|batch| batch.partition.topic.clone()).collect();
+        let partitions: Vec<_> = batches.iter().map(|batch| batch.partition.clone()).collect();
         let shared = self.shared.clone();
         self.begin_to_fetch(Missing::Connection(node), async move {
             let refresh_topics = || {
@@ -53,6 +55,10 @@ impl Sender {
             loop {
                 match tokio::time::timeout(shared.cluster.options().retry_backoff_max, &mut connected).await {
                     Ok(Ok(_)) => return,
+                    Ok(Err(fault)) if fault.authentication().is_some() => {
+                        shared.accumulator.fail_waiting(&partitions, &fault.into());
+                        break;
+                    }
                     Ok(Err(_)) => break,
                     Err(_) => refresh_topics(),
                 }

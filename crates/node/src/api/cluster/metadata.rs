@@ -161,7 +161,7 @@ impl<'a> Asking<'a> {
     }
 
     fn may_create(&self, name: &str) -> bool {
-        self.rights.allow(Operation::Create, Resource::Cluster)
+        self.rights.quiet().allow(Operation::Create, Resource::Cluster)
             || self.rights.allow(Operation::Create, Resource::Topic(name))
     }
 
@@ -175,7 +175,10 @@ impl<'a> Asking<'a> {
     ) -> Result<Box<dyn Iterator<Item = MetadataResponseTopic> + Send + '_>, MetadataResponse> {
         Ok(match self.wanted() {
             Wanted::All => {
-                let topics = self.image.topics.iter().filter(|topic| self.may_describe(&topic.name));
+                let rights = self.rights.quiet();
+                let topics = self.image.topics.iter();
+                let topics = topics
+                    .filter(move |topic| rights.allow(Operation::Describe, Resource::Topic(&topic.name)));
                 Box::new(topics.map(|topic| self.found(topic)))
             }
             Wanted::Ids(ids) => Box::new(ids.into_iter().map(|id| self.by_id(id))),

@@ -1,5 +1,4 @@
-//! AlterClientQuotas (key 49), versions 0-1: removes quotas that another broker has set. New ones are refused, because
-//! this node does not enforce them.
+//! AlterClientQuotas (key 49), versions 0-1: sets and removes quotas of users, client ids and addresses.
 
 use klamm_metadata::ApiError;
 use klamm_wire::alter_client_quotas::request;

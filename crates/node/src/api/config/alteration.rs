@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;
 use klamm_metadata::controller::{Controller, Decision};
+use klamm_metadata::image::ConfigResourceType;
 use klamm_wire::Request;
 
 use super::guarded_by;
 use super::preprocess::{self, Check, Twice};
 use crate::api::forward;
-use crate::broker::authorizer::Operation;
+use crate::broker::authorizer::{Operation, Resource};
 use crate::broker::{Common, MetadataManager};
 use crate::host::request::{ListenerRole, RequestContext};
 
@@ -72,7 +73,8 @@ async fn as_broker<A: Alteration>(
         let key = A::key(&resource);
         let outcome = match twice.contains(&key) {
             true => Err(preprocess::named_twice()),
-            false => A::check(&metadata.common, &resource),
+            false => check_right_to_broker(&metadata.common, context, &key)
+                .and_then(|()| A::check(&metadata.common, &resource)),
         };
         let outcome = match outcome {
             Err(error) => Some(Err(error)),
@@ -93,6 +95,16 @@ async fn as_broker<A: Alteration>(
         (key, outcome)
     });
     outcomes.collect()
+}
+
+/// The validation of a broker's settings reads its files and cites its values, so it is only for clients with the right.
+fn check_right_to_broker(common: &Common, context: &RequestContext, (type_id, _): &Key) -> Check {
+    match ConfigResourceType::from_id(*type_id) {
+        ConfigResourceType::Broker => {
+            Ok(common.rights(context).check(Operation::AlterConfigs, Resource::Cluster)?)
+        }
+        _ => Ok(()),
+    }
 }
 
 async fn as_controller<A: Alteration>(

@@ -8,7 +8,7 @@ use super::invalid_request;
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::loggers::{LogLevel, ROOT};
-use crate::host::request::RequestContext;
+use crate::host::request::{ListenerRole, RequestContext};
 
 /// Operations of the request (Kafka: `AlterConfigOp.OpType`).
 const SET: i8 = 0;
@@ -23,7 +23,11 @@ pub(super) fn alter(
     resource: &AlterConfigsResource,
     validate_only: bool,
 ) -> Result<(), ApiError> {
-    common.rights(context).check(Operation::AlterConfigs, Resource::Cluster)?;
+    let operation = match context.connection.role {
+        ListenerRole::Broker => Operation::AlterConfigs,
+        ListenerRole::Controller => Operation::ClusterAction,
+    };
+    common.rights(context).check(operation, Resource::Cluster)?;
     check_node(common, &resource.resource_name)?;
     let mut changes = Vec::new();
     for config in &resource.configs {

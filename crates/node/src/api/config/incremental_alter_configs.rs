@@ -31,6 +31,7 @@ pub const API: Api = Api {
         (Operation::AlterConfigs, ResourceType::Topic),
         (Operation::AlterConfigs, ResourceType::Group),
         (Operation::AlterConfigs, ResourceType::Cluster),
+        (Operation::ClusterAction, ResourceType::Cluster),
     ]),
     quota: QuotaClass::Request,
     cost: Cost::Cluster,

@@ -5,7 +5,7 @@
 //! * [`incremental_alter_configs`], [`alter_configs`] – single settings, or all of them;
 //!   `alteration` – what both have in common
 //! * [`list_config_resources`] – resources that have settings
-//! * [`describe_client_quotas`], [`alter_client_quotas`] – quotas in the metadata, which are not enforced
+//! * [`describe_client_quotas`], [`alter_client_quotas`] – quotas of clients
 //! * `preprocess` – checks before a request goes to the controller; `broker_loggers` – log levels, which never go there
 
 pub mod alter_client_quotas;

@@ -119,7 +119,9 @@ fn level_of(common: &Common, resource: &ConfigResource) -> Result<DynamicLevel, 
 }
 
 fn check_broker(common: &Common, proposed: &Properties, level: DynamicLevel) -> Check {
-    common.settings().check_dynamic(proposed, level).map_err(|fault| invalid_request(fault.java_message()))
+    let then = common.settings().after_change(proposed, level);
+    let then = then.map_err(|fault| invalid_request(fault.java_message()))?;
+    common.host.settings_check.get().map_or(Ok(()), |check| check(&then).map_err(invalid_request))
 }
 
 /// Kafka: `ConfigAdminManager.prepareIncrementalConfigs`.

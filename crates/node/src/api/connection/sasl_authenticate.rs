@@ -1,9 +1,14 @@
-//! SaslAuthenticate (key 36), versions 0-2. Refused as in [`super::sasl_handshake`].
+//! SaslAuthenticate (key 36), versions 0-2: one token of the mechanism that SaslHandshake has chosen.
+//!
+//! From version 1 on, the last response says when the client has to authenticate itself again.
 
 use klamm_base::ErrorCode;
 use klamm_wire::{ApiKey, SaslAuthenticateRequest, SaslAuthenticateResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use super::exchange::{Accepted, fail, take_token};
+use crate::api::call::{Call, Undecoded};
+use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
+use crate::host::outcome::RequestOutcome;
 
 pub const API: Api = Api {
     key: ApiKey::SaslAuthenticate,
@@ -13,13 +18,34 @@ pub const API: Api = Api {
     authorisation: Authorisation::None,
     quota: QuotaClass::Request,
     cost: Cost::Request,
-    handler: handler!(|_, request| handle(&request)),
+    handler: Handler::Boxed(|call| Box::pin(handle(call))),
 };
 
-pub fn handle(_request: &SaslAuthenticateRequest) -> SaslAuthenticateResponse {
+async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
+    let request: SaslAuthenticateRequest = call.decode()?;
+    let (metadata, connection, now) = (&call.broker.metadata, &*call.context.connection, call.context.now);
+    let Some(sasl) = connection.sasl.as_deref().filter(|sasl| sasl.is_exchanging_tokens()) else {
+        let message = "SaslAuthenticate request received after successful authentication";
+        return Ok(call.answer(refusal(ErrorCode::IllegalSaslState, message)));
+    };
+    Ok(match take_token(metadata, (connection, sasl), &request.auth_bytes, now) {
+        Ok(Accepted { token, lifetime_ms }) => call.answer(SaslAuthenticateResponse {
+            auth_bytes: token.unwrap_or_default().into(),
+            session_lifetime_ms: lifetime_ms,
+            ..SaslAuthenticateResponse::default()
+        }),
+        Err(failure) => {
+            let last = call.answer(refusal(ErrorCode::SaslAuthenticationFailed, &failure.message));
+            fail(&metadata.common, last, failure, now).await
+        }
+    })
+}
+
+fn refusal(error: ErrorCode, message: &str) -> SaslAuthenticateResponse {
+    let error_message = Some(message.to_owned());
     SaslAuthenticateResponse {
-        error_code: ErrorCode::IllegalSaslState.code(),
-        error_message: Some("SaslAuthenticate request received after successful authentication".to_owned()),
+        error_code: error.code(),
+        error_message,
         ..SaslAuthenticateResponse::default()
     }
 }

@@ -1,11 +1,16 @@
-//! SaslHandshake (key 17), versions 0-1: always refused. Kafka accepts it only at the start of a connection with SASL,
-//! and this server has no such listener yet. The API is advertised because some clients derive the age of a broker from
-//! it.
+//! SaslHandshake (key 17), versions 0-1: chooses the mechanism, for the first authentication or a later one (KIP-368).
+//!
+//! After version 0, tokens are frames of their own; after version 1, they are in SaslAuthenticate. Listeners without SASL
+//! respond with ILLEGAL_SASL_STATE, and so does a session that needs no further authentication.
 
 use klamm_base::ErrorCode;
+use klamm_security::sasl::Handshake;
 use klamm_wire::{ApiKey, SaslHandshakeRequest, SaslHandshakeResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use super::exchange::fail;
+use crate::api::call::{Call, Undecoded};
+use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
+use crate::host::outcome::RequestOutcome;
 
 pub const API: Api = Api {
     key: ApiKey::SaslHandshake,
@@ -15,12 +20,28 @@ pub const API: Api = Api {
     authorisation: Authorisation::None,
     quota: QuotaClass::Request,
     cost: Cost::Request,
-    handler: handler!(|_, request| handle(&request)),
+    handler: Handler::Boxed(|call| Box::pin(handle(call))),
 };
 
-pub fn handle(_request: &SaslHandshakeRequest) -> SaslHandshakeResponse {
-    SaslHandshakeResponse {
-        error_code: ErrorCode::IllegalSaslState.code(),
-        ..SaslHandshakeResponse::default()
-    }
+async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
+    let request: SaslHandshakeRequest = call.decode()?;
+    let (common, context) = (&call.broker.common, call.context);
+    let outcome = |error: ErrorCode, mechanisms| {
+        call.answer(SaslHandshakeResponse { error_code: error.code(), mechanisms })
+    };
+    let illegal = || outcome(ErrorCode::IllegalSaslState, Vec::new());
+    let Some(sasl) = &context.connection.sasl else { return Ok(illegal()) };
+    let (handshake, mechanisms) = sasl.change(|session| {
+        let handshake = session.handshake(&request.mechanism, context.api_version, context.now.mono);
+        (handshake, session.listener().mechanism_names())
+    });
+    let (last, failure) = match handshake {
+        Handshake::Accepted => return Ok(outcome(ErrorCode::None, mechanisms)),
+        Handshake::NotNow if sasl.is_open(context.now.mono) => return Ok(illegal()),
+        Handshake::NotNow => (illegal(), sasl.change(|session| session.unexpected("SaslHandshake"))),
+        Handshake::Unsupported(failure) => {
+            (outcome(ErrorCode::UnsupportedSaslMechanism, mechanisms), failure)
+        }
+    };
+    Ok(fail(common, last, failure, context.now).await)
 }

@@ -13,6 +13,7 @@ use klamm_metadata::{ApiError, TopicRights};
 use klamm_wire::create_partitions::CreatePartitionsTopicResult;
 use klamm_wire::{ApiKey, CreatePartitionsRequest, CreatePartitionsResponse};
 
+use crate::api::mutations::Mutations;
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
@@ -29,6 +30,9 @@ pub const API: Api = Api {
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };
 
+/// First version whose clients know THROTTLING_QUOTA_EXCEEDED.
+const STRICT_QUOTA: i16 = 3;
+
 pub async fn handle(
     metadata: &MetadataManager,
     context: &RequestContext,
@@ -37,16 +41,18 @@ pub async fn handle(
     if request.timeout_ms <= 0 {
         return refuse(&request, &ApiError::bare(ErrorCode::RequestTimedOut));
     }
+    let mutations = Mutations::new(&metadata.common, context, context.api_version >= STRICT_QUOTA);
     let decided = {
         let rights = metadata.common.rights(context);
         let may_change = |name: &str| rights.allow(Operation::Alter, Resource::Topic(name));
-        let rights = TopicRights { may_change: &may_change, ..TopicRights::ALL };
+        let may_mutate = |partitions| mutations.admit(partitions);
+        let rights = TopicRights { may_change: &may_change, may_mutate: &may_mutate, ..TopicRights::ALL };
         metadata
             .controller
             .decide(context.now, |controller, rng| controller.create_partitions(&rights, &request, rng))
     };
     match decided.await {
-        Ok(response) => response,
+        Ok(response) => CreatePartitionsResponse { throttle_time_ms: mutations.throttle_ms(), ..response },
         Err(error) => refuse(&request, &error),
     }
 }

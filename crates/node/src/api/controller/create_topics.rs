@@ -15,6 +15,7 @@ use klamm_metadata::{ApiError, TopicRights};
 use klamm_wire::create_topics::CreatableTopicResult;
 use klamm_wire::{ApiKey, CreateTopicsRequest, CreateTopicsResponse};
 
+use crate::api::mutations::Mutations;
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
@@ -35,6 +36,9 @@ pub const API: Api = Api {
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };
 
+/// First version whose clients know THROTTLING_QUOTA_EXCEEDED.
+const STRICT_QUOTA: i16 = 6;
+
 pub async fn handle(
     metadata: &MetadataManager,
     context: &RequestContext,
@@ -43,12 +47,16 @@ pub async fn handle(
     if request.timeout_ms <= 0 {
         return refuse(&request, &ApiError::bare(ErrorCode::RequestTimedOut));
     }
+    let mutations = Mutations::new(&metadata.common, context, context.api_version >= STRICT_QUOTA);
     let decided = {
         let rights = metadata.common.rights(context);
-        let may_create_all = rights.allow(Operation::Create, Resource::Cluster);
+        let may_create_all = rights.quiet().allow(Operation::Create, Resource::Cluster);
         let rights = TopicRights {
             may_change: &|name| may_create_all || rights.allow(Operation::Create, Resource::Topic(name)),
-            may_describe_configs: &|name| rights.allow(Operation::DescribeConfigs, Resource::Topic(name)),
+            may_describe_configs: &|name| {
+                rights.quiet().allow(Operation::DescribeConfigs, Resource::Topic(name))
+            },
+            may_mutate: &|partitions| mutations.admit(partitions),
             ..TopicRights::ALL
         };
         metadata
@@ -56,7 +64,7 @@ pub async fn handle(
             .decide(context.now, |controller, rng| controller.create_topics(&rights, &request, rng))
     };
     match decided.await {
-        Ok(response) => response,
+        Ok(response) => CreateTopicsResponse { throttle_time_ms: mutations.throttle_ms(), ..response },
         Err(error) => refuse(&request, &error),
     }
 }

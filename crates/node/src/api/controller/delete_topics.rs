@@ -4,7 +4,7 @@
 //! |---|---|
 //! | 3 | TOPIC_DELETION_DISABLED |
 //! | 4 | flexible |
-//! | 5 | error messages |
+//! | 5 | error messages, THROTTLING_QUOTA_EXCEEDED |
 //! | 6 | topics by id (KIP-516) |
 //!
 //! With a timeout of 0 or less, nothing is deleted, and the response is REQUEST_TIMED_OUT.
@@ -14,6 +14,7 @@ use klamm_metadata::TopicRights;
 use klamm_wire::delete_topics::DeletableTopicResult;
 use klamm_wire::{ApiKey, DeleteTopicsRequest, DeleteTopicsResponse};
 
+use crate::api::mutations::Mutations;
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
@@ -34,6 +35,9 @@ pub const API: Api = Api {
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };
 
+/// First version whose clients know THROTTLING_QUOTA_EXCEEDED.
+const STRICT_QUOTA: i16 = 5;
+
 pub async fn handle(
     metadata: &MetadataManager,
     context: &RequestContext,
@@ -42,13 +46,15 @@ pub async fn handle(
     if request.timeout_ms <= 0 && metadata.common.settings().topics.delete_enable {
         return refuse(&request, ErrorCode::RequestTimedOut);
     }
+    let mutations = Mutations::new(&metadata.common, context, context.api_version >= STRICT_QUOTA);
     let decided = {
         let rights = metadata.common.rights(context);
-        let may_delete_all = rights.allow(Operation::Delete, Resource::Cluster);
+        let may_delete_all = rights.quiet().allow(Operation::Delete, Resource::Cluster);
         let allow = |operation, name: &str| may_delete_all || rights.allow(operation, Resource::Topic(name));
         let rights = TopicRights {
             may_change: &|name| allow(Operation::Delete, name),
             may_describe: &|name| allow(Operation::Describe, name),
+            may_mutate: &|partitions| mutations.admit(partitions),
             ..TopicRights::ALL
         };
         metadata.controller.decide(context.now, |controller, rng| {
@@ -56,7 +62,7 @@ pub async fn handle(
         })
     };
     match decided.await {
-        Ok(response) => response,
+        Ok(response) => DeleteTopicsResponse { throttle_time_ms: mutations.throttle_ms(), ..response },
         Err(error) => refuse(&request, error.error),
     }
 }

@@ -34,7 +34,7 @@ pub const API: Api = Api {
 };
 
 pub async fn handle(broker: &Broker, context: &RequestContext, request: EnvelopeRequest) -> EnvelopeResponse {
-    let Some(principal) = request.request_principal.as_ref().and_then(principal) else {
+    let Some((principal, is_token)) = request.request_principal.as_ref().and_then(principal) else {
         return refuse(ErrorCode::PrincipalDeserializationFailure);
     };
     let Some(client_address) = address(&request.client_host_address) else {
@@ -49,6 +49,7 @@ pub async fn handle(broker: &Broker, context: &RequestContext, request: Envelope
     let own = &context.connection;
     let mut connection = Connection::new(principal, own.listener.clone(), own.role, client_address);
     connection.is_forwarded = true;
+    connection.set_token_authenticated(is_token);
     match serve(broker, Arc::new(connection), frame, context.now).await {
         RequestOutcome::Reply(reply) if is_not_controller(key, &reply) => refuse(ErrorCode::NotController),
         RequestOutcome::Reply(Reply { mut bytes, .. }) => {
@@ -56,7 +57,10 @@ pub async fn handle(broker: &Broker, context: &RequestContext, request: Envelope
             bytes.advance(size_of::<i32>());
             EnvelopeResponse { response_data: Some(bytes), ..EnvelopeResponse::default() }
         }
-        RequestOutcome::NoReply | RequestOutcome::Close(_) => refuse(ErrorCode::UnsupportedVersion),
+        RequestOutcome::NoReply
+        | RequestOutcome::Throttled { .. }
+        | RequestOutcome::Close(_)
+        | RequestOutcome::Last(..) => refuse(ErrorCode::UnsupportedVersion),
     }
 }
 
@@ -77,11 +81,12 @@ fn is_not_controller(key: ApiKey, reply: &Reply) -> bool {
     reply.errors.iter().any(|(code, _)| *code == error.code())
 }
 
-/// Kafka: `DefaultKafkaPrincipalBuilder.deserialize`: the version, then the message.
-fn principal(bytes: &Bytes) -> Option<Principal> {
+/// Kafka: `DefaultKafkaPrincipalBuilder.deserialize`: the version, then the message. Also returns whether the client has
+/// logged in with a delegation token.
+fn principal(bytes: &Bytes) -> Option<(Principal, bool)> {
     let version = i16::from_be_bytes(*bytes.first_chunk()?);
     let data = DefaultPrincipalData::from_bytes(bytes.slice(size_of::<i16>()..), version).ok()?;
-    Some(Principal { kind: data.r#type.into(), name: data.name.into() })
+    Some((Principal { kind: data.r#type.into(), name: data.name.into() }, data.token_authenticated))
 }
 
 fn address(bytes: &[u8]) -> Option<IpAddr> {

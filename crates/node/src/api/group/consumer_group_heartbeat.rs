@@ -102,7 +102,7 @@ async fn match_topics(
     group_id: &str,
     expressions: Vec<String>,
 ) {
-    let image = coordinators.common.image.get();
+    let (image, rights) = (coordinators.common.image.get(), coordinators.common.rights(context).quiet());
     let version = image.provenance.last_contained_offset;
     let mut matches: Vec<(String, Option<TopicRegex>, Vec<String>)> = Vec::with_capacity(expressions.len());
     for expression in expressions {
@@ -116,9 +116,7 @@ async fn match_topics(
         let mut is_allowed = None;
         for (_, regex, topics) in &mut matches {
             let is_match = regex.as_ref().is_some_and(|regex| regex.matches(&topic.name));
-            let describe = || {
-                coordinators.common.rights(context).allow(Operation::Describe, Resource::Topic(&topic.name))
-            };
+            let describe = || rights.allow(Operation::Describe, Resource::Topic(&topic.name));
             if is_match && *is_allowed.get_or_insert_with(describe) {
                 topics.push(topic.name.to_string());
             }

@@ -146,7 +146,7 @@ fn create_missing(metadata: &MetadataManager, context: &RequestContext, key_type
         key_type::TRANSACTION => (TRANSACTION_STATE_TOPIC, |key| Resource::TransactionalId(key)),
         _ => return,
     };
-    let rights = metadata.common.rights(context);
+    let rights = metadata.common.rights(context).quiet();
     let is_allowed = keys.iter().any(|key| rights.allow(Operation::Describe, resource(key)));
     if is_allowed && metadata.common.image.get().topic(topic).is_none() {
         auto_topic_creation::create(metadata, context, Creator::Broker, [topic]);

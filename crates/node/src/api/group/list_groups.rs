@@ -38,7 +38,7 @@ pub fn handle(
     let filter = ListFilter::new(&request.states_filter, &request.types_filter);
     match coordinators.groups.read_all(|shard| shard.list(&filter)) {
         Ok(mut groups) => {
-            let rights = coordinators.common.rights(context);
+            let rights = coordinators.common.rights(context).quiet();
             if !rights.allow(Operation::Describe, Resource::Cluster) {
                 groups.retain(|group| rights.allow(Operation::Describe, Resource::Group(&group.group_id)));
             }

@@ -37,7 +37,7 @@ pub fn handle(
     request: OffsetForLeaderEpochRequest,
 ) -> OffsetForLeaderEpochResponse {
     let rights = replicas.common.rights(context);
-    let is_replica = rights.allow(Operation::ClusterAction, Resource::Cluster);
+    let is_replica = rights.quiet().allow(Operation::ClusterAction, Resource::Cluster);
     let topics = request.topics.into_iter().map(|topic| {
         let allowed = match is_replica {
             true => Ok(()),

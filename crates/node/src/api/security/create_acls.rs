@@ -1,13 +1,14 @@
-//! CreateAcls (key 30), versions 1-3: refuses each ACL, because there is no authorizer.
+//! CreateAcls (key 30), versions 1-3: adds ACLs. The controller needs an authorizer; the broker's does not count.
 
-use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;
 use klamm_wire::create_acls::AclCreationResult;
 use klamm_wire::{ApiKey, CreateAclsRequest, CreateAclsResponse};
 
-use super::NO_AUTHORIZER;
+use super::check_authorizer;
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
+use crate::host::request::RequestContext;
 
 pub const API: Api = Api {
     key: ApiKey::CreateAcls,
@@ -18,13 +19,22 @@ pub const API: Api = Api {
     quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler! {
-        |_, request| handle(&request),
+        metadata, |context, request| handle(metadata, context, &request).await,
         denied: |error| refuse(&request, &error)
     },
 };
 
-pub fn handle(request: &CreateAclsRequest) -> CreateAclsResponse {
-    refuse(request, &ApiError::new(ErrorCode::SecurityDisabled, NO_AUTHORIZER))
+pub async fn handle(
+    metadata: &MetadataManager,
+    context: &RequestContext,
+    request: &CreateAclsRequest,
+) -> CreateAclsResponse {
+    if let Err(error) = check_authorizer(metadata) {
+        return refuse(request, &error);
+    }
+    let decided =
+        metadata.controller.decide(context.now, |controller, rng| controller.create_acls(request, rng));
+    decided.await.unwrap_or_else(|error| refuse(request, &error))
 }
 
 fn refuse(request: &CreateAclsRequest, error: &ApiError) -> CreateAclsResponse {

@@ -1,51 +1,133 @@
-//! CreateDelegationToken (key 38), versions 1-3: refused, as Kafka does on plaintext listeners, because only
-//! authenticated clients get tokens (`KafkaApis.allowTokenRequests`). The broker does not forward the request, because a
-//! controller trusts brokers with this check.
+//! CreateDelegationToken (key 38), versions 1-3. The broker checks the client before it forwards the request, because a
+//! controller of Kafka trusts brokers with this check.
 //!
 //! | version | adds |
 //! |---|---|
 //! | 2 | flexible |
 //! | 3 | an owner other than the requester (KIP-373) |
 
+use bytes::Bytes;
 use klamm_base::ErrorCode;
+use klamm_metadata::controller::delegation_tokens::NewToken;
+use klamm_security::token::TokenKey;
 use klamm_wire::{ApiKey, CreateDelegationTokenRequest, CreateDelegationTokenResponse};
 
+use crate::api::token_requests::{check_client, forward_to_controller, text_of};
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::broker::authorizer::{Operation, Resource, ResourceType};
+use crate::broker::{Common, MetadataManager};
 use crate::host::request::{Principal, RequestContext};
 
 pub const API: Api = Api {
     key: ApiKey::CreateDelegationToken,
     versions: 1..=3,
-    owner: Owner::Node,
+    owner: Owner::ControllerAfterBroker,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::None,
+    authorisation: Authorisation::Resources(&[(Operation::CreateTokens, ResourceType::User)]),
     quota: QuotaClass::Request,
-    cost: Cost::Request,
-    handler: handler!(|context, request| handle(context, request)),
+    cost: Cost::Cluster,
+    handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };
 
-pub fn handle(
+/// The type of all owners and renewers.
+const USER: &str = "User";
+
+pub async fn handle(
+    metadata: &MetadataManager,
     context: &RequestContext,
     request: CreateDelegationTokenRequest,
 ) -> CreateDelegationTokenResponse {
-    let Principal { kind, name } = context.connection.principal();
-    let (kind, name) = (kind.to_string(), name.to_string());
-    let owner = request.owner_principal_name.filter(|name| !name.is_empty());
-    let (principal_type, principal_name) = match owner {
-        Some(owner) => (request.owner_principal_type.unwrap_or_default(), owner),
-        None => (kind.clone(), name.clone()),
-    };
-    let (token_requester_principal_type, token_requester_principal_name) =
-        if context.api_version >= 3 { (kind, name) } else { Default::default() };
-    CreateDelegationTokenResponse {
-        error_code: ErrorCode::DelegationTokenRequestNotAllowed.code(),
-        principal_type,
-        principal_name,
-        token_requester_principal_type,
-        token_requester_principal_name,
-        issue_timestamp_ms: -1,
-        expiry_timestamp_ms: -1,
-        max_timestamp_ms: -1,
-        ..CreateDelegationTokenResponse::default()
+    let requester = context.connection.principal();
+    let owner = owner_of(&request).unwrap_or_else(|| requester.clone());
+    let response = naming(context.api_version, &owner, &requester);
+    if let Err(error) = check(&metadata.common, context, &request, &owner) {
+        let (issue_timestamp_ms, expiry_timestamp_ms, max_timestamp_ms) = (-1, -1, -1);
+        let error_code = error.code();
+        return CreateDelegationTokenResponse {
+            error_code,
+            issue_timestamp_ms,
+            expiry_timestamp_ms,
+            max_timestamp_ms,
+            ..response
+        };
     }
+    if let Some(response) = forward_to_controller(metadata, context, &request).await {
+        return response;
+    }
+    let new = NewToken {
+        owner: text_of(&owner),
+        requester: text_of(&requester),
+        renewers: request
+            .renewers
+            .iter()
+            .map(|renewer| format!("{USER}:{}", renewer.principal_name))
+            .collect(),
+        max_lifetime_ms: request.max_lifetime_ms,
+    };
+    create(metadata, context, new, response).await
+}
+
+async fn create(
+    metadata: &MetadataManager,
+    context: &RequestContext,
+    new: NewToken,
+    response: CreateDelegationTokenResponse,
+) -> CreateDelegationTokenResponse {
+    let now = context.now;
+    let decided = metadata
+        .controller
+        .decide(now, |controller, rng| controller.create_delegation_token(new, now.wall_ms, rng));
+    let token = match decided.await {
+        Ok(token) => token,
+        Err(error) => return CreateDelegationTokenResponse { error_code: error.error.code(), ..response },
+    };
+    // Without a key, the controller has refused.
+    let key = TokenKey::of(&metadata.common.static_settings.security.tokens);
+    CreateDelegationTokenResponse {
+        issue_timestamp_ms: token.issue_timestamp,
+        expiry_timestamp_ms: token.expiration_timestamp,
+        max_timestamp_ms: token.max_timestamp,
+        hmac: key.map(|key| Bytes::copy_from_slice(&key.hmac(&token.token_id))).unwrap_or_default(),
+        token_id: token.token_id,
+        ..response
+    }
+}
+
+fn owner_of(request: &CreateDelegationTokenRequest) -> Option<Principal> {
+    let name = request.owner_principal_name.as_deref().filter(|name| !name.is_empty())?;
+    Some(Principal {
+        kind: request.owner_principal_type.as_deref().unwrap_or_default().into(),
+        name: name.into(),
+    })
+}
+
+/// Kafka accepts an owner of any type, and logs its clients in as the user with that name. So the right to create tokens
+/// for `Group:admin` would be the right to act as `User:admin`.
+fn check(
+    common: &Common,
+    context: &RequestContext,
+    request: &CreateDelegationTokenRequest,
+    owner: &Principal,
+) -> Result<(), ErrorCode> {
+    check_client(&context.connection)?;
+    if *owner != context.connection.principal() {
+        common.rights(context).check(Operation::CreateTokens, Resource::User(&text_of(owner)))?;
+    }
+    let are_users =
+        &*owner.kind == USER && request.renewers.iter().all(|renewer| renewer.principal_type == USER);
+    if are_users { Ok(()) } else { Err(ErrorCode::InvalidPrincipalType) }
+}
+
+/// A response with only the principals.
+fn naming(version: i16, owner: &Principal, requester: &Principal) -> CreateDelegationTokenResponse {
+    let mut response = CreateDelegationTokenResponse {
+        principal_type: owner.kind.to_string(),
+        principal_name: owner.name.to_string(),
+        ..CreateDelegationTokenResponse::default()
+    };
+    if version >= 3 {
+        response.token_requester_principal_type = requester.kind.to_string();
+        response.token_requester_principal_name = requester.name.to_string();
+    }
+    response
 }

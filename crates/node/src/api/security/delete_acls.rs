@@ -1,13 +1,15 @@
-//! DeleteAcls (key 31), versions 1-3: refuses each filter, because there is no authorizer.
+//! DeleteAcls (key 31), versions 1-3: removes the ACLs that filters select. The controller needs an authorizer; the
+//! broker's does not count.
 
-use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;
 use klamm_wire::delete_acls::DeleteAclsFilterResult;
 use klamm_wire::{ApiKey, DeleteAclsRequest, DeleteAclsResponse};
 
-use super::NO_AUTHORIZER;
+use super::check_authorizer;
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
+use crate::host::request::RequestContext;
 
 pub const API: Api = Api {
     key: ApiKey::DeleteAcls,
@@ -18,13 +20,21 @@ pub const API: Api = Api {
     quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler! {
-        |_, request| handle(&request),
+        metadata, |context, request| handle(metadata, context, &request).await,
         denied: |error| refuse(&request, &error)
     },
 };
 
-pub fn handle(request: &DeleteAclsRequest) -> DeleteAclsResponse {
-    refuse(request, &ApiError::new(ErrorCode::SecurityDisabled, NO_AUTHORIZER))
+pub async fn handle(
+    metadata: &MetadataManager,
+    context: &RequestContext,
+    request: &DeleteAclsRequest,
+) -> DeleteAclsResponse {
+    if let Err(error) = check_authorizer(metadata) {
+        return refuse(request, &error);
+    }
+    let decided = metadata.controller.decide(context.now, |controller, _| controller.delete_acls(request));
+    decided.await.unwrap_or_else(|error| refuse(request, &error))
 }
 
 fn refuse(request: &DeleteAclsRequest, error: &ApiError) -> DeleteAclsResponse {

@@ -1,25 +1,55 @@
-//! ExpireDelegationToken (key 40), versions 1-2: ends a token. Refused as in [`super::create_delegation_token`].
+//! ExpireDelegationToken (key 40), versions 1-2: removes a token, or sets the time at which it expires. Only for its
+//! owner and its renewers.
 
-use klamm_base::ErrorCode;
+use klamm_metadata::controller::delegation_tokens::TokenChange;
 use klamm_wire::{ApiKey, ExpireDelegationTokenRequest, ExpireDelegationTokenResponse};
 
+use crate::api::token_requests::{check_client, forward_to_controller, text_of, token_with};
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::broker::MetadataManager;
+use crate::host::request::RequestContext;
 
 pub const API: Api = Api {
     key: ApiKey::ExpireDelegationToken,
     versions: 1..=2,
-    owner: Owner::Node,
+    owner: Owner::ControllerAfterBroker,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::None,
     quota: QuotaClass::Request,
-    cost: Cost::Request,
-    handler: handler!(|_, request| handle(&request)),
+    cost: Cost::Cluster,
+    handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };
 
-pub fn handle(_request: &ExpireDelegationTokenRequest) -> ExpireDelegationTokenResponse {
-    ExpireDelegationTokenResponse {
-        error_code: ErrorCode::DelegationTokenRequestNotAllowed.code(),
-        expiry_timestamp_ms: -1,
-        ..ExpireDelegationTokenResponse::default()
+pub async fn handle(
+    metadata: &MetadataManager,
+    context: &RequestContext,
+    request: ExpireDelegationTokenRequest,
+) -> ExpireDelegationTokenResponse {
+    let response = ExpireDelegationTokenResponse::default();
+    if let Err(error) = check_client(&context.connection) {
+        return ExpireDelegationTokenResponse {
+            error_code: error.code(),
+            expiry_timestamp_ms: -1,
+            ..response
+        };
+    }
+    if let Some(response) = forward_to_controller(metadata, context, &request).await {
+        return response;
+    }
+    let (token_id, requester) =
+        (token_with(&metadata.common, &request.hmac), text_of(&context.connection.principal()));
+    let change = TokenChange {
+        token_id: token_id.as_deref(),
+        requester: &requester,
+        period_ms: request.expiry_time_period_ms,
+    };
+    let now = context.now;
+    match metadata
+        .controller
+        .decide(now, |controller, _| controller.expire_delegation_token(change, now.wall_ms))
+        .await
+    {
+        Ok(expiry_timestamp_ms) => ExpireDelegationTokenResponse { expiry_timestamp_ms, ..response },
+        Err(error) => ExpireDelegationTokenResponse { error_code: error.error.code(), ..response },
     }
 }

@@ -1,5 +1,4 @@
-//! ACLs, delegation tokens and SCRAM users. There is no authorizer and no listener with authentication yet. Requests
-//! about ACLs and tokens get the responses of a Kafka broker without them, which clients can handle.
+//! ACLs, delegation tokens and SCRAM users.
 
 pub mod alter_user_scram_credentials;
 pub mod create_acls;
@@ -11,5 +10,15 @@ pub mod describe_user_scram_credentials;
 pub mod expire_delegation_token;
 pub mod renew_delegation_token;
 
-/// The message of SECURITY_DISABLED for requests that change ACLs (Kafka: `AclApis`).
-const NO_AUTHORIZER: &str = "No Authorizer is configured.";
+use klamm_base::ErrorCode;
+use klamm_metadata::ApiError;
+
+use crate::broker::MetadataManager;
+
+/// Refuses changes of ACLs on a node without an authorizer (Kafka: `AclApis`).
+fn check_authorizer(metadata: &MetadataManager) -> Result<(), ApiError> {
+    match metadata.common.static_settings.security.authorization.is_enabled {
+        true => Ok(()),
+        false => Err(ApiError::new(ErrorCode::SecurityDisabled, "No Authorizer is configured.")),
+    }
+}

@@ -1,26 +1,55 @@
-//! RenewDelegationToken (key 39), versions 1-2: extends the life of a token. Refused as in
-//! [`super::create_delegation_token`].
+//! RenewDelegationToken (key 39), versions 1-2: extends the life of a token. Only for its
+//! owner and its renewers.
 
-use klamm_base::ErrorCode;
+use klamm_metadata::controller::delegation_tokens::TokenChange;
 use klamm_wire::{ApiKey, RenewDelegationTokenRequest, RenewDelegationTokenResponse};
 
+use crate::api::token_requests::{check_client, forward_to_controller, text_of, token_with};
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::broker::MetadataManager;
+use crate::host::request::RequestContext;
 
 pub const API: Api = Api {
     key: ApiKey::RenewDelegationToken,
     versions: 1..=2,
-    owner: Owner::Node,
+    owner: Owner::ControllerAfterBroker,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::None,
     quota: QuotaClass::Request,
-    cost: Cost::Request,
-    handler: handler!(|_, request| handle(&request)),
+    cost: Cost::Cluster,
+    handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };
 
-pub fn handle(_request: &RenewDelegationTokenRequest) -> RenewDelegationTokenResponse {
-    RenewDelegationTokenResponse {
-        error_code: ErrorCode::DelegationTokenRequestNotAllowed.code(),
-        expiry_timestamp_ms: -1,
-        ..RenewDelegationTokenResponse::default()
+pub async fn handle(
+    metadata: &MetadataManager,
+    context: &RequestContext,
+    request: RenewDelegationTokenRequest,
+) -> RenewDelegationTokenResponse {
+    let response = RenewDelegationTokenResponse::default();
+    if let Err(error) = check_client(&context.connection) {
+        return RenewDelegationTokenResponse {
+            error_code: error.code(),
+            expiry_timestamp_ms: -1,
+            ..response
+        };
+    }
+    if let Some(response) = forward_to_controller(metadata, context, &request).await {
+        return response;
+    }
+    let (token_id, requester) =
+        (token_with(&metadata.common, &request.hmac), text_of(&context.connection.principal()));
+    let change = TokenChange {
+        token_id: token_id.as_deref(),
+        requester: &requester,
+        period_ms: request.renew_period_ms,
+    };
+    let now = context.now;
+    match metadata
+        .controller
+        .decide(now, |controller, _| controller.renew_delegation_token(change, now.wall_ms))
+        .await
+    {
+        Ok(expiry_timestamp_ms) => RenewDelegationTokenResponse { expiry_timestamp_ms, ..response },
+        Err(error) => RenewDelegationTokenResponse { error_code: error.error.code(), ..response },
     }
 }

@@ -65,12 +65,8 @@ async fn init(
     let rights = coordinators.common.rights(context);
     match request.transactional_id.as_deref() {
         Some(id) => rights.check(Operation::Write, Resource::TransactionalId(id))?,
-        None => {
-            let to_cluster = rights.check(Operation::IdempotentWrite, Resource::Cluster);
-            if !rights.allow_any(Operation::Write, ResourceType::Topic) {
-                to_cluster?;
-            }
-        }
+        None if rights.allow_any(Operation::Write, ResourceType::Topic) => {}
+        None => rights.check(Operation::IdempotentWrite, Resource::Cluster)?,
     }
     if (request.producer_id == -1) != (request.producer_epoch == -1) {
         return Err(ErrorCode::InvalidRequest);

@@ -8,7 +8,7 @@ use klamm_coordinator::txn::contract::{AddPartitions, Producer, TransactionRespo
 use klamm_coordinator::txn::records::PartitionsSchema;
 use klamm_coordinator::txn::transitions::WITH_EPOCH_BUMP;
 use klamm_wire::add_partitions_to_txn::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
-use klamm_wire::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse};
+use klamm_wire::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, ApiKey};
 
 use crate::broker::Coordinators;
 use crate::coordinators::TRANSACTION_STATE_TOPIC;
@@ -197,7 +197,11 @@ impl Membership {
                 .call(to.clone(), REQUEST_TIMEOUT_MS, self.request(protocol))
                 .await;
             let errors = match response {
-                Ok(response) => MembershipErrors::of_message(response),
+                Ok(response) => {
+                    let error = ErrorCode::from_code(response.error_code);
+                    coordinators.common.log_if_denied(ApiKey::AddPartitionsToTxn, error);
+                    MembershipErrors::of_message(response)
+                }
                 Err(_) => MembershipErrors::Same(ErrorCode::NetworkException),
             };
             // A coordinator of Kafka does not wait.

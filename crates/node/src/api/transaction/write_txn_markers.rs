@@ -40,7 +40,7 @@ pub async fn handle(
     request: WriteTxnMarkersRequest,
 ) -> WriteTxnMarkersResponse {
     let rights = coordinators.common.rights(context);
-    let denied = match rights.allow(Operation::Alter, Resource::Cluster) {
+    let denied = match rights.quiet().allow(Operation::Alter, Resource::Cluster) {
         true => None,
         false => rights.check(Operation::ClusterAction, Resource::Cluster).err().map(ErrorCode::from),
     };

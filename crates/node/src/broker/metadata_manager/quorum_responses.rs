@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use klamm_base::ErrorCode;
 use klamm_config::Settings;
 use klamm_raft::{Event, VoterEndpoint, VoterNode};
-use klamm_wire::{BeginQuorumEpochRequest, UpdateRaftVoterRequest, VoteRequest};
+use klamm_wire::{ApiKey, BeginQuorumEpochRequest, UpdateRaftVoterRequest, VoteRequest};
 
 use super::MetadataManager;
 use crate::host::peers::{Peer, PeerFault, PeerResponse, read};
@@ -32,6 +32,7 @@ impl MetadataManager {
         let raft = &self.raft;
         match read::<VoteRequest>(response) {
             Ok(response) => {
+                self.common.log_if_denied(ApiKey::Vote, ErrorCode::from_code(response.error_code));
                 let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
                 let Some(partition) = partition else { return };
                 let (leader_epoch, leader_id) = (partition.leader_epoch, partition.leader_id);
@@ -65,6 +66,7 @@ impl MetadataManager {
     /// The response to BeginQuorumEpoch may contain a later epoch.
     pub fn deliver_quorum_epoch(&self, response: PeerResponse) {
         let Ok(response) = read::<BeginQuorumEpochRequest>(response) else { return };
+        self.common.log_if_denied(ApiKey::BeginQuorumEpoch, ErrorCode::from_code(response.error_code));
         let partitions = response.topics.into_iter().flat_map(|topic| topic.partitions);
         let seen = partitions.map(|partition| Event::LeaderSeen {
             epoch: partition.leader_epoch,

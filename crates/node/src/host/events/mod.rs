@@ -1,8 +1,9 @@
 //! Log lines for operators about events that no response reports. The node collects them, the server writes each to its
 //! log once.
 //!
-//! One file for each owner: [`storage`], [`metadata`], [`coordinators`], [`requests`].
+//! One file for each owner: [`storage`], [`metadata`], [`coordinators`], [`requests`], [`authorizer`].
 
+pub mod authorizer;
 pub mod coordinators;
 pub mod metadata;
 pub mod requests;
@@ -15,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use klamm_base::Mono;
 use klamm_base::owned::Mutex;
 
+pub use authorizer::AuthorizerEvent;
 pub use coordinators::CoordinatorEvent;
 pub use metadata::MetadataEvent;
 pub use requests::RequestEvent;
@@ -42,6 +44,7 @@ pub enum LogEvent {
     Metadata(MetadataEvent),
     Coordinator(CoordinatorEvent),
     Request(RequestEvent),
+    Authorizer(AuthorizerEvent),
 }
 
 macro_rules! each {
@@ -51,6 +54,7 @@ macro_rules! each {
             LogEvent::Metadata($event) => $value,
             LogEvent::Coordinator($event) => $value,
             LogEvent::Request($event) => $value,
+            LogEvent::Authorizer($event) => $value,
         }
     };
 }
@@ -58,6 +62,11 @@ macro_rules! each {
 impl LogEvent {
     pub fn severity(&self) -> Severity {
         each!(self, event => event.severity())
+    }
+
+    /// Whether each of many equal requests may cause the event. Denials of clients have a limit of their own.
+    fn is_repeated(&self) -> bool {
+        matches!(self, LogEvent::Request(_) | LogEvent::Authorizer(AuthorizerEvent::OwnRequestDenied { .. }))
     }
 
     /// Kafka's logger for the same event.
@@ -96,6 +105,12 @@ impl From<RequestEvent> for LogEvent {
     }
 }
 
+impl From<AuthorizerEvent> for LogEvent {
+    fn from(event: AuthorizerEvent) -> LogEvent {
+        LogEvent::Authorizer(event)
+    }
+}
+
 /// Events that the server has not written yet.
 #[derive(Debug, Default)]
 pub struct EventLog {
@@ -117,7 +132,7 @@ impl EventLog {
         if state.waiting.len() >= WAITING_MAX {
             return;
         }
-        if matches!(event, LogEvent::Request(_))
+        if event.is_repeated()
             && (state.recent.len() >= WAITING_MAX || !state.recent.insert(event.to_string()))
         {
             return;

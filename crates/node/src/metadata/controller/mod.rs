@@ -53,6 +53,8 @@ pub struct QuorumController {
 struct Active {
     controller: Controller,
     deferred: DeferredResponses,
+    /// When expired delegation tokens are removed next.
+    next_token_check: Mono,
 }
 
 /// A response whose records are appended, but not committed.
@@ -186,7 +188,8 @@ impl QuorumController {
         let (options, kraft_version) = (self.options.clone(), self.raft.kraft_version());
         let activate = |images: &_| Controller::activate(options, epoch, kraft_version, images, now.mono);
         let (controller, first) = self.loader.with_images(activate).map_err(LoadFault::Activation)?;
-        let activated = active.insert(Active { controller, deferred: DeferredResponses::default() });
+        let (deferred, next_token_check) = (DeferredResponses::default(), self.token_check_after(now));
+        let activated = active.insert(Active { controller, deferred, next_token_check });
         // If the quorum has ended this epoch too, the next call ends it here.
         let _ = self.append(activated, &first, now);
         Ok(())
@@ -204,7 +207,7 @@ impl QuorumController {
         }
     }
 
-    /// Decides what is due without a request: NoOp records, brokers without heartbeats.
+    /// Decides what is due without a request: NoOp records, brokers without heartbeats, expired delegation tokens.
     pub fn advance(&self, now: Now) {
         let mut active = self.active.lock();
         let Some(active) = &mut *active else { return };
@@ -213,15 +216,34 @@ impl QuorumController {
                 return;
             }
         }
+        if active.next_token_check <= now.mono {
+            let removal = active.controller.remove_expired_delegation_tokens(now.wall_ms);
+            active.next_token_check =
+                if removal.response { now.mono.plus_ms(1) } else { self.token_check_after(now) };
+            if !removal.records.is_empty() {
+                // If the epoch has ended, the next controller removes them.
+                let _ = self.append(active, &removal, now);
+            }
+        }
     }
 
     pub fn next_deadline(&self) -> Mono {
-        self.active.lock().as_ref().map_or(Mono::NEVER, |active| active.controller.next_deadline())
+        let next = |active: &Active| active.controller.next_deadline().min(active.next_token_check);
+        self.active.lock().as_ref().map_or(Mono::NEVER, next)
+    }
+
+    fn token_check_after(&self, now: Now) -> Mono {
+        now.mono.plus_ms(self.options.settings.security.tokens.expiry_check_interval_ms)
     }
 
     /// Numbers of elections since the start of this process: unclean ones, and those from the ELR.
     pub fn elections_outside_isr(&self) -> (u64, u64) {
         (self.unclean_elections.load(Ordering::Relaxed), self.elections_from_elr.load(Ordering::Relaxed))
+    }
+
+    /// The records with which the first active controller begins an empty log.
+    pub fn bootstrap(&self) -> &klamm_metadata::bootstrap::BootstrapMetadata {
+        &self.options.bootstrap
     }
 
     pub fn is_active(&self) -> bool {

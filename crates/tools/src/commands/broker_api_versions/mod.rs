@@ -49,18 +49,22 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
     // Kafka's tool has this shorter timeout too.
     properties.entry("request.timeout.ms".to_owned()).or_insert_with(|| "5000".to_owned());
     // This tool creates its client itself, so errors in its settings are printed without a wrapping exception.
+    let (security, properties) = connect::security(&properties, "Failed to create new NetworkClient")?;
     let mut settings = properties::admin(&properties)
         .map_err(|fault| Exception::new(class_of(&fault), fault.to_string()))?;
     if !connect::is_resolvable(&settings.cluster.bootstrap, env)? {
         return Err(connect::not_resolvable().into());
     }
     warnings::log_advertised_addresses(&mut settings.cluster);
-    let cluster = Cluster::new(settings.cluster);
+    let cluster = Cluster::with_security(settings.cluster, security);
     connect::block_on(print_all(&cluster, env))?
 }
 
 async fn print_all(cluster: &Cluster, env: &mut Environment<'_>) -> Result<(), Exit> {
     if let Err(fault) = cluster.refresh().await {
+        if fault.authentication().is_some() {
+            return Err(Exception::of_fault(fault, "metadata").into());
+        }
         warnings::log_no_connection(cluster, "LegacyAdminClient clientId=admin-1", &fault, env)?;
         return Err(no_broker_answers(cluster).into());
     }

@@ -86,7 +86,7 @@ fn report(exit: Exit, env: &mut Environment<'_>) -> io::Result<u8> {
 }
 
 async fn consume(command: &ConsumerCommand, output: Output, env: &mut Environment<'_>) -> Result<u8, Exit> {
-    let mut settings = connect::consumer_settings(&command.consumer_properties, env)?;
+    let (mut settings, security) = connect::consumer_settings(&command.consumer_properties, env)?;
     let client = format!(
         "Consumer clientId={}, groupId={}",
         settings.cluster.connection.client_id,
@@ -95,7 +95,7 @@ async fn consume(command: &ConsumerCommand, output: Output, env: &mut Environmen
     warnings::log_unreachable_servers(&mut settings.cluster, client.clone());
     let topic = command.topic()?.map(str::to_owned);
     let creates = settings.consumer.create_topics;
-    let cluster = Cluster::new(settings.cluster.clone());
+    let cluster = Cluster::with_security(settings.cluster.clone(), security);
     let is_classic = settings.group.as_ref().is_some_and(|group| group.protocol == GroupProtocol::Classic);
     if is_classic && command.partition.is_none() && offers_consumer_protocol(&cluster).await {
         writeln!(

@@ -225,6 +225,9 @@ impl<'a> ConsumerSession<'a> {
             code = self.interrupts.next() => return Ok(Some(End::Signal(code))),
         };
         let Err(fault) = looked else { return Ok(None) };
+        if fault.authentication().is_some() {
+            return Ok(Some(End::Receiving(Exception::of_fault(fault, "poll"))));
+        }
         let Some(error) = fault.error_code() else { return Ok(None) };
         self.say_issue(topic, error, env)?;
         let invalid = || {

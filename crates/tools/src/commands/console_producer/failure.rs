@@ -9,9 +9,16 @@ use crate::exception::{Exception, KAFKA, TIMEOUT};
 /// The exception of a record's failure. `max_block_ms` is the maximum time that it waits for its topic.
 pub fn exception(fault: ProduceFault, topic: &str, max_block_ms: u128) -> Exception {
     match fault {
+        ProduceFault::Client(fault) if fault.authentication().is_some() => {
+            Exception::of_fault(fault, "produce")
+        }
         ProduceFault::Client(ClientFault::Refused { error: ErrorCode::InvalidTopicException, .. }) => {
             let message = format!("Invalid topics: [{topic}]");
             Exception::of_code(ErrorCode::InvalidTopicException, Some(message))
+        }
+        ProduceFault::Client(ClientFault::Refused { error: ErrorCode::TopicAuthorizationFailed, .. }) => {
+            let message = format!("Not authorized to access topics: [{topic}]");
+            Exception::of_code(ErrorCode::TopicAuthorizationFailed, Some(message))
         }
         ProduceFault::Client(ClientFault::Refused {
             error: ErrorCode::UnknownTopicOrPartition | ErrorCode::LeaderNotAvailable,

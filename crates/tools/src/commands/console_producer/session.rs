@@ -4,6 +4,7 @@ use std::io;
 
 use klamm_base::ErrorCode;
 use klamm_client::Cluster;
+use klamm_client::Security;
 use klamm_client::producer::{Deliveries, ProduceFault, Producer, RecordRef};
 use klamm_client::properties::ProducerSettings;
 use tokio::sync::mpsc;
@@ -49,14 +50,14 @@ impl ProducerSession {
     /// # Errors
     /// A signal handler cannot be installed.
     pub fn new(
-        settings: ProducerSettings,
+        (settings, security): (ProducerSettings, Security),
         reader: LineMessageReader,
         topic: String,
         is_sync: bool,
     ) -> io::Result<ProducerSession> {
         let who = format!("Producer clientId={}", settings.cluster.connection.client_id);
         let max_block_ms = settings.producer.block_timeout.as_millis();
-        let cluster = Cluster::new(settings.cluster);
+        let cluster = Cluster::with_security(settings.cluster, security);
         let producer = Producer::start(cluster.clone(), settings.producer);
         let (failed, failures) = mpsc::unbounded_channel();
         let interrupts = Interrupts::watch()?;

@@ -105,6 +105,7 @@ async fn partitions(
 /// Kafka: `Errors.forException`.
 fn code_of(fault: &ClientFault) -> ErrorCode {
     match fault {
+        fault if fault.authentication().is_some() => ErrorCode::SaslAuthenticationFailed,
         ClientFault::Refused { error, .. } => *error,
         ClientFault::UnsupportedVersion { .. } => ErrorCode::UnsupportedVersion,
         ClientFault::Malformed { .. } => ErrorCode::UnknownServerError,

@@ -114,7 +114,7 @@ fn cluster(options: &Options, env: &mut Environment<'_>) -> Result<Cluster, Exit
     let mut patience: ClusterOptions = cluster.options().clone();
     patience.api_timeout = timeout;
     patience.connection.request_timeout = patience.connection.request_timeout.min(timeout);
-    Ok(Cluster::new(patience))
+    Ok(Cluster::with_security(patience, cluster.security().clone()))
 }
 
 /// `Error: ...` below an empty line, on standard output.
@@ -130,6 +130,7 @@ fn in_runtime(exception: Exception) -> Exception {
 /// The exception of the call with this name in Kafka. A timeout is that of the search for the coordinator.
 fn of_group_call(fault: ClientFault, call: &str) -> Exception {
     match fault {
+        fault if fault.authentication().is_some() => Exception::of_fault(fault, call),
         ClientFault::TimedOut { .. } | ClientFault::Disconnected { .. } | ClientFault::Unreachable { .. } => {
             let text = format!("Timed out waiting for a node assignment. Call: {call}(api=FIND_COORDINATOR)");
             Exception::new(TIMEOUT, text)

@@ -37,14 +37,14 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
 
 fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> {
     let test = ConsumerTest::read(arguments, env)?;
-    let settings = connect::consumer_settings(&test.properties, env)?;
+    let (settings, security) = connect::consumer_settings(&test.properties, env)?;
     let subscription = match &test.topics {
         Topics::Named(topic) => Subscription::Topics([topic.clone()].into()),
         Topics::Matching(text) => Subscription::Matching(pattern(text)?),
     };
     let group = settings.group.ok_or_else(|| Exception::illegal_argument("group.id is not set"))?;
     connect::block_on(async {
-        let consumer = Consumer::new(Cluster::new(settings.cluster), settings.consumer);
+        let consumer = Consumer::new(Cluster::with_security(settings.cluster, security), settings.consumer);
         let mut consumer = GroupConsumer::new(consumer, group, subscription);
         let measured = measure(&mut consumer, &test, env).await;
         // If leaving fails, the coordinator removes the member when its session expires.

@@ -69,19 +69,21 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
 }
 
 fn consumer(properties: &Properties, env: &mut Environment<'_>) -> Result<Consumer, Exit> {
+    let (security, properties) = connect::client_security(properties, "consumer")?;
     let mut settings =
-        properties::consumer(properties).map_err(|fault| connect::invalid_settings(&fault, "consumer"))?;
+        properties::consumer(&properties).map_err(|fault| connect::invalid_settings(&fault, "consumer"))?;
     connect::resolve_names(&mut settings.cluster, "consumer", env)?;
-    Ok(Consumer::new(Cluster::new(settings.cluster), settings.consumer))
+    Ok(Consumer::new(Cluster::with_security(settings.cluster, security), settings.consumer))
 }
 
 /// The producer, and its `max.block.ms`. Must be called on a runtime.
 fn producer(properties: &Properties, env: &mut Environment<'_>) -> Result<(Producer, u128), Exit> {
+    let (security, properties) = connect::client_security(properties, "producer")?;
     let mut settings =
-        properties::producer(properties).map_err(|fault| connect::invalid_settings(&fault, "producer"))?;
+        properties::producer(&properties).map_err(|fault| connect::invalid_settings(&fault, "producer"))?;
     connect::resolve_names(&mut settings.cluster, "producer", env)?;
     let max_block_ms = settings.producer.block_timeout.as_millis();
-    Ok((Producer::start(Cluster::new(settings.cluster), settings.producer), max_block_ms))
+    Ok((Producer::start(Cluster::with_security(settings.cluster, security), settings.producer), max_block_ms))
 }
 
 async fn create_missing_topic(admin: &Cluster, name: &str, env: &mut Environment<'_>) -> Result<(), Exit> {

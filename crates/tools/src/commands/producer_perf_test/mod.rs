@@ -35,11 +35,11 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
 }
 
 fn perform(test: ProducerTest, env: &mut Environment<'_>) -> Result<(), Exit> {
-    let settings = connect::producer_settings(&test.properties, env)?;
+    let (settings, security) = connect::producer_settings(&test.properties, env)?;
     let cluster = settings.cluster;
     let max_block_ms = settings.producer.block_timeout.as_millis();
     connect::block_on(async {
-        let producer = Producer::start(Cluster::new(cluster), settings.producer);
+        let producer = Producer::start(Cluster::with_security(cluster, security), settings.producer);
         let interval_ms = i64::try_from(test.reporting_interval.as_millis()).unwrap_or(i64::MAX);
         let measured = Measured {
             all: Statistics::new(test.records, interval_ms, false),

@@ -57,7 +57,7 @@ fn described(cluster_id: &str, image: &MetadataImage) -> String {
 }
 
 fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Report) {
-    for found in not_applied(image, &settings.limits) {
+    for found in not_applied(image, settings) {
         report.add(Section::Data, &found, Some(&found.advice()));
     }
     let (cluster, own) = (image.configs.cluster(), image.configs.broker(settings.identity.node_id));

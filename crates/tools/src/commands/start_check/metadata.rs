@@ -144,12 +144,11 @@ mod tests {
 
     #[test]
     fn everything_that_kafka_has_stored_and_klamm_does_not_apply_is_found() {
-        let limits = Settings::dev(Path::new("/data"), 0, 0, &[]).expect("valid settings").limits;
-        let found = not_applied(&image_of(LOG, &SNAPSHOTS), &limits);
+        let settings = Settings::dev(Path::new("/data"), 0, 0, &[]).expect("valid settings");
+        let found = not_applied(&image_of(LOG, &SNAPSHOTS), &settings);
         let told: Vec<String> = found.iter().map(ToString::to_string).collect();
-        assert_eq!(told.len(), 4, "{told:?}");
+        assert_eq!(told.len(), 3, "{told:?}");
         let expected = [
-            "client quotas are not enforced: ",
             "ACLs are not enforced (stored: 4)",
             "SCRAM users cannot log in (stored credentials: 1)",
             "delegation tokens are not accepted (stored: 3)",

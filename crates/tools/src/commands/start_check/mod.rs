@@ -34,6 +34,8 @@ pub struct Configuration<'a> {
     pub variables: &'a BTreeMap<String, String>,
     /// Whether the start formats directories that are not formatted.
     pub formats: bool,
+    /// Reads key stores and logins as a start does, and returns why they cannot be used.
+    pub check_security: &'a dyn Fn(&Settings) -> Vec<String>,
 }
 
 /// Prints the report and returns the exit code.
@@ -45,6 +47,11 @@ pub fn run(configuration: &Configuration<'_>, env: &mut Environment<'_>) -> io::
     let findings = SettingsFindings::of(configuration.properties, configuration.overrides);
     for fault in &findings.refused {
         report.add(Section::Refused, fault, fault.advice());
+    }
+    if let Ok(settings) = Settings::from_properties(configuration.properties, configuration.overrides) {
+        for cause in (configuration.check_security)(&settings) {
+            report.add(Section::Refused, &cause, None);
+        }
     }
     let mut file = configuration.properties.clone();
     file.extend(configuration.overrides.iter().cloned());

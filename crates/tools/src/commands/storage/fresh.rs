@@ -12,6 +12,27 @@ use klamm_metadata::bootstrap::{Format, FormatQuorum};
 /// this node alone. Returns the cluster's id; `None` if a directory is formatted already. Prints the same to
 /// `env.out` as [`format`].
 pub fn format_fresh(settings: &Settings, env: &mut Environment<'_>) -> Result<Option<String>, StorageFault> {
+    fresh(settings, &[], env)
+}
+
+/// [`format_first_start`] if there is a `cluster_id`, otherwise [`format_fresh`]. `users` are values of `--add-scram`.
+pub fn format_for_development(
+    settings: &Settings,
+    cluster_id: Option<&str>,
+    users: &[String],
+    env: &mut Environment<'_>,
+) -> Result<(), StorageFault> {
+    match cluster_id {
+        Some(cluster_id) => first_start(settings, cluster_id, true, users, env).map(drop),
+        None => fresh(settings, users, env).map(drop),
+    }
+}
+
+fn fresh(
+    settings: &Settings,
+    users: &[String],
+    env: &mut Environment<'_>,
+) -> Result<Option<String>, StorageFault> {
     let directories = Directories::load(env.disk.as_ref(), &names(settings));
     if !directories.formatted.is_empty() || !directories.broken.is_empty() {
         return Ok(None);
@@ -25,7 +46,7 @@ pub fn format_fresh(settings: &Settings, env: &mut Environment<'_>) -> Result<Op
         settings,
         cluster_id: &cluster_id,
         format: Format::latest(quorum),
-        users: &[],
+        users,
         ignore_formatted: false,
     };
     format(&request, env)?;
@@ -39,6 +60,16 @@ pub fn format_first_start(
     settings: &Settings,
     cluster_id: &str,
     is_expected: bool,
+    env: &mut Environment<'_>,
+) -> Result<bool, StorageFault> {
+    first_start(settings, cluster_id, is_expected, &[], env)
+}
+
+fn first_start(
+    settings: &Settings,
+    cluster_id: &str,
+    is_expected: bool,
+    users: &[String],
     env: &mut Environment<'_>,
 ) -> Result<bool, StorageFault> {
     let directories = Directories::load(env.disk.as_ref(), &names(settings));
@@ -55,7 +86,7 @@ pub fn format_first_start(
         settings,
         cluster_id,
         format: Format::latest(FormatQuorum::Static),
-        users: &[],
+        users,
         ignore_formatted: false,
     };
     format(&request, env)?;

@@ -121,7 +121,7 @@ pub(crate) fn random_salt(rng: &mut dyn Rng) -> Vec<u8> {
 }
 
 /// The standard alphabet, as Java reads it: the padding may be left out, and is whole where it stands.
-fn base64(text: &str) -> Option<Vec<u8>> {
+pub(crate) fn base64(text: &str) -> Option<Vec<u8>> {
     let digits = text.trim_end_matches('=');
     let padding = text.len() - digits.len();
     let is_whole = padding == 0 || (padding <= 2 && text.len().is_multiple_of(4));

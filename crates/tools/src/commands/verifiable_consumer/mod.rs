@@ -32,11 +32,11 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
 }
 
 fn perform(reading: Reading, env: &mut Environment<'_>) -> Result<u8, Exit> {
-    let settings = connect::consumer_settings(&reading.properties, env)?;
+    let (settings, security) = connect::consumer_settings(&reading.properties, env)?;
     let group = settings.group.ok_or_else(|| Exception::illegal_argument("group.id is not set"))?;
     let (tell, rebalances) = mpsc::unbounded_channel();
     connect::block_on(async {
-        let consumer = Consumer::new(Cluster::new(settings.cluster), settings.consumer);
+        let consumer = Consumer::new(Cluster::with_security(settings.cluster, security), settings.consumer);
         let subscription = Subscription::Topics([reading.topic.clone()].into());
         let mut consumer = GroupConsumer::new(consumer, group, subscription);
         consumer.set_rebalance_listener(Events(tell));

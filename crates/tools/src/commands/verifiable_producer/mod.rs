@@ -29,11 +29,11 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
 }
 
 fn perform(numbers: NumberedRecords, env: &mut Environment<'_>) -> Result<u8, Exit> {
-    let settings = connect::producer_settings(&numbers.properties, env)?;
+    let (settings, security) = connect::producer_settings(&numbers.properties, env)?;
     let cluster = settings.cluster;
     let max_block_ms = settings.producer.block_timeout.as_millis();
     connect::block_on(async {
-        let producer = Producer::start(Cluster::new(cluster), settings.producer);
+        let producer = Producer::start(Cluster::with_security(cluster, security), settings.producer);
         let session = Session { numbers, max_block_ms, deliveries: Deliveries::default(), sent: 0, acked: 0 };
         session.run(producer, env).await
     })?

@@ -16,9 +16,10 @@
 //! Zstd in answers below version 10 is not converted or refused, as in Kafka 4. The records of a response are file slices;
 //! the connection sends them.
 //!
-//! * [`asked`] – what the request names; [`response`] – what each partition answers
+//! * [`asked`] – what the request names; [`response`] – what each partition answers; [`quota`] – throttled consumers
 
 mod asked;
+mod quota;
 mod response;
 
 use std::sync::Arc;
@@ -28,12 +29,16 @@ use klamm_config::ReplicaSelector;
 use klamm_config::settings::LimitSettings;
 use klamm_log::FileSlice;
 use klamm_replica::ReadBound;
-use klamm_replica::fetch_session::{FetchKey, FetchTopic, PartitionFetch, SessionPartitions, SessionRequest};
+use klamm_replica::fetch_session::{
+    FetchContext, FetchKey, FetchTopic, PartitionFetch, SessionPartitions, SessionRequest,
+};
 use klamm_wire::fetch::ReplicaState;
 use klamm_wire::{ApiKey, FetchRequest, FetchResponse};
 
 use self::asked::{asked, forgotten, may_exist};
+use self::quota::FetchQuota;
 use self::response::{FetchedPartition, refuse, respond};
+use crate::api::usage::Usage;
 use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, MetadataManager, ReplicaManager};
@@ -91,9 +96,9 @@ pub fn waiting_max(limits: &LimitSettings) -> u64 {
 
 /// Handles a fetch. The slices fill the gaps of the message, in order.
 pub async fn handle(
-    replicas: &ReplicaManager,
-    metadata: &MetadataManager,
+    (replicas, metadata): (&ReplicaManager, &MetadataManager),
     context: &RequestContext,
+    usage: Option<&Usage<'_>>,
     mut request: Charged<'_, FetchRequest>,
 ) -> (FetchResponse, Vec<FileSlice>) {
     let version = context.api_version;
@@ -103,44 +108,73 @@ pub async fn handle(
     if !may_exist(&request) {
         return (refuse(version, &request, ErrorCode::UnknownTopicOrPartition), Vec::new());
     }
-    let replica = match version >= REPLICA_STATE {
+    let replica = replica_of(version, &request);
+    let is_follower = replica.replica_id >= 0 && is_node(&replicas.common, context);
+    let quota = usage.and_then(|usage| FetchQuota::of(usage, is_follower));
+    let is_broker = is_follower && is_other_broker(&replicas.common, replica.replica_id);
+    let (mut session, asked) = match begin_session(replicas, context, &mut request, is_broker) {
+        Ok(begun) => begun,
+        Err(error) => return (FetchResponse { error_code: error.code(), ..Default::default() }, Vec::new()),
+    };
+    request.max_bytes = quota.as_ref().map_or(request.max_bytes, |quota| quota.limit(request.max_bytes));
+    let fetch = Fetch::new((replicas, metadata), context, &request, replica, asked);
+    // Waiting fetches have their own memory limit.
+    drop(request);
+    let (mut responses, for_memory_ms) = fetch.answers().await;
+    let for_quota_ms = quota.map_or(0, |quota| quota.apply(replicas, version, &mut session, &mut responses));
+    let (session_id, error) = finish_session(replicas, context, session, &mut responses);
+    let (response, slices) = respond(replicas, context, session_id, error, (is_follower, responses));
+    (FetchResponse { throttle_time_ms: for_memory_ms.max(for_quota_ms), ..response }, slices)
+}
+
+fn replica_of(version: i16, request: &FetchRequest) -> ReplicaState {
+    match version >= REPLICA_STATE {
         true => request.replica_state.clone(),
         false => ReplicaState { replica_id: request.replica_id, replica_epoch: -1 },
-    };
+    }
+}
+
+/// Any client can send a replica id, so the id gives nothing without this right.
+fn is_node(common: &Common, context: &RequestContext) -> bool {
+    common.rights(context).quiet().allow(Operation::ClusterAction, Resource::Cluster)
+}
+
+/// Applies the request to its session. Returns all partitions that have to be read.
+fn begin_session(
+    replicas: &ReplicaManager,
+    context: &RequestContext,
+    request: &mut FetchRequest,
+    is_follower: bool,
+) -> Result<(FetchContext, Vec<(FetchKey, PartitionFetch)>), ErrorCode> {
+    let version = context.api_version;
     let session = SessionRequest {
         session_id: request.session_id,
         epoch: request.session_epoch,
         uses_topic_ids: version >= TOPIC_IDS,
-        is_follower: replica.replica_id >= 0 && is_other_broker(&replicas.common, replica.replica_id),
+        is_follower,
         partitions_max: if context.connection.fetches_many() { usize::MAX } else { FEW_PARTITIONS },
     };
-    let mut asked = asked(version, &request);
+    let mut asked = asked(version, request);
     if asked.len() > FEW_PARTITIONS {
         context.connection.note_fetches_many();
     }
-    let now_ms = context.now.mono.0 / 1000;
     // Before the lock, because all other fetches wait for it.
     let forgotten = forgotten(version, std::mem::take(&mut request.forgotten_topics_data));
-    let begun = replicas.fetch_sessions.lock().begin(session, &mut asked, &forgotten, now_ms);
-    let session = match begun {
-        Ok(session) => session,
-        Err(error) => return (FetchResponse { error_code: error.code(), ..Default::default() }, Vec::new()),
-    };
-    let is_follower = replica.replica_id >= 0;
-    let fetch = Fetch::new((replicas, metadata), context, &request, replica, asked);
-    // Waiting fetches have their own memory limit.
-    drop(request);
-    let (mut responses, throttle_time_ms) = fetch.answers().await;
-    let opened = SessionPartitions::opened_by(session, &responses);
-    let (session_id, error) = replicas.fetch_sessions.lock().finish(
-        session,
-        opened,
-        &mut responses,
-        now_ms,
-        &mut replicas.common.host.rng.clone(),
-    );
-    let (response, slices) = respond(replicas, context, session_id, error, (is_follower, responses));
-    (FetchResponse { throttle_time_ms, ..response }, slices)
+    let now_ms = context.now.mono.0 / 1000;
+    let session = replicas.fetch_sessions.lock().begin(session, &mut asked, &forgotten, now_ms)?;
+    Ok((session, asked))
+}
+
+/// Opens or updates the session, and removes the responses that it leaves out.
+fn finish_session(
+    replicas: &ReplicaManager,
+    context: &RequestContext,
+    session: FetchContext,
+    responses: &mut Vec<FetchedPartition>,
+) -> (i32, ErrorCode) {
+    let (now_ms, mut rng) = (context.now.mono.0 / 1000, replicas.common.host.rng.clone());
+    let opened = SessionPartitions::opened_by(session, responses);
+    replicas.fetch_sessions.lock().finish(session, opened, responses, now_ms, &mut rng)
 }
 
 /// Whether a frame that is not decoded yet is the Fetch of another broker of the cluster. Without an authorizer, any
@@ -251,7 +285,7 @@ impl<'a> Fetch<'a> {
             follower: is_replica.then_some(replica),
             rack: (is_rack_aware && !request.rack_id.is_empty()).then(|| request.rack_id.clone()),
             bound: match request.isolation_level {
-                _ if !is_consumer => ReadBound::LogEnd,
+                _ if !is_consumer && is_node(&replicas.common, context) => ReadBound::LogEnd,
                 1 => ReadBound::LastStableOffset,
                 _ => ReadBound::HighWatermark,
             },

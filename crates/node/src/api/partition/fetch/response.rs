@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_base::codec::Records;
+use klamm_base::codec::{Message, Records};
 use klamm_base::{ErrorCode, Uuid};
 use klamm_log::FileSlice;
 use klamm_replica::fetch_session::{Answered, FetchKey, FetchTopic, PartitionFetch, PartitionNews};
@@ -122,11 +122,11 @@ pub(super) fn respond(
     context: &RequestContext,
     session_id: i32,
     error: ErrorCode,
-    (is_follower, answers): (bool, Vec<FetchedPartition>),
+    (is_follower, responses): (bool, Vec<FetchedPartition>),
 ) -> (FetchResponse, Vec<FileSlice>) {
     let mut response = FetchResponse { error_code: error.code(), session_id, ..FetchResponse::default() };
     let mut slices = Vec::new();
-    for mut answer in answers {
+    for mut answer in responses {
         if context.api_version >= 16 {
             add_current_leader(&replicas.common, context, &mut answer, &mut response.node_endpoints);
         }
@@ -141,22 +141,31 @@ pub(super) fn respond(
             }
             slices.push(slice);
         }
-        let (topic, topic_id) = match answer.key.topic {
-            FetchTopic::Id(id) => (String::new(), id),
-            FetchTopic::Name(name) => (name.to_string(), Uuid::ZERO),
-        };
-        match response.responses.last_mut() {
-            Some(last) if last.topic == topic && last.topic_id == topic_id => {
-                last.partitions.push(answer.data)
-            }
-            _ => response.responses.push(FetchableTopicResponse {
-                topic,
-                topic_id,
-                partitions: vec![answer.data],
-            }),
-        }
+        add_partition(&mut response, &answer.key.topic, answer.data);
     }
     (response, slices)
+}
+
+/// Size of a response with these responses and their records, as Kafka counts it for quotas (`FetchResponse.sizeOf`).
+pub(super) fn response_size(version: i16, responses: &[&FetchedPartition]) -> usize {
+    let mut response = FetchResponse::default();
+    responses.iter().for_each(|answer| add_partition(&mut response, &answer.key.topic, answer.data.clone()));
+    let size = response.encoded_size(version);
+    size_of::<i32>() + size.map_or(0, |size| size.total())
+}
+
+fn add_partition(response: &mut FetchResponse, topic: &FetchTopic, data: PartitionData) {
+    let (topic, topic_id) = match topic {
+        FetchTopic::Id(id) => ("", *id),
+        FetchTopic::Name(name) => (&**name, Uuid::ZERO),
+    };
+    match response.responses.last_mut() {
+        Some(last) if last.topic == topic && last.topic_id == topic_id => last.partitions.push(data),
+        _ => {
+            let (topic, partitions) = (topic.to_owned(), vec![data]);
+            response.responses.push(FetchableTopicResponse { topic, topic_id, partitions });
+        }
+    }
 }
 
 /// Adds the current leader if the error says that this broker is not the leader (KIP-951).

@@ -7,7 +7,7 @@ use tracing::{debug, warn};
 
 use klamm_node::CloseReason;
 
-use crate::connection::{End, Protocol};
+use crate::connection::{End, FrameFault, Protocol};
 use crate::handler::{Peer, RequestKind};
 use crate::logging::RateLimit;
 
@@ -20,7 +20,15 @@ pub fn report(peer: &Peer, end: &End) {
     let address = peer.address;
     let listener = &*peer.connection.listener;
     match end {
-        End::Client | End::Stopped | End::Panic => {}
+        End::Client => peer
+            .connection
+            .abandoned_authentication()
+            .iter()
+            .for_each(|failure| crate::sasl::report(peer, failure)),
+        End::Stopped | End::Panic => {}
+        End::NotAuthenticated => {
+            warn_of(peer, "the client has not authenticated itself within klamm.authentication.max.ms")
+        }
         End::Idle => debug!(target: LOGGER, %address, listener, "closed: idle for connections.max.idle.ms"),
         End::Io(error) => debug!(target: LOGGER, %address, listener, %error, "connection failed"),
         End::NoRequest => {
@@ -44,23 +52,30 @@ pub fn report(peer: &Peer, end: &End) {
                  allow: only {frame_bytes} bytes were received"
             ),
         ),
-        End::Frame(fault) => match fault.other_protocol() {
-            Some(protocol) => warn_of(peer, &format!("{address} {}", wrong_protocol(protocol, listener))),
-            None => warn_of(peer, &fault.to_string()),
-        },
+        End::Frame(fault) => warn_of(peer, &wrong_frame(peer, fault)),
+        End::Refused(CloseReason::Authentication(failure)) => crate::sasl::report(peer, failure),
         End::Refused(reason) => warn_of(peer, &refusal(reason)),
     }
 }
 
 /// What the client does, and how to correct it.
-fn wrong_protocol(protocol: Protocol, listener: &str) -> String {
-    match protocol {
-        Protocol::Tls => format!(
-            "speaks TLS, but listener {listener} does not: set security.protocol=PLAINTEXT in the client"
+fn wrong_frame(peer: &Peer, fault: &FrameFault) -> String {
+    let (address, listener) = (peer.address, &*peer.connection.listener);
+    let has_sasl = peer.connection.must_authenticate();
+    match (fault.other_protocol(), fault) {
+        (Some(Protocol::Tls), _) => format!(
+            "{address} speaks TLS, but listener {listener} does not: set security.protocol={} in the client",
+            if has_sasl { "SASL_PLAINTEXT" } else { "PLAINTEXT" }
         ),
-        Protocol::Http => format!(
-            "speaks HTTP, but listener {listener} does not: metrics and health are at the address of klamm.http.listener"
+        (Some(Protocol::Http), _) => format!(
+            "{address} speaks HTTP, but listener {listener} does not: metrics and health are at the address of \
+             klamm.http.listener"
         ),
+        (None, FrameFault::TooLarge { size, size_max }) if has_sasl => format!(
+            "request size {size} is larger than the {size_max} bytes that are allowed before the authentication \
+             (sasl.server.max.receive.size)"
+        ),
+        (None, _) => fault.to_string(),
     }
 }
 
@@ -84,6 +99,7 @@ fn refusal(reason: &CloseReason) -> String {
         CloseReason::NotAuthenticated { api_key, api_version } => {
             format!("a request ({}) came before the authentication", kind(api_key, api_version))
         }
+        CloseReason::Authentication(failure) => failure.to_string(),
         CloseReason::UnsupportedVersion { api_key, api_version } => {
             format!("a request ({}) has an unsupported version", kind(api_key, api_version))
         }

@@ -1,0 +1,112 @@
+//! Settings of the authorizer (Kafka: `StandardAuthorizer.configure`).
+
+use crate::definition::Refusal;
+use crate::fault::ConfigFault;
+use crate::settings::values::Values;
+
+/// The only value of `authorizer.class.name` that Klamm supports.
+pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+const CLASS: &str = "authorizer.class.name";
+const SUPER_USERS: &str = "super.users";
+const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct AuthorizationSettings {
+    /// Whether requests are checked against the ACLs.
+    pub is_enabled: bool,
+    /// Principals that may do everything, such as `User:admin`.
+    pub super_users: Vec<String>,
+    pub allow_everyone_if_no_acl_found: bool,
+    /// Listeners that serve super users before the node has loaded the ACLs.
+    pub early_start_listeners: Vec<String>,
+    /// `klamm.max.acls`
+    pub acls_max: usize,
+}
+
+impl AuthorizationSettings {
+    pub(super) fn from_values(values: &Values) -> Result<AuthorizationSettings, ConfigFault> {
+        let early = match values.is_null("early.start.listeners") {
+            true => "controller.listener.names",
+            false => "early.start.listeners",
+        };
+        let allow_everyone = values.originals().get(ALLOW_EVERYONE);
+        Ok(AuthorizationSettings {
+            is_enabled: !class(values).is_empty(),
+            super_users: super_users(values).map(str::to_owned).collect(),
+            allow_everyone_if_no_acl_found: allow_everyone
+                .is_some_and(|it| it.trim().eq_ignore_ascii_case("true")),
+            early_start_listeners: values.list(early).iter().map(|name| name.to_uppercase()).collect(),
+            acls_max: usize::try_from(values.int("klamm.max.acls")).unwrap_or(0),
+        })
+    }
+}
+
+fn class(values: &Values) -> &str {
+    values.text(CLASS).unwrap_or_default()
+}
+
+fn super_users(values: &Values) -> impl Iterator<Item = &str> {
+    let users = values.originals().get(SUPER_USERS).map_or("", String::as_str);
+    users.split(';').map(str::trim).filter(|user| !user.is_empty())
+}
+
+/// Whether a name that is not in Kafka's table is read by the authorizer that `values` select.
+pub(in crate::settings) fn is_read(name: &str, values: &Values) -> bool {
+    [SUPER_USERS, ALLOW_EVERYONE].contains(&name) && !class(values).is_empty()
+}
+
+/// Why a node cannot start with these settings of the authorizer.
+pub(in crate::settings) fn refused(values: &Values) -> Option<ConfigFault> {
+    let (name, reason, advice) = match class(values) {
+        "" => return None,
+        STANDARD_AUTHORIZER if super_users(values).all(|user| user.contains(':')) => return None,
+        STANDARD_AUTHORIZER => (
+            SUPER_USERS,
+            "expected a string in format principalType:principalName for each user",
+            "write them like User:alice;User:bob",
+        ),
+        _ => (
+            CLASS,
+            "Klamm loads no Java classes, and has only Kafka's own authorizer built in",
+            "set it to org.apache.kafka.metadata.authorizer.StandardAuthorizer, and create the rules with kafka-acls",
+        ),
+    };
+    Some(ConfigFault::Refused { name, refusal: Refusal { reason, advice } })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::Settings;
+
+    fn settings(pairs: &[(&str, &str)]) -> Result<Settings, ConfigFault> {
+        let pairs: Vec<_> = pairs.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
+        Settings::dev(Path::new("/data"), 0, 0, &pairs)
+    }
+
+    #[test]
+    fn super_users_are_separated_by_semicolons() {
+        let users = " User:a ;User:CN=b,O=c;; ";
+        let read = settings(&[(CLASS, STANDARD_AUTHORIZER), (SUPER_USERS, users), (ALLOW_EVERYONE, "TRUE ")]);
+        let read = read.expect("valid settings");
+        let expected = AuthorizationSettings {
+            is_enabled: true,
+            super_users: vec!["User:a".to_owned(), "User:CN=b,O=c".to_owned()],
+            allow_everyone_if_no_acl_found: true,
+            early_start_listeners: vec!["CONTROLLER".to_owned()],
+            acls_max: 1_000_000,
+        };
+        assert_eq!(read.security.authorization, expected);
+        assert_eq!(read.without_effect, Vec::<String>::new());
+    }
+
+    #[test]
+    fn other_classes_and_users_without_a_type_stop_the_start() {
+        let refusal = |pairs| settings(pairs).expect_err("refused").to_string();
+        assert!(refusal(&[(CLASS, "kafka.security.authorizer.AclAuthorizer")]).starts_with(CLASS));
+        assert!(refusal(&[(CLASS, STANDARD_AUTHORIZER), (SUPER_USERS, "admin")]).starts_with(SUPER_USERS));
+    }
+}

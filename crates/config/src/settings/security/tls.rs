@@ -1,0 +1,98 @@
+//! Settings of TLS: [`TlsOptions`] for one side of connections, [`TlsSettings`] for all listeners of a node.
+
+mod options;
+mod source;
+mod stores;
+#[cfg(test)]
+mod tests;
+
+use std::fmt;
+
+use crate::fault::{ConfigFault, SecurityFault};
+use crate::properties::Properties;
+use crate::settings::listeners::{ListenerSettings, SecurityProtocol};
+use crate::settings::synonyms;
+use crate::settings::values::Values;
+use source::Source;
+
+pub use options::{ClientAuth, TlsOptions, TlsVersion};
+pub use stores::{KeyStore, Password, StoreSource, TrustStore};
+
+/// The `ssl.*` properties of a node. They are interpreted only for listeners that use TLS, as by Kafka.
+#[derive(Clone, PartialEq)]
+pub struct TlsSettings {
+    /// With and without the prefix of a listener.
+    properties: Properties,
+}
+
+/// The TLS settings of one listener. The node also uses them to connect to this listener of other nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListenerTls {
+    pub options: TlsOptions,
+    /// `ssl.principal.mapping.rules`
+    pub principal_rules: String,
+    /// `ssl.allow.dn.changes`
+    pub allows_dn_changes: bool,
+    /// `ssl.allow.san.changes`
+    pub allows_san_changes: bool,
+}
+
+impl TlsSettings {
+    pub(super) fn from_values(values: &Values) -> Result<TlsSettings, ConfigFault> {
+        let is_of_tls = |name: &str| synonyms::of_listener(name).unwrap_or(name).starts_with("ssl.");
+        let properties = values.originals().iter().filter(|(name, _)| is_of_tls(name));
+        Ok(TlsSettings { properties: properties.map(|(name, text)| (name.clone(), text.clone())).collect() })
+    }
+
+    /// The settings of the listener `name`: its own, else those of all listeners.
+    ///
+    /// # Errors
+    /// A value is invalid, or the settings of a store contradict each other.
+    pub fn of_listener(&self, name: &str, protocol: SecurityProtocol) -> Result<ListenerTls, SecurityFault> {
+        let prefix = format!("listener.name.{}.", name.to_lowercase());
+        let source = Source { properties: &self.properties, prefix: &prefix };
+        let read = || {
+            let mut options = TlsOptions::read(source)?;
+            // KIP-684: clients of a SASL listener need certificates only if the listener itself says so.
+            if protocol.uses_sasl() && source.own("ssl.client.auth").is_none() {
+                options.client_auth = ClientAuth::None;
+            }
+            Ok(ListenerTls {
+                options,
+                principal_rules: source.text("ssl.principal.mapping.rules").unwrap_or("DEFAULT").to_owned(),
+                allows_dn_changes: source.boolean("ssl.allow.dn.changes")?,
+                allows_san_changes: source.boolean("ssl.allow.san.changes")?,
+            })
+        };
+        read().map_err(|fault: SecurityFault| fault.of_listener(name))
+    }
+
+    /// Why TLS cannot work on the listeners that the node binds or connects to. Files are not read.
+    pub(in crate::settings) fn faults(&self, listeners: &ListenerSettings) -> Vec<ConfigFault> {
+        let bound = listeners.bound().filter(|endpoint| endpoint.protocol.uses_tls());
+        let mut checks: Vec<_> = bound.map(|bound| self.check_bound(&bound.name, bound.protocol)).collect();
+        let name = listeners.to_controllers();
+        let protocol = listeners.protocol_of(name).filter(|protocol| protocol.uses_tls());
+        if let Some(protocol) = protocol.filter(|_| listeners.controller.is_empty()) {
+            checks.push(self.of_listener(name, protocol).map(drop));
+        }
+        checks.into_iter().filter_map(Result::err).map(ConfigFault::from).collect()
+    }
+
+    fn check_bound(&self, name: &str, protocol: SecurityProtocol) -> Result<(), SecurityFault> {
+        match self.of_listener(name, protocol)?.options.key_store {
+            Some(_) => Ok(()),
+            None => Err(SecurityFault::new("TLS needs a key and a certificate").of_listener(name).with_advice(
+                "set ssl.keystore.location and ssl.keystore.password, or ssl.keystore.type=PEM with ssl.keystore.key \
+                 and ssl.keystore.certificate.chain",
+            )),
+        }
+    }
+}
+
+/// Shows only the names, because some values are secrets.
+impl fmt::Debug for TlsSettings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_set().entries(self.properties.keys()).finish()
+    }
+}

@@ -1,0 +1,118 @@
+//! An HTTP/1.1 client for small documents, such as keys and tokens of OAuth. Each request has its own connection and is
+//! limited in time and size. Redirects are not followed, and no proxy is used.
+//!
+//! - `url`: where a request goes; `response`: reads the response; `fault`: why there is none
+
+mod fault;
+mod response;
+#[cfg(test)]
+mod tests;
+mod url;
+
+use std::fmt;
+use std::io;
+use std::time::Duration;
+
+use bytes::Bytes;
+use klamm_transport::{BufferSizes, Stream, TlsConnector};
+use tokio::io::AsyncWriteExt;
+use tokio::time::timeout;
+
+pub use fault::FetchFault;
+pub use response::Fetched;
+pub use url::Url;
+
+/// A request and its limits.
+#[derive(Clone)]
+pub struct Fetch {
+    url: Url,
+    /// The body of a POST.
+    body: Option<Bytes>,
+    /// Further header fields.
+    pub fields: Vec<(&'static str, String)>,
+    /// Required for `https`.
+    pub tls: Option<TlsConnector>,
+    /// Maximum time for the connection and its TLS handshake.
+    pub connect_timeout: Duration,
+    /// Maximum time from then on until the response is complete.
+    pub timeout: Duration,
+    /// Maximum size of the response's body.
+    pub body_bytes_max: usize,
+}
+
+/// Fields and body may contain secrets.
+impl fmt::Debug for Fetch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Fetch").field("url", &self.url).finish_non_exhaustive()
+    }
+}
+
+impl Fetch {
+    pub fn get(url: Url) -> Fetch {
+        Fetch {
+            url,
+            body: None,
+            fields: Vec::new(),
+            tls: None,
+            connect_timeout: Duration::from_secs(10),
+            timeout: Duration::from_secs(10),
+            body_bytes_max: 1 << 20,
+        }
+    }
+
+    pub fn post(url: Url, content_type: &str, body: impl Into<Bytes>) -> Fetch {
+        let fields = vec![("Content-Type", content_type.to_owned())];
+        Fetch { body: Some(body.into()), fields, ..Fetch::get(url) }
+    }
+
+    pub fn url(&self) -> &Url {
+        &self.url
+    }
+
+    /// Sends the request once. The caller checks the status: that of a redirect is returned like any other.
+    ///
+    /// # Errors
+    /// [`FetchFault`]
+    pub async fn send(&self) -> Result<Fetched, FetchFault> {
+        let connected = timeout(self.connect_timeout, self.connect()).await;
+        let mut stream = connected.map_err(|_| FetchFault::TimedOut(self.connect_timeout))??;
+        let exchange = async {
+            stream.write_all(&self.encode()).await?;
+            response::read(&mut stream, self.body_bytes_max).await
+        };
+        timeout(self.timeout, exchange).await.map_err(|_| FetchFault::TimedOut(self.timeout))?
+    }
+
+    async fn connect(&self) -> Result<Stream, FetchFault> {
+        if !self.url.is_https() {
+            return Ok(self.connect_tcp().await?);
+        }
+        let tls = self.tls.as_ref().ok_or(FetchFault::NoTlsSettings)?;
+        let stream = self.connect_tcp().await?;
+        tls.connect(stream, self.url.host()).await.map_err(|fault| io::Error::from(fault).into())
+    }
+
+    async fn connect_tcp(&self) -> io::Result<Stream> {
+        let mut last = io::Error::from(io::ErrorKind::AddrNotAvailable);
+        for address in tokio::net::lookup_host((self.url.host(), self.url.port())).await? {
+            match Stream::connect(address, BufferSizes::default()).await {
+                Ok(stream) => return Ok(stream),
+                Err(error) => last = error,
+            }
+        }
+        Err(last)
+    }
+
+    fn encode(&self) -> Vec<u8> {
+        let method = if self.body.is_some() { "POST" } else { "GET" };
+        let (target, host) = (self.url.target(), self.url.authority());
+        let mut head = format!("{method} {target} HTTP/1.1\r\nHost: {host}\r\n");
+        head += "User-Agent: klamm\r\nConnection: close\r\n";
+        let length = self.body.as_ref().map(|body| ("Content-Length", body.len().to_string()));
+        for (name, value) in self.fields.iter().chain(&length) {
+            // A line feed would begin another field.
+            head.extend([name, ": ", &value.replace(char::is_control, " "), "\r\n"]);
+        }
+        [head.as_bytes(), b"\r\n", self.body.as_deref().unwrap_or_default()].concat()
+    }
+}

@@ -1,0 +1,149 @@
+//! Reads a response (RFC 9112): with a length, in chunks, or up to the end of the connection.
+
+use std::fmt;
+
+use bytes::{Buf, Bytes, BytesMut};
+use httparse::Status;
+use tokio::io::{AsyncRead, AsyncReadExt};
+
+use super::fault::FetchFault;
+
+/// Maximum size of a head, and of the line before a chunk.
+const HEAD_BYTES_MAX: usize = 64 << 10;
+/// Maximum number of header fields.
+const FIELDS_MAX: usize = 128;
+/// Minimum free space of the buffer before each read.
+const READ_BYTES: usize = 8 << 10;
+
+/// A complete response.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Fetched {
+    pub status: u16,
+    pub body: Bytes,
+}
+
+/// The body may contain a secret.
+impl fmt::Debug for Fetched {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Fetched").field("status", &self.status).finish_non_exhaustive()
+    }
+}
+
+/// Where the body ends.
+enum Framing {
+    Length(usize),
+    Chunks,
+    Close,
+}
+
+/// The connection, and the bytes that have arrived and are not parsed yet.
+struct Input<R> {
+    stream: R,
+    buffer: BytesMut,
+}
+
+pub async fn read(stream: impl AsyncRead + Unpin, bytes_max: usize) -> Result<Fetched, FetchFault> {
+    let mut input = Input { stream, buffer: BytesMut::new() };
+    let (status, framing) = loop {
+        match input.parse(head).await? {
+            // Precedes the final response.
+            (100..200, _) => {}
+            head => break head,
+        }
+    };
+    let body = match framing {
+        Framing::Length(length) if length > bytes_max => return Err(FetchFault::TooLarge { bytes_max }),
+        Framing::Length(length) => input.take(length).await?,
+        Framing::Chunks => input.chunks(bytes_max).await?,
+        Framing::Close => input.rest(bytes_max).await?,
+    };
+    Ok(Fetched { status, body: body.freeze() })
+}
+
+/// A value and the number of its bytes; `None` while bytes are missing.
+type Parsed<T> = Result<Option<(usize, T)>, FetchFault>;
+
+impl<R: AsyncRead + Unpin> Input<R> {
+    /// False at the end of the connection.
+    async fn fill(&mut self) -> Result<bool, FetchFault> {
+        self.buffer.reserve(READ_BYTES);
+        Ok(self.stream.read_buf(&mut self.buffer).await? > 0)
+    }
+
+    async fn parse<T>(&mut self, parser: fn(&[u8]) -> Parsed<T>) -> Result<T, FetchFault> {
+        loop {
+            if let Some((length, value)) = parser(&self.buffer)? {
+                self.buffer.advance(length);
+                return Ok(value);
+            }
+            if self.buffer.len() > HEAD_BYTES_MAX {
+                return Err(FetchFault::TooLarge { bytes_max: HEAD_BYTES_MAX });
+            }
+            if !self.fill().await? {
+                return Err(FetchFault::Incomplete);
+            }
+        }
+    }
+
+    async fn take(&mut self, length: usize) -> Result<BytesMut, FetchFault> {
+        while self.buffer.len() < length {
+            if !self.fill().await? {
+                return Err(FetchFault::Incomplete);
+            }
+        }
+        Ok(self.buffer.split_to(length))
+    }
+
+    async fn chunks(&mut self, bytes_max: usize) -> Result<BytesMut, FetchFault> {
+        let mut body = BytesMut::new();
+        loop {
+            match usize::try_from(self.parse(chunk_size).await?) {
+                Ok(0) => return Ok(body),
+                Ok(size) if size <= bytes_max - body.len() => body.extend_from_slice(&self.take(size).await?),
+                _ => return Err(FetchFault::TooLarge { bytes_max }),
+            }
+            if self.take(2).await?[..] != *b"\r\n" {
+                return Err(FetchFault::Malformed("chunk"));
+            }
+        }
+    }
+
+    async fn rest(&mut self, bytes_max: usize) -> Result<BytesMut, FetchFault> {
+        while self.buffer.len() <= bytes_max {
+            if !self.fill().await? {
+                return Ok(self.buffer.split());
+            }
+        }
+        Err(FetchFault::TooLarge { bytes_max })
+    }
+}
+
+fn head(bytes: &[u8]) -> Parsed<(u16, Framing)> {
+    let mut fields = [httparse::EMPTY_HEADER; FIELDS_MAX];
+    let mut response = httparse::Response::new(&mut fields);
+    let Status::Complete(length) = response.parse(bytes).map_err(|_| FetchFault::Malformed("head"))? else {
+        return Ok(None);
+    };
+    let status = response.code.ok_or(FetchFault::Malformed("status"))?;
+    let field = |name: &str| {
+        let found = response.headers.iter().find(|field| field.name.eq_ignore_ascii_case(name));
+        found.map(|field| String::from_utf8_lossy(field.value).trim().to_ascii_lowercase())
+    };
+    let framing = match (field("transfer-encoding"), field("content-length")) {
+        _ if matches!(status, 204 | 304) => Framing::Length(0),
+        (Some(coding), _) if coding == "chunked" => Framing::Chunks,
+        (Some(_), _) => return Err(FetchFault::Malformed("Transfer-Encoding")),
+        (None, Some(text)) => {
+            Framing::Length(text.parse().map_err(|_| FetchFault::Malformed("Content-Length"))?)
+        }
+        (None, None) => Framing::Close,
+    };
+    Ok(Some((length, (status, framing))))
+}
+
+fn chunk_size(bytes: &[u8]) -> Parsed<u64> {
+    match httparse::parse_chunk_size(bytes).map_err(|_| FetchFault::Malformed("chunk"))? {
+        Status::Complete(size) => Ok(Some(size)),
+        Status::Partial => Ok(None),
+    }
+}

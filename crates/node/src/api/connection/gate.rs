@@ -1,0 +1,50 @@
+//! Decides about the frames of a SASL connection whose client is not authenticated, or whose session has expired.
+//!
+//! | The session expects | Passes | Any other frame |
+//! |---|---|---|
+//! | a handshake | ApiVersions, SaslHandshake | closes the connection |
+//! | a token | SaslAuthenticate; SaslHandshake, which fails | the same |
+//! | a raw token | | is the token |
+//! | requests, but has expired | SaslHandshake | closes the connection |
+
+use bytes::Bytes;
+use klamm_base::Now;
+use klamm_security::sasl::Expectation;
+use klamm_wire::ApiKey;
+
+use super::exchange::{Accepted, fail, take_token};
+use crate::broker::MetadataManager;
+use crate::host::outcome::{CloseReason, Reply, RequestOutcome};
+use crate::host::request::Connection;
+
+/// The response to a frame that must not go on to its API.
+pub async fn stop(
+    metadata: &MetadataManager,
+    connection: &Connection,
+    frame: &Bytes,
+    now: Now,
+) -> Option<RequestOutcome> {
+    let sasl = connection.sasl.as_deref()?;
+    let key = frame.first_chunk().and_then(|key| ApiKey::from_key(i16::from_be_bytes(*key)));
+    match (sasl.expectation(), key) {
+        (Expectation::RawToken, _) => Some(match take_token(metadata, (connection, sasl), frame, now) {
+            Ok(Accepted { token, .. }) => token.map_or(RequestOutcome::NoReply, |token| raw_reply(&token)),
+            Err(failure) => fail(&metadata.common, RequestOutcome::NoReply, failure, now).await,
+        }),
+        (Expectation::Handshake, Some(ApiKey::ApiVersions | ApiKey::SaslHandshake))
+        | (Expectation::Token, Some(ApiKey::SaslAuthenticate | ApiKey::SaslHandshake))
+        | (Expectation::Requests { .. }, Some(ApiKey::SaslHandshake)) => None,
+        (_, key) => {
+            let api = key.map_or_else(|| "unknown API".to_owned(), |key| key.to_string());
+            let failure = sasl.change(|session| session.unexpected(&api));
+            Some(RequestOutcome::Close(CloseReason::Authentication(Box::new(failure))))
+        }
+    }
+}
+
+/// A frame that is only a token.
+fn raw_reply(token: &[u8]) -> RequestOutcome {
+    let size = i32::try_from(token.len()).unwrap_or(i32::MAX);
+    let bytes = [&size.to_be_bytes(), token].concat().into();
+    RequestOutcome::Reply(Reply { bytes, gaps: Vec::new(), throttle_ms: 0, errors: Vec::new() })
+}

@@ -1,0 +1,13 @@
+//! Who a client is and what it may do, as state machines without I/O, clocks or randomness.
+//!
+//! * [`sasl`] – both sides of the SASL mechanisms
+//! * [`token`] – delegation tokens
+//! * [`acl`] – access control lists
+//! * [`quota`] – rates of clients
+
+#![forbid(unsafe_code)]
+
+pub mod acl;
+pub mod quota;
+pub mod sasl;
+pub mod token;

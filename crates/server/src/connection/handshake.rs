@@ -1,0 +1,97 @@
+//! The TLS handshake of a new connection, and the principal that follows from it. Any client can make a handshake fail, so the
+//! rate of the log lines is limited.
+
+use std::fmt::Display;
+use std::sync::Arc;
+
+use klamm_base::lock::Mutex;
+use klamm_config::settings::SecurityProtocol;
+use klamm_node::Principal;
+use klamm_transport::tls::{HandshakeQueue, PrincipalRules};
+use klamm_transport::{HandshakeFault, Stream, TlsAcceptor};
+use tokio::time::{Instant, timeout_at};
+use tracing::{debug, warn};
+
+use crate::handler::Peer;
+use crate::logging::RateLimit;
+
+/// Kafka's logger for these lines, which filters of log files know.
+const LOGGER: &str = "org.apache.kafka.common.network.Selector";
+
+static LINES: RateLimit = RateLimit::per_second(10);
+
+/// The server's side of TLS on one listener.
+pub struct TlsListener {
+    protocol: SecurityProtocol,
+    acceptor: TlsAcceptor,
+    rules: Mutex<Arc<PrincipalRules>>,
+}
+
+impl TlsListener {
+    pub fn new(protocol: SecurityProtocol, acceptor: TlsAcceptor, rules: PrincipalRules) -> TlsListener {
+        TlsListener { protocol, acceptor, rules: Mutex::new(Arc::new(rules)) }
+    }
+
+    /// New connections get the certificates and rules of `other`.
+    pub(crate) fn replace(&self, other: &TlsListener) {
+        self.acceptor.replace(&other.acceptor);
+        let rules = other.rules.lock().clone();
+        *self.rules.lock() = rules;
+    }
+
+    /// The encrypted connection, or `None` if the client is refused, which is logged. Without SASL, the client is
+    /// authenticated afterwards: by its certificate, or as anonymous.
+    pub(crate) async fn accept(
+        &self,
+        socket: Stream,
+        peer: &Peer,
+        queue: &HandshakeQueue,
+        deadline: Instant,
+    ) -> Option<Stream> {
+        let socket = match timeout_at(deadline, self.acceptor.accept_in_turn(socket, queue)).await {
+            Ok(accepted) => accepted.map_err(|fault| self.report(peer, &fault)).ok()?,
+            Err(_) => {
+                warn_of(peer, "it was not complete within klamm.authentication.max.ms");
+                return None;
+            }
+        };
+        if !self.protocol.uses_sasl() {
+            peer.connection.authenticated(self.principal(&socket, peer)?);
+        }
+        Some(socket)
+    }
+
+    fn principal(&self, socket: &Stream, peer: &Peer) -> Option<Principal> {
+        let Some(name) = socket.peer_name() else { return Some(Principal::anonymous()) };
+        let rules = self.rules.lock().clone();
+        let principal = rules.principal_of(&name).map(Principal::user);
+        if principal.is_none() {
+            warn_of(peer, format_args!("no rule of ssl.principal.mapping.rules applies to {name:.256}"));
+        }
+        principal
+    }
+
+    fn report(&self, peer: &Peer, fault: &HandshakeFault) {
+        match fault {
+            // Health checks of load balancers only connect.
+            HandshakeFault::Closed { is_silent: true } => {
+                debug!(target: LOGGER, address = %peer.address, "the client left before the TLS handshake");
+            }
+            HandshakeFault::NotTls => {
+                let protocol = self.protocol.name();
+                warn_of(
+                    peer,
+                    format_args!("the client does not speak TLS: set security.protocol={protocol} in it"),
+                );
+            }
+            _ => warn_of(peer, fault),
+        }
+    }
+}
+
+fn warn_of(peer: &Peer, why: impl Display) {
+    if let Some(suppressed) = LINES.admit() {
+        let (address, listener) = (peer.address, &*peer.connection.listener);
+        warn!(target: LOGGER, %address, listener, suppressed, "Failed authentication with {} (SSL handshake failed: {why})", address.ip());
+    }
+}

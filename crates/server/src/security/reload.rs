@@ -1,0 +1,88 @@
+//! Replaces the certificates of listeners when their settings or files change.
+//!
+//! | Settings and files are | Action |
+//! |---|---|
+//! | those in use | none |
+//! | other files than at the last look | none: they may be half written |
+//! | those that have failed | another attempt once a minute: a certificate may have become valid |
+//! | otherwise | reload; after a failure the old certificates stay |
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use klamm_config::Settings;
+use klamm_config::settings::security::tls::ListenerTls;
+use klamm_node::Node;
+use tracing::{error, info};
+
+use super::certificates::Certificates;
+use super::files::Files;
+use super::summary;
+
+const LOGGER: &str = "org.apache.kafka.common.security.ssl.SslFactory";
+
+const LOOK_AGAIN: Duration = Duration::from_millis(500);
+const TRY_AGAIN: Duration = Duration::from_secs(60);
+
+/// What is known about one listener from earlier looks.
+#[derive(Default)]
+struct Watch {
+    files: Files,
+    failed: Option<Failure>,
+}
+
+struct Failure {
+    wanted: (Result<ListenerTls, String>, Files),
+    at: Instant,
+}
+
+/// Ends only by a panic.
+pub async fn follow(all: Arc<[Certificates]>, node: Arc<Node>) {
+    if all.is_empty() {
+        return std::future::pending().await;
+    }
+    let mut watches: Vec<Watch> = all.iter().map(|_| Watch::default()).collect();
+    loop {
+        tokio::time::sleep(LOOK_AGAIN).await;
+        let (all, settings) = (all.clone(), node.settings());
+        // This thread accepts connections, and must not wait for a file system or the hashing of passwords.
+        let looked = tokio::task::spawn_blocking(move || {
+            watches
+                .iter_mut()
+                .zip(&*all)
+                .for_each(|(watch, certificates)| watch.look(certificates, &settings));
+            watches
+        });
+        let Ok(kept) = looked.await else { return };
+        watches = kept;
+    }
+}
+
+impl Watch {
+    fn look(&mut self, certificates: &Certificates, settings: &Settings) {
+        let (current, settings) = (certificates.current(), certificates.settings(settings));
+        let files = settings.as_ref().map(|settings| Files::of(&settings.options)).unwrap_or_default();
+        let is_settled = std::mem::replace(&mut self.files, files) == files;
+        if settings.as_ref() == Ok(&current.settings) && (files == current.files || !is_settled) {
+            return;
+        }
+        let wanted = (settings, files);
+        let failed_at = self.failed.as_ref().filter(|failed| failed.wanted == wanted).map(|failed| failed.at);
+        if failed_at.is_some_and(|at| at.elapsed() < TRY_AGAIN) {
+            return;
+        }
+        let reloaded = wanted.0.clone().and_then(|settings| certificates.reload(settings));
+        self.failed = reloaded.is_err().then(|| Failure { wanted, at: Instant::now() });
+        match reloaded {
+            Ok(()) => {
+                let (name, own) =
+                    (certificates.name(), summary::own_certificates(&certificates.current().credentials));
+                info!(target: LOGGER, "listener {name}: reloaded the key store and the trust store; {own}");
+            }
+            Err(why) if failed_at.is_none() => {
+                error!(target: LOGGER, "{why}; the old certificates stay in use")
+            }
+            Err(_) => {}
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Reads the stores that the settings name.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use klamm_config::settings::security::tls::{KeyStore, Password, StoreSource, TrustStore};
+use rustls::sign::CertifiedKey;
+
+use super::contents::Contents;
+use super::fault::StoreFault;
+use super::{identity, jks, pem, pkcs12};
+use crate::x509::certificate::Certificate;
+use crate::x509::der;
+use crate::x509::trust::Trust;
+
+/// Maximum size of a store. All public authorities together take a quarter of a megabyte.
+const FILE_BYTES_MAX: u64 = 16 << 20;
+
+/// Where Debian and Alpine, Red Hat, SUSE and others keep the authorities that the system trusts.
+const SYSTEM_FILES: [&str; 4] = [
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/ssl/cert.pem",
+];
+
+/// At least one key.
+pub fn keys(store: &KeyStore) -> Result<Vec<Arc<CertifiedKey>>, StoreFault> {
+    let keys = contents(&store.source)?.keys;
+    let (is_pem, store_password) = match &store.source {
+        StoreSource::BinaryFile { password, .. } => (false, password.as_ref()),
+        StoreSource::PemFile(_) | StoreSource::PemText(_) => (true, None),
+    };
+    let password = store.key_password.as_ref().or(store_password).map(Password::expose);
+    match keys.len() {
+        0 => Err(StoreFault::NoKey),
+        2.. if is_pem => Err(StoreFault::SeveralKeys),
+        _ => keys.into_iter().map(|entry| identity::unlock(entry, password)).collect(),
+    }
+}
+
+/// As in Java, the certificate of a key in the store is trusted too, but not the rest of its chain.
+pub fn trust(store: &TrustStore) -> Result<Trust, StoreFault> {
+    let Contents { keys, mut trusted } = contents(&store.source)?;
+    trusted.extend(keys.into_iter().filter_map(|entry| entry.chain.into_iter().next()));
+    trusted.retain(|certificate| Certificate::parse(certificate).is_some());
+    if trusted.is_empty() { Err(StoreFault::NoCertificate) } else { Ok(Trust::new(trusted)) }
+}
+
+/// The file with the authorities that the system trusts: that of `SSL_CERT_FILE`, as with OpenSSL, or a usual one.
+pub fn system_store() -> Option<TrustStore> {
+    let named = std::env::var_os("SSL_CERT_FILE").filter(|path| !path.is_empty()).map(PathBuf::from);
+    let path = named.or_else(|| SYSTEM_FILES.into_iter().map(PathBuf::from).find(|path| path.exists()))?;
+    Some(TrustStore { source: StoreSource::PemFile(path) })
+}
+
+fn contents(source: &StoreSource) -> Result<Contents, StoreFault> {
+    match source {
+        StoreSource::PemText(text) => pem::parse(text.expose().as_bytes()),
+        StoreSource::PemFile(path) => match read(path)? {
+            bytes if is_binary(&bytes) => Err(StoreFault::IsBinary),
+            bytes => pem::parse(&bytes),
+        },
+        StoreSource::BinaryFile { path, password } => {
+            let password = password.as_ref().map(Password::expose);
+            match read(path)? {
+                bytes if bytes.starts_with(jks::MAGIC) => jks::parse(&bytes, password),
+                bytes if bytes.starts_with(jks::JCEKS_MAGIC) => {
+                    Err(StoreFault::UnsupportedEncryption("JCEKS".to_owned()))
+                }
+                bytes if pem::is_pem(&bytes) => Err(StoreFault::IsPem),
+                bytes => pkcs12::parse(&bytes, password),
+            }
+        }
+    }
+}
+
+fn is_binary(bytes: &[u8]) -> bool {
+    bytes.starts_with(jks::MAGIC) || matches!(bytes, [der::SEQUENCE, 0x80..=0x84, ..])
+}
+
+fn read(path: &Path) -> Result<Vec<u8>, StoreFault> {
+    let mut bytes = Vec::new();
+    match File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)) {
+        Ok(count) if count as u64 > FILE_BYTES_MAX => {
+            Err(StoreFault::Unreadable(io::ErrorKind::FileTooLarge.into()))
+        }
+        Ok(_) => Ok(bytes),
+        Err(error) => Err(StoreFault::Unreadable(error)),
+    }
+}

@@ -1,0 +1,16 @@
+//! Key stores and trust stores in the formats of Java and OpenSSL.
+//!
+//! * [`pem`], `jks`, `pkcs12` – the formats; `contents` – what they have in common
+//! * `encryption` – decrypts with a password
+//! * [`identity`] – a private key with its certificates
+//! * [`load`] – from the settings to keys and trusted certificates
+//! * [`fault`] – why a store cannot be used
+
+mod contents;
+mod encryption;
+pub mod fault;
+pub mod identity;
+mod jks;
+pub mod load;
+pub mod pem;
+mod pkcs12;

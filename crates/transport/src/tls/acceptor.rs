@@ -1,0 +1,115 @@
+//! The server's side of TLS.
+
+use std::fmt;
+use std::sync::Arc;
+
+use klamm_base::lock::Mutex;
+use klamm_config::settings::security::tls::{ClientAuth, TlsOptions};
+use rustls::server::NoServerSessionStorage;
+use rustls::{DistinguishedName, ServerConfig, ServerConnection};
+
+use super::credentials::{Credentials, distinguished};
+use super::handshake;
+use super::handshake_fault::HandshakeFault;
+use super::queue::HandshakeQueue;
+use super::setup_fault::TlsSetupFault;
+use super::verifier::OfClients;
+use crate::stream::Stream;
+use crate::x509::trust::Trust;
+
+/// Maximum size of the names of authorities in a handshake. Java refuses messages above 32 KiB.
+const AUTHORITIES_BYTES_MAX: usize = 30_000;
+
+/// Encrypts connections of clients. Clones share their certificates, also after [`TlsAcceptor::replace`].
+#[derive(Clone)]
+pub struct TlsAcceptor(Arc<Mutex<Arc<ServerConfig>>>);
+
+impl TlsAcceptor {
+    /// Reads the stores, which blocks.
+    ///
+    /// # Errors
+    /// There is no key store, a store cannot be used, or no cipher suite is left.
+    pub fn new(options: &TlsOptions) -> Result<TlsAcceptor, TlsSetupFault> {
+        TlsAcceptor::with(&Credentials::load(options)?)
+    }
+
+    /// # Errors
+    /// There is no key store; or clients have certificates, and there is neither a trust store nor one of the system.
+    pub fn with(credentials: &Credentials) -> Result<TlsAcceptor, TlsSetupFault> {
+        Ok(TlsAcceptor(Arc::new(Mutex::new(config(credentials)?))))
+    }
+
+    /// Makes new connections use the certificates of `other`.
+    pub fn replace(&self, other: &TlsAcceptor) {
+        let config = other.0.lock().clone();
+        *self.0.lock() = config;
+    }
+
+    /// Performs the handshake on a new connection. The caller limits the time.
+    ///
+    /// # Errors
+    /// [`HandshakeFault`]; the client has been sent an alert.
+    pub async fn accept(&self, stream: Stream) -> Result<Stream, HandshakeFault> {
+        self.accept_in_turn(stream, &HandshakeQueue::default()).await
+    }
+
+    /// As [`TlsAcceptor::accept`], within the limits that all handshakes of `queue` share.
+    ///
+    /// # Errors
+    /// The same.
+    pub async fn accept_in_turn(
+        &self,
+        stream: Stream,
+        queue: &HandshakeQueue,
+    ) -> Result<Stream, HandshakeFault> {
+        // A client that sends nothing costs no memory for TLS.
+        stream.readable().await?;
+        let config = self.0.lock().clone();
+        let tls = ServerConnection::new(config).map_err(HandshakeFault::Protocol)?;
+        handshake::perform(stream, tls.into(), Some(queue)).await
+    }
+}
+
+pub(super) fn config(credentials: &Credentials) -> Result<Arc<ServerConfig>, TlsSetupFault> {
+    let options = &credentials.options;
+    if credentials.keys.0.is_empty() {
+        return Err(TlsSetupFault::Setting(
+            "TLS needs a key and a certificate: set ssl.keystore.location".to_owned(),
+        ));
+    }
+    let builder = ServerConfig::builder_with_provider(credentials.suites.provider.clone())
+        .with_protocol_versions(&credentials.suites.versions)?;
+    let builder = match options.client_auth {
+        ClientAuth::None => builder.with_no_client_auth(),
+        ClientAuth::Requested | ClientAuth::Required => {
+            let (trust, is_required) = (credentials.trust()?, options.client_auth == ClientAuth::Required);
+            builder.with_client_cert_verifier(Arc::new(OfClients {
+                authorities: authorities(&trust),
+                trust,
+                is_required,
+            }))
+        }
+    };
+    let mut config = builder.with_cert_resolver(credentials.keys.clone());
+    config.ignore_client_order = !options.cipher_suites.is_empty();
+    config.send_tls13_tickets = 1;
+    // A resumed session would not notice that the client's certificate has expired.
+    if options.client_auth != ClientAuth::None {
+        config.session_storage = Arc::new(NoServerSessionStorage {});
+        config.send_tls13_tickets = 0;
+    }
+    Ok(Arc::new(config))
+}
+
+/// The names by which clients select their certificate. None, which allows any, if there are too many.
+fn authorities(trust: &Trust) -> Vec<DistinguishedName> {
+    let names: Vec<_> = trust.certificates().map(|certificate| distinguished(certificate.subject)).collect();
+    let bytes: usize = names.iter().map(|name| name.as_ref().len() + 2).sum();
+    if bytes <= AUTHORITIES_BYTES_MAX { names } else { Vec::new() }
+}
+
+impl fmt::Debug for TlsAcceptor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("TlsAcceptor")
+    }
+}

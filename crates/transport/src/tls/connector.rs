@@ -1,0 +1,83 @@
+//! The client's side of TLS.
+
+use std::fmt;
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use klamm_base::lock::Mutex;
+use klamm_config::settings::security::tls::TlsOptions;
+use rustls::client::Resumption;
+use rustls::pki_types::ServerName;
+use rustls::{ClientConfig, ClientConnection};
+
+use super::credentials::Credentials;
+use super::handshake;
+use super::handshake_fault::HandshakeFault;
+use super::setup_fault::TlsSetupFault;
+use super::verifier::OfServers;
+use crate::stream::Stream;
+
+/// Encrypts connections to servers. Clones share their certificates, also after [`TlsConnector::replace`].
+#[derive(Clone)]
+pub struct TlsConnector(Arc<Mutex<Arc<ClientConfig>>>);
+
+impl TlsConnector {
+    /// Reads the stores, which blocks.
+    ///
+    /// # Errors
+    /// A store cannot be used, or no cipher suite is left.
+    pub fn new(options: &TlsOptions) -> Result<TlsConnector, TlsSetupFault> {
+        TlsConnector::with(&Credentials::load(options)?)
+    }
+
+    /// # Errors
+    /// There is no trust store, and that of the system cannot be read.
+    pub fn with(credentials: &Credentials) -> Result<TlsConnector, TlsSetupFault> {
+        let config = config(credentials, credentials.options.verifies_host)?;
+        Ok(TlsConnector(Arc::new(Mutex::new(config))))
+    }
+
+    /// Makes new connections use the certificates of `other`.
+    pub fn replace(&self, other: &TlsConnector) {
+        let config = other.0.lock().clone();
+        *self.0.lock() = config;
+    }
+
+    /// Performs the handshake on a new connection to `host`, a name or an IP address. The caller limits the time.
+    ///
+    /// # Errors
+    /// [`HandshakeFault`]. In TLS 1.3, a server's refusal of this side's certificate is an error of the first read.
+    pub async fn connect(&self, stream: Stream, host: &str) -> Result<Stream, HandshakeFault> {
+        let config = self.0.lock().clone();
+        let tls = ClientConnection::new(config, server_name(host)).map_err(HandshakeFault::Protocol)?;
+        handshake::perform(stream, tls.into(), None).await
+    }
+}
+
+pub(super) fn config(
+    credentials: &Credentials,
+    verifies_host: bool,
+) -> Result<Arc<ClientConfig>, TlsSetupFault> {
+    let verifier = OfServers { trust: credentials.trust()?, verifies_host };
+    let mut config = ClientConfig::builder_with_provider(credentials.suites.provider.clone())
+        .with_protocol_versions(&credentials.suites.versions)?
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(verifier))
+        .with_client_cert_resolver(credentials.keys.clone());
+    // Sessions are stored by host name, but the listeners of one host have different certificates.
+    config.resumption = Resumption::disabled();
+    Ok(Arc::new(config))
+}
+
+/// A host that is no valid name becomes the address 0.0.0.0, which is not sent, and which no certificate is for.
+pub(super) fn server_name(host: &str) -> ServerName<'static> {
+    let host = host.trim_start_matches('[').trim_end_matches(']');
+    let without_zone = host.split_once('%').map_or(host, |(address, _)| address);
+    ServerName::try_from(without_zone.to_owned()).unwrap_or(Ipv4Addr::UNSPECIFIED.into())
+}
+
+impl fmt::Debug for TlsConnector {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("TlsConnector")
+    }
+}

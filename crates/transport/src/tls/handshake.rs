@@ -1,0 +1,89 @@
+//! Performs the handshake of either side on a socket.
+
+use std::io;
+use std::time::Duration;
+
+use tokio::io::AsyncWriteExt;
+use tokio::net::TcpStream;
+
+use super::handshake_fault::HandshakeFault;
+use super::queue::{HandshakeQueue, Share};
+use super::session::Session;
+use crate::stream::Stream;
+
+/// Maximum size of one read. The other side's first requests may follow its last message.
+const READ_BYTES: usize = 4096;
+
+/// Maximum time for which a server keeps a refused connection open. Closing it with unread bytes would reset it, and the
+/// client would see that instead of the alert.
+const LINGER: Duration = Duration::from_millis(200);
+
+/// Maximum number of reads in that time.
+const LINGER_READS_MAX: usize = 16;
+
+/// Servers pass their `queue`.
+pub async fn perform(
+    stream: Stream,
+    tls: rustls::Connection,
+    queue: Option<&HandshakeQueue>,
+) -> Result<Stream, HandshakeFault> {
+    let (mut tcp, mut session) = (stream.into_tcp()?, Session::new(tls));
+    let mut share = Share::new(queue);
+    let Err(fault) = exchange(&tcp, &mut session, &mut share).await else {
+        return Ok(Stream::encrypted(tcp, session));
+    };
+    // The alert, if the socket has room for it.
+    let _ = session.try_flush(&tcp);
+    drop((session, share));
+    if queue.is_some() && !fault.is_retriable() {
+        let _ = tokio::time::timeout(LINGER, linger(&mut tcp)).await;
+    }
+    Err(fault)
+}
+
+async fn exchange(
+    tcp: &TcpStream,
+    session: &mut Session,
+    share: &mut Share<'_>,
+) -> Result<(), HandshakeFault> {
+    loop {
+        std::future::poll_fn(|cx| session.poll_flush(tcp, cx)).await?;
+        if !session.is_handshaking() {
+            return Ok(());
+        }
+        let is_first = share.received == 0;
+        let bytes = match read(tcp).await {
+            Ok(bytes) if !bytes.is_empty() => bytes,
+            Err(error) if error.kind() != io::ErrorKind::ConnectionReset => return Err(error.into()),
+            _ => return Err(HandshakeFault::Closed { is_silent: is_first }),
+        };
+        share.admit(bytes.len()).await?;
+        match session.continue_handshake(&bytes) {
+            Err(_) if is_first && !matches!(bytes[0], 0x15 | 0x16) => return Err(HandshakeFault::NotTls),
+            other => other?,
+        }
+    }
+}
+
+/// Empty at the end. Holds no buffer while it waits.
+async fn read(tcp: &TcpStream) -> io::Result<Vec<u8>> {
+    loop {
+        tcp.readable().await?;
+        let mut buffer = [0; READ_BYTES];
+        match tcp.try_read(&mut buffer) {
+            Ok(count) => return Ok(buffer[..count].to_vec()),
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+async fn linger(tcp: &mut TcpStream) -> io::Result<()> {
+    tcp.shutdown().await?;
+    for _ in 0..LINGER_READS_MAX {
+        if read(tcp).await?.is_empty() {
+            break;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,124 @@
+//! Why a TLS handshake has failed.
+
+use std::{fmt, io};
+
+use rustls::{AlertDescription, Error, PeerIncompatible};
+
+use crate::x509::fault::CertificateFault;
+
+/// `Display` is one line with the cause.
+#[derive(Debug)]
+pub enum HandshakeFault {
+    Io(io::Error),
+    /// The other side has closed the connection. `is_silent`: before it has sent anything.
+    Closed {
+        is_silent: bool,
+    },
+    /// The first bytes of the other side are not TLS.
+    NotTls,
+    /// The other side has sent more than a handshake needs, or than there is memory for.
+    TooLarge,
+    /// This side refuses the certificate of the other.
+    Certificate(CertificateFault),
+    /// The other side has refused with an alert, the two have no version or cipher suite in common, or one violates
+    /// the protocol.
+    Protocol(Error),
+}
+
+/// Whether the first bytes of a connection begin a TLS alert or handshake record.
+pub fn looks_like_tls(first_bytes: &[u8]) -> bool {
+    matches!(first_bytes, [0x15 | 0x16, 0x03, ..=0x04, ..])
+}
+
+impl HandshakeFault {
+    /// The fault inside an error of a read. In TLS 1.3 a client learns only there that its certificate was refused.
+    pub fn of(error: &io::Error) -> Option<&HandshakeFault> {
+        error.get_ref()?.downcast_ref()
+    }
+
+    /// Whether another attempt with the same settings may succeed.
+    pub fn is_retriable(&self) -> bool {
+        matches!(self, HandshakeFault::Io(_) | HandshakeFault::Closed { .. })
+    }
+}
+
+impl fmt::Display for HandshakeFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            HandshakeFault::Io(error) => write!(f, "the connection failed during the TLS handshake: {error}"),
+            HandshakeFault::Closed { is_silent: true } => f.write_str(
+                "the other side closed the connection without answering the TLS handshake: its listener may not use \
+                 TLS (security.protocol)",
+            ),
+            HandshakeFault::Closed { is_silent: false } => {
+                f.write_str("the other side closed the connection during the TLS handshake")
+            }
+            HandshakeFault::NotTls => f.write_str("the other side does not speak TLS (security.protocol)"),
+            HandshakeFault::TooLarge => f.write_str("the TLS handshake is too large"),
+            HandshakeFault::Certificate(fault) => fault.fmt(f),
+            HandshakeFault::Protocol(Error::AlertReceived(alert)) => {
+                write!(f, "the other side {} (TLS alert {alert:?})", meaning(*alert))
+            }
+            HandshakeFault::Protocol(Error::NoCertificatesPresented) => {
+                f.write_str("the client has no certificate, or none from a trusted CA, but ssl.client.auth=required")
+            }
+            HandshakeFault::Protocol(Error::PeerIncompatible(why)) => write!(f, "{} ({why:?})", difference(why)),
+            HandshakeFault::Protocol(error) => write!(f, "TLS error: {error}"),
+        }
+    }
+}
+
+fn meaning(alert: AlertDescription) -> &'static str {
+    use AlertDescription as Alert;
+    match alert {
+        Alert::CertificateRequired => "requires a certificate of this side (ssl.keystore.*)",
+        Alert::CertificateExpired => "refuses the certificate of this side as expired or not yet valid",
+        Alert::UnknownCA => "refuses the certificate of this side, because it is from an unknown CA",
+        Alert::UnsupportedCertificate => {
+            "refuses the type or the extended key usage of the certificate of this side"
+        }
+        Alert::BadCertificate
+        | Alert::CertificateUnknown
+        | Alert::CertificateRevoked
+        | Alert::DecryptError => {
+            "refuses the certificate of this side, which may be missing, expired, for another host or from an unknown CA"
+        }
+        Alert::ProtocolVersion => "supports none of the TLS versions of this side (ssl.enabled.protocols)",
+        Alert::HandshakeFailure | Alert::InsufficientSecurity => {
+            "has no cipher suite in common with this side (ssl.cipher.suites), or needs another certificate"
+        }
+        _ => "has ended the connection",
+    }
+}
+
+fn difference(why: &PeerIncompatible) -> &'static str {
+    use PeerIncompatible as Why;
+    match why {
+        Why::Tls12NotOffered
+        | Why::Tls12NotOfferedOrEnabled
+        | Why::SupportedVersionsExtensionRequired
+        | Why::SignatureAlgorithmsExtensionRequired
+        | Why::ServerDoesNotSupportTls12Or13
+        | Why::ServerTlsVersionIsDisabledByOurConfig => "no TLS version in common, see ssl.enabled.protocols",
+        Why::NoCipherSuitesInCommon => "no cipher suite in common, see ssl.cipher.suites",
+        _ => "the TLS parameters of the two sides are incompatible",
+    }
+}
+
+impl std::error::Error for HandshakeFault {}
+
+impl From<io::Error> for HandshakeFault {
+    fn from(error: io::Error) -> HandshakeFault {
+        HandshakeFault::Io(error)
+    }
+}
+
+impl From<HandshakeFault> for io::Error {
+    fn from(fault: HandshakeFault) -> io::Error {
+        match fault {
+            HandshakeFault::Io(error) => error,
+            HandshakeFault::Closed { .. } => io::Error::new(io::ErrorKind::UnexpectedEof, fault),
+            _ => io::Error::new(io::ErrorKind::InvalidData, fault),
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! The fields of a certificate (RFC 5280, 4.1). The other side sends these bytes before it is authenticated.
+
+use std::net::IpAddr;
+
+use super::der::{self, Der};
+use super::fault::CertificateFault;
+use super::name::Name;
+use super::time;
+
+const KEY_USAGE: &str = "2.5.29.15";
+const ALTERNATIVE_NAMES: &str = "2.5.29.17";
+const BASIC_CONSTRAINTS: &str = "2.5.29.19";
+const NAME_CONSTRAINTS: &str = "2.5.29.30";
+const POLICIES: &str = "2.5.29.32";
+const EXTENDED_KEY_USAGE: &str = "2.5.29.37";
+
+/// `keyCertSign` in the first byte of the key usage.
+const SIGNS_CERTIFICATES: u8 = 0x04;
+
+pub const DNS_NAME: u8 = der::implicit(2);
+pub const IP_ADDRESS: u8 = der::implicit(7);
+
+/// What a certificate is presented for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    Server,
+    Client,
+}
+
+pub struct Certificate<'a> {
+    /// What the issuer has signed.
+    pub signed: &'a [u8],
+    /// The body of the `AlgorithmIdentifier`.
+    pub signature_algorithm: &'a [u8],
+    pub signature: &'a [u8],
+    /// 1 to 3.
+    pub version: u32,
+    pub issuer: Name<'a>,
+    pub subject: Name<'a>,
+    /// Seconds since 1970, both inclusive.
+    pub not_before: i64,
+    pub not_after: i64,
+    /// The whole `SubjectPublicKeyInfo`.
+    pub public_key: &'a [u8],
+    pub extensions: Extensions<'a>,
+}
+
+#[derive(Default)]
+pub struct Extensions<'a> {
+    pub is_authority: bool,
+    /// Maximum number of authorities below this one.
+    pub authorities_below_max: Option<u32>,
+    /// Tag and value of each.
+    pub alternative_names: Vec<(u8, &'a [u8])>,
+    pub has_name_constraints: bool,
+    pub has_unknown_critical: bool,
+    key_usage: Option<u8>,
+    purposes: Option<Vec<String>>,
+}
+
+impl<'a> Certificate<'a> {
+    pub fn parse(bytes: &'a [u8]) -> Option<Certificate<'a>> {
+        let mut outer = Der(bytes);
+        let mut parts = outer.sequence()?;
+        let signed = parts.element().filter(|signed| signed.tag == der::SEQUENCE)?;
+        let (signature_algorithm, signature) = (parts.body(der::SEQUENCE)?, parts.bits()?);
+        let mut fields = Der(signed.body);
+        let version = match fields.nested(der::explicit(0)) {
+            Some(mut version) => version.number().filter(|number| *number < 3)? + 1,
+            None => 1,
+        };
+        let _serial_number = fields.body(der::INTEGER)?;
+        fields.body(der::SEQUENCE).filter(|signed_algorithm| *signed_algorithm == signature_algorithm)?;
+        let issuer = Name(fields.body(der::SEQUENCE)?);
+        let mut validity = fields.sequence()?;
+        let (not_before, not_after) = (time::read(&mut validity)?, time::read(&mut validity)?);
+        let subject = Name(fields.body(der::SEQUENCE)?);
+        let public_key = fields.element()?.whole;
+        let _unique_ids = (fields.body(der::implicit(1)), fields.body(der::implicit(2)));
+        let extensions = match fields.nested(der::explicit(3)) {
+            Some(mut extensions) => Extensions::parse(extensions.sequence().filter(|_| version == 3)?)?,
+            None => Extensions::default(),
+        };
+        (fields.is_empty() && parts.is_empty() && outer.is_empty()).then_some(Certificate {
+            signed: signed.whole,
+            signature_algorithm,
+            signature,
+            version,
+            issuer,
+            subject,
+            not_before,
+            not_after,
+            public_key,
+            extensions,
+        })
+    }
+
+    /// Whether the extensions allow this certificate to issue others.
+    pub fn may_issue(&self) -> bool {
+        let extensions = &self.extensions;
+        extensions.is_authority && extensions.key_usage.is_none_or(|usage| usage & SIGNS_CERTIFICATES != 0)
+    }
+
+    pub fn check_time(&self, now: i64) -> Result<(), CertificateFault> {
+        if now > self.not_after {
+            return Err(CertificateFault::Expired { subject: self.subject.shown(), at: self.not_after });
+        }
+        if now < self.not_before {
+            return Err(CertificateFault::NotYetValid {
+                subject: self.subject.shown(),
+                until: self.not_before,
+            });
+        }
+        Ok(())
+    }
+
+    pub fn check_purpose(&self, purpose: Purpose) -> Result<(), CertificateFault> {
+        const ANY: &str = "2.5.29.37.0";
+        let (oid, name) = match purpose {
+            Purpose::Server => ("1.3.6.1.5.5.7.3.1", "serverAuth"),
+            Purpose::Client => ("1.3.6.1.5.5.7.3.2", "clientAuth"),
+        };
+        match &self.extensions.purposes {
+            Some(purposes) if !purposes.iter().any(|allowed| allowed == oid || allowed == ANY) => {
+                Err(CertificateFault::WrongPurpose { subject: self.subject.shown(), missing: name })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The alternative names that are host names.
+    pub fn host_names(&self) -> impl Iterator<Item = String> {
+        let names = self.extensions.alternative_names.iter().filter(|(tag, _)| *tag == DNS_NAME);
+        names.map(|(_, name)| String::from_utf8_lossy(name).into_owned())
+    }
+
+    /// The alternative names that are IP addresses.
+    pub fn addresses(&self) -> impl Iterator<Item = IpAddr> {
+        let names = self.extensions.alternative_names.iter().filter(|(tag, _)| *tag == IP_ADDRESS);
+        names.filter_map(|&(_, bytes)| {
+            let long = <[u8; 16]>::try_from(bytes).map(IpAddr::from);
+            long.or_else(|_| <[u8; 4]>::try_from(bytes).map(IpAddr::from)).ok()
+        })
+    }
+}
+
+impl<'a> Extensions<'a> {
+    fn parse(mut list: Der<'a>) -> Option<Extensions<'a>> {
+        let (mut extensions, mut seen) = (Extensions::default(), Vec::new());
+        while !list.is_empty() {
+            let mut extension = list.sequence()?;
+            let oid = extension.oid()?;
+            let is_critical = is_true(extension.body(der::BOOLEAN));
+            match extensions.read(&oid, extension.nested(der::OCTETS)?)? {
+                true if seen.contains(&oid) => return None,
+                true => seen.push(oid),
+                false => extensions.has_unknown_critical |= is_critical,
+            }
+        }
+        Some(extensions)
+    }
+
+    /// Returns whether the extension is known.
+    fn read(&mut self, oid: &str, mut value: Der<'a>) -> Option<bool> {
+        match oid {
+            KEY_USAGE => self.key_usage = Some(value.body(der::BITS)?.get(1).copied().unwrap_or(0)),
+            BASIC_CONSTRAINTS => {
+                let mut constraints = value.sequence()?;
+                self.is_authority = is_true(constraints.body(der::BOOLEAN));
+                if !constraints.is_empty() {
+                    self.authorities_below_max = Some(constraints.number()?);
+                }
+            }
+            ALTERNATIVE_NAMES => {
+                let mut names = value.sequence()?;
+                while !names.is_empty() {
+                    self.alternative_names.push(names.element().map(|name| (name.tag, name.body))?);
+                }
+            }
+            EXTENDED_KEY_USAGE => {
+                let (mut oids, purposes) = (value.sequence()?, self.purposes.insert(Vec::new()));
+                while !oids.is_empty() {
+                    purposes.push(oids.oid()?);
+                }
+            }
+            NAME_CONSTRAINTS => self.has_name_constraints = true,
+            // Every policy is acceptable, as in Java.
+            POLICIES => {}
+            _ => return Some(false),
+        }
+        Some(true)
+    }
+}
+
+/// An optional boolean whose default is false.
+fn is_true(body: Option<&[u8]>) -> bool {
+    matches!(body, Some([1..=u8::MAX]))
+}

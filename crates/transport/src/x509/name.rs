@@ -1,0 +1,142 @@
+//! Distinguished names as Java's `X500Principal.getName` prints them (RFC 2253). ACLs contain these texts, so every
+//! character matters.
+
+use std::fmt::Write;
+
+use super::der::{self, Der, Element};
+
+const COMMON_NAME: &str = "2.5.4.3";
+
+/// All other types are printed as numbers, with the value in hexadecimal; so is the e-mail address.
+const KEYWORDS: [(&str, &str); 9] = [
+    (COMMON_NAME, "CN"),
+    ("2.5.4.6", "C"),
+    ("2.5.4.7", "L"),
+    ("2.5.4.8", "ST"),
+    ("2.5.4.9", "STREET"),
+    ("2.5.4.10", "O"),
+    ("2.5.4.11", "OU"),
+    ("0.9.2342.19200300.100.1.25", "DC"),
+    ("0.9.2342.19200300.100.1.1", "UID"),
+];
+
+const PRINTABLE: u8 = 0x13;
+const TELETEX: u8 = 0x14;
+const IA5: u8 = 0x16;
+const GENERAL: u8 = 0x1b;
+const BMP: u8 = 0x1e;
+
+/// Maximum number of characters of a name in a message.
+const SHOWN_MAX: usize = 256;
+
+/// Type and value.
+type Attribute<'a> = (String, Element<'a>);
+
+/// The body of a `Name`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct Name<'a>(pub &'a [u8]);
+
+impl<'a> Name<'a> {
+    /// The most specific part comes first, which is the reverse of the encoding.
+    fn parts(self) -> Option<Vec<Vec<Attribute<'a>>>> {
+        let (mut sets, mut parts) = (Der(self.0), Vec::new());
+        while !sets.is_empty() {
+            let (mut set, mut part) = (sets.nested(der::SET)?, Vec::new());
+            while !set.is_empty() {
+                let mut attribute = set.sequence()?;
+                part.push((attribute.oid()?, attribute.element()?));
+            }
+            parts.push(part);
+        }
+        parts.reverse();
+        Some(parts)
+    }
+
+    pub fn rfc_2253(self) -> Option<String> {
+        let part = |part: &Vec<Attribute<'_>>| part.iter().map(print).collect::<Vec<_>>().join("+");
+        Some(self.parts()?.iter().map(part).collect::<Vec<_>>().join(","))
+    }
+
+    /// The most specific common name.
+    pub fn common_name(self) -> Option<String> {
+        text(self.parts()?.into_iter().flatten().find(|(kind, _)| kind == COMMON_NAME)?.1)
+    }
+
+    /// For messages.
+    pub fn shown(self) -> String {
+        shown(&self.rfc_2253().unwrap_or_default())
+    }
+}
+
+/// Text of the other side for a message: of limited length, and without control characters.
+pub fn shown(text: &str) -> String {
+    text.chars()
+        .take(SHOWN_MAX)
+        .map(|c| if c.is_control() { char::REPLACEMENT_CHARACTER } else { c })
+        .collect()
+}
+
+fn print((kind, value): &Attribute<'_>) -> String {
+    let keyword = KEYWORDS.iter().find(|(oid, _)| oid == kind).map(|(_, keyword)| *keyword);
+    match (keyword, text(*value)) {
+        (Some(keyword), Some(text)) => format!("{keyword}={}", escape(&text)),
+        _ => value.whole.iter().fold(format!("{}=#", keyword.unwrap_or(kind)), |mut text, byte| {
+            let _ = write!(text, "{byte:02x}");
+            text
+        }),
+    }
+}
+
+/// `None` also for invalid text: with replacement characters, different names would be printed the same.
+fn text(value: Element<'_>) -> Option<String> {
+    match value.tag {
+        der::UTF8 | PRINTABLE | IA5 | GENERAL => String::from_utf8(value.body.to_vec()).ok(),
+        TELETEX => Some(value.body.iter().map(|byte| char::from(*byte)).collect()),
+        BMP if value.body.len().is_multiple_of(2) => {
+            let units = value.body.chunks_exact(2).map(|unit| u16::from_be_bytes([unit[0], unit[1]]));
+            char::decode_utf16(units).collect::<Result<_, _>>().ok()
+        }
+        _ => None,
+    }
+}
+
+fn escape(text: &str) -> String {
+    let is_blank = |c| c == ' ' || c == '\r';
+    let inner = text.len() - text.trim_start_matches(is_blank).len()..text.trim_end_matches(is_blank).len();
+    let mut escaped = String::with_capacity(text.len());
+    for (at, c) in text.char_indices() {
+        match c {
+            '\0' => escaped.push_str("\\00"),
+            _ if ",=+<>#;\"\\".contains(c) || !inner.contains(&at) => escaped.extend(['\\', c]),
+            _ => escaped.push(c),
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn attribute(oid: &[u8], tag: u8, value: &[u8]) -> Vec<u8> {
+        der::encode(der::SEQUENCE, &[&der::encode(der::OID, &[oid]), &der::encode(tag, &[value])])
+    }
+
+    #[test]
+    fn parts_are_reversed_and_unknown_types_are_hexadecimal() {
+        let email = attribute(&[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 9, 1], IA5, b"a@b");
+        let [country, unit, common] = [(6, "DE"), (11, "x"), (3, "m\u{fc}ller")]
+            .map(|(kind, value)| attribute(&[0x55, 4, kind], der::UTF8, value.as_bytes()));
+        let sets = [&[&country[..]][..], &[&unit, &common], &[&email]].map(|set| der::encode(der::SET, set));
+        let encoded = sets.concat();
+        let expected = "1.2.840.113549.1.9.1=#1603614062,OU=x+CN=m\u{fc}ller,C=DE";
+        assert_eq!(Name(&encoded).rfc_2253().as_deref(), Some(expected));
+        assert_eq!(Name(&encoded).common_name().as_deref(), Some("m\u{fc}ller"));
+    }
+
+    #[test]
+    fn a_value_cannot_imitate_further_parts() {
+        assert_eq!(escape("eve,CN=admin"), r"eve\,CN\=admin");
+        assert_eq!(escape("  a \"b\"\0 "), r#"\ \ a \"b\"\00\ "#);
+    }
+}
