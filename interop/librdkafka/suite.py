@@ -29,6 +29,8 @@ SCENARIOS = {"default": [], "noautocreate": ["auto.create.topics.enable=false"]}
 # Of Kafka: tests create ACLs for the only user.
 ACLS = ["super.users=", "allow.everyone.if.no.acl.found=true"]
 VERDICT = re.compile(r"\| *(\d{4}_\w+) *\| *(PASSED|FAILED|SKIPPED) *\| *([\d.]+)s *\| *(.*)")
+# The place and the message of a failure, which the runner prints before it aborts.
+FAILURE = re.compile(r'### Test "\w+" (failed at .*\n.*)')
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 # Verdict, seconds and message by the name of the test.
 Timed = dict[str, tuple[str, float, str]]
@@ -92,7 +94,9 @@ def run_number(number: str, home: pathlib.Path, bootstrap: str, root: pathlib.Pa
     found = {name: (verdict.lower(), float(took), why.strip().rstrip("|").strip())
              for name, verdict, took, why in VERDICT.findall(text)}
     if not found:
-        found = {f"{number}_": (FAILED, time.monotonic() - began, f"no summary, exit code {ended.returncode}")}
+        first = FAILURE.search(text)
+        why = " ".join(first[1].split()) if first else f"no summary, exit code {ended.returncode}"
+        found = {f"{number}_": (FAILED, time.monotonic() - began, why)}
     return found
 
 
