@@ -66,13 +66,21 @@ def responses(broker: Broker) -> dict[str, str]:
 def of_klamm(broker: Broker) -> dict[str, str]:
     """Metrics and the output of tools. The threads are written to the log."""
     broker.node.process.send_signal(signal.SIGQUIT)
-    klamm, metadata = os.environ["KLAMM_BIN"], broker.data(1) / "__cluster_metadata-0"
-    files = ",".join(str(file) for pattern in ("*.log", "*.checkpoint") for file in metadata.glob(pattern))
     output(User(broker, "klamm", broker.login(), MAIN).tool("kafka-configs", "--describe", "--all", "--broker", "1"))
-    check = run([klamm, "serve", "--check", str(broker.node.properties)], variables() | broker.node.variables)
+    check = run([os.environ["KLAMM_BIN"], "serve", "--check", str(broker.node.properties)], variables() | broker.node.variables)
     with urllib.request.urlopen(f"http://127.0.0.1:{broker.http}/metrics?dialect=a,d,e", timeout=60) as answer:
-        return {"metrics": answer.read().decode(), "klamm serve --check": check.stdout + check.stderr,
-                "kafka-dump-log": output(run([klamm, "kafka-dump-log", "--cluster-metadata-decoder", "--files", files], variables()))}
+        return {"metrics": answer.read().decode(), "klamm serve --check": check.stdout + check.stderr}
+
+
+def dumps(broker: Broker) -> dict[str, str]:
+    """What tools print of the metadata of the stopped node. They show secrets only on request."""
+    klamm, log = os.environ["KLAMM_BIN"], broker.data(1) / "__cluster_metadata-0" / f"{0:020}.log"
+    files = ",".join(map(str, [log, *log.parent.glob("*.checkpoint")]))
+    commands = {"kafka-dump-log": ["--cluster-metadata-decoder", "--files", files],
+                "kafka-metadata-shell": ["--snapshot", str(log), "cat", "image/configs/*/*", "image/scram/*/*"]}
+    for name, words in commands.items():
+        assert DYNAMIC in output(run([klamm, name, *words], variables() | {"KLAMM_SHOW_SECRETS": "true"})), name
+    return {name: output(run([klamm, name, *words], variables())) for name, words in commands.items()}
 
 
 def search(broker: Broker) -> None:
@@ -80,6 +88,7 @@ def search(broker: Broker) -> None:
     plant(broker)
     texts = responses(broker) | (of_klamm(broker) if broker.is_klamm else {})
     assert broker.node.stop() == 0, "the node did not stop cleanly"
+    texts |= dumps(broker) if broker.is_klamm else {}
     texts |= {file.name: file.read_text(errors="replace") for file in (broker.node.log_file, *broker.home.glob("*.out"))}
     wanted = secrets(broker)
     assert any(secret in broker.node.properties.read_text() for secret in wanted), "the search finds nothing"

@@ -55,6 +55,7 @@ pub use listeners::{Endpoint, ListenerSettings, SecurityProtocol};
 pub use observing::{HttpAddress, ObservingSettings};
 pub use quorum::QuorumSettings;
 pub use sockets::{ConnectionSettings, ListenerLimits, SocketSettings};
+pub use synonyms::is_secret;
 pub use views::{
     ElectionSettings, FetchSettings, IdentitySettings, LifecycleSettings, LogSettings, MetadataSettings,
     ReplicationSettings, TopicSettings, TransactionSettings,

@@ -61,3 +61,8 @@ pub(crate) fn row_of(name: &str) -> Option<&'static Definition> {
 pub(crate) fn is_sensitive(row: Option<&Definition>) -> bool {
     row.is_none_or(|row| row.kind == Kind::Password)
 }
+
+/// The same for a broker's property by its name.
+pub fn is_secret(name: &str) -> bool {
+    is_sensitive(row_of(name))
+}

@@ -6,6 +6,7 @@
 //! - [`exit`]: early ends of a command; [`interrupt`]: signals; [`files`]: files that a command line names
 //! - [`environment`]: streams, disk, time; [`print_stream`]: standard output and error, which readers may close early
 //! - [`pattern`]: regular expressions; [`log`]: lines of Java's logger; [`tables`]: tables with tabs
+//! - [`secrets`]: what is hidden when metadata is printed
 
 pub mod argparse;
 pub mod environment;
@@ -17,6 +18,7 @@ pub mod log;
 pub mod pattern;
 pub mod print_stream;
 pub mod producer_options;
+pub mod secrets;
 pub mod single_command;
 pub mod sub_commands;
 pub mod tables;

@@ -9,6 +9,7 @@ use super::group_members;
 use super::metadata_json;
 use super::records::Entry;
 use super::remote_metadata;
+use crate::command_line::secrets::Secrets;
 use crate::exception::Exception;
 use crate::json::coordinator::{self, Renames, Unreadable, transaction_status};
 
@@ -24,7 +25,7 @@ pub enum Contents {
     /// Records of `__share_group_state`.
     ShareGroupState,
     /// Records of `__cluster_metadata`.
-    ClusterMetadata,
+    ClusterMetadata(Secrets),
     /// Records of `__remote_log_metadata`.
     RemoteLogMetadata,
 }
@@ -52,7 +53,7 @@ impl Contents {
             Contents::ShareGroupState => {
                 coordinator_record(share::records::registry(), |_, _, _| |_, _| None, record)
             }
-            Contents::ClusterMetadata => Ok((None, Some(metadata_json::read(record)))),
+            Contents::ClusterMetadata(secrets) => Ok((None, Some(metadata_json::read(record, secrets)))),
             Contents::RemoteLogMetadata => Ok((None, Some(remote_metadata::read(record)))),
         }
     }

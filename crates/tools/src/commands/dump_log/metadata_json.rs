@@ -5,17 +5,19 @@ use klamm_base::codec::Writer;
 use klamm_metadata::record::{RecordFault, VersionedRecord};
 
 use super::records::Entry;
+use crate::command_line::secrets::Secrets;
 use crate::json::message::to_json;
 
 /// The record as JSON, or an error message.
-pub fn read(record: &Entry<'_>) -> String {
+pub fn read(record: &Entry<'_>, secrets: Secrets) -> String {
     let value = Bytes::copy_from_slice(record.value.unwrap_or_default());
-    json(value).unwrap_or_else(|why| format!("Error at {}, skipping. {why}", record.offset))
+    json(value, secrets).unwrap_or_else(|why| format!("Error at {}, skipping. {why}", record.offset))
 }
 
-fn json(value: Bytes) -> Result<String, String> {
-    let VersionedRecord { record, version } =
+fn json(value: Bytes, secrets: Secrets) -> Result<String, String> {
+    let VersionedRecord { mut record, version } =
         VersionedRecord::decode(value).map_err(|fault| explain(&fault))?;
+    secrets.redact(&mut record);
     let schema = record.schema();
     let mut body = Writer::new();
     record.message().encode(&mut body, version).map_err(|fault| fault.to_string())?;

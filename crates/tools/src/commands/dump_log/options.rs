@@ -5,6 +5,7 @@ use super::contents::{Contents, Decoder};
 use super::index::Mode;
 use crate::command_line::exit::Exit;
 use crate::command_line::jopt::{Kind, Opt, Options, Parser};
+use crate::command_line::secrets::Secrets;
 
 pub const PURPOSE: &str =
     "This tool prints the contents of files in a log directory, for example to examine a damaged log.";
@@ -44,7 +45,10 @@ const KEY_DECODER: Opt =
         .or(STRING_DECODER);
 const OFFSETS: Opt = Opt::new("offsets-decoder", "Decode segments of __consumer_offsets.");
 const TRANSACTIONS: Opt = Opt::new("transaction-log-decoder", "Decode segments of __transaction_state.");
-const CLUSTER_METADATA: Opt = Opt::new("cluster-metadata-decoder", "Decode segments of __cluster_metadata.");
+const CLUSTER_METADATA: Opt = Opt::new(
+    "cluster-metadata-decoder",
+    "Decode segments of __cluster_metadata. Passwords and keys are hidden unless KLAMM_SHOW_SECRETS=true is set.",
+);
 const REMOTE_LOG_METADATA: Opt =
     Opt::new("remote-log-metadata-decoder", "Decode segments of __remote_log_metadata.");
 const SHARE_GROUP_STATE: Opt =
@@ -104,7 +108,7 @@ fn contents(options: &Options) -> Result<Contents, Exit> {
         return Ok(Contents::Transactions);
     }
     if options.has(&CLUSTER_METADATA) {
-        return Ok(Contents::ClusterMetadata);
+        return Ok(Contents::ClusterMetadata(Secrets::chosen()));
     }
     if options.has(&REMOTE_LOG_METADATA) {
         return Ok(Contents::RemoteLogMetadata);

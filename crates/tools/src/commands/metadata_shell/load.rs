@@ -11,6 +11,7 @@ use klamm_metadata::{ImageHistory, MetadataImage, ReplayFault};
 use klamm_records::BatchFault;
 
 use crate::command_line::files::unreadable;
+use crate::command_line::secrets::Secrets;
 use crate::exception::Exception;
 
 /// Why a file has no image.
@@ -74,7 +75,7 @@ pub fn lock(disk: &dyn Disk, file: &Path) -> Result<Option<Box<dyn DiskLock>>, E
 ///
 /// # Errors
 /// The exception of a file that cannot be read.
-pub fn image(disk: &dyn Disk, path: &Path) -> Result<Arc<MetadataImage>, Exception> {
+pub fn image(disk: &dyn Disk, path: &Path, secrets: Secrets) -> Result<Arc<MetadataImage>, Exception> {
     let name = path.to_string_lossy();
     let read = || {
         let file = disk.open(path, OpenMode::Read)?;
@@ -83,17 +84,17 @@ pub fn image(disk: &dyn Disk, path: &Path) -> Result<Arc<MetadataImage>, Excepti
         Ok(bytes)
     };
     let bytes = read().map_err(|fault| unreadable(&name, &fault).in_future())?;
-    replay(&bytes).map_err(|fault| {
+    replay(&bytes, secrets).map_err(|fault| {
         Exception::new("java.lang.RuntimeException", format!("{name} cannot be read: {fault}"))
     })
 }
 
 /// Applies all batches, up to one whose end is missing. Control batches count only if records follow, so that the image
 /// has the offset of its last record.
-fn replay(bytes: &[u8]) -> Result<Arc<MetadataImage>, NoImage> {
+fn replay(bytes: &[u8], secrets: Secrets) -> Result<Arc<MetadataImage>, NoImage> {
     let (mut images, mut position, mut passed) = (ImageHistory::default(), 0, Vec::new());
     while position < bytes.len() {
-        let (batch, length) = match batch::decode(&bytes[position..]) {
+        let (mut batch, length) = match batch::decode(&bytes[position..]) {
             Ok(decoded) => decoded,
             Err(MetadataBatchFault::Batch(BatchFault::Truncated { .. })) => break,
             Err(source) => return Err(NoImage::Batch { position, source }),
@@ -102,6 +103,9 @@ fn replay(bytes: &[u8]) -> Result<Arc<MetadataImage>, NoImage> {
             return Err(NoImage::NotFirst { base_offset: batch.stamp.base_offset });
         }
         position += length;
+        if let Content::Data(records) = &mut batch.content {
+            records.iter_mut().for_each(|versioned| secrets.redact(&mut versioned.record));
+        }
         let is_control = matches!(batch.content, Content::Control(_));
         passed.push(batch);
         if is_control {
@@ -141,14 +145,14 @@ mod tests {
     fn a_log_is_read_up_to_an_incomplete_batch() {
         let mut log = [batch(0, "1"), batch(1, "2"), batch(2, "3")].concat();
         log.truncate(log.len() - 1);
-        let image = replay(&log).expect("an image");
+        let image = replay(&log, Secrets::Hidden).expect("an image");
         assert_eq!(image.provenance.last_contained_offset, 1);
         assert_eq!(image.configs.get(&ConfigResource::topic("t"))["retention.ms"], "2");
     }
 
     #[test]
     fn other_files_are_refused() {
-        let fault = |bytes: &[u8]| replay(bytes).expect_err("no image").to_string();
+        let fault = |bytes: &[u8]| replay(bytes, Secrets::Hidden).expect_err("no image").to_string();
         assert_eq!(fault(&[]), "the file has no metadata records");
         let later = "the log segment begins at offset 5: only the first segment and snapshots can be read";
         assert_eq!(fault(&batch(5, "1")), later);

@@ -17,6 +17,7 @@ use std::path::Path;
 use crate::Environment;
 use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches, Parsed, expand_files};
 use crate::command_line::exit::{Ending, Exit, Thrown};
+use crate::command_line::secrets::Secrets;
 use command::Command;
 use shell::Shell;
 
@@ -34,7 +35,8 @@ const COMMAND: ArgOpt = ArgOpt::long_only(
 );
 const PARSER: ArgParser = ArgParser {
     prog: "kafka-metadata-shell",
-    description: "Shows the metadata of a cluster as a tree of files.",
+    description: "Shows the metadata of a cluster as a tree of files. Passwords and keys are hidden unless \
+                  KLAMM_SHOW_SECRETS=true is set.",
     options: &[SNAPSHOT, COMMAND],
     subcommands: &[],
     metavar: None,
@@ -62,7 +64,7 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
 fn perform(matches: &Matches, env: &mut Environment<'_>) -> Result<(), Exit> {
     let path = Path::new(matches.value(SNAPSHOT.long).unwrap_or_default());
     let _lock = load::lock(&*env.disk, path)?;
-    let image = load::image(&*env.disk, path)?;
+    let image = load::image(&*env.disk, path, Secrets::chosen())?;
     let words = matches.values(COMMAND.long);
     if words.is_empty() {
         return Ok(interact(&mut Shell::new(&image, screen_width(env)), env)?);
