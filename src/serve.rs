@@ -20,7 +20,7 @@ use std::process::ExitCode;
 use klamm_server::logging::{self, Levels};
 use klamm_server::{
     Clock, OsRng, Properties, RealDisk, Settings, SettingsFindings, StoppedBy, ignored_options,
-    parse_properties, properties_of_variables,
+    parse_properties, properties_of_variables, text_variables,
 };
 use klamm_tools::Environment;
 use klamm_tools::command_line::print_stream::print;
@@ -90,13 +90,6 @@ enum Cluster<'a> {
     Given(&'a str),
     Default,
     New,
-}
-
-/// Variables that are not UTF-8 are ignored.
-fn text_variables(
-    all: impl Iterator<Item = (std::ffi::OsString, std::ffi::OsString)>,
-) -> BTreeMap<String, String> {
-    all.filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?))).collect()
 }
 
 /// Examines settings and data directories without a start (`--check`). Returns the exit code.

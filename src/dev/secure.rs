@@ -3,7 +3,7 @@
 //!
 //! | In the directory, with mode 0600 | Content |
 //! |---|---|
-//! | `secrets.properties` | keys and passwords, created by the first start; the other files are derived from it |
+//! | `klamm-secrets.properties` | keys and passwords, created by the first start; the other files are derived from it |
 //! | `ca.pem` | certificate of the authority. Its key is not kept, so it signs nothing else |
 //! | `node.pem` | key and certificate of all nodes |
 //! | `client.properties`, `client.librdkafka` | settings of the super user `admin` |
@@ -19,7 +19,7 @@ use klamm_server::{Clock, Issued, OsRng, Profile, Properties, Rng, parse_propert
 use super::files::{at, properties_text, write_private};
 use crate::fault::CommandFault;
 
-const SECRETS: &str = "secrets.properties";
+const SECRETS: &str = "klamm-secrets.properties";
 /// Names in [`SECRETS`].
 const CA: &str = "ca.certificate";
 const NODE_PEM: &str = "node.pem";

@@ -17,7 +17,7 @@ use crate::metrics::get;
 use crate::process::{Node, PATIENCE, free_port, klamm, refusal_of};
 
 const FILES: [&str; 7] = [
-    "secrets.properties",
+    "klamm-secrets.properties",
     "ca.pem",
     "node.pem",
     "client.properties",
@@ -142,7 +142,7 @@ fn acls_by_library(user: &User) -> usize {
 fn directories_have_their_own_keys_and_do_not_change_their_kind() {
     let [one, other, open] = [(); 3].map(|()| TempDir::new().expect("a folder"));
     let _nodes = [&one, &other].map(|dir| Node::start(dev(dir.path()).arg("--secure")));
-    let [first, second] = [&one, &other].map(|dir| read(&dir.path().join("secrets.properties")));
+    let [first, second] = [&one, &other].map(|dir| read(&dir.path().join("klamm-secrets.properties")));
     assert!(first.iter().all(|(name, secret)| second[name] != *secret));
     let servers = &read(&other.path().join("client.properties"))["bootstrap.servers"];
     let astray = User::of(one.path(), "client").with("astray", &format!("bootstrap.servers={servers}\n"));
@@ -199,7 +199,7 @@ fn a_cluster_replicates_and_shows_no_secret_at_the_most_verbose_level() {
     shown.extend(ports.map(|port| get(port, "/metrics").1));
     shown.extend(nodes.into_iter().rev().flat_map(Node::stop_and_read));
 
-    let mut stored = read(&dir.join("secrets.properties"));
+    let mut stored = read(&dir.join("klamm-secrets.properties"));
     stored.remove("ca.certificate");
     secrets.push(stored.remove("node.pem").expect("a key").lines().nth(2).expect("base64").to_owned());
     secrets.extend(stored.into_values());

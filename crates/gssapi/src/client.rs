@@ -31,12 +31,16 @@ impl Principal {
         let (name, target) =
             (self.name.as_deref().map(Name::principal).transpose()?, Name::service(&self.service, host)?);
         let stores = self.stores.lock();
-        let mut acquired = Err("there are no credentials".to_owned());
-        for store in stores.iter() {
-            acquired = acquired.or_else(|_| Credential::acquire(name.as_ref(), Usage::Initiate, store));
-        }
-        let (credential, mut context) = (acquired?, Context::new());
-        let (ticket, _) = context.initiate(&credential, &target, &[])?;
+        // The credential of a cache with an expired ticket fails only when it is used.
+        let begin = |store| {
+            let (credential, mut context) =
+                (Credential::acquire(name.as_ref(), Usage::Initiate, store)?, Context::new());
+            let (ticket, _) = context.initiate(&credential, &target, &[])?;
+            Ok((credential, context, ticket))
+        };
+        let none = Err("there are no credentials".to_owned());
+        let (credential, context, ticket) =
+            stores.iter().fold(none, |begun, store| begun.or_else(|_| begin(store)))?;
         Ok(Exchange { context, credential, target, state: State::Start(ticket) })
     }
 }

@@ -96,17 +96,22 @@ impl Drop for Output {
 /// Calls a function with its minor status. Returns whether it is complete or needs another token.
 fn call(function: impl FnOnce(&mut u32) -> u32) -> Result<bool, String> {
     let mut minor = 0;
-    let (status, kind) = match function(&mut minor) {
+    let major = match function(&mut minor) {
         COMPLETE => return Ok(true),
         CONTINUE_NEEDED => return Ok(false),
-        major if minor == 0 => (major, MAJOR_STATUS),
-        _ => (minor, MINOR_STATUS),
+        major => major,
     };
+    // The library has minor statuses without a meaning, whose text is that of error 0.
+    let detail = Some(status_text(minor, MINOR_STATUS)).filter(|text| minor != 0 && text != "Success");
+    Err(detail.unwrap_or_else(|| status_text(major, MAJOR_STATUS)))
+}
+
+fn status_text(status: u32, kind: c_int) -> String {
     let mut text = Output::new();
     // SAFETY: the mechanism may be null, and `text` is empty.
     unsafe { gss_display_status(&mut 0, status, kind, null(), &mut 0, &mut text.0) };
     // It may contain names that the other side has sent.
-    Err(String::from_utf8_lossy(&text.bytes()).chars().filter(|c| !c.is_control()).take(500).collect())
+    String::from_utf8_lossy(&text.bytes()).chars().filter(|c| !c.is_control()).take(500).collect()
 }
 
 pub struct Name(Handle);

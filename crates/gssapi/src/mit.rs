@@ -1,6 +1,5 @@
 //! From a JAAS entry to the credentials of MIT Kerberos.
 
-use std::collections::BTreeMap;
 use std::ffi::{CStr, CString, OsStr};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
@@ -91,9 +90,7 @@ fn default_realm() -> String {
 
 /// The library finds its configuration only through its own variable. Another file could trust other realms.
 fn check_config() -> Result<(), SetupFault> {
-    let texts = std::env::vars_os()
-        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
-    let variables: BTreeMap<String, String> = texts.collect();
+    let variables = klamm_config::environment::text_variables(std::env::vars_os());
     let used = variables.get(CONFIG_VARIABLE).map_or(DEFAULT_CONFIG, String::as_str);
     match klamm_config::jvm::system_property(&variables, JAVA_CONFIG) {
         Some(wanted) if Path::new(wanted) != Path::new(used) => Err(SetupFault::new(

@@ -58,7 +58,7 @@ pub use signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, forward_signals
 
 // Used by the `klamm` program, which depends on this crate only.
 pub use klamm_base::rng::Rng;
-pub use klamm_config::environment::EnvironmentFault;
+pub use klamm_config::environment::{EnvironmentFault, text_variables};
 pub use klamm_config::jvm::ignored_options;
 pub use klamm_config::properties::MalformedEscape;
 pub use klamm_config::settings::dev_properties;

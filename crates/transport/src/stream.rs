@@ -5,7 +5,6 @@ use std::net::SocketAddr;
 use std::os::fd::BorrowedFd;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use klamm_base::lock::Mutex;
 use rustix::net::{SendAncillaryBuffer, SendFlags};
@@ -181,17 +180,6 @@ impl Stream {
         })
     }
 
-    /// Closes the connection at once. Unsent bytes are discarded, and the other side gets an error instead of the end.
-    ///
-    /// # Errors
-    /// The connection has ended.
-    pub fn reset(self) -> io::Result<()> {
-        if let Some(session) = self.session() {
-            session.lock().abandon();
-        }
-        SockRef::from(self.tcp()).set_linger(Some(Duration::ZERO))
-    }
-
     /// Both directions, for a task that uses them at the same time.
     pub fn split(&mut self) -> (ReadHalf<'_>, WriteHalf<'_>) {
         let ((read, write), session) = match &mut self.0 {
@@ -291,13 +279,5 @@ mod tests {
         });
         reading.and(writing).expect("open");
         assert_eq!(&received, b"pong");
-    }
-
-    #[tokio::test]
-    async fn a_reset_is_an_error_for_the_other_side() {
-        let (client, mut server) = pair().await;
-        client.reset().expect("open");
-        let error = server.read(&mut [0]).await.expect_err("no end");
-        assert_eq!(error.kind(), io::ErrorKind::ConnectionReset);
     }
 }

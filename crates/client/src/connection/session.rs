@@ -91,7 +91,14 @@ impl Session {
         part: impl FnOnce() -> Result<T, MechanismFault> + Send + 'static,
     ) -> Result<T, ClientFault> {
         let result = match self.sasl.login.blocks() {
-            true => tokio::task::spawn_blocking(part).await.map_err(|_| self.disconnected())?,
+            true => {
+                let turn = self.sasl.turn.clone().lock_owned().await;
+                let in_turn = move || {
+                    let _turn = turn;
+                    part()
+                };
+                tokio::task::spawn_blocking(in_turn).await.map_err(|_| self.disconnected())?
+            }
             false => part(),
         };
         result.map_err(|fault| self.failed(AuthenticationFault::of_exchange(fault)))

@@ -21,7 +21,6 @@ mod fault;
 pub(crate) mod random;
 pub(crate) mod tokens;
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -52,6 +51,8 @@ pub(crate) struct Sasl {
     pub login: Login,
     /// Only for OAUTHBEARER.
     pub tokens: Option<Arc<Tokens>>,
+    /// Locked while a thread waits for the KDC, so that repeated attempts do not pile up threads.
+    pub turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Security {
@@ -63,7 +64,10 @@ impl Security {
     pub fn new(tls: Option<TlsConnector>, login: Option<&Login>) -> Result<Security, SecurityFault> {
         let Some(login) = login else { return Ok(Security { tls, sasl: None }) };
         let tokens = Tokens::of(login)?.map(Arc::new);
-        Ok(Security { tls, sasl: Some(Arc::new(Sasl { login: login.clone(), tokens })) })
+        Ok(Security {
+            tls,
+            sasl: Some(Arc::new(Sasl { login: login.clone(), tokens, turn: Arc::default() })),
+        })
     }
 
     /// Removes `security.protocol`, `ssl.*` and `sasl.*` from the properties, and reads the files that they name. The
@@ -116,9 +120,7 @@ fn login(properties: &Properties) -> Result<Login, SecurityFault> {
 
 /// The JAAS file that the environment names.
 fn login_file() -> Result<Option<LoginFile>, SecurityFault> {
-    let variables: BTreeMap<String, String> = std::env::vars_os()
-        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
-        .collect();
+    let variables = klamm_config::environment::text_variables(std::env::vars_os());
     let Some(path) = klamm_config::jvm::login_file(&variables) else { return Ok(None) };
     let bytes = std::fs::read(&path).map_err(|error| {
         SecurityFault::Sasl(format!(

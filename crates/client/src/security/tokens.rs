@@ -4,7 +4,7 @@
 //! |---|---|
 //! | none, or expired | waits for a new one |
 //! | valid, before its refresh time | uses it |
-//! | valid, after its refresh time | waits up to [`RENEWAL_WAIT`] for a new one, and otherwise uses the old one |
+//! | valid, after its refresh time | requests a new one and waits up to [`RENEWAL_WAIT`] for it; uses the old one meanwhile |
 
 use std::io::Read;
 use std::path::Path;
@@ -19,8 +19,9 @@ use super::fault::SecurityFault;
 use crate::background;
 use crate::clock::now_ms;
 
-/// Maximum time for which a slow endpoint delays an authentication while the old token is valid.
-const RENEWAL_WAIT: Duration = Duration::from_secs(2);
+/// Maximum time for which a slow endpoint delays an authentication while the old token is valid. Well below the timeouts
+/// of the quorum's requests.
+const RENEWAL_WAIT: Duration = Duration::from_millis(200);
 /// Minimum time between a failed request to the endpoint and the next one.
 const PAUSE_MS: i64 = 1_000;
 /// Minimum age at which a token that a node has refused is replaced.
@@ -101,6 +102,9 @@ impl Tokens {
                 None => state.valid(now_ms()),
             }
         };
+        if let Some(old) = old.as_ref().filter(|_| self.turn.try_lock().is_err()) {
+            return Ok(old.clone());
+        }
         // The request continues when this caller stops waiting.
         let renewal = background::runtime().spawn(self.clone().renew());
         let renewal = async { renewal.await.unwrap_or_else(|error| Err(error.to_string())) };

@@ -57,7 +57,6 @@ pub struct Api {
     pub owner: Owner,
     pub listeners: Listeners,
     pub authorisation: Authorisation,
-    pub quota: QuotaClass,
     pub cost: Cost,
     pub handler: Handler,
 }
@@ -105,17 +104,4 @@ pub enum Authorisation {
     Cluster(Operation),
     /// Rights to resources that the request names. The handler checks each resource, and refuses it alone.
     Resources(&'static [(Operation, ResourceType)]),
-}
-
-/// Which quota an API counts against, besides the request-time quota that all share.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum QuotaClass {
-    /// Request time only.
-    Request,
-    /// Bytes produced.
-    Produce,
-    /// Bytes fetched.
-    Fetch,
-    /// Partitions created and deleted (KIP-599).
-    ControllerMutation,
 }

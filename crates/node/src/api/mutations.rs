@@ -12,6 +12,7 @@ use klamm_base::Mono;
 use klamm_security::quota::QuotaKind;
 
 use crate::broker::Common;
+use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
 
 /// See the module.
@@ -30,6 +31,13 @@ impl<'a> Mutations<'a> {
 
     /// Counts the partitions of one topic; false if the topic must be refused.
     pub fn admit(&self, partitions: usize) -> bool {
+        // A broker creates internal topics on the connection that also carries the requests of all its clients.
+        let connection = &self.context.connection;
+        if connection.is_of_node()
+            && self.common.rights_of(connection).allow(Operation::ClusterAction, Resource::Cluster)
+        {
+            return true;
+        }
         let quotas = &self.common.access.quotas;
         let admitted = quotas.with(QuotaKind::ControllerMutation, self.context, |quotas, client| {
             let now = self.common.host.clock.mono();

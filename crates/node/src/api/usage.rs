@@ -18,13 +18,11 @@ use klamm_base::codec::MessageSchema;
 use klamm_security::quota::{Admitted, Client, ClientQuotas, FetchCharge, QuotaKind};
 use klamm_wire::ApiKey;
 
-use super::{Api, Authorisation, QuotaClass};
+use super::transaction::add_partitions_to_txn::FIRST_OF_BROKERS;
+use super::{Api, Authorisation, Handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
-
-/// First version of AddPartitionsToTxn that only brokers send.
-const PARTITIONS_OF_BROKERS: i16 = 4;
 
 /// See the module. The fields are atomic only because requests move between threads.
 pub struct Usage<'a> {
@@ -57,7 +55,7 @@ impl<'a> Usage<'a> {
         Some(Box::new(Usage {
             common,
             context,
-            produced: (api.quota == QuotaClass::Produce).then_some(frame_bytes),
+            produced: matches!(api.handler, Handler::Produce).then_some(frame_bytes),
             is_timed: AtomicBool::new(quotas.has(QuotaKind::Request)),
             is_settled: AtomicBool::new(false),
             measured_until: AtomicU64::new(0),
@@ -97,6 +95,7 @@ impl<'a> Usage<'a> {
     /// The same for a Produce with acks=0. As in Kafka, only its bytes count.
     pub fn throttle_ms_without_response(&self) -> i32 {
         self.is_timed.store(false, Ordering::Relaxed);
+        self.is_settled.store(true, Ordering::Relaxed);
         self.charge_produced()
     }
 
@@ -166,13 +165,25 @@ impl<'a> Usage<'a> {
     }
 }
 
+/// Records stay appended when their connection ends before the response.
+impl Drop for Usage<'_> {
+    fn drop(&mut self) {
+        if !*self.is_settled.get_mut() {
+            self.charge_produced();
+        }
+    }
+}
+
 /// The request inside an Envelope is counted on its own, for its client.
 fn is_exempt(common: &Common, context: &RequestContext, api: &Api) -> bool {
     let is_between_nodes = match api.key {
         _ if context.connection.must_authenticate() => return true,
         ApiKey::WriteTxnMarkers => true,
-        ApiKey::AddPartitionsToTxn => context.api_version >= PARTITIONS_OF_BROKERS,
-        ApiKey::OffsetForLeaderEpoch => context.connection.is_of_follower(),
+        ApiKey::AddPartitionsToTxn => context.api_version >= FIRST_OF_BROKERS,
+        // A throttle would also pause the votes, fetches or forwarded requests of such a connection.
+        ApiKey::ApiVersions | ApiKey::CreateTopics | ApiKey::ListOffsets | ApiKey::OffsetForLeaderEpoch => {
+            context.connection.is_of_node()
+        }
         _ => api.authorisation == Authorisation::Cluster(Operation::ClusterAction),
     };
     is_between_nodes && common.rights(context).quiet().allow(Operation::ClusterAction, Resource::Cluster)

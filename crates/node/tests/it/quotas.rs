@@ -40,9 +40,13 @@ pub fn set_quota(sim: &mut SimNode, entity: &[(&str, Option<&str>)], key: &str, 
 }
 
 pub fn user(name: &str) -> Client {
+    on_listener(name, "PLAINTEXT", ListenerRole::Broker)
+}
+
+fn on_listener(name: &str, listener: &str, role: ListenerRole) -> Client {
     let principal = Principal { kind: "User".into(), name: name.into() };
     let address = IpAddr::V4(Ipv4Addr::LOCALHOST);
-    Client::on(Arc::new(Connection::new(principal, "PLAINTEXT".into(), ListenerRole::Broker, address)))
+    Client::on(Arc::new(Connection::new(principal, listener.into(), role, address)))
 }
 
 /// The time for which the server has to mute the connection after a request.
@@ -261,6 +265,20 @@ fn new_versions_are_refused_while_the_client_has_a_debt_and_old_ones_are_throttl
     sim.advance(8_000);
     assert_eq!(muted_ms(sim, &mut alice, 7, &new_topics(&[("d", 1)])), 0);
     assert_eq!(topics(sim, &mut alice), ["a", "c", "d"]);
+}
+
+#[test]
+fn a_broker_creates_internal_topics_while_clients_with_its_principal_have_a_debt() {
+    let (sim, mut alice) = (&mut SimNode::started(1, &[]), user("alice"));
+    let authorizer = Recorder::default();
+    assert!(sim.node().set_authorizer(Box::new(authorizer.clone())));
+    set_quota(sim, ALICE, MUTATIONS, Some(1.0));
+    assert!(muted_ms(sim, &mut alice, 5, &new_topics(&[("a", 100)])) > 0);
+    let mut broker = on_listener("alice", "CONTROLLER", ListenerRole::Controller);
+    assert_eq!(muted_ms(sim, &mut broker, 7, &new_topics(&[("b", 50)])), 0);
+    authorizer.deny(&[(Operation::ClusterAction, ResourceType::Cluster)]);
+    assert!(muted_ms(sim, &mut broker, 7, &new_topics(&[("c", 1)])) > 0);
+    assert_eq!(topics(sim, &mut alice), ["a", "b"]);
 }
 
 #[test]

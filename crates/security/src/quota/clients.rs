@@ -7,7 +7,7 @@ use klamm_config::settings::security::quotas::{QuotaSettings, QuotaWindow};
 use super::accounts::Accounts;
 use super::kind::QuotaKind;
 use super::limits::{Client, Limits, Sharing};
-use super::rate::Rate;
+use super::rate::{Rate, Used};
 use super::token_bucket::TokenBucket;
 
 /// The default length of the samples of Kafka's metrics.
@@ -143,7 +143,7 @@ impl ClientQuotas {
     }
 
     /// Counts a Fetch response if it may be sent. A response that is larger than the quota of a whole window, because its
-    /// first batch is, gets through when nothing else is in the window. Kafka never sends it, so the consumer is stuck.
+    /// first batch is, gets through when the rest is within the quota. Kafka never sends it, so the consumer is stuck.
     pub fn admit_fetch(&mut self, client: Client<'_>, fetch: FetchCharge, now: Mono) -> Admitted {
         let (window, bytes) = (self.window, fetch.bytes as f64);
         let Some((limit, account)) = self.open(client, now) else {
@@ -153,7 +153,8 @@ impl ClientQuotas {
         let used = account.rate.measure(window, ms(now));
         let throttle_ms = account.note(used.throttle_ms(limit), now);
         let never_fits = bytes > limit * window.total_ms() as f64 / 1000.0;
-        let is_admitted = !fetch.is_throttled && (throttle_ms == 0 || (never_fits && used.sum <= bytes));
+        let is_rest_within = Used { sum: used.sum - bytes, ..used }.throttle_ms(limit) == 0;
+        let is_admitted = !fetch.is_throttled && (throttle_ms == 0 || (never_fits && is_rest_within));
         if !is_admitted {
             account.rate.record(window, -bytes, ms(now));
         }

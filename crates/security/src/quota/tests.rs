@@ -118,10 +118,11 @@ fn a_client_without_an_id_has_the_default_quota() {
 }
 
 #[test]
-fn a_batch_above_the_quota_of_a_window_is_fetched_alone() {
+fn a_batch_above_the_quota_of_a_window_is_fetched_when_the_rest_is_within_it() {
     let mut quotas = quotas(QuotaKind::Fetch, 100.0);
     assert_eq!(quotas.fetch_bytes_max(ALICE), Some(1_000));
     assert_eq!(quotas.admit_fetch(ALICE, fetch(50), at(0)), Admitted::AT_ONCE);
+    assert!(quotas.admit_fetch(ALICE, fetch(3_000), at(0)).is_admitted);
     assert!(!quotas.admit_fetch(ALICE, fetch(3_000), at(0)).is_admitted);
     let for_time = FetchCharge { bytes: 3_000, is_throttled: true };
     assert!(!quotas.admit_fetch(ALICE, for_time, at(20_000)).is_admitted);

@@ -43,8 +43,8 @@ pub trait Accounts {
 
     fn token(&self, token_id: &str) -> Option<TokenLogin>;
 
-    /// Bytes from which the salts of unknown users are derived: the same on all nodes and after a restart, as real salts
-    /// are, and unknown to clients that have not authenticated themselves.
+    /// Bytes from which the salts of unknown users are derived, together with the secret key of [`Accounts::any_user`]: the
+    /// same on all nodes and after a restart, as real salts are.
     fn salt_key(&self) -> &[u8];
 }
 

@@ -30,6 +30,7 @@ pub struct Session {
     /// Who has authenticated first. It never changes.
     user: Option<String>,
     last_reauthentication: Option<Mono>,
+    failure: Option<AuthenticationFailure>,
 }
 
 enum State {
@@ -105,7 +106,15 @@ enum Stage {
 impl Session {
     pub fn new(listener: Arc<SaslListener>) -> Session {
         let state = State::Start;
-        Session { listener, state, mechanism: None, is_raw: false, user: None, last_reauthentication: None }
+        Session {
+            listener,
+            state,
+            mechanism: None,
+            is_raw: false,
+            user: None,
+            last_reauthentication: None,
+            failure: None,
+        }
     }
 
     pub fn listener(&self) -> &Arc<SaslListener> {
@@ -220,7 +229,9 @@ impl Session {
     pub fn unexpected(&mut self, api: &str) -> AuthenticationFailure {
         if let (State::Authenticated { .. }, Some(user)) = (&self.state, &self.user) {
             let cause = format!("user {} has not authenticated again before a request ({api})", Shown(user));
-            return AuthenticationFailure { stage: Stage::Expired, ..self.fail(Rejection::because(cause)) };
+            let expired =
+                AuthenticationFailure { stage: Stage::Expired, ..self.fail(Rejection::because(cause)) };
+            return self.failure.insert(expired).clone();
         }
         let cause = match self.state {
             State::Start => format!(
@@ -231,9 +242,9 @@ impl Session {
         self.fail(Rejection::because(cause))
     }
 
-    /// The failure of a client that was told about its rejection and has left without waiting for the error.
+    /// The failure of a client that has left without waiting for the error. Silence already tells that a password is wrong.
     pub fn abandoned(&mut self) -> Option<AuthenticationFailure> {
-        let State::Refusing(rejection) = &self.state else { return None };
+        let State::Refusing(rejection) = &self.state else { return self.failure.clone() };
         Some(self.fail(rejection.clone()))
     }
 
@@ -249,12 +260,10 @@ impl Session {
                 "Authentication failed during {during} due to invalid credentials with SASL mechanism {name}"
             )
         };
-        AuthenticationFailure {
-            message: message.unwrap_or_else(general),
-            cause,
-            mechanism: self.mechanism,
-            stage,
-        }
+        let message = message.unwrap_or_else(general);
+        self.failure
+            .insert(AuthenticationFailure { message, cause, mechanism: self.mechanism, stage })
+            .clone()
     }
 }
 
@@ -268,11 +277,6 @@ impl AuthenticationFailure {
     /// Whether the client has only missed the time to authenticate again.
     pub fn is_expired_session(&self) -> bool {
         self.stage == Stage::Expired
-    }
-
-    /// Whether the client was authenticated before.
-    pub fn is_reauthentication(&self) -> bool {
-        self.stage == Stage::Again
     }
 }
 

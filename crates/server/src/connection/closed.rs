@@ -19,13 +19,13 @@ static LINES: RateLimit = RateLimit::per_second(5);
 pub fn report(peer: &Peer, end: &End) {
     let address = peer.address;
     let listener = &*peer.connection.listener;
+    if !matches!(end, End::Refused(CloseReason::Authentication(_)))
+        && let Some(failure) = peer.connection.abandoned_authentication()
+    {
+        return crate::sasl::report(peer, &failure);
+    }
     match end {
-        End::Client => peer
-            .connection
-            .abandoned_authentication()
-            .iter()
-            .for_each(|failure| crate::sasl::report(peer, failure)),
-        End::Stopped | End::Panic => {}
+        End::Client | End::Stopped | End::Panic => {}
         End::NotAuthenticated => {
             warn_of(peer, "the client has not authenticated itself within klamm.authentication.max.ms")
         }

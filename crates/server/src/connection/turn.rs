@@ -113,8 +113,8 @@ impl<S: Service> Connection<S> {
         if done.requests > 0 {
             self.times.note_request();
         }
-        // A complete request needs no more memory, also while it waits for earlier ones.
-        if done.requests > 0 || arrived == Arrived::Queued {
+        // A complete request needs no more memory, also while it waits for earlier ones. A throttled connection reads nothing.
+        if done.requests > 0 || arrived == Arrived::Queued || self.times.is_muted() {
             self.shared.pools.leave_turn(self.memory_use.id);
         }
         self.times.note_unfinished(arrived == Arrived::Unfinished, &self.limits);

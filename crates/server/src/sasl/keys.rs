@@ -103,7 +103,10 @@ impl IssuerKeys {
 
     async fn fetch(&self) -> Result<KeySet, Failure> {
         let (place, bytes) = match &self.endpoint.location {
-            Location::File(path) => (path.display().to_string(), read(path).map_err(lasting)),
+            Location::File(path) => {
+                let file = path.clone();
+                (path.display().to_string(), blocking(move || read(&file)).await)
+            }
             Location::Http(url) => {
                 let url = Url::parse(url).map_err(lasting)?;
                 (url.to_string(), self.get(url).await)
@@ -114,7 +117,7 @@ impl IssuerKeys {
     }
 
     async fn get(&self, url: Url) -> Result<Vec<u8>, Failure> {
-        let tls = url.is_https().then(|| self.connector()).transpose()?;
+        let tls = if url.is_https() { Some(self.connector().await?) } else { None };
         let mut fetch = Fetch::get(url);
         (fetch.tls, fetch.body_bytes_max) = (tls, BYTES_MAX);
         let failure = |cause, is_retriable| Failure { cause, is_retriable };
@@ -128,9 +131,9 @@ impl IssuerKeys {
     }
 
     /// Made for each fetch, so that a new trust store takes effect.
-    fn connector(&self) -> Result<TlsConnector, Failure> {
+    async fn connector(&self) -> Result<TlsConnector, Failure> {
         let options = TlsOptions::from_properties(&self.endpoint.tls_properties()).map_err(lasting)?;
-        TlsConnector::new(&options).map_err(lasting)
+        blocking(move || TlsConnector::new(&options)).await
     }
 }
 
@@ -142,6 +145,13 @@ impl KeySource for IssuerKeys {
     fn note_unknown_key(&self) {
         self.unknown_key.notify_one();
     }
+}
+
+/// Reads files on another thread, because this one also has the timers of the quorum.
+async fn blocking<T: Send + 'static, E: ToString>(
+    read: impl FnOnce() -> Result<T, E> + Send + 'static,
+) -> Result<T, Failure> {
+    tokio::task::spawn_blocking(|| read().map_err(lasting)).await.map_err(lasting)?
 }
 
 /// A failure that a retry would not remove.

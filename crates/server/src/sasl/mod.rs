@@ -135,6 +135,17 @@ impl Sasl {
                 changed.push(name.clone());
             }
         }
+        let between = &settings.listeners.inter_broker;
+        if let (Some(login), Some(listener)) = (&self.to_brokers, self.listener(between))
+            && !listener.mechanism_names().iter().any(|name| name == login.mechanism().name())
+        {
+            let cause = format!("it lacks {}, with which brokers log in", login.mechanism());
+            return Err(SaslFault::new(
+                format!("sasl.enabled.mechanisms of listener {between}"),
+                cause,
+                "add it",
+            ));
+        }
         // Otherwise a client with the right to change settings could make the node read any file or URL.
         if self.issuers.len() > issuers {
             let cause = "the source of keys is changed by a setting that is stored in the cluster";
@@ -181,10 +192,7 @@ impl Sasl {
 
 /// The JAAS file that the environment names.
 fn login_file() -> Result<Option<LoginFile>, SaslFault> {
-    let texts = |(name, value): (std::ffi::OsString, std::ffi::OsString)| {
-        Some((name.into_string().ok()?, value.into_string().ok()?))
-    };
-    let variables = std::env::vars_os().filter_map(texts).collect();
+    let variables = klamm_config::environment::text_variables(std::env::vars_os());
     let Some(path) = klamm_config::jvm::login_file(&variables) else { return Ok(None) };
     let bytes = std::fs::read(&path).map_err(|error| {
         let cause = format!("cannot read {}: {error}", path.display());

@@ -36,6 +36,10 @@ pub fn log(
         target: LOGGER,
         "listener {name} ({protocol}): encryption: {encryption}; authentication: {authentication}; authorization: {authorization}"
     );
+    if loaded.as_ref().is_some_and(|loaded| loaded.settings.ignores_client_auth) {
+        let own = format!("listener.name.{}.ssl.client.auth", name.to_lowercase());
+        warn!(target: LOGGER, "listener {name}: ssl.client.auth has no effect on a listener with SASL; set {own}");
+    }
     if let Some(Err(fault)) =
         credentials.map(|credentials| credentials.check_time(Clock::start().now().wall_ms))
     {

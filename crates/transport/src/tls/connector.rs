@@ -69,7 +69,7 @@ pub(super) fn config(
     Ok(Arc::new(config))
 }
 
-/// A host that is no valid name becomes the address 0.0.0.0, which is not sent, and which no certificate is for.
+/// A host that is no valid name becomes the address 0.0.0.0, which is not sent, and which matches no certificate.
 pub(super) fn server_name(host: &str) -> ServerName<'static> {
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let without_zone = host.split_once('%').map_or(host, |(address, _)| address);

@@ -41,14 +41,12 @@ pub struct Session {
     encrypted: usize,
     /// The other side sends no more.
     is_at_end: bool,
-    /// The other side must not see a proper end.
-    is_abandoned: bool,
 }
 
 impl Session {
     pub(super) fn new(mut tls: Connection) -> Session {
         tls.set_buffer_limit(Some(WRITE_BYTES_MAX));
-        Session { tls, unread: Vec::new(), encrypted: 0, is_at_end: false, is_abandoned: false }
+        Session { tls, unread: Vec::new(), encrypted: 0, is_at_end: false }
     }
 
     pub(super) fn is_handshaking(&self) -> bool {
@@ -163,13 +161,7 @@ impl Session {
 
     /// Adds the record that tells the other side that nothing is missing, once.
     pub fn close(&mut self) {
-        if !self.is_abandoned {
-            self.tls.send_close_notify();
-        }
-    }
-
-    pub fn abandon(&mut self) {
-        self.is_abandoned = true;
+        self.tls.send_close_notify();
     }
 }
 

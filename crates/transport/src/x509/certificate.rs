@@ -13,8 +13,10 @@ const BASIC_CONSTRAINTS: &str = "2.5.29.19";
 const NAME_CONSTRAINTS: &str = "2.5.29.30";
 const POLICIES: &str = "2.5.29.32";
 const EXTENDED_KEY_USAGE: &str = "2.5.29.37";
+const NETSCAPE_TYPE: &str = "2.16.840.1.113730.1.1";
 
-/// `keyCertSign` in the first byte of the key usage.
+/// `digitalSignature` and `keyCertSign` in the first byte of the key usage.
+const SIGNS_DATA: u8 = 0x80;
 const SIGNS_CERTIFICATES: u8 = 0x04;
 
 pub const DNS_NAME: u8 = der::implicit(2);
@@ -55,6 +57,7 @@ pub struct Extensions<'a> {
     pub has_name_constraints: bool,
     pub has_unknown_critical: bool,
     key_usage: Option<u8>,
+    netscape_type: Option<u8>,
     purposes: Option<Vec<String>>,
 }
 
@@ -99,6 +102,13 @@ impl<'a> Certificate<'a> {
     pub fn may_issue(&self) -> bool {
         let extensions = &self.extensions;
         extensions.is_authority && extensions.key_usage.is_none_or(|usage| usage & SIGNS_CERTIFICATES != 0)
+    }
+
+    /// Whether key usage and Netscape's certificate type, which Java still checks, allow this side of a handshake.
+    pub fn may_sign_handshakes(&self, purpose: Purpose) -> bool {
+        let side = if purpose == Purpose::Client { 0x80 } else { 0x40 };
+        self.extensions.key_usage.is_none_or(|usage| usage & SIGNS_DATA != 0)
+            && self.extensions.netscape_type.is_none_or(|sides| sides & side != 0)
     }
 
     pub fn check_time(&self, now: i64) -> Result<(), CertificateFault> {
@@ -163,7 +173,8 @@ impl<'a> Extensions<'a> {
     /// Returns whether the extension is known.
     fn read(&mut self, oid: &str, mut value: Der<'a>) -> Option<bool> {
         match oid {
-            KEY_USAGE => self.key_usage = Some(value.body(der::BITS)?.get(1).copied().unwrap_or(0)),
+            KEY_USAGE => self.key_usage = Some(first_bits(value)?),
+            NETSCAPE_TYPE => self.netscape_type = Some(first_bits(value)?),
             BASIC_CONSTRAINTS => {
                 let mut constraints = value.sequence()?;
                 self.is_authority = is_true(constraints.body(der::BOOLEAN));
@@ -190,6 +201,11 @@ impl<'a> Extensions<'a> {
         }
         Some(true)
     }
+}
+
+/// The first eight bits of a bit string.
+fn first_bits(mut value: Der<'_>) -> Option<u8> {
+    Some(value.body(der::BITS)?.get(1).copied().unwrap_or(0))
 }
 
 /// An optional boolean whose default is false.

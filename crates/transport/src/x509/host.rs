@@ -13,6 +13,7 @@ pub fn check(certificate: &Certificate<'_>, host: &str) -> Result<(), Certificat
         names.extend(certificate.subject.common_name().filter(|name| name.parse::<IpAddr>().is_err()));
     }
     let is_named = match host.parse::<IpAddr>() {
+        Ok(address) if address.is_unspecified() => false,
         Ok(address) => certificate.addresses().any(|named| named.to_canonical() == address.to_canonical()),
         Err(_) => names.iter().any(|pattern| matches(pattern, host)),
     };

@@ -1,5 +1,6 @@
 //! Finds the path to a trusted authority for certificates that Java accepts and `webpki` does not: those of version 1,
-//! which `openssl x509 -req` writes, and those of an authority itself. Also for certificates with the host in their common
+//! which `openssl x509 -req` writes, those of an authority itself, and those with `anyExtendedKeyUsage` or critical
+//! policies. Also for certificates with the host in their common
 //! name, which `webpki` would not compare with name constraints.
 //!
 //! No path leads through an authority with name constraints.

@@ -10,6 +10,9 @@ use super::signature::{self, ALGORITHMS};
 
 /// Maximum number of certificates that the other side may send, as in Java.
 const CHAIN_MAX: usize = 10;
+/// Maximum number of them with the same subject: an authority's own certificate and one that another has signed. `webpki`
+/// tries them in every order before it checks a signature.
+const NAMESAKES_MAX: usize = 2;
 
 /// The contents of a trust store.
 #[derive(Debug)]
@@ -43,23 +46,37 @@ impl Trust {
         let seconds = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
         let certificate = Certificate::parse(presented).ok_or(CertificateFault::Malformed)?;
         certificate.check_time(seconds)?;
-        certificate.check_purpose(purpose)?;
         if others.len() >= CHAIN_MAX {
             return Err(invalid(&certificate, format!("comes in a chain of more than {CHAIN_MAX}")));
         }
         if self.certificates.contains(presented) {
             return Ok(certificate);
         }
-        let intermediates: Vec<_> = others.iter().filter_map(|bytes| Certificate::parse(bytes)).collect();
+        certificate.check_purpose(purpose)?;
+        if !certificate.may_sign_handshakes(purpose) {
+            return Err(invalid(&certificate, "has a key usage that excludes TLS handshakes".to_owned()));
+        }
+        let intermediates: Option<Vec<_>> = others.iter().map(|bytes| Certificate::parse(bytes)).collect();
+        let intermediates = intermediates.ok_or(CertificateFault::Malformed)?;
+        let namesakes =
+            |one: &Certificate<'_>| intermediates.iter().filter(|it| it.subject == one.subject).count();
+        if intermediates.iter().any(|one| namesakes(one) > NAMESAKES_MAX) {
+            return Err(invalid(
+                &certificate,
+                format!("comes with more than {NAMESAKES_MAX} CAs of the same name"),
+            ));
+        }
+        // `webpki` ignores the key usage of authorities.
+        let issuers = others.iter().zip(&intermediates).filter(|(_, issuer)| issuer.may_issue());
+        let issuers: Vec<_> = issuers.map(|(bytes, _)| CertificateDer::from(&bytes[..])).collect();
         let found = match is_legacy(&certificate, purpose) {
-            true => Search::new(&self.anchors, &intermediates, purpose, seconds)
-                .reaches_anchor(&certificate, 0)
-                .then_some(())
-                .ok_or(webpki::Error::UnknownIssuer),
-            false => self.find_path(presented, others, purpose, now),
+            true => Err(webpki::Error::UnknownIssuer),
+            false => self.find_path(presented, &issuers, purpose, now),
         };
+        let mut search = Search::new(&self.anchors, &intermediates, purpose, seconds);
         match found {
             Ok(()) => Ok(certificate),
+            Err(_) if search.reaches_anchor(&certificate, 0) => Ok(certificate),
             Err(error) => Err(self.explain(&certificate, &intermediates, seconds, &error)),
         }
     }

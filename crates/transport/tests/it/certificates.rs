@@ -79,6 +79,22 @@ fn chains_lead_through_authorities_only() {
 }
 
 #[test]
+fn a_chain_may_have_two_authorities_of_the_same_name() {
+    let root = authority("root");
+    let [first, second, third] = [(); 3].map(|()| issue(&root, Profile::authority("middle", now_ms())));
+    let leaf = issue(&second, localhost());
+    assert_eq!(verdict(&root, &[&leaf, &first, &second]), Ok(()));
+    assert_says(verdict(&root, &[&leaf, &first, &second, &third]), "more than 2 CAs of the same name");
+}
+
+#[tokio::test]
+async fn an_invalid_host_name_matches_no_certificate() {
+    let authority = authority("CA");
+    let server = side().presenting(&[&issue(&authority, Profile::new("broker", &["0.0.0.0"], now_ms()))]);
+    assert_says(handshake(&side().trusting(&authority), "not a name", &server).await.0, "wrong host name");
+}
+
+#[test]
 fn a_trusted_self_signed_certificate_vouches_only_for_itself() {
     let own = Issued::self_signed(&localhost()).expect("random numbers");
     assert_eq!(verdict(&own, &[&own]), Ok(()));

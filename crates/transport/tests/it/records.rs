@@ -60,15 +60,13 @@ async fn slices_that_are_offered_again_are_sent_once() {
 }
 
 #[tokio::test]
-async fn decrypted_bytes_make_a_stream_readable_and_a_reset_is_an_error() {
+async fn decrypted_bytes_make_a_stream_readable() {
     let (client, server) = matching_sides();
     let (mut client, mut server) = connected(&client, "localhost", &server).await;
     client.write_all(b"ab").await.expect("open");
     assert_eq!(server.read_u8().await.expect("a byte"), b'a');
     server.readable().await.expect("another byte");
     assert_eq!(server.read_u8().await.expect("a byte"), b'b');
-    client.reset().expect("open");
-    assert_eq!(server.read(&mut [0]).await.expect_err("no end").kind(), ErrorKind::ConnectionReset);
 }
 
 #[tokio::test]

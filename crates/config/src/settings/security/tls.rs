@@ -11,12 +11,13 @@ use std::fmt;
 use crate::fault::{ConfigFault, SecurityFault};
 use crate::properties::Properties;
 use crate::settings::listeners::{ListenerSettings, SecurityProtocol};
-use crate::settings::synonyms;
 use crate::settings::values::Values;
 use source::Source;
 
 pub use options::{ClientAuth, TlsOptions, TlsVersion};
 pub use stores::{KeyStore, Password, StoreSource, TrustStore};
+
+const TRUST_STORES: [&str; 2] = ["ssl.truststore.location", "ssl.truststore.certificates"];
 
 /// The `ssl.*` properties of a node. They are interpreted only for listeners that use TLS, as by Kafka.
 #[derive(Clone, PartialEq)]
@@ -29,6 +30,8 @@ pub struct TlsSettings {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListenerTls {
     pub options: TlsOptions,
+    /// `ssl.client.auth` is set for all listeners, which does not apply to one with SASL.
+    pub ignores_client_auth: bool,
     /// `ssl.principal.mapping.rules`
     pub principal_rules: String,
     /// `ssl.allow.dn.changes`
@@ -39,9 +42,16 @@ pub struct ListenerTls {
 
 impl TlsSettings {
     pub(super) fn from_values(values: &Values) -> Result<TlsSettings, ConfigFault> {
-        let is_of_tls = |name: &str| synonyms::of_listener(name).unwrap_or(name).starts_with("ssl.");
-        let properties = values.originals().iter().filter(|(name, _)| is_of_tls(name));
-        Ok(TlsSettings { properties: properties.map(|(name, text)| (name.clone(), text.clone())).collect() })
+        Ok(TlsSettings::select(values.originals()))
+    }
+
+    fn select(all: &Properties) -> TlsSettings {
+        // The name of a listener may contain dots.
+        let is_of_tls = |name: &str| {
+            name.starts_with("ssl.") || name.starts_with("listener.name.") && name.contains(".ssl.")
+        };
+        let properties = all.iter().filter(|(name, _)| is_of_tls(name));
+        TlsSettings { properties: properties.map(|(name, text)| (name.clone(), text.clone())).collect() }
     }
 
     /// The settings of the listener `name`: its own, else those of all listeners.
@@ -54,11 +64,22 @@ impl TlsSettings {
         let read = || {
             let mut options = TlsOptions::read(source)?;
             // KIP-684: clients of a SASL listener need certificates only if the listener itself says so.
-            if protocol.uses_sasl() && source.own("ssl.client.auth").is_none() {
+            let is_inherited = protocol.uses_sasl() && source.own("ssl.client.auth").is_none();
+            let ignores_client_auth = is_inherited && options.client_auth != ClientAuth::None;
+            if is_inherited {
                 options.client_auth = ClientAuth::None;
+            }
+            // Otherwise a template with an unset variable would admit the customers of every public CA.
+            let is_named = TRUST_STORES.iter().any(|name| source.text(name).is_some());
+            if is_named && options.trust_store.is_none() && options.client_auth != ClientAuth::None {
+                return Err(SecurityFault::new(
+                    "ssl.client.auth needs a trust store, but its setting is empty",
+                )
+                .with_advice("set ssl.truststore.location or ssl.truststore.certificates"));
             }
             Ok(ListenerTls {
                 options,
+                ignores_client_auth,
                 principal_rules: source.text("ssl.principal.mapping.rules").unwrap_or("DEFAULT").to_owned(),
                 allows_dn_changes: source.boolean("ssl.allow.dn.changes")?,
                 allows_san_changes: source.boolean("ssl.allow.san.changes")?,

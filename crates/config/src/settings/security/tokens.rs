@@ -1,14 +1,13 @@
 //! Settings of delegation tokens.
 
-use std::fmt;
-
+use super::sasl::Secret;
 use crate::fault::ConfigFault;
 use crate::settings::values::Values;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct TokenSettings {
     /// `delegation.token.secret.key`; `None` if it is missing or empty, which turns tokens off.
-    pub secret_key: Option<SecretKey>,
+    pub secret_key: Option<Secret>,
     /// `delegation.token.max.lifetime.ms`
     pub max_lifetime_ms: i64,
     /// `delegation.token.expiry.time.ms`
@@ -19,27 +18,11 @@ pub struct TokenSettings {
     pub bytes_max: usize,
 }
 
-/// `Debug` does not show it.
-#[derive(Clone, PartialEq)]
-pub struct SecretKey(String);
-
-impl SecretKey {
-    pub fn expose(&self) -> &str {
-        &self.0
-    }
-}
-
-impl fmt::Debug for SecretKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("[hidden]")
-    }
-}
-
 impl TokenSettings {
     pub(super) fn from_values(values: &Values) -> Result<TokenSettings, ConfigFault> {
         let secret_key = values.text("delegation.token.secret.key").filter(|key| !key.is_empty());
         Ok(TokenSettings {
-            secret_key: secret_key.map(|key| SecretKey(key.to_owned())),
+            secret_key: secret_key.map(Secret::new),
             max_lifetime_ms: values.long("delegation.token.max.lifetime.ms"),
             expiry_time_ms: values.long("delegation.token.expiry.time.ms"),
             expiry_check_interval_ms: values.long("delegation.token.expiry.check.interval.ms"),

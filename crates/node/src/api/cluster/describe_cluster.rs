@@ -13,7 +13,7 @@ use klamm_metadata::MetadataVersion;
 use klamm_wire::describe_cluster::DescribeClusterBroker;
 use klamm_wire::{ApiKey, DescribeClusterRequest, DescribeClusterResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, ResourceType, Rights};
 use crate::host::request::{ListenerRole, RequestContext};
@@ -26,7 +26,6 @@ pub const API: Api = Api {
     listeners: Listeners::BROKER,
     // For the authorized operations, if the request includes them.
     authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::Cluster)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(metadata, |context, request| handle(metadata, context, request)),
 };

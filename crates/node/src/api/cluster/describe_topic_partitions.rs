@@ -16,7 +16,7 @@ use klamm_wire::describe_topic_partitions::response::{
 };
 use klamm_wire::{ApiKey, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
 use crate::host::request::RequestContext;
@@ -29,7 +29,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::Topic)]),
-    quota: QuotaClass::Request,
     cost: Cost::Listing,
     handler: handler!(common, |context, request| handle(common, context, request)),
 };

@@ -32,7 +32,7 @@ use klamm_wire::metadata::{
 use klamm_wire::{ApiKey, MetadataRequest, MetadataResponse, RequestHeader};
 
 use crate::api::auto_topic_creation::{self, Creator};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
 use crate::host::request::RequestContext;
@@ -51,7 +51,6 @@ pub const API: Api = Api {
         (Operation::Create, ResourceType::Topic),
         (Operation::Describe, ResourceType::Cluster),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::ListingIf(is_about_all_topics),
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

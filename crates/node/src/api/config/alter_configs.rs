@@ -14,7 +14,7 @@ use klamm_wire::{AlterConfigsRequest, AlterConfigsResponse, ApiKey};
 
 use super::alteration::{Alteration, Key, alteration};
 use super::preprocess::{self, Check};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, ResourceType};
 use crate::host::request::RequestContext;
@@ -29,7 +29,6 @@ pub const API: Api = Api {
         (Operation::AlterConfigs, ResourceType::Group),
         (Operation::AlterConfigs, ResourceType::Cluster),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

@@ -10,7 +10,7 @@ use klamm_wire::describe_client_quotas::{ComponentData, EntityData, EntryData, V
 use klamm_wire::{ApiKey, DescribeClientQuotasRequest, DescribeClientQuotasResponse};
 
 use super::invalid_request;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::Operation;
 
@@ -20,7 +20,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Cluster(Operation::DescribeConfigs),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler! {
         common, |_, request| handle(common, request),

@@ -22,7 +22,7 @@ use klamm_wire::describe_configs::{
 use klamm_wire::{ApiKey, DescribeConfigsRequest, DescribeConfigsResponse};
 
 use super::{guarded_by, invalid_request, own_configs, resource};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, ResourceType};
 use crate::host::loggers::LogLevel;
@@ -39,7 +39,6 @@ pub const API: Api = Api {
         (Operation::DescribeConfigs, ResourceType::Group),
         (Operation::DescribeConfigs, ResourceType::Cluster),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(common, |context, request| handle(common, context, request).await),
 };

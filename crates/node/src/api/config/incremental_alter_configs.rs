@@ -17,7 +17,7 @@ use klamm_wire::{ApiKey, IncrementalAlterConfigsRequest, IncrementalAlterConfigs
 use super::alteration::{Alteration, Key, alteration};
 use super::broker_loggers;
 use super::preprocess::{self, Check};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, ResourceType};
 use crate::host::request::RequestContext;
@@ -33,7 +33,6 @@ pub const API: Api = Api {
         (Operation::AlterConfigs, ResourceType::Cluster),
         (Operation::ClusterAction, ResourceType::Cluster),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

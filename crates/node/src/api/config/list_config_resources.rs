@@ -12,7 +12,7 @@ use klamm_wire::list_config_resources::ConfigResource;
 use klamm_wire::{ApiKey, ListConfigResourcesRequest, ListConfigResourcesResponse};
 
 use super::own_configs;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -24,7 +24,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Cluster(Operation::DescribeConfigs),
-    quota: QuotaClass::Request,
     cost: Cost::Listing,
     handler: handler! {
         common, |context, request| handle(common, context, request),

@@ -14,7 +14,7 @@ use klamm_metadata::feature::KRAFT_VERSION;
 use klamm_wire::api_versions::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use klamm_wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, TABLE, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, TABLE, handler};
 use crate::broker::{Common, MetadataManager};
 use crate::host::request::{ListenerRole, RequestContext};
 use crate::metadata::image::ImageView;
@@ -25,7 +25,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::None,
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(metadata, |context, request| handle(metadata, context, request)),
 };

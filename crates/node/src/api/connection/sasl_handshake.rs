@@ -9,7 +9,7 @@ use klamm_wire::{ApiKey, SaslHandshakeRequest, SaslHandshakeResponse};
 
 use super::exchange::fail;
 use crate::api::call::{Call, Undecoded};
-use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
+use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner};
 use crate::host::outcome::RequestOutcome;
 
 pub const API: Api = Api {
@@ -18,7 +18,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::None,
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: Handler::Boxed(|call| Box::pin(handle(call))),
 };

@@ -13,7 +13,7 @@ use klamm_wire::alter_partition_reassignments::{
 };
 use klamm_wire::{AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ApiKey};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -24,7 +24,6 @@ pub const API: Api = Api {
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::Cluster(Operation::Alter),
-    quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request).await,

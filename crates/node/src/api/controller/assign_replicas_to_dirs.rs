@@ -3,7 +3,7 @@
 
 use klamm_wire::{ApiKey, AssignReplicasToDirsRequest};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::metadata::controller::requests::ControllerRequest;
 
@@ -13,7 +13,6 @@ pub const API: Api = Api {
     owner: Owner::Controller,
     listeners: Listeners::CONTROLLER,
     authorisation: Authorisation::Cluster(Operation::ClusterAction),
-    quota: QuotaClass::Request,
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| metadata.controller.answer::<AssignReplicasToDirsRequest>(&request, context.now).await,

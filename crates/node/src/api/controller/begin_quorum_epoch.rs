@@ -7,7 +7,7 @@ use klamm_wire::begin_quorum_epoch::request;
 use klamm_wire::{ApiKey, BeginQuorumEpochRequest, BeginQuorumEpochResponse};
 
 use super::quorum_epoch;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -19,7 +19,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::CONTROLLER,
     authorisation: Authorisation::Cluster(Operation::ClusterAction),
-    quota: QuotaClass::Request,
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, &request),

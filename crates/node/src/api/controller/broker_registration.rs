@@ -9,7 +9,7 @@
 
 use klamm_wire::{ApiKey, BrokerRegistrationRequest};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::metadata::controller::requests::ControllerRequest;
 
@@ -19,7 +19,6 @@ pub const API: Api = Api {
     owner: Owner::Controller,
     listeners: Listeners::CONTROLLER,
     authorisation: Authorisation::Cluster(Operation::ClusterAction),
-    quota: QuotaClass::Request,
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| metadata.controller.answer::<BrokerRegistrationRequest>(&request, context.now).await,

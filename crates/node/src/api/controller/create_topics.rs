@@ -16,7 +16,7 @@ use klamm_wire::create_topics::CreatableTopicResult;
 use klamm_wire::{ApiKey, CreateTopicsRequest, CreateTopicsResponse};
 
 use crate::api::mutations::Mutations;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -31,7 +31,6 @@ pub const API: Api = Api {
         (Operation::Create, ResourceType::Topic),
         (Operation::DescribeConfigs, ResourceType::Topic),
     ]),
-    quota: QuotaClass::ControllerMutation,
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

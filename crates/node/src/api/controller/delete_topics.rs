@@ -15,7 +15,7 @@ use klamm_wire::delete_topics::DeletableTopicResult;
 use klamm_wire::{ApiKey, DeleteTopicsRequest, DeleteTopicsResponse};
 
 use crate::api::mutations::Mutations;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -30,7 +30,6 @@ pub const API: Api = Api {
         (Operation::Delete, ResourceType::Topic),
         (Operation::Describe, ResourceType::Topic),
     ]),
-    quota: QuotaClass::ControllerMutation,
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

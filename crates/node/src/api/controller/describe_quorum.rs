@@ -12,7 +12,7 @@ use klamm_raft::{Observer, ReplicaKey, VoterNode};
 use klamm_wire::describe_quorum::{request, response};
 use klamm_wire::{ApiKey, DescribeQuorumRequest, DescribeQuorumResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -25,7 +25,6 @@ pub const API: Api = Api {
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::Cluster(Operation::Describe),
-    quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request),

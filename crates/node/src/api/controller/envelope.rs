@@ -13,7 +13,7 @@ use klamm_base::codec::Message;
 use klamm_wire::{ApiKey, DefaultPrincipalData, EnvelopeRequest, EnvelopeResponse};
 
 use crate::api::pipeline::serve;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Broker;
 use crate::broker::authorizer::Operation;
 use crate::host::outcome::{Reply, RequestOutcome};
@@ -25,7 +25,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::CONTROLLER,
     authorisation: Authorisation::Cluster(Operation::ClusterAction),
-    quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler! {
         broker, |context, request| handle(broker, context, request).await,

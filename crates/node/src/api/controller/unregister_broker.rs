@@ -2,7 +2,7 @@
 
 use klamm_wire::{ApiKey, UnregisterBrokerRequest};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::metadata::controller::requests::ControllerRequest;
 
@@ -12,7 +12,6 @@ pub const API: Api = Api {
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::Cluster(Operation::Alter),
-    quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| metadata.controller.answer::<UnregisterBrokerRequest>(&request, context.now).await,

@@ -7,7 +7,7 @@ use klamm_wire::update_raft_voter::CurrentLeader;
 use klamm_wire::{ApiKey, UpdateRaftVoterRequest, UpdateRaftVoterResponse};
 
 use super::quorum_epoch::{check, endpoint_of, is_own_cluster};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -18,7 +18,6 @@ pub const API: Api = Api {
     owner: Owner::Controller,
     listeners: Listeners::CONTROLLER,
     authorisation: Authorisation::Cluster(Operation::ClusterAction),
-    quota: QuotaClass::Request,
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| {

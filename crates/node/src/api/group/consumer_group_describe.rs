@@ -10,7 +10,7 @@ use klamm_wire::{ApiKey, ConsumerGroupDescribeRequest, ConsumerGroupDescribeResp
 
 use super::consumer_group_heartbeat::check_enabled;
 use super::describe::describe_all;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -24,7 +24,6 @@ pub const API: Api = Api {
         (Operation::Describe, ResourceType::Group),
         (Operation::Describe, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

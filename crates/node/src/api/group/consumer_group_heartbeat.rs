@@ -15,7 +15,7 @@ use klamm_metadata::feature::GROUP_VERSION;
 use klamm_wire::{ApiKey, ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
 use super::{ask, caller};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, Coordinators};
 use crate::host::events::RequestEvent;
@@ -31,7 +31,6 @@ pub const API: Api = Api {
         (Operation::Read, ResourceType::Group),
         (Operation::Describe, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

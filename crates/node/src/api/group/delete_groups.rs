@@ -13,7 +13,7 @@ use klamm_wire::delete_groups::DeletableGroupResult;
 use klamm_wire::{ApiKey, DeleteGroupsRequest, DeleteGroupsResponse};
 
 use super::ask;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -24,7 +24,6 @@ pub const API: Api = Api {
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Delete, ResourceType::Group)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

@@ -14,7 +14,7 @@ use klamm_wire::describe_groups::{DescribedGroup, DescribedGroupMember};
 use klamm_wire::{ApiKey, DescribeGroupsRequest, DescribeGroupsResponse};
 
 use super::describe::describe_all;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -25,7 +25,6 @@ pub const API: Api = Api {
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::Group)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

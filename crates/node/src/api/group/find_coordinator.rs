@@ -17,7 +17,7 @@ use klamm_wire::find_coordinator::Coordinator;
 use klamm_wire::{ApiKey, FindCoordinatorRequest, FindCoordinatorResponse};
 
 use crate::api::auto_topic_creation::{self, Creator};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, Coordinators, MetadataManager};
 use crate::coordinators::{GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC};
@@ -34,7 +34,6 @@ pub const API: Api = Api {
         (Operation::Describe, ResourceType::TransactionalId),
         (Operation::ClusterAction, ResourceType::Cluster),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, metadata, |context, request| handle(
         coordinators,

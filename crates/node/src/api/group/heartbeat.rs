@@ -11,7 +11,7 @@ use klamm_coordinator::group::contract::GroupResponse;
 use klamm_wire::{ApiKey, HeartbeatRequest, HeartbeatResponse};
 
 use super::ask;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -22,7 +22,6 @@ pub const API: Api = Api {
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Read, ResourceType::Group)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

@@ -18,7 +18,7 @@ use klamm_coordinator::group::contract::GroupResponse;
 use klamm_wire::{ApiKey, JoinGroupRequest, JoinGroupResponse};
 
 use super::{ask, caller};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::events::RequestEvent;
@@ -31,7 +31,6 @@ pub const API: Api = Api {
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Read, ResourceType::Group)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request: Charged<_>| handle(coordinators, context, request)
         .await),

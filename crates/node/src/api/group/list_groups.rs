@@ -10,7 +10,7 @@
 use klamm_coordinator::group::shard::ListFilter;
 use klamm_wire::{ApiKey, ListGroupsRequest, ListGroupsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -24,7 +24,6 @@ pub const API: Api = Api {
         (Operation::Describe, ResourceType::Cluster),
         (Operation::Describe, ResourceType::Group),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Listing,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request)),
 };

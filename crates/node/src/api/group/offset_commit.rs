@@ -24,7 +24,7 @@ use klamm_wire::{ApiKey, OffsetCommitRequest, OffsetCommitResponse};
 
 use super::txn_offset_commit::Transaction;
 use super::{ask, caller};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
 use crate::host::events::RequestEvent;
@@ -40,7 +40,6 @@ pub const API: Api = Api {
         (Operation::Read, ResourceType::Group),
         (Operation::Read, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

@@ -13,7 +13,7 @@ use klamm_wire::offset_delete::{
 use klamm_wire::{ApiKey, OffsetDeleteRequest, OffsetDeleteResponse};
 
 use super::ask;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
 use crate::host::request::RequestContext;
@@ -28,7 +28,6 @@ pub const API: Api = Api {
         (Operation::Delete, ResourceType::Group),
         (Operation::Read, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

@@ -26,7 +26,7 @@ use klamm_wire::offset_fetch::{
 use klamm_wire::{ApiKey, OffsetFetchRequest, OffsetFetchResponse};
 
 use super::ask;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
 use crate::broker::{Common, Coordinators};
 use crate::host::request::RequestContext;
@@ -42,7 +42,6 @@ pub const API: Api = Api {
         (Operation::Describe, ResourceType::Group),
         (Operation::Describe, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

@@ -27,7 +27,7 @@ use klamm_wire::{ApiKey, OffsetCommitRequest, TxnOffsetCommitRequest, TxnOffsetC
 use super::caller;
 use super::offset_commit::{refuse, store};
 use crate::api::transaction::membership::{ClientProtocol, Membership, VERIFICATIONS_MAX};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Coordinators, ReplicaManager};
 use crate::coordinators::GROUP_METADATA_TOPIC;
@@ -44,7 +44,6 @@ pub const API: Api = Api {
         (Operation::Read, ResourceType::Group),
         (Operation::Read, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };

@@ -14,7 +14,7 @@ use klamm_metadata::topic_name;
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult};
 use klamm_wire::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, ApiKey};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::Operation;
 use crate::host::events::RequestEvent;
@@ -26,7 +26,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Cluster(Operation::Alter),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler! {
         replicas, |_, request| answer(&request, |path, topic, index| alter(replicas, path, topic, index)),

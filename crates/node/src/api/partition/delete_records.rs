@@ -15,7 +15,7 @@ use klamm_base::ErrorCode;
 use klamm_wire::delete_records::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
 use klamm_wire::{ApiKey, DeleteRecordsRequest, DeleteRecordsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -28,7 +28,6 @@ pub const API: Api = Api {
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Delete, ResourceType::Topic)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };

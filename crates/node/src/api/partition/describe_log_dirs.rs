@@ -17,7 +17,7 @@ use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::describe_log_dirs::{DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic};
 use klamm_wire::{ApiKey, DescribeLogDirsRequest, DescribeLogDirsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::broker::{Common, ReplicaManager};
 use crate::partitions::moves::Wanted;
@@ -29,7 +29,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Cluster(Operation::Describe),
-    quota: QuotaClass::Request,
     cost: Cost::Listing,
     handler: handler! {
         replicas, |_, request| handle(replicas, &request),

@@ -6,7 +6,7 @@ use klamm_metadata::{ApiError, ResponseBudget, topic_name};
 use klamm_wire::describe_producers::{PartitionResponse, ProducerState, TopicResponse};
 use klamm_wire::{ApiKey, DescribeProducersRequest, DescribeProducersResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
 use crate::host::request::RequestContext;
@@ -18,7 +18,6 @@ pub const API: Api = Api {
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Read, ResourceType::Topic)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(replicas, |context, request| handle(replicas, context, &request)),
 };

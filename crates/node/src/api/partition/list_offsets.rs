@@ -20,7 +20,7 @@ use klamm_wire::list_offsets::{
 };
 use klamm_wire::{ApiKey, ListOffsetsRequest, ListOffsetsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -32,7 +32,6 @@ pub const API: Api = Api {
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::Topic)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };

@@ -11,7 +11,7 @@ use klamm_wire::offset_for_leader_epoch::{
 };
 use klamm_wire::{ApiKey, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -25,7 +25,6 @@ pub const API: Api = Api {
         (Operation::ClusterAction, ResourceType::Cluster),
         (Operation::Describe, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(replicas, |context, request| handle(replicas, context, request)),
 };

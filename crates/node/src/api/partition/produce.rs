@@ -34,7 +34,7 @@ use klamm_wire::{ApiKey, ProduceRequest, ProduceResponse};
 
 use self::refusal::{batch_message, is_about_records, log_start_offset_with, record_error, refusal_code};
 use self::transaction::{Confirmed, Transaction};
-use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
+use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, ResourceType};
 use crate::host::events::RequestEvent;
@@ -54,7 +54,6 @@ pub const API: Api = Api {
         (Operation::Write, ResourceType::Topic),
         (Operation::Write, ResourceType::TransactionalId),
     ]),
-    quota: QuotaClass::Produce,
     cost: Cost::Records,
     handler: Handler::Produce,
 };

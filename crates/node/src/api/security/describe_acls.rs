@@ -8,7 +8,7 @@ use klamm_wire::delete_acls::DeleteAclsFilter;
 use klamm_wire::describe_acls::{AclDescription, DescribeAclsResource};
 use klamm_wire::{ApiKey, DescribeAclsRequest, DescribeAclsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::Operation;
 
@@ -18,7 +18,6 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::Cluster(Operation::Describe),
-    quota: QuotaClass::Request,
     cost: Cost::Listing,
     handler: handler! {
         common, |_, request| handle(common, request),

@@ -16,7 +16,7 @@ use klamm_wire::describe_delegation_token::{DescribedDelegationToken, DescribedD
 use klamm_wire::{ApiKey, DescribeDelegationTokenRequest, DescribeDelegationTokenResponse};
 
 use crate::api::token_requests::{check_client, text_of};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -30,7 +30,6 @@ pub const API: Api = Api {
         (Operation::Describe, ResourceType::DelegationToken),
         (Operation::DescribeTokens, ResourceType::User),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Listing,
     handler: handler!(common, |context, request| handle(common, context, &request)),
 };

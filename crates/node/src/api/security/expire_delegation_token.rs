@@ -5,7 +5,7 @@ use klamm_metadata::controller::delegation_tokens::TokenChange;
 use klamm_wire::{ApiKey, ExpireDelegationTokenRequest, ExpireDelegationTokenResponse};
 
 use crate::api::token_requests::{check_client, forward_to_controller, text_of, token_with};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::host::request::RequestContext;
 
@@ -15,7 +15,6 @@ pub const API: Api = Api {
     owner: Owner::ControllerAfterBroker,
     listeners: Listeners::BOTH,
     authorisation: Authorisation::None,
-    quota: QuotaClass::Request,
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

@@ -12,7 +12,7 @@ use klamm_coordinator::txn::records::PartitionsSchema;
 use klamm_wire::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse, ApiKey};
 
 use super::{begin, finish, known_error};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::coordinators::GROUP_METADATA_TOPIC;
@@ -27,7 +27,6 @@ pub const API: Api = Api {
         (Operation::Write, ResourceType::TransactionalId),
         (Operation::Read, ResourceType::Group),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

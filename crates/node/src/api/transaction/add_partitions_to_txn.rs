@@ -19,7 +19,7 @@ use klamm_wire::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, ApiKey};
 
 use super::membership::MembershipErrors;
 use super::{Asked, begin, finish, known_error};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, Coordinators};
 use crate::host::request::RequestContext;
@@ -35,13 +35,12 @@ pub const API: Api = Api {
         (Operation::Write, ResourceType::Topic),
         (Operation::ClusterAction, ResourceType::Cluster),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };
 
 const FIRST_WITH_FENCED: i16 = 2;
-const FIRST_OF_BROKERS: i16 = 4;
+pub const FIRST_OF_BROKERS: i16 = 4;
 
 pub async fn handle(
     coordinators: &Coordinators,

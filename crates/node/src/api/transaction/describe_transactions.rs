@@ -6,7 +6,7 @@ use klamm_coordinator::txn::transitions::status;
 use klamm_wire::describe_transactions::{TopicData, TransactionState};
 use klamm_wire::{ApiKey, DescribeTransactionsRequest, DescribeTransactionsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -20,7 +20,6 @@ pub const API: Api = Api {
         (Operation::Describe, ResourceType::TransactionalId),
         (Operation::Describe, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request)),
 };

@@ -13,7 +13,7 @@ use klamm_coordinator::txn::transitions::WITH_EPOCH_BUMP;
 use klamm_wire::{ApiKey, EndTxnRequest, EndTxnResponse};
 
 use super::{ask_for_producer, known_error};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -24,7 +24,6 @@ pub const API: Api = Api {
     owner: Owner::TransactionCoordinator,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Write, ResourceType::TransactionalId)]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, &request).await),
 };

@@ -15,7 +15,7 @@ use klamm_coordinator::txn::contract::{InitProducer, Producer};
 use klamm_wire::{ApiKey, InitProducerIdRequest, InitProducerIdResponse};
 
 use super::{ask_for_producer, known_error};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -30,7 +30,6 @@ pub const API: Api = Api {
         (Operation::IdempotentWrite, ResourceType::Cluster),
         (Operation::Write, ResourceType::Topic),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

@@ -12,7 +12,7 @@ use klamm_coordinator::txn::transitions::status;
 use klamm_wire::list_transactions::TransactionState;
 use klamm_wire::{ApiKey, ListTransactionsRequest, ListTransactionsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -24,7 +24,6 @@ pub const API: Api = Api {
     owner: Owner::TransactionCoordinator,
     listeners: Listeners::BROKER,
     authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::TransactionalId)]),
-    quota: QuotaClass::Request,
     cost: Cost::Listing,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, &request).await),
 };

@@ -14,7 +14,7 @@ use klamm_wire::write_txn_markers::{
 };
 use klamm_wire::{ApiKey, WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, QuotaClass, handler};
+use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::coordinators::Marker;
@@ -29,7 +29,6 @@ pub const API: Api = Api {
         (Operation::Alter, ResourceType::Cluster),
         (Operation::ClusterAction, ResourceType::Cluster),
     ]),
-    quota: QuotaClass::Request,
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

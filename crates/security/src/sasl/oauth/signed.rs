@@ -103,9 +103,12 @@ impl SignedValidator {
         Ok(())
     }
 
-    /// Scopes grant nothing, but like Kafka this refuses empty and repeated ones.
+    /// Scopes grant nothing, but like Kafka this refuses empty and repeated ones, and ignores a claim of another type.
     fn check_scopes(&self, jwt: &Jwt<'_>) -> Result<(), String> {
         let (claim, mut seen) = (&self.settings.scope_claim, BTreeSet::new());
+        if !jwt.claims.get(claim).is_some_and(|value| value.is_string() || value.is_array()) {
+            return Ok(());
+        }
         let mut scopes = jwt.texts(claim)?.into_iter().map(str::trim);
         match scopes.all(|scope| !scope.is_empty() && seen.insert(scope)) {
             true => Ok(()),

@@ -88,16 +88,41 @@ impl Credentials {
         model: Option<&ScramCredential>,
         around: &Surroundings<'_>,
     ) -> ScramCredential {
-        let mut salt =
-            Hash::Sha512.hmac(around.accounts.salt_key(), format!("{} {name}", self.hash).as_bytes());
-        salt.truncate(model.map_or(SALT_BYTES, |model| model.salt.len()));
-        if model.is_some_and(|model| model.salt.iter().all(|byte| JAVA_SALT_DIGITS.contains(byte))) {
-            for byte in &mut salt {
-                *byte = JAVA_SALT_DIGITS[usize::from(*byte) % JAVA_SALT_DIGITS.len()];
-            }
+        let secret = [around.accounts.salt_key(), model.map_or(&[], |model| &model.server_key)].concat();
+        let mut salt = Hash::Sha512.hmac(&secret, format!("{} {name}", self.hash).as_bytes());
+        match model.map(|model| &model.salt) {
+            Some(real) if real.iter().all(|byte| JAVA_SALT_DIGITS.contains(byte)) => salt = java_salt(salt),
+            real => salt.truncate(real.map_or(SALT_BYTES, Bytes::len)),
         }
         let iterations = model.map_or(ITERATIONS_MIN, |model| model.iterations.max(ITERATIONS_MIN));
         let key = Bytes::from(vec![0; self.hash.digest(b"").len()]);
         ScramCredential { salt: salt.into(), iterations, stored_key: key.clone(), server_key: key }
+    }
+}
+
+/// The first 130 bits of `random` in base 36, as Kafka's tools write them: mostly 25 digits, or 26 that begin with 1.
+fn java_salt(mut random: Vec<u8>) -> Vec<u8> {
+    random.resize(17, 0);
+    random[0] &= 0b11;
+    let mut digits = Vec::new();
+    while random.iter().any(|byte| *byte != 0) {
+        let mut rest = 0;
+        for byte in &mut random {
+            let dividend = rest << 8 | usize::from(*byte);
+            (*byte, rest) = ((dividend / JAVA_SALT_DIGITS.len()) as u8, dividend % JAVA_SALT_DIGITS.len());
+        }
+        digits.insert(0, JAVA_SALT_DIGITS[rest]);
+    }
+    digits
+}
+
+#[cfg(test)]
+mod tests {
+    use super::java_salt;
+
+    #[test]
+    fn an_invented_salt_is_a_number_of_130_bits() {
+        assert_eq!(java_salt(vec![0xff; 64]), b"1omfro7zwmumr3umxudzyj6scf");
+        assert_eq!(java_salt([&[0; 15][..], &[5, 16]].concat()), b"100");
     }
 }

@@ -70,15 +70,7 @@ impl TlsOptions {
     /// # Errors
     /// A value is invalid, or the settings of a store contradict each other.
     pub fn from_properties(properties: &Properties) -> Result<TlsOptions, ConfigFault> {
-        TlsOptions::with_prefix(properties, "")
-    }
-
-    /// As [`TlsOptions::from_properties`]; a name with `prefix` overrides the name without it.
-    ///
-    /// # Errors
-    /// The same.
-    pub fn with_prefix(properties: &Properties, prefix: &str) -> Result<TlsOptions, ConfigFault> {
-        Ok(TlsOptions::read(Source { properties, prefix })?)
+        Ok(TlsOptions::read(Source { properties, prefix: "" })?)
     }
 
     pub(super) fn read(source: Source<'_>) -> Result<TlsOptions, SecurityFault> {

@@ -63,3 +63,33 @@ fn a_listener_overrides_the_settings_of_all() {
     assert_eq!(of("INNER", SecurityProtocol::SaslSsl).client_auth, ClientAuth::None);
     assert!(!format!("{settings:?} {:?}", of("INNER", SecurityProtocol::Ssl)).contains("SECRET"));
 }
+
+fn of_listener(text: &str, name: &str, protocol: SecurityProtocol) -> Result<ListenerTls, SecurityFault> {
+    TlsSettings::select(&properties(text)).of_listener(name, protocol)
+}
+
+#[test]
+fn the_name_of_a_listener_may_contain_dots() {
+    let listener = of_listener("listener.name.a.b.ssl.client.auth=required", "A.B", SecurityProtocol::Ssl);
+    assert_eq!(listener.expect("valid").options.client_auth, ClientAuth::Required);
+}
+
+#[test]
+fn an_empty_trust_store_does_not_stand_for_all_public_authorities() {
+    for name in TRUST_STORES {
+        let of = |text: &str| of_listener(&format!("{name}=;{text}"), "A", SecurityProtocol::Ssl);
+        assert!(of("ssl.client.auth=none").is_ok());
+        assert!(of("ssl.client.auth=required").expect_err(name).to_string().contains("its setting is empty"));
+    }
+}
+
+#[test]
+fn a_listener_with_sasl_notes_that_it_ignores_the_client_auth_of_all() {
+    let ignores = |text, protocol| of_listener(text, "A", protocol).expect("valid").ignores_client_auth;
+    assert!(ignores("ssl.client.auth=required", SecurityProtocol::SaslSsl));
+    assert!(!ignores("ssl.client.auth=required", SecurityProtocol::Ssl));
+    assert!(!ignores(
+        "ssl.client.auth=required;listener.name.a.ssl.client.auth=none",
+        SecurityProtocol::SaslSsl
+    ));
+}

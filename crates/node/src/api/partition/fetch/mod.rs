@@ -39,7 +39,7 @@ use self::asked::{asked, forgotten, may_exist};
 use self::quota::FetchQuota;
 use self::response::{FetchedPartition, refuse, respond};
 use crate::api::usage::Usage;
-use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner, QuotaClass};
+use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, MetadataManager, ReplicaManager};
 use crate::host::request::{Connection, RequestContext};
@@ -58,7 +58,6 @@ pub const API: Api = Api {
         (Operation::Read, ResourceType::Topic),
         (Operation::ClusterAction, ResourceType::Cluster),
     ]),
-    quota: QuotaClass::Fetch,
     cost: Cost::FetchSession,
     handler: Handler::Fetch,
 };
@@ -69,8 +68,10 @@ const FLEXIBLE: i16 = 12;
 const TOPIC_IDS: i16 = 13;
 /// First version with the replica id in `replica_state`, and not at the beginning.
 const REPLICA_STATE: i16 = 15;
-/// Replica id of consumers. Kafka's tools read with -2 what followers would read.
+/// Replica id of consumers. With -2, Kafka's tools also read from followers.
 const CONSUMER: i32 = -1;
+/// Replica id of a broker that copies a partition to another log directory.
+const FUTURE_REPLICA: i32 = -3;
 /// First version of consumers that may read from followers.
 const PREFERRED_REPLICA: i16 = 11;
 
@@ -259,13 +260,15 @@ impl<'a> Fetch<'a> {
     ) -> Fetch<'a> {
         let image = replicas.common.image.get();
         let (is_replica, is_consumer) = (replica.replica_id >= 0, replica.replica_id == CONSUMER);
+        let copies = is_replica || replica.replica_id == FUTURE_REPLICA;
         let may_replicate =
             is_replica && replicas.common.rights(context).allow(Operation::ClusterAction, Resource::Cluster);
+        let mut readable = Readable::new(&replicas.common, context);
         let find = |(key, fetch): (FetchKey, PartitionFetch)| {
             let allowed = match is_replica {
                 true if may_replicate => Ok(()),
                 true => Err(ErrorCode::TopicAuthorizationFailed),
-                false => may_read(&replicas.common, context, &key),
+                false => readable.check(&key.topic),
             };
             let target = match allowed.map(|()| find(replicas, &image, &key)) {
                 Ok(target) => target,
@@ -285,7 +288,7 @@ impl<'a> Fetch<'a> {
             follower: is_replica.then_some(replica),
             rack: (is_rack_aware && !request.rack_id.is_empty()).then(|| request.rack_id.clone()),
             bound: match request.isolation_level {
-                _ if !is_consumer && is_node(&replicas.common, context) => ReadBound::LogEnd,
+                _ if copies && is_node(&replicas.common, context) => ReadBound::LogEnd,
                 1 => ReadBound::LastStableOffset,
                 _ => ReadBound::HighWatermark,
             },
@@ -456,12 +459,28 @@ impl<'a> Fetch<'a> {
     }
 }
 
-fn may_read(common: &Common, context: &RequestContext, key: &FetchKey) -> Result<(), ErrorCode> {
-    let (id, name) = match &key.topic {
-        FetchTopic::Id(id) => (Some(*id), ""),
-        FetchTopic::Name(name) => (None, &**name),
-    };
-    common.check_topic(context, Operation::Read, id, name)
+/// Asks the authorizer once for consecutive partitions of a topic.
+struct Readable<'a> {
+    common: &'a Common,
+    context: &'a RequestContext,
+    last: Option<(FetchTopic, Result<(), ErrorCode>)>,
+}
+
+impl<'a> Readable<'a> {
+    fn new(common: &'a Common, context: &'a RequestContext) -> Readable<'a> {
+        Readable { common, context, last: None }
+    }
+
+    fn check(&mut self, topic: &FetchTopic) -> Result<(), ErrorCode> {
+        let (id, name) = match (topic, &self.last) {
+            _ if self.common.rights(self.context).are_all() => return Ok(()),
+            (_, Some((last, allowed))) if last == topic => return *allowed,
+            (FetchTopic::Id(id), _) => (Some(*id), ""),
+            (FetchTopic::Name(name), _) => (None, &**name),
+        };
+        let allowed = self.common.check_topic(self.context, Operation::Read, id, name);
+        self.last.insert((topic.clone(), allowed)).1
+    }
 }
 
 fn find(replicas: &ReplicaManager, image: &ImageView, key: &FetchKey) -> Target {
