@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::load::batches::{Batch, filled};
 use crate::load::connection::Connection;
-use crate::load::{failover, flow, members, paced, transactions};
+use crate::load::{failover, flow, handshakes, members, paced, transactions};
 use crate::server::{Failure, Server};
 
 /// Amount of work in a round.
@@ -23,6 +23,8 @@ pub struct Effort {
     transactions: usize,
     /// Duration of `e2e`.
     paced_for: Duration,
+    /// Duration of `handshakes`.
+    handshakes_for: Duration,
 }
 
 /// The servers that a case can run on.
@@ -31,14 +33,16 @@ pub enum On {
     Any,
     OneNode,
     Cluster,
+    Tls,
 }
 
 impl On {
-    pub fn fits(self, nodes: usize) -> bool {
+    pub fn fits(self, nodes: usize, tls: bool) -> bool {
         match self {
             On::Any => true,
             On::OneNode => nodes == 1,
             On::Cluster => nodes > 1,
+            On::Tls => tls,
         }
     }
 }
@@ -50,7 +54,11 @@ impl Effort {
         spreads: 100,
         transactions: 4_000,
         paced_for: Duration::from_secs(10),
+        handshakes_for: Duration::from_secs(4),
     };
+    /// Encryption takes time; with these amounts a run next to Kafka should take less than four minutes on two cores.
+    pub const TLS: Effort =
+        Effort { flow_bytes: 512 << 20, paced_for: Duration::from_secs(5), ..Effort::FULL };
     /// Processor time is reported in hundredths of a second; a shorter round is too inaccurate.
     pub const SHORT: Effort = Effort {
         flow_bytes: 256 << 20,
@@ -58,10 +66,11 @@ impl Effort {
         spreads: 40,
         transactions: 1_000,
         paced_for: Duration::from_millis(1_500),
+        handshakes_for: Duration::from_secs(1),
     };
 }
 
-/// Names with units, and values. Lower is better.
+/// Names with units, and values. Lower is better, except for rates (`per s`).
 pub type Figures = Vec<(&'static str, f64)>;
 
 pub struct Case {
@@ -70,7 +79,7 @@ pub struct Case {
     pub run: fn(&mut Server, &str, Effort) -> io::Result<Figures>,
 }
 
-pub const CASES: [Case; 15] = [
+pub const CASES: [Case; 16] = [
     // First, because it restarts the server.
     Case { name: "start", on: On::OneNode, run: start },
     Case { name: "produce-all", on: On::Cluster, run: produce_to_all },
@@ -102,6 +111,7 @@ pub const CASES: [Case; 15] = [
     Case { name: "ping", on: On::OneNode, run: ping },
     Case { name: "spread-1000", on: On::OneNode, run: spread },
     Case { name: "e2e", on: On::Any, run: end_to_end },
+    Case { name: "handshakes", on: On::Tls, run: handshakes },
     Case { name: "transactions", on: On::Cluster, run: transactions },
     Case { name: "group-1000", on: On::Cluster, run: |server, topic, _| group(server, topic) },
     Case { name: "catch-up", on: On::Cluster, run: catch_up },
@@ -117,6 +127,9 @@ pub const CASES: [Case; 15] = [
     },
 ];
 
+/// The cases that run with TLS unless others are named.
+pub const TLS_CASES: [&str; 5] = ["produce-16k", "produce-1m", "consume-16k", "e2e", "handshakes"];
+
 /// Number of producers or consumers, each with its own partition.
 const FLOWS: usize = 4;
 /// Number of times that consumers read the data, because reading is fast.
@@ -126,6 +139,8 @@ const PRODUCERS: usize = 2;
 const PARTITIONS: usize = 30;
 /// Number of connections of `ping`.
 const PINGERS: usize = 8;
+/// Number of clients of `handshakes`.
+const CONNECTORS: usize = 8;
 /// Number of partitions in a request of `spread-1000`.
 const SPREAD: usize = 1000;
 /// Number of members of `group-1000`, and of partitions.
@@ -233,6 +248,13 @@ fn end_to_end(server: &mut Server, topic: &str, effort: Effort) -> io::Result<Fi
         let (p50, p99) = (percentile(&mut latencies, 50), percentile(&mut latencies, 99));
         Ok(vec![("CPU us", cpu), ("p50 ms", p50), ("p99 ms", p99)])
     })
+}
+
+fn handshakes(server: &mut Server, _topic: &str, effort: Effort) -> io::Result<Figures> {
+    let (before, began) = (server.cpu_seconds()?, Instant::now());
+    let count = handshakes::repeat(server.port(), CONNECTORS, effort.handshakes_for)? as f64;
+    let rate = count / began.elapsed().as_secs_f64();
+    Ok(vec![("CPU us", (server.cpu_seconds()? - before) * 1e6 / count), ("per s", rate)])
 }
 
 fn transactions(server: &mut Server, topic: &str, effort: Effort) -> io::Result<Figures> {

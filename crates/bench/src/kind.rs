@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use crate::certificate::Certificate;
 use crate::floor;
 use crate::kafka;
 
@@ -29,6 +30,8 @@ pub struct Place<'a> {
     pub index: usize,
     /// The node's own directory.
     pub dir: &'a Path,
+    /// With it, the listener for clients uses TLS.
+    pub certificate: Option<&'a Certificate>,
 }
 
 impl Kind {
@@ -45,7 +48,7 @@ impl Kind {
     pub fn prepare(&self, place: &Place<'_>) -> io::Result<()> {
         let file = place.file();
         let mut format = match self {
-            Kind::Before(binary) | Kind::Klamm(binary) if place.is_in_cluster() => {
+            Kind::Before(binary) | Kind::Klamm(binary) if place.needs_file() => {
                 let mut format = Command::new(binary);
                 format.arg("kafka-storage");
                 format
@@ -73,7 +76,7 @@ impl Kind {
             }
             Kind::Before(binary) | Kind::Klamm(binary) => {
                 let mut command = Command::new(binary);
-                match place.is_in_cluster() {
+                match place.needs_file() {
                     true => command.arg("serve").arg(place.file()),
                     false => command.args(["dev", "--port", &port, "--dir"]).arg(place.dir),
                 };
@@ -85,8 +88,9 @@ impl Kind {
 }
 
 impl Place<'_> {
-    fn is_in_cluster(&self) -> bool {
-        self.ports.len() > 1
+    /// Whether Klamm needs other settings than those of `klamm dev`.
+    fn needs_file(&self) -> bool {
+        self.ports.len() > 1 || self.certificate.is_some()
     }
 
     fn file(&self) -> PathBuf {
@@ -100,10 +104,14 @@ impl Place<'_> {
             0 => ("broker,controller", format!(",CONTROLLER://127.0.0.1:{controller}")),
             _ => ("broker", String::new()),
         };
+        let (protocol, tls) = match self.certificate {
+            Some(certificate) => ("SSL", certificate.properties()),
+            None => ("PLAINTEXT", String::new()),
+        };
         format!(
             "process.roles={roles}\nnode.id={}\ncontroller.quorum.voters=1@127.0.0.1:{controller}\n\
-             listeners=PLAINTEXT://127.0.0.1:{port}{listeners}\ncontroller.listener.names=CONTROLLER\n\
-             offsets.topic.replication.factor=1\nlog.dirs={}\n",
+             listeners={protocol}://127.0.0.1:{port}{listeners}\ncontroller.listener.names=CONTROLLER\n\
+             offsets.topic.replication.factor=1\nlog.dirs={}\n{tls}",
             self.index + 1,
             self.dir.join("data").display()
         )

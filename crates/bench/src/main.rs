@@ -2,6 +2,7 @@
 //!
 //! * [`floor`] – the minimal broker: frames, checksums, one file for each partition, sendfile
 //! * [`kafka`] – the command that starts Kafka
+//! * [`certificate`] – the servers' certificate for TLS
 //! * [`load`] – the clients; they send the same bytes to all servers
 //! * [`server`] – a server of one or several nodes: start, processor time, memory, failures; [`kind`] – its commands
 //! * [`cases`] – the measurements; [`report`] – tables, ratios, limits
@@ -10,6 +11,7 @@
 //! The README.md of this crate explains the figures.
 
 mod cases;
+mod certificate;
 mod floor;
 mod kafka;
 mod kind;
@@ -22,7 +24,8 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use cases::{CASES, Case, Effort};
+use cases::{CASES, Case, Effort, TLS_CASES};
+use certificate::Certificate;
 use kind::Kind;
 use report::Report;
 use server::Server;
@@ -34,9 +37,12 @@ const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
   --nodes N         number of nodes of each server; topics have a replica on each. The minimal broker has one node:
                     give --kafka or --before too
   --kafka           also measure Kafka 4.4.0, and print the table of docs/performance.md; needs Java and Maven
+  --tls             clients use TLS 1.3. The minimal broker has no TLS: give --kafka or --before too. Not with
+                    --nodes or --ci
   --cases A,B,...   cases to run (default: all)
-  --rounds N        number of rounds (default: 5, with --ci 3)
-  --write FILE      replace a table of a page, between the lines <!-- table, nodes: N --> and <!-- end of table -->
+  --rounds N        number of rounds (default: 5, with --ci or --tls 3)
+  --write FILE      replace a table of a page, between the lines <!-- table, nodes: N --> and <!-- end of table -->;
+                    with --tls the first line is <!-- table, TLS -->
   --json            print one JSON object per line instead of the table
   --short           less data in each round
   --ci              short rounds; fail when a ratio of CPU is above its limit in crates/bench/limits.txt
@@ -48,6 +54,7 @@ struct Options {
     nodes: usize,
     /// The directory with the jars of Kafka's broker.
     kafka: Option<PathBuf>,
+    tls: bool,
     cases: Vec<&'static Case>,
     rounds: usize,
     write: Option<PathBuf>,
@@ -80,10 +87,13 @@ fn main() -> ExitCode {
 
 fn usage() -> String {
     let names = |nodes| -> String {
-        let cases = CASES.iter().filter(|case| case.on.fits(nodes));
+        let cases = CASES.iter().filter(|case| case.on.fits(nodes, false));
         cases.map(|case| case.name).collect::<Vec<_>>().join(", ")
     };
-    format!("{USAGE}\n\ncases with one node: {}\nwith several: {}", names(1), names(3))
+    let (one, several, tls) = (names(1), names(3), TLS_CASES.join(", "));
+    format!(
+        "{USAGE}\n\ncases with one node: {one}\nwith several: {several}\nwith --tls: {tls}; --cases may name all for one node"
+    )
 }
 
 fn done(result: io::Result<bool>) -> ExitCode {
@@ -102,6 +112,7 @@ fn options(arguments: &[String]) -> Option<Options> {
         before: None,
         nodes: 1,
         kafka: None,
+        tls: false,
         cases: Vec::new(),
         rounds: 0,
         write: None,
@@ -120,6 +131,7 @@ fn options(arguments: &[String]) -> Option<Options> {
             "--dir" => options.dir = arguments.next()?.into(),
             "--nodes" => options.nodes = arguments.next()?.parse().ok().filter(|nodes| *nodes > 0)?,
             "--rounds" => options.rounds = arguments.next()?.parse().ok().filter(|rounds| *rounds > 0)?,
+            "--tls" => options.tls = true,
             "--json" => options.json = true,
             "--write" => options.write = Some(arguments.next()?.into()),
             "--short" => options.short = true,
@@ -132,13 +144,18 @@ fn options(arguments: &[String]) -> Option<Options> {
         }
     }
     if options.cases.is_empty() {
-        options.cases = CASES.iter().filter(|case| case.on.fits(options.nodes)).collect();
+        let is_default = |case: &&Case| match options.tls {
+            true => TLS_CASES.contains(&case.name),
+            false => case.on.fits(options.nodes, false),
+        };
+        options.cases = CASES.iter().filter(is_default).collect();
     }
     if options.rounds == 0 {
-        options.rounds = if options.ci { 3 } else { 5 };
+        options.rounds = if options.ci || options.tls { 3 } else { 5 };
     }
-    let fits = options.cases.iter().all(|case| case.on.fits(options.nodes));
-    fits.then_some(options)
+    let fits = options.cases.iter().all(|case| case.on.fits(options.nodes, options.tls));
+    let conflicts = options.tls && (options.nodes > 1 || options.ci);
+    (fits && !conflicts).then_some(options)
 }
 
 /// Runs all servers at the same time, with their data in one directory that is deleted at the end. True if no ratio is
@@ -151,7 +168,7 @@ fn run(options: &Options) -> io::Result<bool> {
     let report = measured?;
     match options {
         Options { json: true, .. } => report.print_json(),
-        Options { write: Some(file), .. } => write_table(file, options.nodes, &report.markdown())?,
+        Options { write: Some(file), .. } => write_table(file, options, &report.markdown())?,
         Options { kafka: Some(_), .. } => print!("{}", report.markdown()),
         _ => report.print_table(),
     }
@@ -160,9 +177,10 @@ fn run(options: &Options) -> io::Result<bool> {
     Ok(failures.is_empty())
 }
 
-fn write_table(file: &Path, nodes: usize, table: &str) -> io::Result<()> {
+fn write_table(file: &Path, options: &Options, table: &str) -> io::Result<()> {
     let page = std::fs::read_to_string(file)?;
-    let (begin, end) = (&*format!("<!-- table, nodes: {nodes} -->\n"), "<!-- end of table -->\n");
+    let name = if options.tls { "TLS".to_owned() } else { format!("nodes: {}", options.nodes) };
+    let (begin, end) = (&*format!("<!-- table, {name} -->\n"), "<!-- end of table -->\n");
     let parts = page.split_once(begin).and_then(|(before, rest)| Some((before, rest.split_once(end)?.1)));
     let (before, after) = parts.ok_or_else(|| io::Error::other(format!("{}: no table", file.display())))?;
     std::fs::write(file, [before, begin, table, end, after].concat())
@@ -174,16 +192,29 @@ fn kinds(options: &Options) -> io::Result<Vec<Kind>> {
     let kafka = options.kafka.clone().map(Kind::Kafka);
     let (first, last) = match (options.before.clone().map(Kind::Before), kafka) {
         (Some(before), kafka) => (before, kafka),
-        (None, kafka) if options.nodes == 1 => (Kind::Floor, kafka),
+        (None, kafka) if options.nodes == 1 && !options.tls => (Kind::Floor, kafka),
         (None, Some(kafka)) => (kafka, None),
-        (None, None) => return Err(io::Error::other("--nodes needs --kafka or --before")),
+        (None, None) => return Err(io::Error::other("--nodes and --tls need --kafka or --before")),
     };
     Ok([first, klamm].into_iter().chain(last).collect())
 }
 
+/// Generates the servers' certificate, and makes the clients use TLS.
+fn enable_tls(klamm: &Path, home: &Path) -> io::Result<Certificate> {
+    let certificate = Certificate::generate(klamm, &home.join("certificate"))?;
+    load::tls::enable(&certificate.authority)?;
+    Ok(certificate)
+}
+
 fn measure(options: &Options, home: &Path) -> io::Result<Report> {
-    let effort = if options.short { Effort::SHORT } else { Effort::FULL };
-    let servers = kinds(options)?.into_iter().map(|kind| Server::start(kind, home, options.nodes));
+    let effort = match options {
+        Options { short: true, .. } => Effort::SHORT,
+        Options { tls: true, .. } => Effort::TLS,
+        _ => Effort::FULL,
+    };
+    let kinds = kinds(options)?;
+    let certificate = options.tls.then(|| enable_tls(&options.klamm, home)).transpose()?;
+    let servers = kinds.into_iter().map(|kind| Server::start(kind, home, options.nodes, certificate.clone()));
     let mut servers = servers.collect::<io::Result<Vec<_>>>()?;
     let mut report = Report::new(servers.iter().map(Server::name).collect());
     for case in &options.cases {

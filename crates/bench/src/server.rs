@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::certificate::Certificate;
 use crate::kind::{Kind, Place};
 use crate::load::connection::{Connection, ping};
 
@@ -22,6 +23,7 @@ pub struct Server {
     kind: Kind,
     /// Folder for the data of every start.
     home: PathBuf,
+    certificate: Option<Certificate>,
     starts: u32,
     nodes: Vec<Node>,
     /// Time from the first exec until all nodes respond, at the last start.
@@ -44,9 +46,15 @@ pub enum Failure {
 }
 
 impl Server {
-    pub fn start(kind: Kind, home: &Path, nodes: usize) -> io::Result<Server> {
+    pub fn start(
+        kind: Kind,
+        home: &Path,
+        nodes: usize,
+        certificate: Option<Certificate>,
+    ) -> io::Result<Server> {
         let home = home.to_owned();
-        let mut server = Server { kind, home, starts: 0, nodes: Vec::new(), start_took: Duration::ZERO };
+        let mut server =
+            Server { kind, home, certificate, starts: 0, nodes: Vec::new(), start_took: Duration::ZERO };
         server.begin(nodes)?;
         Ok(server)
     }
@@ -79,16 +87,20 @@ impl Server {
         let dirs: Vec<PathBuf> = (0..count).map(directory).collect();
         for (index, dir) in dirs.iter().enumerate() {
             fs::create_dir_all(dir)?;
-            self.kind.prepare(&Place { ports: &ports, index, dir })?;
+            self.kind.prepare(&self.place(&ports, index, dir))?;
         }
         let began = Instant::now();
         for (index, dir) in dirs.into_iter().enumerate() {
-            let process = self.spawn(&Place { ports: &ports, index, dir: &dir })?;
+            let process = self.spawn(&self.place(&ports, index, &dir))?;
             self.nodes.push(Node { process, port: ports[index], dir });
         }
         (0..count).try_for_each(|index| self.wait_for(index))?;
         self.start_took = began.elapsed();
         Ok(())
+    }
+
+    fn place<'a>(&'a self, ports: &'a [u16], index: usize, dir: &'a Path) -> Place<'a> {
+        Place { ports, index, dir, certificate: self.certificate.as_ref() }
     }
 
     fn spawn(&self, place: &Place<'_>) -> io::Result<Child> {
@@ -128,7 +140,7 @@ impl Server {
         let (ports, index) = (self.ports(), self.nodes.iter().position(|node| node.port == port));
         let index = index.expect("a node of this server");
         let dir = self.nodes[index].dir.clone();
-        self.nodes[index].process = self.spawn(&Place { ports: &ports, index, dir: &dir })?;
+        self.nodes[index].process = self.spawn(&self.place(&ports, index, &dir))?;
         self.wait_for(index)
     }
 

@@ -1,10 +1,10 @@
 //! One connection: sends requests and receives their responses in order.
 
 use std::collections::BTreeMap;
-use std::io::{self, Read, Write};
-use std::net::TcpStream;
+use std::io::{self, Read};
 use std::time::{Duration, Instant};
 
+use super::socket::Socket;
 use crate::words::{Put, Take, api, malformed};
 
 /// Maximum time without a response; then the benchmark fails.
@@ -17,16 +17,13 @@ const PAUSE: Duration = Duration::from_millis(5);
 const INVALID_REPLICATION_FACTOR: i16 = 38;
 
 pub struct Connection {
-    pub socket: TcpStream,
+    pub socket: Socket,
     buffer: Vec<u8>,
 }
 
 impl Connection {
     pub fn open(port: u16) -> io::Result<Connection> {
-        let socket = TcpStream::connect(("127.0.0.1", port))?;
-        socket.set_nodelay(true)?;
-        socket.set_read_timeout(Some(RESPONSE_MAX))?;
-        Ok(Connection { socket, buffer: Vec::new() })
+        Ok(Connection { socket: Socket::open(port, RESPONSE_MAX)?, buffer: Vec::new() })
     }
 
     /// A second handle of the socket, to receive on another thread.

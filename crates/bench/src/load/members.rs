@@ -33,7 +33,7 @@ type Known = Mutex<Vec<(i32, usize)>>;
 pub fn join(port: u16, topic: &str, count: usize) -> io::Result<Duration> {
     let known: Known = Mutex::new(vec![(0, 0); count]);
     let stable = Mutex::new(None);
-    let port = coordinator::find(port, coordinator::GROUP, topic)?.socket.peer_addr()?.port();
+    let port = coordinator::find(port, coordinator::GROUP, topic)?.socket.peer_port()?;
     let began = Instant::now();
     on_each(&[port; CONNECTIONS], |connection_number, mut connection| {
         let numbers = (0..count).filter(|number| number % CONNECTIONS == connection_number);

@@ -1,8 +1,9 @@
 //! The clients of the benchmark.
 //!
-//! * [`connection`] – requests and responses of one connection
+//! * [`connection`] – requests and responses of one connection; [`socket`] – its bytes; [`tls`] – their encryption
 //! * [`batches`] – the records
 //! * [`flow`] – maximum load: producers with five requests in flight, consumers, small requests
+//! * [`handshakes`] – one new connection after the other
 //! * [`failover`] – a producer that continues when a leader fails
 //! * [`coordinator`] – requests to coordinators
 //! * [`transactions`] – producers that commit; [`members`] – a consumer group
@@ -13,8 +14,11 @@ pub mod connection;
 pub mod coordinator;
 pub mod failover;
 pub mod flow;
+pub mod handshakes;
 pub mod members;
 pub mod paced;
+pub mod socket;
+pub mod tls;
 pub mod transactions;
 
 /// `fetch.max.wait.ms` of Kafka's consumer.
