@@ -15,7 +15,6 @@
 //! - [`bootstrap`]: what a fresh cluster begins with; [`snapshot`]: an image as records and back
 //! - [`metadata_version`], [`feature`]: which levels exist and what they allow
 //! - [`not_applied`]: what an image contains that Klamm does not serve yet
-//! - [`scram`]: keys and limits of SCRAM credentials
 //!
 //! Kafka: `metadata/src/main/java/org/apache/kafka/{controller,image,metadata}`, KIP-500, KIP-631.
 
@@ -33,7 +32,6 @@ pub mod record;
 pub mod record_options;
 pub mod records;
 pub mod replay_fault;
-pub mod scram;
 pub mod snapshot;
 pub mod topic_name;
 

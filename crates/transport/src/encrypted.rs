@@ -3,7 +3,7 @@
 use klamm_base::lock::Mutex;
 use tokio::net::TcpStream;
 
-use crate::tls::session::Session;
+use crate::session::Session;
 
 #[derive(Debug)]
 pub struct Encrypted {

@@ -8,7 +8,7 @@ use klamm_base::lock::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::tcp;
 
-use crate::tls::session::Session;
+use crate::session::Session;
 
 pub struct ReadHalf<'a> {
     pub(crate) tcp: tcp::ReadHalf<'a>,

@@ -2,7 +2,7 @@
 //!
 //! * [`stream`] – the connection; `encrypted` – its state with TLS; [`halves`] – its two directions
 //! * [`detached`] – a connection on its way to another thread
-//! * [`tls`] – handshakes and encryption
+//! * [`tls`] – handshakes; `handshake_fault` – why one has failed; `session` – the encrypted records after it
 //! * `stores` – key stores and trust stores: PEM, JKS, PKCS12
 //! * `x509` – certificates, and whether they are trusted
 
@@ -11,6 +11,8 @@
 pub mod detached;
 mod encrypted;
 pub mod halves;
+mod handshake_fault;
+mod session;
 mod stores;
 pub mod stream;
 pub mod tls;

@@ -14,7 +14,7 @@ use tokio::net::{TcpSocket, TcpStream};
 
 use crate::encrypted::Encrypted;
 use crate::halves::{ReadHalf, WriteHalf};
-use crate::tls::session::Session;
+use crate::session::Session;
 
 /// A connection. It begins as TCP; [`TlsConnector`](crate::TlsConnector) and [`TlsAcceptor`](crate::TlsAcceptor) make
 /// it an encrypted one.

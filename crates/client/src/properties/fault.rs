@@ -4,6 +4,11 @@ use std::fmt;
 
 use klamm_config::ConfigFault;
 
+use crate::security::SecurityFault;
+
+const NEEDS_SECURITY: &str =
+    "needs Security::take before the other properties are read, and Cluster::with_security";
+
 /// Why the properties of a client are refused (Kafka: `ConfigException`, unless another class is named).
 #[derive(Clone, Debug, PartialEq)]
 pub enum PropertiesFault {
@@ -56,6 +61,8 @@ pub enum PropertiesFault {
     InvalidPattern {
         pattern: String,
     },
+    /// A store, login or source of tokens that cannot be used (Kafka: `KafkaException`).
+    Security(SecurityFault),
     /// Supported by Kafka's clients, not by this one.
     NotServed {
         name: &'static str,
@@ -66,6 +73,15 @@ pub enum PropertiesFault {
 impl From<ConfigFault> for PropertiesFault {
     fn from(fault: ConfigFault) -> PropertiesFault {
         PropertiesFault::Config(fault)
+    }
+}
+
+impl From<SecurityFault> for PropertiesFault {
+    fn from(fault: SecurityFault) -> PropertiesFault {
+        match fault {
+            SecurityFault::Config(fault) => PropertiesFault::Config(fault),
+            other => PropertiesFault::Security(other),
+        }
     }
 }
 
@@ -131,11 +147,10 @@ impl fmt::Display for PropertiesFault {
             ),
             PropertiesFault::Provider { text } => f.write_str(text),
             PropertiesFault::InvalidPattern { pattern } => write!(f, "invalid regular expression: {pattern}"),
-            PropertiesFault::NotServed { name: "security.protocol", value } => write!(
-                f,
-                "security.protocol={value} needs Security::take before the other properties are read, and \
-                 Cluster::with_security"
-            ),
+            PropertiesFault::Security(fault) => fault.fmt(f),
+            PropertiesFault::NotServed { name: "security.protocol", value } => {
+                write!(f, "security.protocol={value} {NEEDS_SECURITY}")
+            }
             PropertiesFault::NotServed { name, value } => {
                 write!(f, "{name}={value} is not supported by Klamm's client")
             }

@@ -8,11 +8,13 @@
 //!
 //! - [`table`]: names, types and defaults; [`values`]: parsed and checked values
 //! - [`providers`]: variables in values, such as `${env:NAME}`; [`duration`]: durations such as `P2DT3H`
+//! - `security`: the settings of TLS and SASL
 //! - [`fault`]: refused properties, and warnings
 
 pub mod duration;
 mod fault;
 mod providers;
+mod security;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -164,19 +166,6 @@ fn read(
     let environment = |name: &str| std::env::var(name).ok();
     let properties = providers::resolve(properties, &environment, notes)?;
     Ok(Values::read(rows, &properties)?)
-}
-
-/// `security.protocol` in upper case, and the selected properties with their variables replaced.
-pub(crate) fn security_protocol(
-    properties: &Properties,
-    is_selected: impl Fn(&str) -> bool,
-) -> Result<(String, Properties), PropertiesFault> {
-    let mut selected = properties.clone();
-    selected.retain(|name, _| is_selected(name) || name.starts_with("config.providers"));
-    let mut notes = Vec::new();
-    let resolved = providers::resolve(&selected, &|name| std::env::var(name).ok(), &mut notes)?;
-    let protocol = Values::read(&[], &resolved)?.text("security.protocol").map(str::to_ascii_uppercase);
-    Ok((protocol.unwrap_or_default(), resolved))
 }
 
 /// The options of all kinds of clients.

@@ -4,14 +4,12 @@ use std::fmt;
 
 use klamm_config::ConfigFault;
 
-use crate::properties::PropertiesFault;
-
 /// Why the security settings of a client cannot be used. `Display` names the setting and the cause.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum SecurityFault {
-    /// An invalid value, or a variable that cannot be replaced.
-    Properties(PropertiesFault),
+    /// An invalid value.
+    Config(ConfigFault),
     /// A key store or trust store cannot be read, or a TLS setting is not supported.
     Tls(String),
     /// The JAAS entry is missing or invalid, or the mechanism or the source of its tokens cannot be used.
@@ -19,31 +17,25 @@ pub enum SecurityFault {
 }
 
 impl SecurityFault {
-    pub(super) fn sasl(cause: impl fmt::Display) -> SecurityFault {
+    pub(crate) fn sasl(cause: impl fmt::Display) -> SecurityFault {
         SecurityFault::Sasl(cause.to_string())
     }
 
-    pub(super) fn tls(cause: impl fmt::Display) -> SecurityFault {
+    pub(crate) fn tls(cause: impl fmt::Display) -> SecurityFault {
         SecurityFault::Tls(cause.to_string())
-    }
-}
-
-impl From<PropertiesFault> for SecurityFault {
-    fn from(fault: PropertiesFault) -> SecurityFault {
-        SecurityFault::Properties(fault)
     }
 }
 
 impl From<ConfigFault> for SecurityFault {
     fn from(fault: ConfigFault) -> SecurityFault {
-        SecurityFault::Properties(fault.into())
+        SecurityFault::Config(fault)
     }
 }
 
 impl fmt::Display for SecurityFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            SecurityFault::Properties(fault) => fault.fmt(f),
+            SecurityFault::Config(fault) => fault.fmt(f),
             SecurityFault::Tls(cause) | SecurityFault::Sasl(cause) => f.write_str(cause),
         }
     }

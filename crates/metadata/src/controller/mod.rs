@@ -14,26 +14,22 @@
 //! - `requests`: one method for each request
 //! - `activation`, `alter_partition`, `broker_registration`, `controller_registration`, `heartbeat`, `create_topics`,
 //!   `create_partitions`, `delete_topics`, `directory_assignment`, `features`, `leader_election`,
-//!   `periodic_elections`, `producer_ids`, `reassignments`, `configs`, `client_quotas`, `scram`,
-//!   `acls`: one concern each
-//! - [`delegation_tokens`]: creates, renews and removes tokens
+//!   `periodic_elections`, `producer_ids`, `reassignments`, `configs`: one concern each
+//! - [`security`]: ACLs, quotas, SCRAM users and delegation tokens
 //! - [`elections_outside_isr`]: finds the elections that may have lost records
 //! - `fencing`, `leadership`, `partition_change`, `reassignment`, `assignment`: code that several of them use
 //!
 //! Kafka: `QuorumController` and its control managers.
 
-mod acls;
 mod activation;
 mod alter_partition;
 mod assignment;
 mod broker_registration;
-mod client_quotas;
 mod configs;
 mod controller_registration;
 mod create_partitions;
 mod create_topics;
 pub mod decision;
-pub mod delegation_tokens;
 mod delete_topics;
 mod directory_assignment;
 pub mod elections_outside_isr;
@@ -49,7 +45,7 @@ mod reassignment;
 mod reassignments;
 mod requests;
 pub mod rights;
-mod scram;
+pub mod security;
 mod view;
 
 use std::collections::BTreeMap;
@@ -58,13 +54,13 @@ use std::sync::Arc;
 use klamm_base::{Mono, Uuid};
 use klamm_config::Settings;
 
-pub use acls::read_filter as read_acl_filter;
 pub use activation::ActivationFault;
 pub use decision::{ApiError, Decision, MAX_RECORDS_PER_BATCH, ResponseBudget};
 pub use elections_outside_isr::{ElectionsOutsideIsr, UncleanElection};
 pub use features::{FeaturesUpdated, update_failed};
 pub use producer_ids::BLOCK_SIZE as PRODUCER_ID_BLOCK_SIZE;
 pub use rights::TopicRights;
+pub use security::acls::read_filter as read_acl_filter;
 
 use crate::bootstrap::BootstrapMetadata;
 use crate::delta::ImageHistory;

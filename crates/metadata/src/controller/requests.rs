@@ -18,10 +18,10 @@ use super::decision::{ApiError, Decision};
 use super::features::{Features, FeaturesUpdated};
 use super::heartbeat::{self, Heartbeat};
 use super::rights::TopicRights;
+use super::security::{acls, client_quotas, scram};
 use super::{
-    Controller, acls, alter_partition, broker_registration, client_quotas, controller_registration,
-    create_partitions, create_topics, delete_topics, directory_assignment, features, fencing, producer_ids,
-    scram, view_of,
+    Controller, alter_partition, broker_registration, controller_registration, create_partitions,
+    create_topics, delete_topics, directory_assignment, features, fencing, producer_ids, view_of,
 };
 
 impl Controller {

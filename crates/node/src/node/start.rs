@@ -138,13 +138,7 @@ impl Node {
             epoch: AtomicI64::new(-1),
             image: ImageCell::new(Arc::default()),
             settings: RwLock::new(settings.clone()),
-            access: Access {
-                authorizer: authorizer(&settings, &events),
-                quotas: Quotas::new(&settings),
-                request_memory: request_memory(&settings.limits),
-                node_request_memory: request_memory(&settings.limits),
-                response_max: settings.limits.response,
-            },
+            access: access(&settings, &events),
             host: Host {
                 peers,
                 timers: Timers::new(),
@@ -153,7 +147,7 @@ impl Node {
                 events,
                 loggers: Arc::default(),
                 slow_work: SlowWorkQueue::default(),
-                settings_check: std::sync::OnceLock::new(),
+                settings_check: OnceLock::new(),
             },
             is_stopping: AtomicBool::new(false),
         });
@@ -319,6 +313,16 @@ fn replica_manager(
             decompressed_max: settings.limits.decompressed_batch,
             rewritten_max: settings.limits.rewritten_batch,
         },
+    }
+}
+
+fn access(settings: &Settings, events: &Arc<EventLog>) -> Access {
+    Access {
+        authorizer: authorizer(settings, events),
+        quotas: Quotas::new(settings),
+        request_memory: request_memory(&settings.limits),
+        node_request_memory: request_memory(&settings.limits),
+        response_max: settings.limits.response,
     }
 }
 

@@ -46,7 +46,12 @@ const DISTRIBUTIONS: [Distribution; 7] = [
     ),
     ("requestqueuetimems", "There is no queue: always 0.", MICROS_PER_MS, None),
     ("responsequeuetimems", "There is no queue: always 0.", MICROS_PER_MS, None),
-    ("throttletimems", "Throttle times are not measured: always 0.", MICROS_PER_MS, None),
+    (
+        "throttletimems",
+        "Time for which a quota paused the connection after a request, in ms.",
+        MICROS_PER_MS,
+        Some(|api| &api.throttle),
+    ),
     ("requestbytes", "Size of a request in bytes.", 1.0, Some(|api| &api.bytes)),
 ];
 

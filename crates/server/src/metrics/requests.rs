@@ -6,6 +6,7 @@
 //! | LocalTimeMs | from the complete frame to the end of the first poll |
 //! | RemoteTimeMs | from there to the response: waiting for a disk, for records, for other group members |
 //! | TotalTimeMs | the sum |
+//! | ThrottleTimeMs | time for which the connection is paused after the response |
 //! | RequestBytes | size of the frame |
 //! | ErrorsPerSec | errors in responses, by code; NONE counts responses without an error |
 //!
@@ -53,6 +54,7 @@ pub struct ApiFigures {
     pub local: Histogram,
     pub remote: Histogram,
     pub total: Histogram,
+    pub throttle: Histogram,
     pub bytes: Histogram,
 }
 
@@ -106,8 +108,8 @@ impl RequestFigures {
         self.node_fetches.get().map(Box::as_ref)
     }
 
-    /// Counts a response. `local` and `remote` are in microseconds.
-    fn answered(&self, begun: Begun, local: u64, remote: u64, errors: &[(i16, u32)]) {
+    /// Counts a response.
+    fn answered(&self, begun: Begun, Times { local, remote, throttle }: Times, errors: &[(i16, u32)]) {
         let Begun { kind, bytes, is_of_node, .. } = begun;
         let api = match ApiKey::from_key(kind.api_key) {
             Some(ApiKey::Fetch) if is_of_node => Some(&self.node_fetches),
@@ -125,8 +127,17 @@ impl RequestFigures {
         api.local.add(local);
         api.remote.add(remote);
         api.total.add(local + remote);
+        api.throttle.add(throttle);
         api.bytes.add(bytes as u64);
     }
+}
+
+/// Of one request, in microseconds.
+#[derive(Clone, Copy, Default)]
+struct Times {
+    local: u64,
+    remote: u64,
+    throttle: u64,
 }
 
 /// Records the metrics of a shard.
@@ -201,16 +212,16 @@ impl Meter {
         .await;
         let first_step = first_step.unwrap_or(answered);
         let (local, remote) = (first_step.micros_since(begun.at), answered.micros_since(first_step));
+        let times = |throttle_ms: u32| Times { local, remote, throttle: u64::from(throttle_ms) * 1_000 };
         let figures = &in_flight.meter.0;
         match &response {
             RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _) => {
-                figures.answered(begun, local, remote, &reply.errors)
+                figures.answered(begun, times(reply.throttle_ms), &reply.errors)
             }
-            RequestOutcome::NoReply | RequestOutcome::Throttled { .. } => {
-                figures.answered(begun, local, remote, &[])
-            }
+            RequestOutcome::NoReply => figures.answered(begun, times(0), &[]),
+            RequestOutcome::Throttled { throttle_ms } => figures.answered(begun, times(*throttle_ms), &[]),
             RequestOutcome::Close(CloseReason::ProduceFailed { error }) => {
-                figures.answered(begun, local, remote, &[(error.code(), 1)]);
+                figures.answered(begun, times(0), &[(error.code(), 1)]);
             }
             RequestOutcome::Close(_) => figures.refused.add(1),
         }
@@ -236,7 +247,7 @@ mod tests {
         let figures = RequestFigures::default();
         let fetch = RequestKind { api_key: 1, api_version: 17 };
         for is_of_node in [true, false, true] {
-            figures.answered(begun(fetch, is_of_node), 1, 1, &[]);
+            figures.answered(begun(fetch, is_of_node), Times::default(), &[]);
         }
         let responses = |api: Option<&ApiFigures>| api.map(|api| api.responses[17].get());
         assert_eq!(
@@ -252,7 +263,7 @@ mod tests {
         let mut polls = 0;
         let response = poll_fn(move |_| {
             polls += 1;
-            if polls == 2 { Poll::Ready(RequestOutcome::NoReply) } else { Poll::Pending }
+            if polls == 2 { Poll::Ready(RequestOutcome::Throttled { throttle_ms: 2 }) } else { Poll::Pending }
         });
         let clock = Clock::start();
         let begun = |bytes| Begun { bytes, at: clock.mono(), ..begun(PRODUCE, false) };
@@ -269,6 +280,9 @@ mod tests {
         let mut bytes = Counts::default();
         bytes.add(&api.bytes);
         assert_eq!((bytes.total(), bytes.quantile(0.5)), (1, 99.5));
+        let mut throttle = Counts::default();
+        throttle.add(&api.throttle);
+        assert!((1_875.0..2_125.0).contains(&throttle.quantile(0.5)));
         // A connection that ends drops its requests.
         let mut dropped = Box::pin(meter.measure(begun(1), clock, std::future::pending()));
         assert!(dropped.as_mut().poll(cx).is_pending());
@@ -281,12 +295,12 @@ mod tests {
     fn unknown_apis_versions_and_errors_have_no_own_counter() {
         let figures = RequestFigures::default();
         for (api_key, api_version) in [(-1, 0), (i16::MAX, 0), (95, 1)] {
-            figures.answered(begun(RequestKind { api_key, api_version }, false), 1, 1, &[]);
+            figures.answered(begun(RequestKind { api_key, api_version }, false), Times::default(), &[]);
         }
         let errors = [(35, 2), (i16::MAX, 1), (-1, 1), (i16::MIN, 1)];
         let asked = |api_version| begun(RequestKind { api_key: 18, api_version }, false);
-        figures.answered(asked(i16::MAX), 1, 1, &errors);
-        figures.answered(asked(-1), 1, 1, &[]);
+        figures.answered(asked(i16::MAX), Times::default(), &errors);
+        figures.answered(asked(-1), Times::default(), &[]);
         let responses = &figures.of(ApiKey::ApiVersions).expect("counted").responses;
         assert_eq!(responses[VERSIONS - 1].get(), 2);
         let errors = &figures.of(ApiKey::ApiVersions).expect("counted").errors;

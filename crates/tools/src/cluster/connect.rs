@@ -4,7 +4,7 @@ use std::io;
 use std::net::ToSocketAddrs;
 
 use klamm_client::properties::{self, ConsumerSettings, ProducerSettings, PropertiesFault};
-use klamm_client::{Address, Cluster, ClusterOptions, Security, SecurityFault};
+use klamm_client::{Address, Cluster, ClusterOptions, Security};
 use klamm_config::Properties;
 
 use crate::Environment;
@@ -49,8 +49,8 @@ pub fn security(properties: &Properties, headline: &str) -> Result<(Security, Pr
     let mut others = properties.clone();
     match Security::take(&mut others) {
         Ok(security) => Ok((security, others)),
-        Err(SecurityFault::Properties(fault)) => Err(Exception::new(class_of(&fault), fault.to_string())),
-        Err(fault) => Err(Exception::new(KAFKA, headline).caused_by(KAFKA, fault)),
+        Err(PropertiesFault::Security(fault)) => Err(Exception::new(KAFKA, headline).caused_by(KAFKA, fault)),
+        Err(fault) => Err(Exception::new(class_of(&fault), fault.to_string())),
     }
 }
 

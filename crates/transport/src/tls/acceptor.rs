@@ -10,10 +10,10 @@ use rustls::{DistinguishedName, ServerConfig, ServerConnection};
 
 use super::credentials::{Credentials, distinguished};
 use super::handshake;
-use super::handshake_fault::HandshakeFault;
 use super::queue::HandshakeQueue;
 use super::setup_fault::TlsSetupFault;
 use super::verifier::OfClients;
+use crate::handshake_fault::HandshakeFault;
 use crate::stream::Stream;
 use crate::x509::trust::Trust;
 

@@ -12,9 +12,9 @@ use rustls::{ClientConfig, ClientConnection};
 
 use super::credentials::Credentials;
 use super::handshake;
-use super::handshake_fault::HandshakeFault;
 use super::setup_fault::TlsSetupFault;
 use super::verifier::OfServers;
+use crate::handshake_fault::HandshakeFault;
 use crate::stream::Stream;
 
 /// Encrypts connections to servers. Clones share their certificates, also after [`TlsConnector::replace`].

@@ -6,9 +6,9 @@ use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
-use super::handshake_fault::HandshakeFault;
 use super::queue::{HandshakeQueue, Share};
-use super::session::Session;
+use crate::handshake_fault::HandshakeFault;
+use crate::session::Session;
 use crate::stream::Stream;
 
 /// Maximum size of one read. The other side's first requests may follow its last message.

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::Mutex;
 
-use super::handshake_fault::HandshakeFault;
+use crate::handshake_fault::HandshakeFault;
 
 /// Maximum number of bytes that the other side may send in one handshake.
 const BYTES_MAX: usize = 64 * 1024;

@@ -4,8 +4,8 @@ use rustls::{ClientConnection, Connection, ServerConnection};
 
 use super::credentials::Credentials;
 use super::setup_fault::TlsSetupFault;
-use super::verifier::fault_of;
 use super::{acceptor, connector};
+use crate::handshake_fault::fault_of;
 use crate::x509::certificate::Certificate;
 
 /// Whether a client with one set of credentials can connect to a server with the other, whatever its host name.

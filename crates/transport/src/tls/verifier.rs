@@ -1,6 +1,5 @@
 //! Checks the other side's certificate and its signature of the handshake, for rustls.
 
-use std::cell::Cell;
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -8,26 +7,12 @@ use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, Uni
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
 
-use super::handshake_fault::HandshakeFault;
+use crate::handshake_fault::note_refusal;
 use crate::x509::certificate::{Certificate, Purpose};
 use crate::x509::fault::CertificateFault;
 use crate::x509::host;
 use crate::x509::signature::{self, ALGORITHMS};
 use crate::x509::trust::Trust;
-
-thread_local! {
-    /// The details of the last refusal. The errors of rustls that select the right alert have no room for them. A verifier
-    /// runs inside `process_new_packets`, whose caller takes them at once.
-    static REFUSED: Cell<Option<CertificateFault>> = const { Cell::new(None) };
-}
-
-/// The fault for an error that `process_new_packets` has just returned.
-pub fn fault_of(error: Error) -> HandshakeFault {
-    match (REFUSED.take(), error) {
-        (Some(fault), Error::InvalidCertificate(_)) => HandshakeFault::Certificate(fault),
-        (_, error) => HandshakeFault::Protocol(error),
-    }
-}
 
 fn refuse(fault: CertificateFault) -> Error {
     let error = match fault {
@@ -40,7 +25,7 @@ fn refuse(fault: CertificateFault) -> Error {
         CertificateFault::WrongHost { .. } => CertificateError::NotValidForName,
         CertificateFault::WrongPurpose { .. } => CertificateError::InvalidPurpose,
     };
-    REFUSED.set(Some(fault));
+    note_refusal(fault);
     error.into()
 }
 
@@ -80,7 +65,7 @@ fn check_tls13(message: &[u8], presented: &CertificateDer<'_>, signed: &Digitall
 fn bad_signature(certificate: &Certificate<'_>) -> Error {
     let why =
         "has not signed the handshake, or its key is not supported (RSA below 2048 bits, P-521)".to_owned();
-    REFUSED.set(Some(CertificateFault::Invalid { subject: certificate.subject.shown(), why }));
+    note_refusal(CertificateFault::Invalid { subject: certificate.subject.shown(), why });
     CertificateError::BadSignature.into()
 }
 

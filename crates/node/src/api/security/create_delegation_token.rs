@@ -8,7 +8,7 @@
 
 use bytes::Bytes;
 use klamm_base::ErrorCode;
-use klamm_metadata::controller::delegation_tokens::NewToken;
+use klamm_metadata::controller::security::delegation_tokens::NewToken;
 use klamm_security::token::TokenKey;
 use klamm_wire::{ApiKey, CreateDelegationTokenRequest, CreateDelegationTokenResponse};
 

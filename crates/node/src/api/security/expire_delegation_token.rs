@@ -1,7 +1,7 @@
 //! ExpireDelegationToken (key 40), versions 1-2: removes a token, or sets the time at which it expires. Only for its
 //! owner and its renewers.
 
-use klamm_metadata::controller::delegation_tokens::TokenChange;
+use klamm_metadata::controller::security::delegation_tokens::TokenChange;
 use klamm_wire::{ApiKey, ExpireDelegationTokenRequest, ExpireDelegationTokenResponse};
 
 use crate::api::token_requests::{check_client, forward_to_controller, text_of, token_with};

@@ -1,7 +1,7 @@
 //! RenewDelegationToken (key 39), versions 1-2: extends the life of a token. Only for its
 //! owner and its renewers.
 
-use klamm_metadata::controller::delegation_tokens::TokenChange;
+use klamm_metadata::controller::security::delegation_tokens::TokenChange;
 use klamm_wire::{ApiKey, RenewDelegationTokenRequest, RenewDelegationTokenResponse};
 
 use crate::api::token_requests::{check_client, forward_to_controller, text_of, token_with};

@@ -2,7 +2,7 @@
 
 use klamm_base::ErrorCode;
 use klamm_client::{ClientFault, Cluster};
-use klamm_metadata::scram::{ITERATIONS_MIN, Mechanism};
+use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MIN};
 use klamm_wire::alter_user_scram_credentials::{ScramCredentialDeletion, ScramCredentialUpsertion};
 use klamm_wire::describe_user_scram_credentials::UserName;
 use klamm_wire::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};

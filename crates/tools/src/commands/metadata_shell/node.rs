@@ -7,7 +7,7 @@ use std::sync::Arc;
 use klamm_java::JavaDouble;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{ConfigMap, ConfigResource, ConfigResourceType, QuotaEntity, TopicImage};
-use klamm_metadata::scram::Mechanism;
+use klamm_security::sasl::scram::Hash as Mechanism;
 
 use super::text;
 use crate::command_line::exit::KAFKA_VERSION;

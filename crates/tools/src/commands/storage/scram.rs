@@ -9,7 +9,7 @@ use std::fmt;
 
 use klamm_base::rng::Rng;
 use klamm_metadata::records::UserScramCredentialRecord;
-use klamm_metadata::scram::{ITERATIONS_MAX, ITERATIONS_MIN, Mechanism};
+use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MAX, ITERATIONS_MIN};
 use sha2::{Sha256, Sha512};
 
 /// Number of bytes of a random salt.

@@ -1,10 +1,30 @@
 //! Why a TLS handshake has failed.
 
+use std::cell::Cell;
 use std::{fmt, io};
 
 use rustls::{AlertDescription, Error, PeerIncompatible};
 
 use crate::x509::fault::CertificateFault;
+
+thread_local! {
+    /// The details of the last refusal. The errors of rustls that select the right alert have no room for them. A verifier
+    /// runs inside `process_new_packets`, whose caller takes them at once.
+    static REFUSED: Cell<Option<CertificateFault>> = const { Cell::new(None) };
+}
+
+/// Keeps the cause for [`fault_of`].
+pub(crate) fn note_refusal(fault: CertificateFault) {
+    REFUSED.set(Some(fault));
+}
+
+/// The fault for an error that `process_new_packets` has just returned.
+pub(crate) fn fault_of(error: Error) -> HandshakeFault {
+    match (REFUSED.take(), error) {
+        (Some(fault), Error::InvalidCertificate(_)) => HandshakeFault::Certificate(fault),
+        (_, error) => HandshakeFault::Protocol(error),
+    }
+}
 
 /// `Display` is one line with the cause.
 #[derive(Debug)]

@@ -10,8 +10,8 @@ use klamm_wire::alter_client_quotas::request::{EntityData, EntryData, OpData};
 use klamm_wire::alter_client_quotas::response;
 use klamm_wire::{AlterClientQuotasRequest, AlterClientQuotasResponse};
 
-use super::decision::{ApiError, Decision, check_fits_one_batch};
-use super::view::View;
+use crate::controller::decision::{ApiError, Decision, check_fits_one_batch};
+use crate::controller::view::View;
 use crate::image::QuotaEntity;
 use crate::record::VersionedRecord;
 use crate::records::ClientQuotaRecord;
@@ -19,7 +19,7 @@ use crate::records::ClientQuotaRecord;
 /// Memory of an entity with its quotas, without its names.
 const ENTITY_BYTES: usize = 500;
 
-pub(super) fn decide(
+pub(in crate::controller) fn decide(
     view: &View<'_>,
     request: &AlterClientQuotasRequest,
 ) -> Result<Decision<AlterClientQuotasResponse>, ApiError> {

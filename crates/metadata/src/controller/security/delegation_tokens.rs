@@ -13,9 +13,9 @@
 use klamm_base::ErrorCode;
 use klamm_base::rng::{Rng, random_uuid};
 
-use super::Controller;
-use super::decision::{ApiError, Decision, MAX_TEXT_BYTES, check_fits_one_batch};
-use super::view::View;
+use crate::controller::Controller;
+use crate::controller::decision::{ApiError, Decision, MAX_TEXT_BYTES, check_fits_one_batch};
+use crate::controller::view::View;
 use crate::record::VersionedRecord;
 use crate::records::{DelegationTokenRecord, RemoveDelegationTokenRecord};
 

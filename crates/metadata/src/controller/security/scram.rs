@@ -8,14 +8,14 @@ use klamm_wire::alter_user_scram_credentials::{
 };
 use klamm_wire::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse};
 
-use super::decision::{ApiError, Decision, check_fits_one_batch};
-use super::view::View;
+use crate::controller::decision::{ApiError, Decision, check_fits_one_batch};
+use crate::controller::view::View;
 use crate::record::VersionedRecord;
 use crate::records::{RemoveUserScramCredentialRecord, UserScramCredentialRecord};
-use crate::scram::{ITERATIONS_MAX, ITERATIONS_MIN, Mechanism};
+use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MAX, ITERATIONS_MIN};
 
 /// Changes at most one credential of each user.
-pub(super) fn decide(
+pub(in crate::controller) fn decide(
     view: &View<'_>,
     request: &AlterUserScramCredentialsRequest,
 ) -> Result<Decision<AlterUserScramCredentialsResponse>, ApiError> {

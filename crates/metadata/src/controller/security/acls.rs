@@ -13,11 +13,11 @@ use klamm_wire::create_acls::{AclCreation, AclCreationResult};
 use klamm_wire::delete_acls::{DeleteAclsFilter, DeleteAclsFilterResult, DeleteAclsMatchingAcl};
 use klamm_wire::{CreateAclsRequest, CreateAclsResponse, DeleteAclsRequest, DeleteAclsResponse};
 
-use super::decision::{
+use crate::MetadataVersion;
+use crate::controller::decision::{
     ApiError, Decision, MAX_RECORDS_PER_BATCH, ResponseBudget, check_fits_one_batch, too_large,
 };
-use super::view::View;
-use crate::MetadataVersion;
+use crate::controller::view::View;
 use crate::record::VersionedRecord;
 use crate::records::{AccessControlEntryRecord, RemoveAccessControlEntryRecord};
 
@@ -29,7 +29,7 @@ const MATCH: i8 = 2;
 const MATCH_BYTES: usize = 14;
 
 /// Creates the valid ACLs that do not exist yet.
-pub(super) fn create(
+pub(in crate::controller) fn create(
     view: &View<'_>,
     request: &CreateAclsRequest,
     rng: &mut dyn Rng,
@@ -127,7 +127,7 @@ fn validate_host(host: &str, version: MetadataVersion) -> Result<(), ApiError> {
 }
 
 /// Deletes the ACLs that some filter selects, or none if they are too many.
-pub(super) fn delete(
+pub(in crate::controller) fn delete(
     view: &View<'_>,
     request: &DeleteAclsRequest,
 ) -> Result<Decision<DeleteAclsResponse>, ApiError> {

@@ -13,8 +13,7 @@ use rustls::Connection;
 use tokio::io::{AsyncRead, Interest, ReadBuf};
 use tokio::net::TcpStream;
 
-use super::handshake_fault::HandshakeFault;
-use super::verifier::fault_of;
+use crate::handshake_fault::{HandshakeFault, fault_of};
 use crate::x509::certificate::Certificate;
 
 /// Maximum number of bytes that are encrypted for one system call: they are still in the processor's cache for it, and a
@@ -44,17 +43,17 @@ pub struct Session {
 }
 
 impl Session {
-    pub(super) fn new(mut tls: Connection) -> Session {
+    pub(crate) fn new(mut tls: Connection) -> Session {
         tls.set_buffer_limit(Some(WRITE_BYTES_MAX));
         Session { tls, unread: Vec::new(), encrypted: 0, is_at_end: false }
     }
 
-    pub(super) fn is_handshaking(&self) -> bool {
+    pub(crate) fn is_handshaking(&self) -> bool {
         self.tls.is_handshaking()
     }
 
     /// Processes bytes of the handshake, and keeps those after it.
-    pub(super) fn continue_handshake(&mut self, mut bytes: &[u8]) -> Result<(), HandshakeFault> {
+    pub(crate) fn continue_handshake(&mut self, mut bytes: &[u8]) -> Result<(), HandshakeFault> {
         while !bytes.is_empty() && self.is_handshaking() {
             self.process(&mut bytes)?;
         }
