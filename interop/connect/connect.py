@@ -7,6 +7,7 @@ Lines are appended in parts. In the middle of each part the worker with the task
     run.sh             three brokers of Klamm
     run.sh --kill      a broker is killed and started as well
     run.sh --kafka     one of the brokers is Kafka 4.4.0
+    run.sh --secure    SASL_SSL on all listeners; the workers have only the rights that Kafka documents
 """
 import argparse
 import functools
@@ -24,6 +25,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 import applications
 import dataset
+import secured
 from nodes import Cluster, free_port
 from topic_values import topic_values
 from wait import wait_for
@@ -47,6 +49,9 @@ heartbeat.interval.ms=1000
 plugin.discovery=service_load
 plugin.path={plugins}
 """
+RIGHTS = ("Read Group connect", *(f"Read,Write,Create Topic connect-{name}" for name in ("configs", "offsets", "status")),
+          "Write,Describe TransactionalId connect-cluster-connect", "Write Topic lines",
+          "Write,Describe TransactionalId connect-lines-0")
 # Number of parts, each with a kill, and of lines in a part.
 PARTS, LINES = 4, 5000
 # Maximum number of seconds until the connector works after a start or a kill.
@@ -56,10 +61,13 @@ PATIENCE = 240
 class Worker:
     """A process of Kafka Connect."""
 
-    def __init__(self, home: pathlib.Path, number: int, bootstrap: str) -> None:
+    def __init__(self, home: pathlib.Path, number: int, cluster: Cluster) -> None:
         self.port, self.log = free_port(), home / f"worker-{number}.log"
         self.properties = home / f"worker-{number}.properties"
-        self.properties.write_text(WORKER.format(bootstrap=bootstrap, port=self.port, plugins=os.environ["CONNECT"]))
+        login = [line for prefix in ("", "producer.", "consumer.", "admin.")
+                 for line in secured.lines(cluster.login(applications.USER).java(), prefix)]
+        self.properties.write_text(
+            WORKER.format(bootstrap=cluster.bootstrap, port=self.port, plugins=os.environ["CONNECT"]) + "\n".join(login))
         self.start()
 
     def start(self) -> None:
@@ -92,8 +100,8 @@ def has_written(consumer: Consumer, some: int) -> bool:
     return consumer.get_watermark_offsets(TopicPartition("lines", 0), timeout=10)[1] > some
 
 
-def committed(bootstrap: str) -> list[str]:
-    return topic_values(bootstrap, "lines", 1)[0]
+def committed(cluster: Cluster) -> list[str]:
+    return topic_values(cluster.bootstrap, "lines", 1, security=cluster.login().librdkafka())[0]
 
 
 def run(arguments: argparse.Namespace, home: pathlib.Path) -> None:
@@ -101,11 +109,12 @@ def run(arguments: argparse.Namespace, home: pathlib.Path) -> None:
     source = home / "lines.csv"
     source.touch()
     with applications.brokers(arguments, home) as cluster:
-        admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "log_level": 0})
+        admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "log_level": 0, **cluster.login().librdkafka()})
         admin.create_topics([NewTopic("lines", 1, 3)])["lines"].result()
+        applications.give_rights(cluster, *RIGHTS)
         workers: list[Worker] = []
         try:
-            workers += (Worker(home, number, cluster.bootstrap) for number in range(2))
+            workers += (Worker(home, number, cluster) for number in range(2))
             copy(lines, source, cluster, workers, arguments)
         finally:
             for worker in workers:
@@ -115,8 +124,9 @@ def run(arguments: argparse.Namespace, home: pathlib.Path) -> None:
 
 def copy(lines: list[str], source: pathlib.Path, cluster: Cluster, workers: list[Worker],
          arguments: argparse.Namespace) -> None:
-    chance, bootstrap = random.Random(arguments.seed), cluster.bootstrap
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "unused", "log_level": 0})
+    chance = random.Random(arguments.seed)
+    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "unused", "log_level": 0,
+                         **cluster.login().librdkafka()})
     connector = {"connector.class": "org.apache.kafka.connect.file.FileStreamSourceConnector", "tasks.max": "1",
                  "file": str(source), "topic": "lines", "batch.size": "50", "exactly.once.support": "required"}
     wait_for("the connector is created", lambda: workers[0].ask("/connectors/lines/config", connector),
@@ -131,10 +141,10 @@ def copy(lines: list[str], source: pathlib.Path, cluster: Cluster, workers: list
         at_work.kill()
         if arguments.kill:
             applications.kill_one(cluster, chance)
-        print(f"  killed after {len(committed(bootstrap))} lines", flush=True)
+        print(f"  killed after {len(committed(cluster))} lines", flush=True)
         at_work.start()
-    wait_for("all lines are committed", lambda: len(committed(bootstrap)) >= len(lines), PATIENCE)
-    found = committed(bootstrap)
+    wait_for("all lines are committed", lambda: len(committed(cluster)) >= len(lines), PATIENCE)
+    found = committed(cluster)
     repeated = len(found) - len(set(found))
     assert found == lines, f"{len(found)} of {len(lines)} lines, {repeated} of them repeated"
 

@@ -26,9 +26,12 @@ def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
     line = [os.environ["KGO_TESTS"], "-test.v", f"-test.timeout={LIMIT}", f"-test.run={options.run}"]
     if options.program is KLAMM:
         line.append(f"-test.skip={'|'.join(f'^{name}$' for name in upstream.reasons())}")
-    with single(home, options.program) as broker:
+    with single(home, options.program) as broker, upstream.SecuredNode(home / "secured", options.program) as secured:
+        login = secured.login()
         variables = {**os.environ, "KGO_SEEDS": broker.bootstrap, "KGO_TEST_RF": "1", "KGO_TEST_RECORDS": options.records,
-                     "KGO_LOG_LEVEL": "none", "KGO_TEST_CHAOS": "1" if options.chaos else "0"}
+                     "KGO_LOG_LEVEL": "none", "KGO_TEST_CHAOS": "1" if options.chaos else "0",
+                     "KGO_TEST_SCRAM_SEEDS": f"127.0.0.1:{secured.ports[1]['SASL_PLAINTEXT']}",
+                     "KGO_TEST_SCRAM": f"{login.user}:{login.password}"}
         done = subprocess.run(line, cwd=pathlib.Path(os.environ["KGO_TESTS"]).parent, env=variables,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     found = {name: (VERDICTS[verdict], "") for verdict, name in VERDICT.findall(done.stdout)}

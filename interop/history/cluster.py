@@ -6,10 +6,13 @@ import threading
 import time
 
 import nodes
+from administration import allow
 from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient, NewTopic, TopicMetadata
+from connection import Connection
 from jvm import FRUGAL
 from nodes import KAFKA, KLAMM
+from secured import Security
 from wait import wait_for
 
 from links import Links
@@ -27,6 +30,8 @@ SETTINGS = (
     "transaction.state.log.min.isr=2", "auto.create.topics.enable=false", "num.network.threads=2", "num.io.threads=2",
     "log.cleaner.dedupe.buffer.size=2097152")
 TOPIC, PARTITIONS = "history", 6
+# Of all clients in a secured cluster.
+USER = "writer"
 # Segments are rolled, closed and recovered often.
 TOPIC_CONFIG = {"min.insync.replicas": "2", "segment.ms": "60000", "segment.index.bytes": "65536"}
 # Maximum number of seconds until a cluster without faults has all replicas in sync.
@@ -44,12 +49,13 @@ class Cluster(nodes.Cluster):
     MORE_LISTENERS = ("BETWEEN",)
 
     def __init__(self, home: pathlib.Path, controllers: tuple[int, ...], names: list[str], factor: int,
-                 recorder: Recorder) -> None:
+                 recorder: Recorder, is_secure: bool) -> None:
         self.recorder, self.is_over, self.links = recorder, threading.Event(), Links(self.pids)
         settings = [*SETTINGS, *(f"{name}={value * factor}" for name, value in TIMEOUTS.items())]
         between = dict.fromkeys(BROKERS, ("inter.broker.listener.name=BETWEEN",))
         programs = {node: PROGRAMS[name] for node, name in enumerate(names, 1)}
-        super().__init__(home, BROKERS, controllers, programs, settings, between)
+        super().__init__(home, BROKERS, controllers, programs, settings, between,
+                         security=Security(home / "certificates") if is_secure else None)
 
     def pids(self) -> dict[int, int]:
         return {number: node.process.pid for number, node in self.nodes.items() if node.is_running()}
@@ -57,13 +63,21 @@ class Cluster(nodes.Cluster):
     def forwarded(self, node: int, port: int) -> int:
         return self.links.serve(node, port)
 
+    def admin(self) -> AdminClient:
+        return AdminClient({"bootstrap.servers": self.bootstrap, "log_level": 0, **self.login().librdkafka()})
+
+    def give_rights(self) -> None:
+        with Connection(self.nodes[1].bootstrap, login=self.login()) as admin:
+            allow(admin, USER, f"Read,Write Topic {TOPIC}", "Read Group group-*", "Describe Group unused",
+                  "Write TransactionalId writer-*")
+
     def create_topic(self) -> None:
-        admin = AdminClient({"bootstrap.servers": self.bootstrap, "log_level": 0})
+        admin = self.admin()
         admin.create_topics([NewTopic(TOPIC, PARTITIONS, 3, config=TOPIC_CONFIG)], request_timeout=60)[TOPIC].result()
         self.wait_until_in_sync()
 
     def wait_until_in_sync(self) -> None:
-        admin = AdminClient({"bootstrap.servers": self.bootstrap, "log_level": 0})
+        admin = self.admin()
 
         def is_in_sync() -> bool:
             state = str({name: describe(topic) for name, topic in admin.list_topics(timeout=10).topics.items()})

@@ -7,6 +7,7 @@
     run.sh --quorum --nodes klamm,klamm,kafka  every broker is a controller too
     run.sh --seconds 7200 --seed 5             two hours, another plan
     run.sh --transactions                      the producers write transactions, the readers get committed records
+    run.sh --secure                            SASL_SSL on all listeners, and clients that need ACLs
     run.sh --check FILE                        checks the history of an earlier run
 
 Idempotent producers, readers and groups record every operation with its start, end and result in a history file. A plan
@@ -24,10 +25,10 @@ import time
 
 import planted
 from check import Finding, check
-from cluster import TIMEOUTS, Cluster, Lane
+from cluster import TIMEOUTS, USER, Cluster, Lane
 from operations import Operation, Recorder, load
 from plan import BROKERS, Plan
-from workload import COMMITTED, CONSUMER, Auditor, Client, Member, Reader, Transactor, Writer
+from workload import COMMITTED, CONSUMER, PRODUCER, TRANSACTIONAL, Auditor, Client, Member, Reader, Transactor, Writer
 
 # Number of findings of each rule that are printed.
 SHOWN = 3
@@ -59,6 +60,10 @@ def work(cluster: Cluster, plan: Plan, arguments: argparse.Namespace, recorder: 
     """Runs the clients while the plan is applied, and the audit after it."""
     cluster.format().start()
     cluster.create_topic()
+    if arguments.secure:
+        cluster.give_rights()
+        for settings in (PRODUCER, TRANSACTIONAL, CONSUMER):
+            settings.update(cluster.login(USER).librdkafka())
     print(f"  {recorder.now():.0f} s: all nodes run", flush=True)
     running = clients(arguments.seed, cluster.bootstrap, recorder, arguments.transactions)
     lanes = [Lane(cluster, faults, recorder) for faults in (plan.of_nodes, plan.of_links)]
@@ -128,7 +133,7 @@ def run(arguments: argparse.Namespace, home: pathlib.Path) -> bool:
         CONSUMER.update(COMMITTED)
     if "kafka" in nodes[:len(BROKERS)]:
         Writer.without_offset = "info"
-    cluster = Cluster(home, controllers, nodes, arguments.timeouts, recorder)
+    cluster = Cluster(home, controllers, nodes, arguments.timeouts, recorder, arguments.secure)
     try:
         work(cluster, plan, arguments, recorder)
     finally:
@@ -152,6 +157,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--kafka", dest="nodes", action="store_const", const=["kafka"] * 4, help="all nodes of Kafka")
     parser.add_argument("--quorum", action="store_true", help="every node is a controller too")
     parser.add_argument("--transactions", action="store_true", help="the producers write transactions")
+    parser.add_argument("--secure", action="store_true", help="with TLS, SASL and ACLs")
     parser.add_argument("--timeouts", type=int, default=3, metavar="FACTOR",
                         help="multiplies Kafka's session and fetch timeouts (default: 3, for two cores)")
     parser.add_argument("--keep", action="store_true", help="keep the history and the logs also without findings")

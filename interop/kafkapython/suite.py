@@ -4,6 +4,8 @@ Every test must pass but for those that `left_out.json` names with their reasons
 only those that must pass.
 """
 import argparse
+import dataclasses
+import json
 import os
 import pathlib
 import shutil
@@ -12,7 +14,8 @@ import sys
 import xml.etree.ElementTree
 
 import upstream
-from nodes import single
+from nodes import AUTHORIZER, single
+from secured import Security
 from upstream import FAILED, PASSED, SKIPPED
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -20,7 +23,7 @@ SOURCES = pathlib.Path(os.environ["KAFKA_PYTHON"])
 # The newest that this version of kafka-python knows.
 VERSION = "4.3.0"
 # Sessions of 3 s; partitions of a topic by default.
-SETTINGS = ["num.partitions=4", "group.min.session.timeout.ms=1000"]
+SETTINGS = ["num.partitions=4", "group.min.session.timeout.ms=1000", *AUTHORIZER]
 # Some tests assign replicas to broker 0.
 NODE = 0
 VERDICTS = {"failure": FAILED, "error": FAILED, "skipped": SKIPPED}
@@ -33,6 +36,16 @@ def pytest_name(name: str) -> str:
     return "::".join([f"test/integration/{file}.py", *classes, test])
 
 
+def variables_of(secured: upstream.SecuredNode, port: int) -> dict[str, str]:
+    """For running.py, whose files it writes. `port` is that of the node without security."""
+    login = secured.login()
+    shutil.copy(str(login.ca), secured.home / "ca-cert")
+    for mechanism in Security.MECHANISMS:
+        dataclasses.replace(login, ca=None, mechanism=mechanism).write(secured.home / f"{mechanism}.properties")
+    return {"LISTENERS": json.dumps({"PLAINTEXT": port, **secured.ports[1]}), "SECURED": str(secured.home),
+            "SASL_USER": login.user, "SASL_PASSWORD": login.password}
+
+
 def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
     tree = home / "tests"
     shutil.copytree(SOURCES / "test", tree / "test")
@@ -41,11 +54,11 @@ def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
     (tree / "test" / "__init__.py").touch()
     shutil.copy(HERE / "service.py", tree / "test")
     report = home / "report.xml"
-    line = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "no:warnings", "-p", "bootstrapped", "--tb=short",
-            "--show-capture=no", f"--junit-xml={report}", *(options.tests or ["test/integration"])]
+    line = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "no:warnings", "-p", "bootstrapped", "-p", "running",
+            "--tb=short", "--show-capture=no", f"--junit-xml={report}", *(options.tests or ["test/integration"])]
     line += [f"--deselect={pytest_name(name)}" for name in upstream.reasons() if options.named]
-    with single(home, options.program, SETTINGS, NODE) as broker:
-        variables = {**os.environ, "KAFKA_URI": f"kafka://{broker.bootstrap}", "KAFKA_VERSION": VERSION,
+    with single(home, options.program, SETTINGS, NODE) as broker, upstream.SecuredNode(home / "secured", options.program) as secured:
+        variables = {**os.environ, **variables_of(secured, broker.port), "KAFKA_VERSION": VERSION,
                      "KAFKA_ROOT": str(upstream.archive(home, options.program)), "PYTHONPATH": f"{tree}:{HERE}"}
         subprocess.run(line, cwd=tree, env=variables, stdin=subprocess.DEVNULL)
     found = {}

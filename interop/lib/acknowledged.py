@@ -19,10 +19,10 @@ PAUSE = 0.02
 class Changes:
     """Creates topics and changes their configs until it is stopped, and records acknowledged changes."""
 
-    def __init__(self, bootstrap: str) -> None:
+    def __init__(self, bootstrap: str, security: Mapping[str, str] = OPEN) -> None:
         # Otherwise the client asks a controller that has ended for minutes.
         self.admin = AdminClient({"bootstrap.servers": bootstrap, "log_level": 0,
-                                  "topic.metadata.refresh.interval.ms": 1_000})
+                                  "topic.metadata.refresh.interval.ms": 1_000, **security})
         self.answered: dict[str, str] = {}
         self.longest_s = 0.0
         self.is_over = threading.Event()
@@ -142,7 +142,7 @@ def check(quorum: Quorum, answered: dict[str, str]) -> None:
     """Every broker knows every answered change."""
     resources = [ConfigResource(ConfigResource.Type.TOPIC, name) for name in answered]
     for number, broker in quorum.brokers.items():
-        admin = AdminClient({"bootstrap.servers": broker.bootstrap, "log_level": 0})
+        admin = AdminClient({"bootstrap.servers": broker.bootstrap, "log_level": 0, **quorum.login().librdkafka()})
 
         def is_complete(admin: AdminClient = admin) -> bool:
             return set(answered) <= set(admin.list_topics(timeout=PATIENCE).topics)

@@ -86,12 +86,13 @@ class Identity:
 class Authority:
     """A root authority, or with `parent` an intermediate one. Its files and those that it issues are in `folder`."""
 
-    def __init__(self, folder: pathlib.Path, name: str = "ca", parent: "Authority | None" = None) -> None:
+    def __init__(self, folder: pathlib.Path, name: str = "ca", parent: "Authority | None" = None,
+                 extensions: str = OF_AUTHORITY) -> None:
         folder.mkdir(parents=True, exist_ok=True)
         self.folder, self.is_root = folder, parent is None
         self.key, self.certificate = folder / f"{name}.key", folder / f"{name}.crt"
         run("openssl", "genpkey", *KEYS["ec"], "-out", self.key)
-        self.certificate.write_bytes((parent or self).sign(self.key, f"/CN={name}", OF_AUTHORITY, VALID))
+        self.certificate.write_bytes((parent or self).sign(self.key, f"/CN={name}", extensions, VALID))
 
     def sign(self, key: pathlib.Path, subject: str, extensions: str, validity: tuple[str, ...]) -> bytes:
         with tempfile.TemporaryDirectory(dir=self.folder) as name:
@@ -104,11 +105,11 @@ class Authority:
                        "-extensions", "extensions", "-keyfile", self.key, *signer, "-in", folder / "request", *validity)
 
     def issue(self, name: str, subject: str = "", hosts: str = LOCAL, key: str = "ec",
-              validity: tuple[str, ...] = VALID, usage: str = "serverAuth,clientAuth") -> Identity:
-        """Writes NAME.key and NAME.crt. The subject is /CN=NAME unless another is given."""
+              validity: tuple[str, ...] = VALID, usage: str = "serverAuth,clientAuth", more: str = "") -> Identity:
+        """Writes NAME.key and NAME.crt. The subject is /CN=NAME unless another is given. `more` is a further extension."""
         made = Identity(self.folder / f"{name}.key", self.folder / f"{name}.crt")
         run("openssl", "genpkey", *KEYS[key], "-out", made.key)
-        extensions = f"extendedKeyUsage = {usage}\n" + (f"subjectAltName = {hosts}" if hosts else "")
+        extensions = f"extendedKeyUsage = {usage}\n{more}\n" + (f"subjectAltName = {hosts}" if hosts else "")
         chain = b"" if self.is_root else self.certificate.read_bytes()
         made.certificate.write_bytes(self.sign(made.key, subject or f"/CN={name}", extensions, validity) + chain)
         return made

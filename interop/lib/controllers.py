@@ -12,6 +12,7 @@ from typing import Self
 from jvm import tool
 from nodes import KAFKA, KAFKA_4_3, Cluster
 from relay import Relay
+from secured import Security
 from wait import wait_for
 
 SETTINGS = ("broker.session.timeout.ms=6000", "broker.heartbeat.interval.ms=1000", "min.insync.replicas=2")
@@ -24,17 +25,18 @@ class Quorum(Cluster):
 
     `with Quorum(...)` starts them in a temporary folder. Those in `kafka` are of Kafka 4.4.0, those in
     `older` of Kafka 4.3.1, whose metadata.version the cluster has then. With `relayed`, the controllers reach each other
-    through relays."""
+    through relays. With `is_secure`, all listeners use SASL_SSL."""
 
     def __init__(self, kafka: Collection[int] = (), count: int = 3, first: int | None = None,
                  older: Collection[int] = (), controllers: int = 0, settings: Iterable[str] = (),
-                 relayed: bool = False) -> None:
+                 relayed: bool = False, is_secure: bool = False) -> None:
         brokers = range(1, count + 1)
         voters = range(FIRST_CONTROLLER, FIRST_CONTROLLER + controllers) if controllers else brokers
         self.is_relayed, self.relays, self.release = relayed, list[Relay](), ["--release-version", "4.3"] if older else []
         programs = dict.fromkeys(kafka, KAFKA) | dict.fromkeys(older, KAFKA_4_3)
         home = pathlib.Path(tempfile.mkdtemp(prefix="klamm-quorum-"))
-        super().__init__(home, brokers, voters, programs, [*SETTINGS, *settings], first=first)
+        super().__init__(home, brokers, voters, programs, [*SETTINGS, *settings], first=first,
+                         security=Security(home / "certificates") if is_secure else None)
 
     def format(self, *arguments: str) -> Self:
         return super().format(*self.release, *arguments)
@@ -83,8 +85,8 @@ class Quorum(Cluster):
 
     def status(self) -> dict[str, str]:
         """The output of Kafka's tool about the quorum."""
-        line = tool("org.apache.kafka.tools.MetadataQuorumCommand", "--bootstrap-server", self.bootstrap, "describe",
-                    "--status")
+        line = tool("org.apache.kafka.tools.MetadataQuorumCommand", "--bootstrap-server", self.bootstrap,
+                    *self.command_config(), "describe", "--status")
         printed = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
         return dict(re.findall(r"^(\w+):\s+(.*)$", printed, re.MULTILINE))
 

@@ -1,14 +1,19 @@
 """Reads a topic to its end."""
+from collections.abc import Mapping
+
 from confluent_kafka import Consumer, TopicPartition
+
+from secured import OPEN
 
 # Maximum number of seconds without a record or the end of a partition.
 WAIT = 90
 
 
-def topic_values(bootstrap: str, topic: str, partitions: int, isolation: str = "read_committed") -> list[list[str]]:
+def topic_values(bootstrap: str, topic: str, partitions: int, isolation: str = "read_committed",
+                 security: Mapping[str, str] = OPEN) -> list[list[str]]:
     """The values of each partition."""
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "check", "enable.auto.commit": False,
-                         "isolation.level": isolation, "enable.partition.eof": True})
+                         "isolation.level": isolation, "enable.partition.eof": True, **security})
     consumer.assign([TopicPartition(topic, partition, 0) for partition in range(partitions)])
     values: list[list[str]] = [[] for _ in range(partitions)]
     ended: set[int] = set()

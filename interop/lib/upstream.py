@@ -8,10 +8,11 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 
 from jvm import tool
-from nodes import KAFKA, KLAMM, Program
+from nodes import FEW_PARTITIONS, KAFKA, KLAMM, Cluster, Program
+from secured import Security
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 # Begins the reason of a test that does not pass on Kafka either.
@@ -45,6 +46,17 @@ def archive(home: pathlib.Path, program: Program) -> pathlib.Path:
         script.write_text("#!/bin/sh\nexec " + " ".join(f"'{word}'" for word in tool(main)) + ' "$@"\n')
         script.chmod(0o755)
     return root
+
+
+class SecuredNode(Cluster):
+    """A second node, for the tests of TLS and SASL. Its listeners have the names of their protocols."""
+
+    MORE_LISTENERS = ("SASL_PLAINTEXT", "SSL")
+
+    def __init__(self, home: pathlib.Path, program: Program, settings: Iterable[str] = ()) -> None:
+        protocols = "SASL_SSL:SASL_SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL,CONTROLLER:SASL_SSL"
+        super().__init__(home, [1], [1], {1: program}, [*FEW_PARTITIONS, *settings],
+                         {1: [f"listener.security.protocol.map={protocols}"]}, security=Security(home))
 
 
 def problems(results: Results, left_out: Mapping[str, str], program: Program, may_skip: bool) -> list[str]:

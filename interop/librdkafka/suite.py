@@ -13,9 +13,11 @@ import re
 import shutil
 import subprocess
 import time
+from collections.abc import Mapping
 
 import upstream
-from nodes import KAFKA, single
+from nodes import AUTHORIZER, is_cluster, single
+from secured import OPEN, lines
 from upstream import FAILED, SKIPPED
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -26,8 +28,11 @@ SETTINGS = ["auto.create.topics.enable=true", "num.partitions=4", "connections.m
             "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"]
 # The scenarios of the suite, with the settings of the broker that they need.
 SCENARIOS = {"default": [], "noautocreate": ["auto.create.topics.enable=false"]}
-# Of Kafka: tests create ACLs for the only user.
-ACLS = ["super.users=", "allow.everyone.if.no.acl.found=true"]
+# Of a single node: tests create ACLs for the only user.
+ACLS = [*AUTHORIZER, "super.users=", "allow.everyone.if.no.acl.found=true"]
+# The tests of SASL, and their parts after a colon. The other parts of 0142 need share groups or tokens without a signature.
+OF_SASL = ["0135", *(f"0142:do_test_{part}" for part in ("consumer", "producer", "txn_producer", "reauth_failure"))]
+SESSIONS = ["connections.max.reauth.ms=5000", "num.partitions=4"]
 VERDICT = re.compile(r"\| *(\d{4}_\w+) *\| *(PASSED|FAILED|SKIPPED) *\| *([\d.]+)s *\| *(.*)")
 # The place and the message of a failure, which the runner prints before it aborts.
 FAILURE = re.compile(r'### Test "\w+" (failed at .*\n.*)')
@@ -61,10 +66,9 @@ def numbers(options: argparse.Namespace) -> dict[str, list[str]]:
     return {scenario: sorted(members - skipped[scenario]) for scenario, members in found.items()}
 
 
-def configuration(home: pathlib.Path, bootstrap: str) -> pathlib.Path:
-    path = home / "test.conf"
-    path.write_text(f"metadata.broker.list={bootstrap}\ntest.topic.random=true\ntest.timeout.multiplier=2\n")
-    return path
+def configure(home: pathlib.Path, bootstrap: str, security: Mapping[str, str] = OPEN) -> None:
+    settings = {"metadata.broker.list": bootstrap, "test.topic.random": "true", "test.timeout.multiplier": 2, **security}
+    (home / "test.conf").write_text("".join(f"{line}\n" for line in lines(settings)))
 
 
 def add_java(root: pathlib.Path) -> None:
@@ -79,10 +83,11 @@ def add_java(root: pathlib.Path) -> None:
 
 def run_number(number: str, home: pathlib.Path, bootstrap: str, root: pathlib.Path, scenario: str,
                options: argparse.Namespace) -> Timed:
-    """The verdict of each test with this number."""
+    """The verdict of each test with this number. The scenario's folder, above `home`, has the configuration."""
+    digits, colon, part = number.partition(":")
     variables = {
-        **os.environ, "TESTS": f"{number}_", "BROKERS": bootstrap, "KAFKA_PATH": str(root),
-        "TEST_KAFKA_VERSION": VERSION, "RDKAFKA_TEST_CONF": str(configuration(home, bootstrap)),
+        **os.environ, "TESTS": f"{digits}_", "SUBTESTS": part, "BROKERS": bootstrap, "KAFKA_PATH": str(root),
+        "TEST_KAFKA_VERSION": VERSION, "RDKAFKA_TEST_CONF": str(home.parent / "test.conf"),
         "LD_LIBRARY_PATH": f"{TESTS}/../src:{TESTS}/../src-cpp", "TEST_CONSUMER_GROUP_PROTOCOL": options.protocol}
     log = home / f"{number}.log"
     began = time.monotonic()
@@ -91,7 +96,7 @@ def run_number(number: str, home: pathlib.Path, bootstrap: str, root: pathlib.Pa
         line += ["-Q"] if options.quick else []
         ended = subprocess.run(line, cwd=TESTS, env=variables, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
     text = COLOUR.sub("", log.read_text(errors="replace"))
-    found = {name: (verdict.lower(), float(took), why.strip().rstrip("|").strip())
+    found = {name + colon + part: (verdict.lower(), float(took), why.strip().rstrip("|").strip())
              for name, verdict, took, why in VERDICT.findall(text)}
     if not found:
         first = FAILURE.search(text)
@@ -134,6 +139,10 @@ def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
     chosen = set(options.tests or ((HERE / "ci.txt").read_text().split() if options.ci else ()))
     root = upstream.archive(home, options.program)
     add_java(root)
+    if options.secure:
+        with upstream.SecuredNode(home / "secured", options.program, SESSIONS) as node:
+            configure(node.home, node.bootstrap, node.login().librdkafka())
+            return run_all(OF_SASL, node.home, node.bootstrap, root, "default", options)
     results: upstream.Results = {}
     for scenario, members in numbers(options).items():
         members = [number for number in members if not chosen or number in chosen]
@@ -141,8 +150,9 @@ def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
             continue
         folder = home / scenario
         folder.mkdir()
-        settings = [*SETTINGS, *SCENARIOS[scenario], *(ACLS if options.program is KAFKA else [])]
+        settings = [*SETTINGS, *SCENARIOS[scenario], *([] if is_cluster() else ACLS)]
         with single(folder, options.program, settings) as broker:
+            configure(folder, broker.bootstrap)
             found = run_all(members, folder, broker.bootstrap, root, scenario, options)
         results |= {name: result for name, result in found.items() if result[0] != SKIPPED or name not in results}
     if options.save:
@@ -155,6 +165,7 @@ if __name__ == "__main__":
     parser = upstream.parser(__doc__)
     parser.add_argument("tests", nargs="*", help="numbers such as 0011; without any all that talk to one broker")
     parser.add_argument("--ci", action="store_true", help="only those that ci.txt names")
+    parser.add_argument("--secure", action="store_true", help="only the tests of SASL, over TLS")
     parser.add_argument("--all", action="store_true", help="those left out as well")
     parser.add_argument("--quick", action="store_true", help="less data")
     parser.add_argument("--protocol", choices=("classic", "consumer"), default="classic", help="of all groups")

@@ -1,7 +1,7 @@
 """Clients that use a cluster while its nodes are replaced, and check what they have seen."""
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Self
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
@@ -52,10 +52,10 @@ class Transactions(Client):
 
     TOPIC = "transactions"
 
-    def __init__(self, bootstrap: str) -> None:
+    def __init__(self, bootstrap: str, security: Mapping[str, str]) -> None:
         super().__init__()
-        self.bootstrap = bootstrap
-        self.producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": "orders", "log_level": 0})
+        self.bootstrap, self.security = bootstrap, security
+        self.producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": "orders", "log_level": 0, **security})
         self.committed: list[int] = []
         self.number = self.count = 0
         self.longest_s = 0.0
@@ -104,7 +104,7 @@ class Transactions(Client):
     def check(self) -> None:
         """Readers see the committed transactions, in order, and nothing else."""
         assert not self.errors, self.errors
-        found = [int(value) for value in topic_values(self.bootstrap, self.TOPIC, 1)[0]]
+        found = [int(value) for value in topic_values(self.bootstrap, self.TOPIC, 1, security=self.security)[0]]
         assert found == self.committed, (
             f"lost: {sorted(set(self.committed) - set(found))[:10]}, not committed: {sorted(set(found) - set(self.committed))[:10]}")
 
@@ -112,12 +112,12 @@ class Transactions(Client):
 class Group(Client):
     """The only member of a consumer group. It reads the topic of `Records` and commits its position."""
 
-    def __init__(self, bootstrap: str, protocol: str) -> None:
+    def __init__(self, bootstrap: str, protocol: str, security: Mapping[str, str]) -> None:
         super().__init__()
         self.protocol = protocol
         self.consumer = Consumer({
             "bootstrap.servers": bootstrap, "group.id": f"readers-{protocol}", "group.protocol": protocol, "log_level": 0,
-            "enable.auto.commit": False, "auto.offset.reset": "earliest"})
+            "enable.auto.commit": False, "auto.offset.reset": "earliest", **security})
         self.consumer.subscribe([Records.TOPIC])
         self.seen: dict[int, set[int]] = {}
         self.next: dict[int, int] = {}

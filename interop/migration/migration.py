@@ -3,6 +3,7 @@
     run.sh                      the short form of continuous integration
     run.sh --all                every variant
     run.sh combined-static-stopped separate-dynamic-killed
+    run.sh --secure             the short form with SASL_SSL on all listeners, and clients that need ACLs
     run.sh --list
 
 A variant is named after its nodes (three `combined` ones, or three brokers and three `separate` controllers), its quorum
@@ -19,7 +20,9 @@ import time
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from acknowledged import Changes, Records, check
+from administration import allow
 from clients import Group, Transactions
+from connection import Connection
 from controllers import FIRST_CONTROLLER, Quorum
 from nodes import KAFKA, KLAMM, Program
 from wait import PATIENCE, wait_for
@@ -37,7 +40,7 @@ SETTINGS = ["offsets.topic.replication.factor=3", "offsets.topic.num.partitions=
 def wait_until_in_sync(quorum: Quorum) -> None:
     """As the guide says: the next node follows when no partition lacks a replica."""
     line = [os.environ["KLAMM_BIN"], "kafka-topics", "--bootstrap-server", quorum.bootstrap, "--describe",
-            "--under-replicated-partitions"]
+            "--under-replicated-partitions", *quorum.command_config()]
 
     def is_in_sync() -> bool:
         done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True)
@@ -72,24 +75,34 @@ def check_files(quorum: Quorum, node: int) -> None:
     assert done.returncode == READY, f"exit code {done.returncode}: {done.stdout}{done.stderr}"
 
 
-def migrate(variant: str) -> None:
+def give_rights(quorum: Quorum) -> None:
+    """The users also check what they have written."""
+    with Connection(quorum.nodes[1].bootstrap, login=quorum.login()) as admin:
+        allow(admin, "writer", f"Write,Read Topic {Records.TOPIC}", f"Write,Read Topic {Transactions.TOPIC}",
+              "Write TransactionalId orders", "Create,AlterConfigs Topic topic-*", "Describe Group check")
+        allow(admin, "reader", f"Read Topic {Records.TOPIC}", "Read Group readers-*")
+
+
+def migrate(variant: str, is_secure: bool) -> None:
     nodes, voters, end = variant.split("-")
     controllers = 3 if nodes == "separate" else 0
     first = (FIRST_CONTROLLER if controllers else 1) if voters == "dynamic" else None
     everything = {1, 2, 3, *range(FIRST_CONTROLLER, FIRST_CONTROLLER + controllers)}
     began = time.monotonic()
-    with Quorum(everything, first=first, controllers=controllers, settings=SETTINGS) as quorum:
+    with Quorum(everything, first=first, controllers=controllers, settings=SETTINGS, is_secure=is_secure) as quorum:
         for voter in quorum.controllers if first else ():
             if voter != first:
                 quorum.add(voter)
-        admin = AdminClient({"bootstrap.servers": quorum.bootstrap, "log_level": 0})
+        admin = AdminClient({"bootstrap.servers": quorum.bootstrap, "log_level": 0, **quorum.login().librdkafka()})
         topics = [NewTopic(Records.TOPIC, PARTITIONS, 3), NewTopic(Transactions.TOPIC, 1, 3)]
         for created in admin.create_topics(topics).values():
             created.result(PATIENCE)
-        bootstrap = quorum.bootstrap
-        with (Changes(bootstrap) as changes, Transactions(bootstrap) as transactions, Group(bootstrap, "classic") as old,
-              Group(bootstrap, "consumer") as new):
-            with Records(bootstrap, PARTITIONS) as records:
+        if is_secure:
+            give_rights(quorum)
+        bootstrap, writer, reader = quorum.bootstrap, quorum.login("writer").librdkafka(), quorum.login("reader").librdkafka()
+        with (Changes(bootstrap, writer) as changes, Transactions(bootstrap, writer) as transactions,
+              Group(bootstrap, "classic", reader) as old, Group(bootstrap, "consumer", reader) as new):
+            with Records(bootstrap, PARTITIONS, writer) as records:
                 for program in (KLAMM, KAFKA):
                     switch(quorum, program, end == "killed")
                     changes.wait_for(5)
@@ -109,13 +122,17 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("variants", nargs="*", choices=[[], *VARIANTS], metavar="variant")
     parser.add_argument("--all", action="store_true", help="every variant")
+    parser.add_argument("--secure", action="store_true", help="with TLS, SASL and ACLs; for variants with static voters")
     parser.add_argument("--list", action="store_true", help="print the names of the variants")
     arguments = parser.parse_args()
     if arguments.list:
         print(*VARIANTS, sep="\n")
         return
-    for variant in VARIANTS if arguments.all else arguments.variants or SHORT:
-        migrate(variant)
+    variants = VARIANTS if arguments.all else arguments.variants or SHORT
+    if arguments.secure and any("dynamic" in variant for variant in variants):
+        parser.error("--secure needs variants with static voters")
+    for variant in variants:
+        migrate(variant, arguments.secure)
 
 
 if __name__ == "__main__":

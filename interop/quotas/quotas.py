@@ -1,6 +1,6 @@
 """Client quotas and delegation tokens, compared with Kafka 4.4.0.
 
-    run.sh [PART...]    `throttles` and `clients`, or the parts named
+    run.sh [PART...]    all parts, or those named
     run.sh --kafka      the same on Kafka
     run.sh --record     replaces Kafka's outcomes in data/
 
@@ -8,7 +8,7 @@
 |---|---|
 | throttles | errors and throttle times of single requests equal Kafka's |
 | clients | Kafka's kafka-configs sets quotas; librdkafka's clients keep to them, and others are not throttled |
-| tokens | the outcomes of requests about tokens and of logins equal Kafka's; needs `run.sh --record tokens` first |
+| tokens | the outcomes of requests about tokens and of logins equal Kafka's |
 | mixed | a token from a broker of one kind works on the other, with controllers of both kinds |
 """
 import argparse
@@ -73,7 +73,7 @@ def main() -> None:
         parser.error(f"unknown parts: {', '.join(sorted(unknown))}")
     program = KAFKA if arguments.kafka or arguments.record else KLAMM
     with tempfile.TemporaryDirectory(prefix="klamm-quotas-") as home:
-        faults = run(pathlib.Path(home), arguments.parts or list(PARTS[:2]), program, arguments.record)
+        faults = run(pathlib.Path(home), arguments.parts or list(PARTS), program, arguments.record)
     print("\n".join(faults) or "quotas: passed")
     sys.exit(bool(faults))
 

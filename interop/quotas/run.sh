@@ -3,7 +3,7 @@
 source "$(dirname "$0")/../lib/env.sh"
 need_python
 need_kafka_tools
-[[ ! " $* " =~ " "(--kafka|--record|mixed)" " ]] || need_kafka_broker
+need_kafka_broker
 [[ " $* " == *" --kafka "* || " $* " == *" --record "* ]] || need_klamm
 export PYTHONPATH=$PYTHONPATH:$interop/answers
 python "$interop/quotas/quotas.py" "$@"

@@ -100,7 +100,7 @@ def minutes(response: Any) -> int:
 
 
 def refusals(admin: Connection) -> Outcomes:
-    user: Entity = {"user": "nobody"}
+    user: Entity = {"user": "stranger"}
     cases: list[tuple[Entity, str, float]] = [
         (user, "bytes", 1), (user, CONNECTIONS, 1), ({"ip": None}, PRODUCE, 1), (user, PRODUCE, 0), (user, TIME, -1),
         (user, FETCH, 1.5), (user, FETCH, 1e19), ({"ip": "::1"}, CONNECTIONS, 3e9), ({"ip": "::1"}, CONNECTIONS, 1.5),

@@ -110,7 +110,7 @@ def descriptions(users: dict[str, Connection], begin_ms: int) -> Outcomes:
     for name, connection in users.items():
         yield f"described by {name}", shown(described(connection))
     yield "described in version 1", shown(described(users["reader"], 1))
-    for owners in ([], ["reader"], ["admin"], ["nobody"]):
+    for owners in ([], ["reader"], ["admin"], ["stranger"]):
         yield f"described for {owners}", len(described(users["admin"], owners=principals(*owners)))
 
 

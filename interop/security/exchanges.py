@@ -1,7 +1,9 @@
 """SASL exchanges message by message, with Kafka's error codes and texts."""
 import base64
+import contextlib
 import dataclasses
 import hmac
+import re
 import struct
 import time
 
@@ -14,6 +16,7 @@ from connection import Connection, NotAuthenticated
 from provider import AUDIENCE, HOUR, encoded
 from sasl import Scram, authenticate, bearer
 from secured import OAUTHBEARER, PLAIN, SCRAM_256, SCRAM_512, Login, Security, password
+from wait import wait_for
 
 # Kafka's default of `connection.failed.authentication.delay.ms`, in seconds.
 DELAY = 0.1
@@ -109,6 +112,18 @@ def hides_unknown_user(broker: Broker) -> None:
     assert unknown[1] == known[1], (unknown, known)
 
 
+def logs_impatient_guess(broker: Broker) -> None:
+    """A client leaves during the delay of its refusal. Lines are limited, so it tries until one appears."""
+    def is_logged() -> bool:
+        with broker.connect(broker.anonymous()) as connection, contextlib.suppress(TimeoutError):
+            connection.handshake(PLAIN)
+            connection.socket.settimeout(DELAY / 10)
+            connection.exchange(b"\0impatient\0guess")
+        return bool(re.search(r"WARN .*Failed authentication.*impatient", broker.node.log()))
+
+    wait_for("the log names the user", is_logged, retried=NotAuthenticated)
+
+
 def serves_nothing_before(broker: Broker, steps: int) -> None:
     """A request for metadata or with records gets no data after 0, 1 or 2 of the three steps of SCRAM."""
     def describes(to: Connection) -> bool:
@@ -166,7 +181,7 @@ def mechanisms(broker: Broker) -> None:
         case("second handshake", refuses_handshake, broker, broker.login(), "SASL_SSL")
         case("handshake without SASL", refuses_handshake, broker, broker.login("writer", CERTIFICATE), "MUTUAL")
         for check in (refuses_other_nonce, refuses_repetition, closes_for_every_api, refuses_large_frame,
-                      *([hides_unknown_user] if broker.is_klamm else [])):
+                      *([hides_unknown_user, logs_impatient_guess] if broker.is_klamm else [])):
             case(check.__name__, check, broker)
 
 

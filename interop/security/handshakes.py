@@ -88,7 +88,13 @@ def certificates(broker: Broker) -> None:
     issue, subject, writer = broker.authority.issue, broker.subject("writer"), broker.login("writer", CERTIFICATE)
     good = {kind: issue(f"writer-{kind}", subject, key=kind) for kind in ("rsa", "ec-384", "ed25519")}
     good["intermediate"] = Authority(broker.authority.folder, "middle", broker.authority).issue("writer-below", subject)
-    bad = {"expired": issue("writer-expired", subject, validity=EXPIRED),
+    good["any usage"] = issue("writer-any", subject, usage="anyExtendedKeyUsage")
+    good["critical policy"] = issue("writer-policy", subject, more="certificatePolicies = critical,2.23.140.1.2.1")
+    lists = Authority(broker.authority.folder, "lists", broker.authority, "basicConstraints = critical,CA:TRUE\nkeyUsage = cRLSign")
+    bad = {"encryption": issue("writer-encrypts", subject, key="rsa", more="keyUsage = keyEncipherment"),
+           "Netscape server's": issue("writer-netscape", subject, more="nsCertType = server"),
+           "unauthorised issuer's": lists.issue("writer-listed", subject),
+           "expired": issue("writer-expired", subject, validity=EXPIRED),
            "future": issue("writer-future", subject, validity=NOT_YET_VALID),
            "server's": issue("writer-server", subject, usage="serverAuth"), "foreign": broker.foreign.issue("writer", subject),
            "forged": Authority(broker.home / "same-name").issue("writer", subject)}

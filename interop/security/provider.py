@@ -3,11 +3,12 @@ import base64
 import http.server
 import json
 import pathlib
+import ssl
 import threading
 import time
 import urllib.parse
 
-from certificates import KEYS, run
+from certificates import KEYS, Identity, run
 from secured import password
 
 ISSUER, AUDIENCE, KEY_ID = "https://issuer.invalid", "kafka", "first"
@@ -21,18 +22,30 @@ def encoded(data: bytes) -> str:
 
 
 class Provider(http.server.ThreadingHTTPServer):
-    """`issued` has all tokens that it has made."""
+    """With an `identity` it uses HTTPS. `issued` has all tokens that it has made; those for clients last `lifetime` seconds."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder: pathlib.Path, identity: Identity | None = None, lifetime: int = HOUR) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
         self.key, self.foreign_key, self.issued = folder / "provider.key", folder / "foreign-provider.key", list[str]()
+        self.lifetime, self.keys = lifetime, {"keys": list[dict[str, str]]()}
         for key in (self.key, self.foreign_key):
             run("openssl", "genpkey", *KEYS["rsa"], "-out", key)
-        modulus = bytes.fromhex(run("openssl", "rsa", "-in", self.key, "-noout", "-modulus").decode().partition("=")[2])
-        self.keys = {"keys": [{"kty": "RSA", "use": "sig", "alg": "RS256", "kid": KEY_ID, "n": encoded(modulus), "e": "AQAB"}]}
-        self.keys_url, self.token_url = (f"http://127.0.0.1:{self.server_port}/{path}" for path in ("keys", "token"))
+        self.publish(KEY_ID, self.key)
+        if identity:
+            context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+            context.load_cert_chain(identity.certificate, identity.key)
+            self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+        origin = f"{'https' if identity else 'http'}://127.0.0.1:{self.server_port}"
+        self.keys_url, self.token_url = f"{origin}/keys", f"{origin}/token"
         self.variables = {"KAFKA_OPTS": f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={self.keys_url},{self.token_url}"}
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def publish(self, name: str, key: pathlib.Path) -> None:
+        modulus = bytes.fromhex(run("openssl", "rsa", "-in", key, "-noout", "-modulus").decode().partition("=")[2])
+        self.keys["keys"].append({"kty": "RSA", "use": "sig", "alg": "RS256", "kid": name, "n": encoded(modulus), "e": "AQAB"})
+
+    def handle_error(self, *_: object) -> None:
+        """Clients that do not trust the certificate end their connections."""
 
     def token(self, user: str, header: dict[str, str] | None = None, key: pathlib.Path | None = None, **changed: object) -> str:
         """A claim that is changed to None is left out."""
@@ -58,8 +71,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if form.get("grant_type") != ["client_credentials"] or secret != password(user):
             self.answer(401, {"error": "invalid_client"})
             return
-        token = self.server.token(user, exp=int(time.time()) + (-HOUR if user == LATE else HOUR))
-        self.answer(200, {"access_token": token, "token_type": "Bearer", "expires_in": HOUR})
+        now, lifetime = int(time.time()), self.server.lifetime
+        token = self.server.token(user, exp=now - HOUR) if user == LATE else self.server.token(user, iat=now, exp=now + lifetime)
+        self.answer(200, {"access_token": token, "token_type": "Bearer", "expires_in": lifetime})
 
     def answer(self, status: int, content: object) -> None:
         body = json.dumps(content).encode()

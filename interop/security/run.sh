@@ -3,7 +3,10 @@
 source "$(dirname "$0")/../lib/env.sh"
 source "$(dirname "$0")/../clients/build.sh"
 
+export MIRROR_MAKER=$INTEROP_WORK/mirror-maker
+
 need_client_programs
 need_klamm
+[[ -e $MIRROR_MAKER/.done ]] || alone jars "$interop/security/pom.xml" "$MIRROR_MAKER"
 export PYTHONPATH=$PYTHONPATH:$interop/clients:$interop/clients/python
 python "$interop/security/security.py" "$@"

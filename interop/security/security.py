@@ -23,6 +23,8 @@ import handover
 import handshakes
 import lifetimes
 import logins
+import mirror
+import oauth
 import planted
 import renewal
 import stores
@@ -36,7 +38,8 @@ ON_SHARED_NODE: dict[str, Callable[[Broker], None]] = {
     "logins": logins.accepted, "refusals": logins.refused, "reauthentication": lifetimes.clients, "tools": logins.tools,
     "secrets": planted.search}
 ON_OWN_NODES: dict[str, Callable[[pathlib.Path, Program], None]] = {
-    "stores": stores.readable, "bad-stores": stores.unreadable, "renewal": renewal.run, "handover": handover.run}
+    "stores": stores.readable, "bad-stores": stores.unreadable, "renewal": renewal.run, "handover": handover.run,
+    "oauth": oauth.run, "mirror": mirror.run}
 SCENARIOS: dict[str, Callable] = {**ON_SHARED_NODE, **ON_OWN_NODES}
 
 

@@ -1,3 +1,5 @@
+import java.io.FileReader;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Properties;
@@ -11,12 +13,15 @@ import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.KStream;
 import org.apache.kafka.streams.kstream.Produced;
 
-/** Counts the words of the topic "lines" into the topic "counts": WordCount BOOTSTRAP STATE_FOLDER NUMBER_OF_THREADS. */
+/** Counts the words of the topic "lines" into the topic "counts": WordCount BOOTSTRAP STATE_FOLDER NUMBER_OF_THREADS CLIENT_FILE. */
 public final class WordCount {
     private WordCount() {}
 
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws IOException {
         Properties settings = new Properties();
+        try (var file = new FileReader(arguments[3])) {
+            settings.load(file);
+        }
         settings.put(StreamsConfig.APPLICATION_ID_CONFIG, "word-count");
         settings.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, arguments[0]);
         settings.put(StreamsConfig.STATE_DIR_CONFIG, arguments[1]);

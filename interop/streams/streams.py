@@ -7,6 +7,7 @@ consumer, which uses the group protocol of KIP-848 while the application has its
     run.sh             three brokers of Klamm
     run.sh --kill      a broker is killed and started as well
     run.sh --kafka     one of the brokers is Kafka 4.4.0
+    run.sh --secure    SASL_SSL on all listeners; the application has only the rights that Kafka documents
 """
 import argparse
 import collections
@@ -29,6 +30,8 @@ STREAMS = pathlib.Path(os.environ["STREAMS"])
 JAVA = ["java", "-Xmx256M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
         "-cp", f"{STREAMS}/classes:{STREAMS}/jars/*", "WordCount"]
 PARTITIONS = 3
+RIGHTS = ("Read Topic lines", "Write Topic counts", "All Topic word-count*", "Read Group word-count",
+          "Write TransactionalId word-count*")
 # Number of kills of instances, and of seconds between two.
 KILLS, PAUSE = 4, 6.0
 # Maximum number of seconds until the counts are complete after the last kill.
@@ -48,13 +51,14 @@ def words(line: str) -> list[str]:
 class Instances:
     """Two processes of the application."""
 
-    def __init__(self, home: pathlib.Path, bootstrap: str) -> None:
-        self.home, self.bootstrap = home, bootstrap
+    def __init__(self, home: pathlib.Path, cluster: Cluster) -> None:
+        self.home, self.bootstrap = home, cluster.bootstrap
+        self.login = cluster.login(applications.USER).write(home / "application.properties")
         self.running = [self.start(number) for number in range(2)]
 
     def start(self, number: int) -> subprocess.Popen[bytes]:
         with open(self.home / f"instance-{number}.log", "ab") as log:
-            return subprocess.Popen([*JAVA, self.bootstrap, str(self.home / f"state-{number}"), "1"],
+            return subprocess.Popen([*JAVA, self.bootstrap, str(self.home / f"state-{number}"), "1", str(self.login)],
                                     stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def replace(self, number: int) -> None:
@@ -68,9 +72,10 @@ class Instances:
             process.wait()
 
 
-def send(lines: list[str], bootstrap: str, seconds: float) -> None:
+def send(lines: list[str], cluster: Cluster, seconds: float) -> None:
     """Sends the lines evenly over some seconds."""
-    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 5})
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "linger.ms": 5,
+                         **cluster.login().librdkafka()})
     began = time.monotonic()
     for number, line in enumerate(lines):
         producer.produce("lines", line, key=str(number), partition=number % PARTITIONS)
@@ -80,10 +85,10 @@ def send(lines: list[str], bootstrap: str, seconds: float) -> None:
     assert not producer.flush(120), "some lines are not acknowledged"
 
 
-def read_counts(expected: collections.Counter[str], bootstrap: str) -> dict[str, int]:
+def read_counts(expected: collections.Counter[str], cluster: Cluster) -> dict[str, int]:
     """Reads the counts until they equal the expected ones, or the time is over."""
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "check", "group.protocol": "consumer",
-                         "isolation.level": "read_committed", "auto.offset.reset": "earliest"})
+    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "check", "group.protocol": "consumer",
+                         "isolation.level": "read_committed", "auto.offset.reset": "earliest", **cluster.login().librdkafka()})
     consumer.subscribe(["counts"])
     counts: dict[str, int] = {}
     deadline = time.monotonic() + PATIENCE
@@ -104,10 +109,11 @@ def run(arguments: argparse.Namespace, home: pathlib.Path) -> None:
     print(f"{len(lines)} lines, {expected.total()} words, {len(expected)} different ones", flush=True)
     with applications.brokers(arguments, home) as cluster:
         topics = [NewTopic(name, PARTITIONS, 3) for name in ("lines", "counts")]
-        admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
+        admin = AdminClient({"bootstrap.servers": cluster.bootstrap, **cluster.login().librdkafka()})
         for created in admin.create_topics(topics).values():
             created.result()
-        instances = Instances(home, cluster.bootstrap)
+        applications.give_rights(cluster, *RIGHTS)
+        instances = Instances(home, cluster)
         try:
             count(lines, expected, cluster, instances, arguments)
         finally:
@@ -120,12 +126,12 @@ def count(lines: list[str], expected: collections.Counter[str], cluster: Cluster
     chance, number = random.Random(arguments.seed), 0
     part = len(lines) // (KILLS + 1) + 1
     for first in range(0, len(lines), part):
-        send(lines[first:first + part], cluster.bootstrap, PAUSE + chance.uniform(0, 2))
+        send(lines[first:first + part], cluster, PAUSE + chance.uniform(0, 2))
         if first + part < len(lines):
             instances.replace(number := 1 - number)
             if arguments.kill:
                 applications.kill_one(cluster, chance)
-    counts = read_counts(expected, cluster.bootstrap)
+    counts = read_counts(expected, cluster)
     wrong = {word: (counts.get(word, 0), count) for word, count in expected.items() if counts.get(word) != count}
     assert counts == expected, f"{len(wrong)} counts differ, as (found, expected): {dict(list(wrong.items())[:10])}"
 

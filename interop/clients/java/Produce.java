@@ -21,7 +21,12 @@ final class Produce {
                  var out = new PrintWriter(Path.of(options.get("folder"), topic).toFile())) {
                 List<Future<RecordMetadata>> sent = new ArrayList<>();
                 for (ProducerRecord<byte[], byte[]> record : records.of(topic)) {
-                    sent.add(producer.send(record));
+                    Future<RecordMetadata> one = producer.send(record);
+                    // Without the right to describe the topic, each record would fail only after a second.
+                    if (one.isDone()) {
+                        one.get();
+                    }
+                    sent.add(one);
                 }
                 producer.flush();
                 for (Future<RecordMetadata> one : sent) {
