@@ -81,7 +81,7 @@ fn users_of_the_old_cluster_are_found_by_the_check_and_by_the_start() {
     const LOST: &str = "SCRAM users cannot log in (stored credentials: 1)";
     let (code, text) = check(&[&node.file]);
     assert_eq!(code, Some(3), "{text}");
-    assert!(text.contains(LOST) && text.contains("security.protocol=PLAINTEXT"), "{text}");
+    assert!(text.contains(LOST) && text.contains("add a listener with SASL_SSL"), "{text}");
     let start = || {
         let mut command = klamm();
         command.args(["serve", &node.file]).env("JMX_PORT", "9999");

@@ -3,7 +3,7 @@
 //! - [`hash`]: hashes of strings; [`hash_map`]: the order of `HashMap` and `HashSet`
 //! - [`text`]: numbers, lists, sets, bytes and dates as text; [`uuid`]: ids from text
 //! - [`properties`]: files of `java.util.Properties`
-//! - [`pattern`]: which texts are regular expressions
+//! - [`pattern`]: the syntax of regular expressions
 //! - [`splittable_random`]: random numbers
 
 pub mod hash;

@@ -1,5 +1,5 @@
-//! Checks whether Java accepts a text as a regular expression: brackets, repetitions, escapes and groups. Expressions are
-//! never evaluated here. Kafka: `java.util.regex.Pattern`.
+//! Checks whether Java accepts a text as a regular expression: brackets, repetitions, escapes and groups, and translates
+//! expressions for Rust's engines. They are never evaluated here. Kafka: `java.util.regex.Pattern`.
 
 /// Letters and digits that have a meaning after a backslash.
 const ESCAPES: &str = "tnrfaeuxc0dDsSwWhHvVbBAGZzRXQEpPkN123456789";
@@ -11,6 +11,32 @@ const FLAGS: &str = "idmsuxU-";
 pub fn is_java_pattern(text: &str) -> bool {
     let mut scan = Scan { rest: text.chars().collect::<Vec<_>>().into_iter().peekable(), depth: 0 };
     scan.alternatives() && scan.depth == 0
+}
+
+/// Java's expression in the syntax of Rust's engines, which lack `\Q` and `\E`, and whose `\w`, `\d` and `\s` also match
+/// characters outside ASCII.
+pub fn in_rust_syntax(text: &str) -> String {
+    let (mut translated, mut rest) = (String::with_capacity(text.len()), text);
+    while let Some((before, escape)) = rest.split_once('\\') {
+        translated.push_str(before);
+        let escaped;
+        (escaped, rest) = escape.split_at(escape.chars().next().map_or(0, char::len_utf8));
+        match escaped {
+            "Q" => {
+                let literal;
+                (literal, rest) = rest.split_once(r"\E").unwrap_or((rest, ""));
+                translated.extend(literal.chars().map(|c| format!(r"\x{{{:x}}}", u32::from(c))));
+            }
+            "d" => translated.push_str("[0-9]"),
+            "D" => translated.push_str("[^0-9]"),
+            "s" => translated.push_str(r"[\x20\t-\r]"),
+            "S" => translated.push_str(r"[^\x20\t-\r]"),
+            "w" => translated.push_str("[0-9A-Za-z_]"),
+            "W" => translated.push_str("[^0-9A-Za-z_]"),
+            _ => translated.extend(["\\", escaped]),
+        }
+    }
+    translated + rest
 }
 
 struct Scan {

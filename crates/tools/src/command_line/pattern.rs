@@ -2,6 +2,7 @@
 //! repetition. Users exclude internal topics by `(?!__).*`.
 
 use fancy_regex::{Regex, RegexBuilder};
+use klamm_java::pattern::in_rust_syntax;
 
 use crate::exception::Exception;
 
@@ -23,10 +24,10 @@ impl JavaPattern {
     /// # Errors
     /// [`NoPattern`]
     pub fn new(text: &str) -> Result<JavaPattern, NoPattern> {
-        let unquoted = without_quotes(text);
         // `a)|(b` is invalid, but would be valid inside the group.
-        compile(&unquoted)?;
-        Ok(JavaPattern { text: text.to_owned(), whole: compile(&format!(r"\A(?:{unquoted})\z"))? })
+        compile(text)?;
+        let whole = compile(&format!(r"\A(?:{})\z", in_rust_syntax(text)))?;
+        Ok(JavaPattern { text: text.to_owned(), whole })
     }
 
     /// Whether the whole of `text` matches (Java: `String.matches`).
@@ -46,27 +47,7 @@ impl JavaPattern {
 /// # Errors
 /// [`NoPattern`]
 pub fn compile(text: &str) -> Result<Regex, NoPattern> {
-    RegexBuilder::new(&without_quotes(text)).backtrack_limit(BACKTRACKS_MAX).build().map_err(|_| NoPattern)
-}
-
-/// Escapes the text between `\Q` and `\E`, which only Java supports.
-fn without_quotes(text: &str) -> String {
-    let mut unquoted = String::with_capacity(text.len());
-    let mut rest = text;
-    while let Some((before, escape)) = rest.split_once('\\') {
-        unquoted.push_str(before);
-        if let Some(quoted) = escape.strip_prefix('Q') {
-            let (literal, after) = quoted.split_once(r"\E").unwrap_or((quoted, ""));
-            unquoted.push_str(&fancy_regex::escape(literal));
-            rest = after;
-        } else {
-            let length = escape.chars().next().map_or(0, char::len_utf8);
-            unquoted.push('\\');
-            unquoted.push_str(&escape[..length]);
-            rest = &escape[length..];
-        }
-    }
-    unquoted + rest
+    RegexBuilder::new(&in_rust_syntax(text)).backtrack_limit(BACKTRACKS_MAX).build().map_err(|_| NoPattern)
 }
 
 #[cfg(test)]
@@ -89,6 +70,9 @@ mod tests {
             (r"\\Qa", r"\Qa", "a"),
             ("(?i)ORDERS", "orders", "order"),
             ("[a-z&&[^b]]", "a", "b"),
+            (r"\w+\s\d", "a_1 2", "ä 2"),
+            (r"[\w-]+[^\D]", "a-1", "a-٣"),
+            (r"\W\S", "ä\u{a0}", "ä "),
             ("", "", "a"),
         ] {
             let compiled = JavaPattern::new(pattern).expect(pattern);

@@ -5,6 +5,7 @@
 //! followed by `L` or `U` for lower or upper case. The first rule whose pattern matches the whole name applies.
 
 use fancy_regex::{Captures, Regex, RegexBuilder};
+use klamm_java::pattern::in_rust_syntax;
 
 use super::setup_fault::TlsSetupFault;
 
@@ -78,8 +79,9 @@ impl Rule {
         let compile = |text: &str| {
             RegexBuilder::new(text).backtrack_limit(BACKTRACKS_MAX).build().map_err(|error| error.to_string())
         };
+        let pattern = in_rust_syntax(pattern);
         let rule = Replace {
-            pattern: compile(pattern)?,
+            pattern: compile(&pattern)?,
             whole: compile(&format!(r"\A(?:{pattern})\z"))?,
             replacement: replacement.to_owned(),
             case,
@@ -165,6 +167,7 @@ mod tests {
         assert_eq!(principal(rules, "CN=Ann,O=Shop").as_deref(), Some("ann@shop"));
         assert_eq!(principal(rules, "OU=x,CN=Ann,O=Shop").as_deref(), Some("OU=x,CN=Ann,O=Shop"));
         assert_eq!(principal("RULE:CN=a/b/", "CN=ab"), None);
+        assert_eq!(principal(r"RULE:CN=(\w+)/$1/", "CN=ännchen"), None);
         assert_eq!(principal("", "CN=a"), None);
     }
 

@@ -52,8 +52,8 @@ async fn slices_that_are_offered_again_are_sent_once() {
                 other => rest = &rest[other?..],
             }
         }
-        drop(client);
-        Ok(())
+        // Closing the socket would reset the connection, because the server's session tickets are unread.
+        client.shutdown().await
     };
     tokio::try_join!(send, server.read_to_end(&mut received)).expect("open");
     assert!(blocked > 0 && received == sent, "{} bytes, {blocked} times blocked", received.len());

@@ -8,6 +8,7 @@
 //! A request names only partition 0 of the metadata topic. The times of the leader itself are the current time.
 
 use klamm_base::ErrorCode;
+use klamm_metadata::controller::ApiError;
 use klamm_raft::{Observer, ReplicaKey, VoterNode};
 use klamm_wire::describe_quorum::{request, response};
 use klamm_wire::{ApiKey, DescribeQuorumRequest, DescribeQuorumResponse};
@@ -28,7 +29,7 @@ pub const API: Api = Api {
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request),
-        denied: |error| refuse(error.error)
+        denied: |error| refuse(error)
     },
 };
 
@@ -123,14 +124,18 @@ fn failed(partition_index: i32, error: ErrorCode, message: &str) -> response::Pa
     }
 }
 
-fn refuse(error: ErrorCode) -> DescribeQuorumResponse {
-    DescribeQuorumResponse { error_code: error.code(), ..DescribeQuorumResponse::default() }
+fn refuse(ApiError { error, message }: ApiError) -> DescribeQuorumResponse {
+    DescribeQuorumResponse {
+        error_code: error.code(),
+        error_message: message,
+        ..DescribeQuorumResponse::default()
+    }
 }
 
 /// Responds that all named partitions are unknown.
 fn unknown(request: &DescribeQuorumRequest) -> DescribeQuorumResponse {
     if request.topics.iter().map(|topic| topic.partitions.len()).sum::<usize>() > MAX_REFUSED {
-        return refuse(ErrorCode::InvalidRequest);
+        return refuse(ApiError::bare(ErrorCode::InvalidRequest));
     }
     let message = "This server does not host this topic-partition.";
     let partition = |partition: &request::PartitionData| {

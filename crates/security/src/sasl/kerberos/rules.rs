@@ -7,6 +7,7 @@
 //!
 //! In the format, `$0` is the realm, `$1` and `$2` are the components. All parts after the format are optional.
 
+use klamm_java::pattern::in_rust_syntax;
 use regex_automata::meta::Regex;
 
 use crate::sasl::fault::SetupFault;
@@ -85,12 +86,13 @@ impl Pattern {
         expand(format, |number| (number <= components).then_some(""))?;
         let (mut filter, mut substitution) = (None, None);
         if let Some((expression, after)) = rest.strip_prefix('(').and_then(|rest| rest.split_once(')')) {
-            (filter, rest) = (Some(Regex::new(&format!("^(?:{expression})$")).ok()?), after);
+            (filter, rest) =
+                (Some(Regex::new(&format!("^(?:{})$", in_rust_syntax(expression))).ok()?), after);
         }
         if let Some(after) = rest.strip_prefix("s/") {
             let (from, after) = after.split_once('/')?;
             let (to, after) = after.split_once('/')?;
-            let from = Regex::new(from).ok()?;
+            let from = Regex::new(&in_rust_syntax(from)).ok()?;
             expand(to, |number| (number < from.captures_len()).then_some(""))?;
             let count = if after.starts_with('g') { usize::MAX } else { 1 };
             rest = after.strip_prefix('g').unwrap_or(after);
