@@ -20,9 +20,10 @@ from wait import wait_for
 TIMEOUT = 45
 # Lines of standard error that are not compared: logs of the Java client and stack traces.
 NOISE = re.compile(r"^\[<date>\] (WARN|INFO) (?!.*\(org\.apache\.kafka\.tools)|^\tat |^\t\.\.\. \d+ more|^\t?(Caused by|Suppressed): |^\s*$|^SLF4J")
-# What the Java client logs about a failed authentication, with the exception below it.
-FAILED_LOGIN = re.compile(r"^\[<date>\] (WARN|ERROR) .*authentication.*\(org\.apache\.kafka\.clients\.(NetworkClient|admin\..*)\)\n"
-                          r"((?<=Manager\)\n).*\n)?", re.MULTILINE)
+# What the Java client logs about a failed login, a missing store or a missing right, with the exception below it.
+FAILED_LOGIN = re.compile(r"^\[<date>\] (WARN|ERROR) .*(authentication|authorization failed|Fatal error during metadata|key store).*"
+                          r"\(org\.apache\.kafka\.(clients\.(NetworkClient|Metadata|admin\..*)|common\.security\..*)\)\n"
+                          r"(((?<=Manager\)\n)|(?<=Factory\)\n)).*\n)?", re.MULTILINE)
 FREE_PORTS = 4
 # The error follows in the line after these.
 ANNOUNCEMENTS = ("[<date>] ERROR", "Error while executing config command with args")

@@ -8,7 +8,7 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 
 from jvm import tool
 from nodes import FEW_PARTITIONS, KAFKA, KLAMM, Cluster, Program
@@ -53,10 +53,10 @@ class SecuredNode(Cluster):
 
     MORE_LISTENERS = ("SASL_PLAINTEXT", "SSL")
 
-    def __init__(self, home: pathlib.Path, program: Program, settings: Iterable[str] = ()) -> None:
+    def __init__(self, home: pathlib.Path, program: Program) -> None:
         protocols = "SASL_SSL:SASL_SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL,CONTROLLER:SASL_SSL"
-        super().__init__(home, [1], [1], {1: program}, [*FEW_PARTITIONS, *settings],
-                         {1: [f"listener.security.protocol.map={protocols}"]}, security=Security(home))
+        super().__init__(home, [1], [1], {1: program}, FEW_PARTITIONS, {1: [f"listener.security.protocol.map={protocols}"]},
+                         security=Security(home))
 
 
 def problems(results: Results, left_out: Mapping[str, str], program: Program, may_skip: bool) -> list[str]:

@@ -16,8 +16,8 @@ import time
 from collections.abc import Mapping
 
 import upstream
-from nodes import AUTHORIZER, is_cluster, single
-from secured import OPEN, lines
+from nodes import AUTHORIZER, FEW_PARTITIONS, Cluster, is_cluster, single
+from secured import OPEN, Security, lines
 from upstream import FAILED, SKIPPED
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -30,12 +30,12 @@ SETTINGS = ["auto.create.topics.enable=true", "num.partitions=4", "connections.m
 SCENARIOS = {"default": [], "noautocreate": ["auto.create.topics.enable=false"]}
 # Of a single node: tests create ACLs for the only user.
 ACLS = [*AUTHORIZER, "super.users=", "allow.everyone.if.no.acl.found=true"]
-# The tests of SASL, and their parts after a colon. The other parts of 0142 need share groups or tokens without a signature.
-OF_SASL = ["0135", *(f"0142:do_test_{part}" for part in ("consumer", "producer", "txn_producer", "reauth_failure"))]
-SESSIONS = ["connections.max.reauth.ms=5000", "num.partitions=4"]
+# The tests of SASL, and their parts after a colon. The other parts need share groups or tokens without a signature.
+OF_SASL = ["0135:do_test:", *(f"0142:do_test_{part}" for part in ("consumer", "producer", "txn_producer", "reauth_failure"))]
+SESSIONS = ["connections.max.reauth.ms=5000", "num.partitions=4", *FEW_PARTITIONS]
 VERDICT = re.compile(r"\| *(\d{4}_\w+) *\| *(PASSED|FAILED|SKIPPED) *\| *([\d.]+)s *\| *(.*)")
 # The place and the message of a failure, which the runner prints before it aborts.
-FAILURE = re.compile(r'### Test "\w+" (failed at .*\n.*)')
+FAILURE = re.compile(r'### Test ".*" (failed at .*\n.*)')
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 # Verdict, seconds and message by the name of the test.
 Timed = dict[str, tuple[str, float, str]]
@@ -140,9 +140,10 @@ def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
     root = upstream.archive(home, options.program)
     add_java(root)
     if options.secure:
-        with upstream.SecuredNode(home / "secured", options.program, SESSIONS) as node:
-            configure(node.home, node.bootstrap, node.login().librdkafka())
-            return run_all(OF_SASL, node.home, node.bootstrap, root, "default", options)
+        programs = dict.fromkeys([1, 2, 3], options.program)
+        with Cluster(home, programs, [1], programs, SESSIONS, security=Security(home / "certificates")) as cluster:
+            configure(home, cluster.bootstrap, cluster.login().librdkafka())
+            return run_all(OF_SASL, home, cluster.bootstrap, root, "default", options)
     results: upstream.Results = {}
     for scenario, members in numbers(options).items():
         members = [number for number in members if not chosen or number in chosen]
@@ -165,7 +166,7 @@ if __name__ == "__main__":
     parser = upstream.parser(__doc__)
     parser.add_argument("tests", nargs="*", help="numbers such as 0011; without any all that talk to one broker")
     parser.add_argument("--ci", action="store_true", help="only those that ci.txt names")
-    parser.add_argument("--secure", action="store_true", help="only the tests of SASL, over TLS")
+    parser.add_argument("--secure", action="store_true", help="only the tests of SASL, on three brokers with TLS")
     parser.add_argument("--all", action="store_true", help="those left out as well")
     parser.add_argument("--quick", action="store_true", help="less data")
     parser.add_argument("--protocol", choices=("classic", "consumer"), default="classic", help="of all groups")
