@@ -1,4 +1,4 @@
-//! Files of rooms that are too large to be built for a few readers in them.
+//! Files of other crates: parsers that are private, or whose crates are too large to be built for them.
 #![allow(dead_code, reason = "of these files only the readers are of interest here")]
 
 #[path = "../../crates/tools/src/commands/consumer_groups/csv.rs"]
@@ -10,13 +10,42 @@ pub mod head;
 #[path = "../../crates/tools/src/commands/consumer_groups/regex.rs"]
 pub mod regex;
 
-/// The parts that need no cryptography.
+#[path = "../../crates/http/src/client"]
+pub mod http_client {
+    pub mod fault;
+    pub mod response;
+    pub mod url;
+}
+
+#[path = "../../crates/transport/src/stores"]
+pub mod stores {
+    pub mod contents;
+    mod encryption;
+    pub mod fault;
+    mod identity;
+    pub mod jks;
+    pub mod pem;
+    pub mod pkcs12;
+
+    pub fn parse_pem(bytes: &[u8]) -> Result<contents::Contents, fault::StoreFault> {
+        pem::parse(bytes)
+    }
+
+    /// Why a key cannot be used with its certificate.
+    pub fn fault_of_key(entry: contents::KeyEntry, password: &str) -> Option<fault::StoreFault> {
+        identity::unlock(entry, Some(password)).err()
+    }
+}
+
 #[path = "../../crates/transport/src/x509"]
 pub mod x509 {
     pub mod certificate;
     pub mod der;
     pub mod fault;
     pub mod host;
+    mod legacy_path;
     pub mod name;
+    mod signature;
     pub mod time;
+    pub mod trust;
 }

@@ -7,7 +7,7 @@
 //! - [`allocation`]: counts memory, and limits it
 //! - `engine`: a target as a program
 //! - [`input`]: how bytes become choices
-//! - [`foreign`]: files of crates that are too large to be built for a few parsers
+//! - [`foreign`]: files with parsers that are private, or whose crates are too large to be built
 //! - [`targets`]: one file per family
 //! - [`seeds`]: where a corpus begins
 
@@ -18,6 +18,11 @@ pub mod foreign;
 pub mod input;
 pub mod seeds;
 pub mod targets;
+
+// The files in `foreign` name these from the root of their crate.
+use foreign::x509;
+#[cfg(test)]
+use klamm_transport::tls;
 
 /// One target.
 #[derive(Clone, Copy)]

@@ -2,6 +2,7 @@
 //!
 //! - [`golden`]: messages and records of `interop/golden`, in every version
 //! - [`files`]: files in the rooms' folders of test data
+//! - `tls/`: certificates and stores that OpenSSL 3.0 has written; their key protects nothing
 
 pub mod files;
 pub mod golden;

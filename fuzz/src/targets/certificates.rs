@@ -1,24 +1,79 @@
-//! Certificates, which the other side of a TLS handshake sends before it is authenticated.
+//! Certificates, which the other side of a TLS handshake sends before it is authenticated, and stores.
 
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use klamm_transport::tls::PrincipalRules;
+use rustls::pki_types::{CertificateDer, UnixTime};
+
+use super::stores;
 use crate::Target;
 use crate::allocation::bounded;
+use crate::foreign::stores::parse_pem;
 use crate::foreign::x509::certificate::{Certificate, Purpose};
-use crate::foreign::x509::der::{self, encode};
+use crate::foreign::x509::der::{self, Der, encode};
+use crate::foreign::x509::trust::Trust;
 use crate::foreign::x509::{host, time};
 
 pub const TARGET: Target = Target {
     name: "certificates",
-    meaning: "X.509 certificates: refused or read; messages about them have no control characters",
+    meaning: "X.509 certificates, their principals, and stores: only what an authority has signed is trusted",
     run,
     seeds,
 };
+
+/// A root, an intermediate authority, and two certificates of that for `ann`: of version 3 and of version 1.
+static KNOWN: LazyLock<Vec<CertificateDer<'static>>> =
+    LazyLock::new(|| parse_pem(include_bytes!("../seeds/tls/certificates.pem")).expect("PEM").trusted);
+static TRUST: LazyLock<Trust> = LazyLock::new(|| Trust::new(KNOWN[..1].to_vec()));
+/// A time at which they are valid.
+const NOW: Duration = Duration::from_secs(1_800_000_000);
+
+/// With groups, with a look-ahead, which needs backtracking, and with an empty match.
+static RULES: LazyLock<PrincipalRules> = LazyLock::new(|| {
+    let rules =
+        "RULE:^CN=(.*?),OU=services.*$/$1/L,RULE:CN=(?<user>(?!root)[^,]*),.*/${user}/U,RULE:(O=.*|)/<$1>/";
+    PrincipalRules::parse(rules).expect("valid rules")
+});
 
 /// An attribute of a name takes nine bytes, and a list of its own in memory.
 fn memory_max(len: usize) -> usize {
     128 * len + (64 << 10)
 }
 
+/// An even kind and a chain of certificates, or an odd kind and a store.
 fn run(input: &[u8]) {
+    match input {
+        [kind, bytes @ ..] if kind % 2 == 1 => stores::run(bytes),
+        [_, bytes @ ..] => chain(bytes),
+        [] => {}
+    }
+}
+
+fn chain(bytes: &[u8]) {
+    let mut rest = Der(bytes);
+    let sent: Vec<CertificateDer<'_>> = std::iter::from_fn(|| Some(rest.element()?.whole.into())).collect();
+    let Some((presented, others)) = sent.split_first() else { return };
+    fields(presented);
+    // Expressions keep caches, so their memory is not counted.
+    if let Some(name) = Certificate::parse(presented).and_then(|it| it.subject.rfc_2253()) {
+        RULES.principal_of(&name);
+    }
+    let trust = &*TRUST;
+    bounded(memory_max(bytes.len()), || {
+        for purpose in [Purpose::Client, Purpose::Server] {
+            match trust.check(presented, others, purpose, UnixTime::since_unix_epoch(NOW)) {
+                Ok(trusted) => {
+                    let mut known = KNOWN.iter().filter_map(|bytes| Certificate::parse(bytes));
+                    assert!(known.any(|known| known.signed == trusted.signed), "no authority has signed it");
+                }
+                Err(fault) => assert!(!fault.to_string().contains(char::is_control), "{fault:?}"),
+            }
+        }
+    });
+}
+
+fn fields(input: &[u8]) {
     bounded(memory_max(input.len()), || {
         let Some(certificate) = Certificate::parse(input) else { return };
         if let Some(name) = certificate.subject.rfc_2253() {
@@ -40,8 +95,14 @@ fn sequence(parts: &[&[u8]]) -> Vec<u8> {
     encode(der::SEQUENCE, parts)
 }
 
-/// Versions 1 and 3, with names in UTF-8, Teletex and UTF-16.
 fn seeds() -> Vec<Vec<u8>> {
+    let signed = [2, 3].map(|own| [&KNOWN[own][..], &KNOWN[1], &KNOWN[0]].concat());
+    let chains = unsigned().into_iter().chain(signed).map(|chain| [vec![0], chain].concat());
+    chains.chain(stores::seeds().into_iter().map(|store| [vec![1], store].concat())).collect()
+}
+
+/// Versions 1 and 3, with names in UTF-8, Teletex and UTF-16.
+fn unsigned() -> Vec<Vec<u8>> {
     let oid = |bytes: &[u8]| encode(der::OID, &[bytes]);
     let extension =
         |number, value: &[u8]| sequence(&[&oid(&[0x55, 29, number]), &encode(der::OCTETS, &[value])]);

@@ -6,8 +6,9 @@
 //! - [`groups`]: `__consumer_offsets`, with `consumer_groups`; [`transactions`]: `__transaction_state`
 //! - [`logs`]: directories of partitions; [`files`]: the small files of a log directory
 //! - [`properties`]: settings of all kinds; [`patterns`]: regular expressions of clients
-//! - [`words`]: what tools read of command lines, and heads of HTTP requests
-//! - [`sasl`]: tokens of SASL, OAuth tokens and keys, JAAS; [`certificates`]: X.509 certificates of TLS
+//! - [`words`]: what tools read of command lines, HTTP, and networks of ACLs
+//! - [`sasl`]: tokens of SASL, OAuth tokens and keys, JAAS, rules for principals
+//! - [`certificates`]: X.509 certificates of TLS, with `stores`
 //! - [`node`]: a whole node, and frames to it
 
 pub mod certificates;
@@ -23,6 +24,7 @@ pub mod patterns;
 pub mod properties;
 pub mod records;
 pub mod sasl;
+mod stores;
 pub mod transactions;
 pub mod words;
 

@@ -5,7 +5,7 @@ use crate::Target;
 use crate::input::{Input, put_piece};
 use crate::targets::messages;
 use bytes::Bytes;
-use klamm_node::{RequestOutcome, ListenerRole};
+use klamm_node::{ListenerRole, RequestOutcome};
 use klamm_sim::SimNode;
 use klamm_wire::ApiKey;
 use std::cell::RefCell;

@@ -1,4 +1,5 @@
-//! What clients send before they are authenticated, what servers and token issuers send back, and JAAS text.
+//! What clients send before they are authenticated, what servers and token issuers send back, JAAS text, and rules for
+//! principals.
 
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
@@ -11,9 +12,10 @@ use klamm_security::sasl::kerberos::NameRules;
 use klamm_security::sasl::oauth::{KeySet, KeySource};
 use klamm_security::sasl::scram::Hash;
 use klamm_security::sasl::{
-    Accounts, BearerToken, Beginning, ClientStep, Login, LoginFile, Mechanism, Progress, Provided,
+    Accounts, BearerToken, Beginning, ClientStep, Handshake, Login, LoginFile, Mechanism, Progress, Provided,
     SaslListener, ScramCredential, Session, Surroundings, TokenLogin, TokenSource, jaas,
 };
+use klamm_transport::tls::PrincipalRules;
 
 use crate::Target;
 use crate::allocation::bounded;
@@ -35,7 +37,7 @@ pub const JWT_TARGET: Target = Target {
 
 pub const JAAS_TARGET: Target = Target {
     name: "jaas",
-    meaning: "JAAS entries and files, rules for Kerberos names: read, written, read again the same",
+    meaning: "JAAS entries and files, rules for principals: read, written, read again the same",
     run: run_jaas,
     seeds: jaas_seeds,
 };
@@ -113,6 +115,10 @@ static LISTENERS: LazyLock<[Arc<SaslListener>; 2]> = LazyLock::new(|| {
     })
 });
 
+fn assert_is_one_line(logged: &str) {
+    assert!(!logged.contains(char::is_control), "a client can forge log lines: {logged}");
+}
+
 /// The user that a token authenticates.
 fn present(session: &mut Session, token: &[u8], now: Mono) -> Option<String> {
     let around = &mut Surroundings { now_ms: NOW_MS, rng: &mut SeededRng::new(1), accounts: &AllUsers };
@@ -120,17 +126,15 @@ fn present(session: &mut Session, token: &[u8], now: Mono) -> Option<String> {
         Ok(Progress::Authenticated { identity, .. }) => Some(identity.name),
         Ok(Progress::Challenge(_)) => None,
         Err(failure) => {
-            assert!(
-                !failure.to_string().contains(char::is_control),
-                "a client can forge log lines: {failure}"
-            );
+            assert_is_one_line(&failure.to_string());
             assert!(i16::try_from(failure.message.len()).is_ok(), "the message does not fit into a response");
             None
         }
     }
 }
 
-/// Steps of one choice and one piece. A choice below 5 is a handshake; each piece also goes to a client.
+/// Steps of one choice and one piece. A choice below 5 is a handshake for that mechanism; 5 and 6 are handshakes of
+/// versions 0 and 1 with the piece as the name. Each piece also goes to a client.
 fn run_exchange(bytes: &[u8]) {
     let mut session = Session::new(LISTENERS[SIGNED_LISTENER].clone());
     bounded(memory_max(bytes.len()), || {
@@ -138,9 +142,14 @@ fn run_exchange(bytes: &[u8]) {
         while !input.is_empty() {
             let (choice, piece) = (input.byte(), input.piece());
             now = now.plus_ms(i64::from(choice) * 10);
-            if let Some(chosen) = Mechanism::ALL.get(usize::from(choice)) {
-                if session.handshake(chosen.name(), 1, now) == klamm_security::sasl::Handshake::Accepted {
-                    mechanism = *chosen;
+            if choice <= 6 {
+                let chosen = Mechanism::ALL.get(usize::from(choice));
+                let name =
+                    chosen.map_or_else(|| String::from_utf8_lossy(piece), |chosen| chosen.name().into());
+                match session.handshake(&name, (choice != 5).into(), now) {
+                    Handshake::Accepted => mechanism = Mechanism::from_name(&name).expect("a known name"),
+                    Handshake::Unsupported(failure) => assert_is_one_line(&failure.to_string()),
+                    Handshake::NotNow => {}
                 }
             } else if let Some(user) = present(&mut session, piece, now) {
                 let has_password = mechanism == Mechanism::Plain && piece.ends_with(b"\0alice\0alice-secret");
@@ -204,6 +213,7 @@ fn exchange_seeds() -> Vec<Vec<u8>> {
         steps(2, &[b"n,a=a=2Cb,n=a=2Cb,r=abc,tokenauth=true", proof.as_bytes()]),
         steps(3, &[&bearer(&signed_tokens()[0])]).repeat(2),
         steps(3, &[&bearer("a.b.c"), b"\x01"]),
+        b"\x05\0\x05PLAIN\xc8\0\x04\0a\0b".to_vec(),
         server,
     ]
 }
@@ -254,6 +264,12 @@ fn jwt_seeds() -> Vec<Vec<u8>> {
 
 fn run_jaas(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
+    // Not counted: each rule has two expressions of up to tens of megabytes, so long lists are left out.
+    if let Some((rules, subject)) =
+        text.split_once('\n').filter(|(rules, _)| rules.matches("RULE:").count() <= 2)
+    {
+        let _ = PrincipalRules::parse(rules).map(|rules| rules.principal_of(subject));
+    }
     // A compiled expression has a limit of its own.
     bounded(4_096 * bytes.len() + (64 << 20), || {
         if let Some((rule, principal)) = text.split_once('\n') {
@@ -298,6 +314,7 @@ fn jaas_seeds() -> Vec<Vec<u8>> {
         ),
         format!("// file\nKafkaClient {{\n {PLAIN} username=a password=b;\n}};\nClient {{}};"),
         "RULE:[2:$1@$0](.*@HERE)s/([a-z])@.*/$1/g/L\nkafka/host@HERE".to_owned(),
+        "RULE:^CN=(?<user>(?!root).*?),OU=(a\\/b|c)$/${user}\\$$2/U, DEFAULT\nCN=ann,OU=c".to_owned(),
     ];
     seeds.map(String::into_bytes).into()
 }
