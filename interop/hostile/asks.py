@@ -1,8 +1,10 @@
-"""Requests of the suite itself: API versions, settings of the broker, topics."""
+"""Requests of the suite itself: API versions, settings of the broker, topics, ACLs."""
 import struct
 import time
 
 import messages
+from logins import ATTACKER, HONEST, connected
+from secured import Login
 from wire import Api, Connection, parse
 
 from batches import batch, crc32c, varint
@@ -41,8 +43,34 @@ results[] 0+
 """))
 
 
+TOPIC, GROUP, TRANSACTIONAL_ID = 2, 3, 5
+ALL, READ, WRITE = 2, 3, 4
+DENY, ALLOW = 2, 3
+# The rights of the honest client come last: when it is served, the broker has all.
+ACLS = ((ATTACKER, DENY, ALL, TOPIC, "honest"), *((ATTACKER, ALLOW, ALL, kind, "*") for kind in (TOPIC, GROUP, TRANSACTIONAL_ID)),
+        (HONEST, ALLOW, WRITE, TOPIC, "honest"), (HONEST, ALLOW, READ, TOPIC, "honest"))
+
+
+class LoggedIn(Connection):
+    def __init__(self, port: int, login: Login) -> None:
+        super().__init__("127.0.0.1", port)
+        self.login = login
+
+    def send(self, api: Api, version: int, body: dict) -> None:
+        self.socket = self.socket or connected(self.address, self.login, 30)
+        super().send(api, version, body)
+
+
 def connect(broker):
-    return Connection("127.0.0.1", broker.port)
+    """`broker` has a `port` and a `login`."""
+    return LoggedIn(broker.port, broker.login)
+
+
+def create_acls(connection: Connection) -> None:
+    answer = connection.ask(messages.ALL["CreateAcls"], 1, {"creations": [
+        {"principal": f"User:{user}", "host": "*", "permission_type": permission, "operation": operation,
+         "resource_type": kind, "resource_name": name} for user, permission, operation, kind, name in ACLS]})
+    assert not any(result["error_code"] for result in answer["results"]), answer
 
 
 def advertised(broker):

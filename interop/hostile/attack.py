@@ -4,6 +4,7 @@ import os
 import sys
 
 import attacks  # noqa: F401 (fills the list)
+from load import OPENINGS
 from target import ATTACKS, Target
 
 
@@ -15,10 +16,15 @@ def stand_back():
 
 
 def main():
-    stand_back()
     told = json.load(sys.stdin)
+    # Beside another suite, an attack would get too little time for its handshakes. The short form checks no latencies.
+    if not (told["ca"] and told["is_short"]):
+        stand_back()
     told["advertised"] = {int(key): versions for key, versions in told["advertised"].items()}
-    print(json.dumps(ATTACKS[sys.argv[1]].run(Target(**told))), flush=True)
+    seen = ATTACKS[sys.argv[1]].run(Target(**told)) | OPENINGS
+    if OPENINGS["logins refused"]:
+        seen["attack"] = "could not log in with the right password"
+    print(json.dumps(seen), flush=True)
     # Thousands of open connections end with the process.
     os._exit(0)
 

@@ -1,15 +1,16 @@
-"""The honest client, a process of its own: `honest.py steady|newcomer HOST PORT FILE`.
+"""The honest client, a process of its own: `honest.py steady|newcomer HOST PORT FILE CA`.
 
 `steady` writes a record with acks=all on one connection and reads it back on another, a hundred times a second by
 the clock: a round that is late counts from when it was due. `newcomer` connects, asks for the API versions and leaves,
 five times a second. Each round is a line in FILE: when it was due, milliseconds, and `ok` or what went wrong.
+Unless CA is empty, each connection uses TLS and logs in with SCRAM.
 """
 import os
-import socket
 import struct
 import sys
 import time
 
+import logins
 from batches import batch
 
 TOPIC = b"honest"
@@ -39,24 +40,18 @@ def ask(connection, key, version, correlation_id, body):
     return answer[4:]
 
 
-def connected(address):
-    connection = socket.create_connection(address, timeout=PATIENCE)
-    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    return connection
-
-
 class Steady:
     """Rounds of produce and fetch on two connections that stay."""
     PERIOD = 0.01
 
-    def __init__(self, address):
-        self.address, self.connections, self.count = address, None, 0
+    def __init__(self, connect):
+        self.connect, self.connections, self.count = connect, None, 0
         # Sixteen different batches of about a kilobyte.
         self.batches = [batch([1_700_000_000_000 + index * 1000 + i for i in range(40)]) for index in range(16)]
 
     def round(self):
         if self.connections is None:
-            self.connections = connected(self.address), connected(self.address)
+            self.connections = self.connect(), self.connect()
         produce, fetch = self.connections
         self.count += 1
         records = self.batches[self.count % len(self.batches)]
@@ -85,11 +80,11 @@ class Newcomer:
     """A connection of its own for each round."""
     PERIOD = 0.2
 
-    def __init__(self, address):
-        self.address = address
+    def __init__(self, connect):
+        self.connect = connect
 
     def round(self):
-        with connected(self.address) as connection:
+        with self.connect() as connection:
             if ask(connection, 18, 0, 1, b"")[:2] != b"\0\0":
                 raise ValueError("ApiVersions: an error")
 
@@ -107,8 +102,9 @@ def come_first():
 
 def main():
     come_first()
-    kind, host, port, path = sys.argv[1:]
-    client = {"steady": Steady, "newcomer": Newcomer}[kind]((host, int(port)))
+    kind, host, port, path, ca = sys.argv[1:]
+    login = logins.login_of(ca, logins.HONEST)
+    client = {"steady": Steady, "newcomer": Newcomer}[kind](lambda: logins.connected((host, int(port)), login, PATIENCE))
     due = time.monotonic()
     with open(path, "a", buffering=1) as file:
         while True:

@@ -8,12 +8,15 @@ Each attack is a process (attack.py), and so are the two honest clients (honest.
   - the peak memory of the broker, as the kernel reports it, is at most the sum of its pools and 64 MB,
   - the broker's log has no panic,
   - ten seconds later the broker has as many connections as before, and about as many descriptors.
+With --secure, all clients use TLS and log in (logins.py), and the attacks of attacks/security.py run too. The log must
+then show no password and no line that a client has written, and stay small during those attacks.
 At the end the broker must stop within two seconds while honest and other clients are connected, and leave its marker of
 a clean stop. For Kafka (--kafka) memory is not checked, and failures are results.
 """
 import argparse
 import dataclasses
 import json
+import math
 import pathlib
 import re
 import shutil
@@ -25,9 +28,11 @@ import time
 
 import asks
 import attacks  # noqa: F401 (registers the attacks)
-from load import Swarm
-from nodes import KAFKA, KLAMM, free_port, single_node
-from target import ATTACKS, Target
+from load import Stage, Swarm
+from logins import USERS, login_of
+from nodes import FEW_PARTITIONS, KAFKA, KLAMM, Cluster, free_port, single_node
+from secured import ADMIN, Security, password
+from target import ATTACKS, AUTHENTICATION_SECONDS, FORGED, Attack, Target
 from warmth import Warmth
 from watch import HERE, Honest, MostConnections, Process, Stretch, percentile
 from wire import Closed
@@ -52,25 +57,40 @@ KEPT = ("honest", "target", "recompressed", "big", "wide")
 MB = 1 << 20
 # Log lines of Klamm, Rust and Java for panics and comparable errors.
 ALARMS = r"internal error .*\.rs:|panicked|OutOfMemoryError"
+# Maximum size of the log for each 10 s of an attack on security. The broker allows itself 200 denials and 100 failed logins.
+LOG_LINES_MAX, LOG_KB_MAX = 400, 400
+# The attacks that the short form with --secure runs besides those on security, and the seconds of each.
+SHORT_SECURE, SHORT_SECURE_SECONDS = ("sizes", "mutants", "stopped", "mute", "fetches"), 2
 
 
 class Victim:
     """The attacked broker, which is formatted before each start, and the honest clients."""
 
-    def __init__(self, home, is_kafka, overrides):
+    def __init__(self, home, is_kafka, overrides, is_secure):
         self.home, self.is_kafka, self.overrides = home, is_kafka, overrides
         self.broker = self.steady = self.newcomer = None
         self.lives, self.read, self.http = 0, 0, free_port()
+        self.security = Security(home / "security", USERS) if is_secure else None
+        self.ca = str(self.security.authority.certificate) if self.security else ""
+        # For the requests of the suite itself.
+        self.port, self.login = 0, login_of(self.ca, ADMIN)
+
+    def cluster(self, home: pathlib.Path) -> Cluster:
+        own = [] if self.is_kafka else [f"klamm.http.listener=127.0.0.1:{self.http}"]
+        if not self.security:
+            return single_node(home, STOCK_KAFKA if self.is_kafka else KLAMM, own + self.overrides, NODE)
+        own.append(f"klamm.authentication.max.ms={AUTHENTICATION_SECONDS * 1000}")
+        return Cluster(home, [NODE], [NODE], settings=FEW_PARTITIONS, own={NODE: own + self.overrides}, security=self.security)
 
     def start(self):
         self.lives, self.read = self.lives + 1, 0
         home = self.home / f"life-{self.lives}"
         home.mkdir()
-        own = [] if self.is_kafka else [f"klamm.http.listener=127.0.0.1:{self.http}"]
-        program = STOCK_KAFKA if self.is_kafka else KLAMM
-        self.broker = single_node(home, program, own + self.overrides, NODE).format().start().nodes[NODE]
-        self.process = Process(self.broker.process.pid)
-        connection = asks.connect(self.broker)
+        self.broker = self.cluster(home).format().start().nodes[NODE]
+        self.process, self.port = Process(self.broker.process.pid), self.broker.port
+        connection = asks.connect(self)
+        if self.security:
+            asks.create_acls(connection)
         for name, partitions, configs in (("honest", 1, ()), ("target", 1, ()), ("big", 4, ()), ("wide", 100, ()),
                                           ("recompressed", 1, [("compression.type", "gzip")])):
             # The records are older than the default retention time.
@@ -78,10 +98,10 @@ class Victim:
         filling = asks.batch_of(MB * 9 // 10)
         for index in range(80):
             assert asks.produce(connection, "big", index % 4, filling) == 0
-        self.advertised = asks.advertised(self.broker)
-        self.settings = asks.settings(self.broker, NODE, [*POOLS, "socket.request.max.bytes"])
-        self.steady = Honest("steady", self.broker, home)
-        self.newcomer = Honest("newcomer", self.broker, home)
+        self.advertised = asks.advertised(self)
+        self.settings = asks.settings(self, NODE, [*POOLS, "socket.request.max.bytes"])
+        self.steady = Honest("steady", self.broker, home, self.ca)
+        self.newcomer = Honest("newcomer", self.broker, home, self.ca)
         assert self.steady.wait_for_rounds(30), "the honest client completed no round within 30 s"
 
     def processes(self):
@@ -95,16 +115,21 @@ class Victim:
     def tidy(self):
         """Deletes the topics that an attack created. Returns their number, or None if that failed."""
         try:
-            return asks.delete_all_but(self.broker, KEPT)
+            return asks.delete_all_but(self, KEPT)
         except (OSError, AssertionError, Closed):
             return None
 
-    def alarms(self):
-        """New lines of the broker's log that report a panic, also one that closed only a connection."""
+    def news(self) -> dict[str, object]:
+        """About the new lines of the broker's log. `log` has those that report a panic, also one that closed only a
+        connection."""
         files = [self.broker.log_file, self.broker.log_file.with_suffix(".out")]
         text = "".join(file.read_text(errors="replace") for file in files if file.exists())
         new, self.read = text[self.read:], len(text)
-        return [line[:300] for line in new.splitlines() if re.search(ALARMS, line)][:3]
+        lines, secrets = new.splitlines(), [password(user) for user in self.security.users] if self.security else []
+        return {"log": [line[:300] for line in lines if re.search(ALARMS, line)][:3],
+                "log lines": len(lines), "log KB": len(new) // 1024,
+                "log has a password": any(secret in new for secret in secrets),
+                "log has a forged line": any(line.startswith(FORGED) for line in lines)}
 
     def end(self):
         """Kills the broker and stops the honest clients."""
@@ -115,10 +140,18 @@ class Victim:
             self.broker.kill()
 
 
+def short_seconds(chosen: Attack, is_secure: bool) -> float:
+    """The duration in the short form; 0 if the attack is not part of it."""
+    if is_secure and not chosen.needs_security:
+        return SHORT_SECURE_SECONDS if chosen.name in SHORT_SECURE else 0
+    return chosen.short_seconds
+
+
 def run_attack(chosen, victim, options):
     told = Target("127.0.0.1", victim.broker.port, options.seed, options.ci,
-                  chosen.short_seconds or chosen.seconds if options.ci else chosen.seconds,
-                  victim.advertised, int(victim.settings["socket.request.max.bytes"]), victim.http)
+                  short_seconds(chosen, options.secure) or chosen.short_seconds or chosen.seconds
+                  if options.ci else chosen.seconds,
+                  victim.advertised, int(victim.settings["socket.request.max.bytes"]), victim.http, victim.ca)
     process = subprocess.Popen([sys.executable, str(HERE / "attack.py"), chosen.name], stdin=subprocess.PIPE,
                                stdout=subprocess.PIPE, text=True, process_group=0)
     try:
@@ -189,6 +222,7 @@ class Judge:
             found.append(f"the attack {result['seen']['attack']}")
         if result["log"]:
             found.append(f"panic in the log: {result['log'][0]}")
+        found += [f"the {key}" for key in ("log has a password", "log has a forged line") if result[key]]
         if result["errors"]:
             found.append(f"{len(result['errors'])} rounds failed: {result['errors'][0]}")
         if result["newcomers wrong"]:
@@ -209,9 +243,16 @@ class Judge:
         return found
 
 
+def log_complaints(result: dict, seconds: float) -> list[str]:
+    # An attack may begin at the end of one of the broker's periods.
+    periods = math.ceil(seconds / 10) + 1
+    return [f"{result[f'log {unit}']} {unit} of log, {most * periods} at most"
+            for unit, most in (("lines", LOG_LINES_MAX), ("KB", LOG_KB_MAX)) if result[f"log {unit}"] > most * periods]
+
+
 def endure(chosen, victim, judge, options):
     """Runs one attack and returns its measured effects on the broker."""
-    judge.listen(1 if options.ci else 3)
+    judge.listen((0.3 if options.secure else 1) if options.ci else 3)
     process, before = victim.process, victim.process.descriptors()
     process.forget_peak()
     busy, waited, rest, stretch = process.seconds(), process.waited(), process.memory(), Stretch(*victim.processes())
@@ -234,8 +275,9 @@ def endure(chosen, victim, judge, options):
         "descriptors before": before[0], "descriptors after": after[0],
         "processor": round(busy / (until - since), 2),
         "waited": round(max(0, waited) / (until - since), 2), "others": round(stretch.others, 2), "topics made": made}
-    result["log"] = victim.alarms()
-    return result | {"wrong": judge.complaints(result)}
+    result |= victim.news()
+    of_log = log_complaints(result, time.monotonic() - since) if chosen.needs_security else []
+    return result | {"wrong": judge.complaints(result) + of_log}
 
 
 def say(name, result):
@@ -243,7 +285,8 @@ def say(name, result):
     print(f"hostile: {name:14} {'FAILED' if result['wrong'] else 'ok    '} p50 {result['p50']} p99 {result['p99']} ms"
           f" (quiet {result['quiet p99']}, x{result['ratio']}), peak {result['peak']:.0f} MB"
           f" ({result['memory before']:.0f} before, {result['memory after']:.0f} after), connections {result['most connections']},"
-          f" processor {result['processor']}, waited for one {result['waited']}, others {result['others']:.0%}; {seen}")
+          f" processor {result['processor']}, waited for one {result['waited']}, others {result['others']:.0%},"
+          f" log {result['log lines']} lines, {result['log KB']} KB; {seen}")
     for complaint in result["wrong"]:
         print(f"hostile:     {complaint}")
     sys.stdout.flush()
@@ -251,9 +294,13 @@ def say(name, result):
 
 def stop(victim, options):
     """Stops the broker while clients are connected, some with an incomplete request."""
-    swarm = Swarm(Target("127.0.0.1", victim.broker.port, 0, False, 0, {}, 0, 0))
+    swarm = Swarm(Target("127.0.0.1", victim.broker.port, 0, False, 1 if options.ci else 30, {}, 0, 0,
+                         victim.ca))
     swarm.open_all(options.crowd)
     swarm.open_all(20, b"\0\x10\0\0\0\3", reads=False)
+    if victim.security:
+        swarm.open_all(20, b"\x16\3\1", reads=False, stage=Stage.TCP)
+        swarm.open_all(20, stage=Stage.TLS)
     swarm.run(0.5)
     stretch = Stretch(*victim.processes())
     victim.broker.process.send_signal(signal.SIGTERM)
@@ -285,7 +332,7 @@ def all_of(chosen, victim, options):
     victim.start()
     judge, results = Judge(victim, options), {}
     for _ in range(1 if options.ci else 3):
-        judge.listen(3)
+        judge.listen(1 if options.ci and options.secure else 3)
     print(f"hostile: in quiet p50 {judge.quiet(0.5):.2f} ms, p99 {judge.quiet(0.99):.2f} ms;"
           f" memory {victim.process.memory():.0f} MB, at most "
           f"{'what Java takes' if victim.is_kafka else f'{victim.memory_max():.0f} MB'}", flush=True)
@@ -319,6 +366,7 @@ def main():
     arguments = argparse.ArgumentParser()
     arguments.add_argument("scenarios", nargs="*", metavar="SCENARIO")
     arguments.add_argument("--kafka", action="store_true", help="attack Kafka 4.4.0 instead of Klamm")
+    arguments.add_argument("--secure", action="store_true", help="use TLS, SASL and ACLs, and attack them too")
     arguments.add_argument("--ci", action="store_true", help="run the short form")
     arguments.add_argument("--list", action="store_true", help="list the scenarios")
     arguments.add_argument("--json", type=pathlib.Path, metavar="FILE",
@@ -329,19 +377,24 @@ def main():
     arguments.add_argument("--override", action="append", default=[], metavar="KEY=VALUE", help="line for server.properties")
     arguments.add_argument("--keep", type=pathlib.Path, metavar="FOLDER", help="keep the broker's folders here")
     options = arguments.parse_args()
+    if options.secure and options.kafka:
+        arguments.error("--secure is only for Klamm")
+    # Attacks on security come first, so that the memory of others does not hide theirs.
+    known = sorted((one for one in ATTACKS.values() if options.secure or not one.needs_security),
+                   key=lambda one: not one.needs_security)
     if options.list:
-        for one in ATTACKS.values():
-            print(f"{one.name:14} {one.seconds:3.0f} s {'ci' if one.short_seconds else '  '}  {one.meaning}")
+        for one in known:
+            print(f"{one.name:14} {one.seconds:3.0f} s {'ci' if short_seconds(one, options.secure) else '  '}  {one.meaning}")
         return 0
-    strange = set(options.scenarios) - set(ATTACKS)
+    strange = set(options.scenarios) - {one.name for one in known}
     if strange:
-        arguments.error(f"no such scenario: {', '.join(sorted(strange))}")
+        arguments.error(f"no such scenario{'' if options.secure else ' without --secure'}: {', '.join(sorted(strange))}")
     options.crowd = 200 if options.ci else 2000
-    chosen = [one for one in ATTACKS.values() if not (options.kafka and one.is_ours)
-              and (one.name in options.scenarios if options.scenarios else one.short_seconds or not options.ci)]
+    chosen = [one for one in known if not (options.kafka and one.is_ours)
+              and (one.name in options.scenarios if options.scenarios else short_seconds(one, options.secure) or not options.ci)]
     home = options.keep or pathlib.Path(tempfile.mkdtemp(prefix="klamm-hostile-"))
     home.mkdir(exist_ok=True)
-    victim, started = Victim(home, options.kafka, options.override), time.monotonic()
+    victim, started = Victim(home, options.kafka, options.override, options.secure), time.monotonic()
     try:
         results = all_of(chosen, victim, options)
     finally:

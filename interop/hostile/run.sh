@@ -4,6 +4,7 @@
 #
 #   run.sh [SCENARIO ...]    by default all; --list prints them
 #   run.sh --ci              the short form
+#   run.sh --secure          with TLS, SASL and ACLs, which needs openssl; also with --ci
 #   run.sh --kafka           the same against Kafka 4.4.0 with its own defaults, as the baseline
 #   run.sh --json FILE       keeps the figures too; --seed N repeats a run
 source "$(dirname "$0")/../lib/env.sh"

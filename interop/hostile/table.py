@@ -50,7 +50,8 @@ def heading(kept):
 def table(klamm, kafka):
     lines = [f"{heading(klamm)} {heading(kafka)}\n",
              "| Scenario | | Klamm | p99 ms | peak MB | Kafka 4.4.0 | p99 ms | peak MB |", "|---|---|---|--:|--:|---|--:|--:|"]
-    meanings = {name: one.meaning for name, one in ATTACKS.items()} | {"stop": "SIGTERM with 2,000 connections and half requests"}
+    meanings = {name: one.meaning for name, one in ATTACKS.items() if not one.needs_security}
+    meanings |= {"stop": "SIGTERM with 2,000 connections and half requests"}
     for name, meaning in meanings.items():
         ours, theirs = klamm["results"].get(name), kafka["results"].get(name)
         lines.append(f"| `{name}` | {meaning} | {outcome(ours)} | {latency(ours)} | {peak(ours)} "

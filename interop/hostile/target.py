@@ -2,6 +2,14 @@
 import dataclasses
 import random
 
+from logins import ATTACKER, login_of
+from secured import Login
+
+# `klamm.authentication.max.ms`, as by default.
+AUTHENTICATION_SECONDS = 10
+# Attacks put it after a line end in names; no line of the log may begin with it.
+FORGED = "forged-line"
+
 
 @dataclasses.dataclass
 class Target:
@@ -16,6 +24,16 @@ class Target:
     frame_max: int
     # The port of the HTTP listener; Kafka has none.
     http: int
+    # The certificate of the authority, if the node is secured.
+    ca: str = ""
+    user: str = ATTACKER
+
+    @property
+    def login(self) -> Login:
+        return self.login_as(self.user)
+
+    def login_as(self, user: str) -> Login:
+        return login_of(self.ca, user)
 
     def random(self, *names):
         """A random generator that depends only on the seed and the names."""
@@ -35,15 +53,17 @@ class Attack:
     short_seconds: float
     # Whether the attack needs a feature that Kafka does not have.
     is_ours: bool
+    # Whether it runs only with `--secure`. The log must stay small during these attacks.
+    needs_security: bool
 
 
 ATTACKS: dict[str, Attack] = {}
 
 
-def attack(name, meaning, seconds=10.0, short=0.0, is_ours=False):
+def attack(name, meaning, seconds=10.0, short=0.0, is_ours=False, needs_security=False):
     """Registers an attack: a function that takes a `Target` and returns its counts as a dict."""
     def register(function):
         assert name not in ATTACKS, name
-        ATTACKS[name] = Attack(name, meaning, function, seconds, short, is_ours)
+        ATTACKS[name] = Attack(name, meaning, function, seconds, short, is_ours, needs_security)
         return function
     return register

@@ -130,11 +130,11 @@ class MostConnections:
 class Honest:
     """A running honest client and its rounds so far."""
 
-    def __init__(self, kind, broker, home):
+    def __init__(self, kind, broker, home, ca):
         self.file = home / f"{kind}.rounds"
         self.file.unlink(missing_ok=True)
         self.process = subprocess.Popen(
-            [sys.executable, str(HERE / "honest.py"), kind, "127.0.0.1", str(broker.port), str(self.file)],
+            [sys.executable, str(HERE / "honest.py"), kind, "127.0.0.1", str(broker.port), str(self.file), ca],
             stdin=subprocess.DEVNULL)
 
     def rounds(self, since, until):

@@ -1,2 +1,2 @@
 """The attacks; every file here registers its own, and they run in this order."""
-from . import frames, mutants, payloads, costly, crowds, floods, web  # noqa: F401
+from . import frames, mutants, payloads, costly, crowds, floods, web, security  # noqa: F401

@@ -143,12 +143,13 @@ def resets(target):
             again()
         elif way == 1 and peer.data is None:
             peer.data = "half-closed"
-            peer.socket.shutdown(1)
+            # The method of a TLS socket would also stop decrypting.
+            socket.socket.shutdown(peer.socket, socket.SHUT_WR)
 
     def clear():
         now = time.monotonic()
         for peer in list(swarm.peers.values()):
-            if now - peer.asked > 0.2:
+            if now - peer.asked > 0.2 and not peer.opening:
                 swarm.close(peer, reset=rng.random() < 0.7)
                 again()
     swarm.on_sent, swarm.on_closed = sent, again
