@@ -41,7 +41,7 @@ def record(connection):
 
 
 def acls(connection):
-    """Klamm has no authorizer, and does not return the ACLs that it keeps."""
+    """A node without an authorizer does not return the ACLs that it keeps."""
     answer = plain(connection.ask("DescribeAcls", resource_type_filter=1, resource_name_filter=None,
                                   pattern_type_filter=1, principal_filter=None, host_filter=None, operation=1,
                                   permission_type=1))

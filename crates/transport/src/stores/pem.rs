@@ -33,7 +33,8 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Contents, StoreFault> {
             _ => {}
         }
     }
-    let keys = keys.into_iter().map(|key| KeyEntry { key, chain: trusted.clone() }).collect();
+    // A second key is enough to refuse a key store, and each has a copy of all certificates.
+    let keys = keys.into_iter().take(2).map(|key| KeyEntry { key, chain: trusted.clone() }).collect();
     Ok(Contents { keys, trusted })
 }
 

@@ -7,7 +7,7 @@ use super::steps::{Run, Step};
 const ON_CLUSTER: &[(&str, &str)] = &[("KLAMM_CLUSTER", "2")];
 
 /// Some suites run again in another way.
-pub const SUITES: [Step; 34] = [
+pub const SUITES: [Step; 37] = [
     Step {
         name: "golden",
         meaning: "the golden bytes are those that Kafka's classes write",
@@ -211,7 +211,7 @@ pub const SUITES: [Step; 34] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 78,
         covers: &["crates/coordinator", "crates/node/src/coordinators"],
-        run: Run::Suite { folder: "streams", arguments: &["--kafka", "--kill"], variables: &[] },
+        run: Run::Suite { folder: "streams", arguments: &["--kafka", "--kill", "--secure"], variables: &[] },
     },
     Step {
         name: "connect",
@@ -219,7 +219,7 @@ pub const SUITES: [Step; 34] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 108,
         covers: &["crates/coordinator", "crates/node/src/coordinators"],
-        run: Run::Suite { folder: "connect", arguments: &["--kafka", "--kill"], variables: &[] },
+        run: Run::Suite { folder: "connect", arguments: &["--kafka", "--kill", "--secure"], variables: &[] },
     },
     Step {
         name: "exactlyonce",
@@ -318,5 +318,33 @@ pub const SUITES: [Step; 34] = [
             ],
             variables: &[],
         },
+    },
+    Step {
+        name: "hostile-secure",
+        meaning: "a normal client is served while others attack TLS, SASL and ACLs",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 60,
+        covers: &["crates/server/src/connection", "crates/transport"],
+        run: Run::Suite { folder: "hostile", arguments: &["--secure", "--ci"], variables: &[] },
+    },
+    Step {
+        name: "history-secure",
+        meaning: "what clients with ACLs see while nodes and links with TLS and SASL fail",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 110,
+        covers: &["crates/client/src/connection"],
+        run: Run::Suite {
+            folder: "history",
+            arguments: &["--secure", "--nodes", "klamm,kafka,klamm,klamm", "--seconds", "90", "--seed", "4"],
+            variables: &[],
+        },
+    },
+    Step {
+        name: "librdkafka-secure",
+        meaning: "librdkafka's own tests of SASL pass",
+        needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
+        seconds: 35,
+        covers: &["crates/security/src/sasl"],
+        run: Run::Suite { folder: "librdkafka", arguments: &["--secure", "--jobs", "5"], variables: &[] },
     },
 ];
