@@ -6,7 +6,7 @@
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use klamm_node::RequestOutcome;
+use klamm_node::{CloseReason, RequestOutcome};
 use tokio::time::Instant;
 
 use super::in_flight::{Begun, InFlight};
@@ -21,6 +21,10 @@ const READS_MAX: usize = 4;
 
 /// Maximum number of requests begun in one turn.
 const REQUESTS_MAX: usize = 128;
+
+/// Time between the response to a failed authentication and the end of the connection. kafka-python discards a response
+/// that it reads together with the end, and then reports only that the socket is disconnected.
+const LINGER: Duration = Duration::from_millis(250);
 
 /// Work done in the current turn.
 struct Done {
@@ -205,6 +209,7 @@ impl<S: Service> Connection<S> {
                 }
                 RequestOutcome::Last(reply, reason) => {
                     self.outgoing.push(reply);
+                    self.times.mute(LINGER);
                     self.in_flight = InFlight::default();
                     self.closing = Some(End::Refused(reason));
                 }
@@ -242,7 +247,8 @@ impl<S: Service> Connection<S> {
     }
 
     fn check_end(&mut self) -> Result<(), End> {
-        if !self.is_idle() {
+        let has_failed_login = matches!(self.closing, Some(End::Refused(CloseReason::Authentication(_))));
+        if !self.is_idle() || (has_failed_login && self.times.is_muted()) {
             return Ok(());
         }
         match self.closing.take() {
