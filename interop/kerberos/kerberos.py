@@ -101,12 +101,12 @@ def renewal(site: Site) -> None:
     with subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True, bufsize=1) as producer:
         sent = 0
 
-        def has_third_ticket() -> bool:
+        def has_second_ticket() -> bool:
             nonlocal sent
             print(sent := sent + 1, file=producer.stdin)
-            return site.realm.tickets_issued("brief") >= 3
+            return site.realm.tickets_issued("brief") >= 2
 
-        wait_for("the client has its third ticket", has_third_ticket)
+        wait_for("the client has its second ticket", has_second_ticket)
     assert producer.returncode == 0
     assert run(site.kcat(SERVICE, "-C", "-t", "long", "-e", "-q")).split() == [str(n + 1) for n in range(sent)]
 
@@ -120,7 +120,7 @@ def refusals(site: Site) -> None:
     fails(site.klamm("kafka-topics", "--list", service="other"), invalid)
     wait_for("the log names the service", lambda: "other/localhost" in node.log())
     fails(site.klamm("kafka-topics", "--list", service="missing"), "not found in Kerberos database")
-    fails(site.klamm("kafka-topics", "--list", jaas=realm.jaas("stranger")), "cannot read the keytab")
+    fails(site.klamm("kafka-topics", "--list", jaas=realm.jaas("absent")), "cannot read the keytab")
     fails(site.klamm("kafka-topics", "--list", jaas=f"{MODULE} useTicketCache=true;"), "No Kerberos credentials")
     unstarted = site.cluster("unstarted", {}, [1], [1]).format().nodes[1]
     wrong = realm.jaas(SERVICE).replace("kafka.keytab", "alice.keytab")

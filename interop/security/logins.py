@@ -24,7 +24,9 @@ BAD_CERTIFICATE = "(bad|expired|unknown).certificate|certificate.?(expired|unkno
 BROKEN = "security.protocol|disconnect|terminated|closed|reset|EOF|memory|size|connection ?error|unable to bootstrap"
 # What clients print that do not pass on the broker's message.
 WITHOUT_CAUSE = {("sarama", "wrong mechanism"): "run out of available brokers", ("kafkajs", "expired token"): "Closed connection",
-                 ("franz-go", "expired token"): "unexpected data in oauth response"}
+                 ("franz-go", "expired token"): "unexpected data in oauth response",
+                 **{("aiokafka", mistake): "Connection at .* closed"
+                    for mistake in ("expired token", "expired client certificate", "foreign client certificate")}}
 
 
 def committed(broker: Broker, group: str) -> int:
