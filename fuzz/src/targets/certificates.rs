@@ -24,7 +24,7 @@ pub const TARGET: Target = Target {
 
 /// A root, an intermediate authority, and two certificates of that for `ann`: of version 3 and of version 1.
 static KNOWN: LazyLock<Vec<CertificateDer<'static>>> =
-    LazyLock::new(|| parse_pem(include_bytes!("../seeds/tls/certificates.pem")).expect("PEM").trusted);
+    LazyLock::new(|| parse_pem(include_bytes!("../seeds/data/certificates.pem")).expect("PEM").trusted);
 static TRUST: LazyLock<Trust> = LazyLock::new(|| Trust::new(KNOWN[..1].to_vec()));
 /// A time at which they are valid.
 const NOW: Duration = Duration::from_secs(1_800_000_000);
