@@ -5,6 +5,7 @@ import random
 import threading
 import time
 from collections.abc import Callable
+from typing import Any
 
 from confluent_kafka import OFFSET_INVALID, Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
 
@@ -13,14 +14,14 @@ from operations import Read, Recorder, Result
 
 ALL = [TopicPartition(TOPIC, partition) for partition in range(PARTITIONS)]
 COMMON = {"reconnect.backoff.max.ms": 1000, "socket.timeout.ms": 15_000, "log_level": 0}
-PRODUCER = {**COMMON, "enable.idempotence": True, "acks": "all", "linger.ms": 5, "request.timeout.ms": 10_000,
+PRODUCER: dict[str, Any] = {**COMMON, "enable.idempotence": True, "acks": "all", "linger.ms": 5, "request.timeout.ms": 10_000,
             # Without a limit: only the end of a producer leaves a send without an answer.
             "message.timeout.ms": 0}
-CONSUMER = {**COMMON, "enable.auto.commit": False, "auto.offset.reset": "error", "isolation.level": "read_uncommitted",
+CONSUMER: dict[str, Any] = {**COMMON, "enable.auto.commit": False, "auto.offset.reset": "error", "isolation.level": "read_uncommitted",
             "check.crcs": True, "fetch.wait.max.ms": 200}
 # For topics with transactions. The last offsets may be those of markers, so only an event shows the end.
 COMMITTED = {"isolation.level": "read_committed", "enable.partition.eof": True}
-TRANSACTIONAL = {**COMMON, "linger.ms": 5, "transaction.timeout.ms": 30_000}
+TRANSACTIONAL: dict[str, Any] = {**COMMON, "linger.ms": 5, "transaction.timeout.ms": 30_000}
 # Errors after which nothing was appended or committed.
 REFUSED = {"MSG_SIZE_TOO_LARGE", "ILLEGAL_GENERATION", "UNKNOWN_MEMBER_ID", "REBALANCE_IN_PROGRESS",
            "FENCED_INSTANCE_ID"}

@@ -22,6 +22,8 @@ BAD_PASSWORD = "invalid (credentials|username or password)|SASL.?Authentication.
 BAD_CERTIFICATE = "(bad|expired|unknown).certificate|certificate.?(expired|unknown|required)|unknown.ca"
 # Only Klamm's tools know the cause of a wrong protocol.
 BROKEN = "security.protocol|disconnect|terminated|closed|reset|EOF|memory|size|connection ?error|unable to bootstrap"
+# Kafka closes the connection at once, and kafka-python discards a response that arrives with the end.
+LOST_RESPONSE = "|socket disconnected"
 # What clients print that do not pass on the broker's message.
 WITHOUT_CAUSE = {("sarama", "wrong mechanism"): "run out of available brokers", ("kafkajs", "expired token"): "Closed connection",
                  ("franz-go", "expired token"): "unexpected data in oauth response",
@@ -119,7 +121,7 @@ def refused(broker: Broker) -> None:
         for name, (login, listener, expected) in mistakes(broker).items():
             for client in broker.clients:
                 case(f"{client}, {name}", User(broker, client, login, listener).fails_with,
-                     WITHOUT_CAUSE.get((client, name), expected))
+                     WITHOUT_CAUSE.get((client, name), expected) + (LOST_RESPONSE if not broker.is_klamm else ""))
         for client in broker.clients:
             case(f"{client}, no ACL", is_denied, broker, client)
 

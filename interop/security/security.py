@@ -2,6 +2,7 @@
 
     run.sh                               all scenarios
     run.sh logins refusals               some; --list prints them
+    run.sh --part clusters               those with several nodes; `clients` are the others
     run.sh --clients java,sarama logins  fewer clients
     run.sh --kafka                       the same expectations for Kafka 4.4.0, one node at a time
     run.sh --keep FOLDER                 keeps settings, certificates and logs
@@ -41,6 +42,8 @@ ON_OWN_NODES: dict[str, Callable[[pathlib.Path, Program], None]] = {
     "stores": stores.readable, "bad-stores": stores.unreadable, "renewal": renewal.run, "handover": handover.run,
     "oauth": oauth.run, "mirror": mirror.run}
 SCENARIOS: dict[str, Callable] = {**ON_SHARED_NODE, **ON_OWN_NODES}
+CLUSTERS = ["renewal", "handover", "oauth", "mirror"]
+PARTS = {"clusters": CLUSTERS, "clients": [name for name in SCENARIOS if name not in CLUSTERS]}
 
 
 def passes(name: str, *arguments: object) -> bool:
@@ -60,7 +63,7 @@ def run(options: argparse.Namespace, home: pathlib.Path) -> list[str]:
         (home / name).mkdir(parents=True)
         return home / name
 
-    chosen, failed = options.scenarios or SCENARIOS, []
+    chosen, failed = options.scenarios or PARTS.get(options.part, SCENARIOS), []
     if shared := [name for name in ON_SHARED_NODE if name in chosen]:
         with Broker(folder("shared"), options.program, options.clients.split(",")) as broker:
             failed += [name for name in shared if not passes(name, broker)]
@@ -70,6 +73,7 @@ def run(options: argparse.Namespace, home: pathlib.Path) -> list[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("scenarios", nargs="*", choices=[[], *SCENARIOS], metavar="scenario")
+    parser.add_argument("--part", choices=PARTS, help="one half of the scenarios, as in continuous integration")
     parser.add_argument("--list", action="store_true", help="print the scenarios")
     parser.add_argument("--clients", default=",".join(CLIENTS), help="names of clients (default: %(default)s)")
     parser.add_argument("--kafka", dest="program", action="store_const", const=KAFKA, default=KLAMM,
