@@ -7,7 +7,7 @@ use super::steps::{Run, Step};
 const ON_CLUSTER: &[(&str, &str)] = &[("KLAMM_CLUSTER", "2")];
 
 /// Some suites run again in another way.
-pub const SUITES: [Step; 37] = [
+pub const SUITES: [Step; 38] = [
     Step {
         name: "golden",
         meaning: "the golden bytes are those that Kafka's classes write",
@@ -87,17 +87,25 @@ pub const SUITES: [Step; 37] = [
     },
     Step {
         name: "security",
-        meaning: "clients and nodes of Kafka use TLS and SASL with Klamm",
+        meaning: "real clients and stores of keytool and openssl work with TLS and SASL",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
-        seconds: 240,
+        seconds: 220,
         covers: &["crates/security", "crates/transport"],
-        run: Run::Suite { folder: "security", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "security", arguments: &["--part", "clients"], variables: &[] },
+    },
+    Step {
+        name: "security-clusters",
+        meaning: "nodes of Kafka and MirrorMaker use TLS and SASL with Klamm",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
+        seconds: 170,
+        covers: &["crates/security", "crates/transport"],
+        run: Run::Suite { folder: "security", arguments: &["--part", "clusters"], variables: &[] },
     },
     Step {
         name: "kerberos",
         meaning: "GSSAPI works with a KDC of MIT Kerberos",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Kerberos],
-        seconds: 120,
+        seconds: 240,
         covers: &["crates/gssapi"],
         run: Run::Suite { folder: "kerberos", arguments: &[], variables: &[] },
     },
@@ -105,7 +113,7 @@ pub const SUITES: [Step; 37] = [
         name: "authorization",
         meaning: "rights of every API, and random ACLs, equal those of Kafka",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 60,
+        seconds: 90,
         covers: &["crates/security/src/acl", "crates/node/src/api", "crates/node/src/broker"],
         run: Run::Suite { folder: "authorization", arguments: &[], variables: &[] },
     },
@@ -113,7 +121,7 @@ pub const SUITES: [Step; 37] = [
         name: "quotas",
         meaning: "real clients are throttled as by Kafka",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 60,
+        seconds: 80,
         covers: &["crates/security/src/quota"],
         run: Run::Suite { folder: "quotas", arguments: &[], variables: &[] },
     },
@@ -209,7 +217,7 @@ pub const SUITES: [Step; 37] = [
         name: "streams",
         meaning: "Kafka Streams counts words exactly once while instances and brokers are killed",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 78,
+        seconds: 90,
         covers: &["crates/coordinator", "crates/node/src/coordinators"],
         run: Run::Suite { folder: "streams", arguments: &["--kafka", "--kill", "--secure"], variables: &[] },
     },
@@ -217,7 +225,7 @@ pub const SUITES: [Step; 37] = [
         name: "connect",
         meaning: "Kafka Connect copies a file exactly once while workers and brokers are killed",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 108,
+        seconds: 125,
         covers: &["crates/coordinator", "crates/node/src/coordinators"],
         run: Run::Suite { folder: "connect", arguments: &["--kafka", "--kill", "--secure"], variables: &[] },
     },
@@ -323,7 +331,7 @@ pub const SUITES: [Step; 37] = [
         name: "hostile-secure",
         meaning: "a normal client is served while others attack TLS, SASL and ACLs",
         needs: &[Need::Python, Need::Klamm],
-        seconds: 60,
+        seconds: 45,
         covers: &["crates/server/src/connection", "crates/transport"],
         run: Run::Suite { folder: "hostile", arguments: &["--secure", "--ci"], variables: &[] },
     },
