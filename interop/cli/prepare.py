@@ -6,6 +6,7 @@
     + record TOPIC PARTITION {"key": ..., "value": ..., "headers": [[..., ...]], "timestamp": ...}
     + commit GROUP TOPIC:PARTITION:OFFSET ...       the group has no members
     + member GROUP CLIENT-ID TOPIC [SETTING=VALUE ...]  subscribed until the scenario ends
+    + settled                                        a pause, in which Kafka learns of a delegation token
     + transaction ID TOPIC open|commit|abort         a record in a transaction, which stays open until the scenario ends, or ends
     + members GROUP N                               waits until the group is stable with N members
     + config topics|brokers NAME SETTING=VALUE ...
@@ -186,6 +187,10 @@ class Preparer:
 
     def folder(self, name):
         (self.at / name).mkdir(parents=True)
+
+    def settled(self) -> None:
+        """Kafka's controller and broker each learn of a new token after the response, and no request shows when both have."""
+        time.sleep(2)
 
     def written(self, path):
         file = pathlib.Path(path)
