@@ -27,7 +27,7 @@ pub struct ResourcePattern {
     pub pattern_type: PatternType,
 }
 
-/// Who is allowed or denied what. `Display` is Kafka's.
+/// Allows or denies an operation to a principal. `Display` uses Kafka's format.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AclEntry {
     /// `User:alice`, or `User:*` for everyone.

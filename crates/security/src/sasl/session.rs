@@ -27,7 +27,7 @@ pub struct Session {
     mechanism: Option<Mechanism>,
     /// Tokens are frames of their own, not SaslAuthenticate requests: the handshake had version 0.
     is_raw: bool,
-    /// Who has authenticated first. It never changes.
+    /// The user of the first authentication. It never changes.
     user: Option<String>,
     last_reauthentication: Option<Mono>,
     failure: Option<AuthenticationFailure>,
