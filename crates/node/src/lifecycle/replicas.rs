@@ -137,8 +137,9 @@ impl<'a> Applying<'a> {
             self.broker.replicas.high_watermark_moved(&partition, self.now, wakes);
             self.broker.replicas.fetchers.follow(&partition, None, &self.broker.common.settings());
         } else {
+            let may_follow = registration.leader >= 0 && !self.may_exist_twice(registration);
             let term = FollowerTerm {
-                leader: (registration.leader >= 0).then_some(registration.leader),
+                leader: may_follow.then_some(registration.leader),
                 leader_epoch: registration.leader_epoch,
                 partition_epoch: registration.partition_epoch,
             };
@@ -146,6 +147,14 @@ impl<'a> Applying<'a> {
             self.broker.replicas.fetchers.follow(&partition, term.leader, &self.broker.common.settings());
         }
         self.note_place(&partition, registration);
+    }
+
+    /// Whether an offline directory may have an older log of this replica, and the metadata does not yet say which one
+    /// counts. Such a replica must not join the ISR: the next start keeps either of the two logs.
+    fn may_exist_twice(&self, registration: &PartitionRegistration) -> bool {
+        let replicas = &self.broker.replicas;
+        placement::is_dispensable(registration, self.broker.common.node_id)
+            && placement::some_offline(&replicas.directories, replicas.some_unusable)
     }
 
     /// Opens the log of a partition again that failed because no file descriptor was left, as after a crash. `None`

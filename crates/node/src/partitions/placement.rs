@@ -28,6 +28,11 @@ pub fn is_dispensable(registration: &PartitionRegistration, node_id: i32) -> boo
     !is_complete && registration.directory(node_id) == Some(directory_id::UNASSIGNED)
 }
 
+/// Whether a configured directory has failed, or could not be used at the start.
+pub fn some_offline(directories: &[Arc<Directory>], some_unusable: bool) -> bool {
+    some_unusable || directories.iter().any(|directory| directory.is_offline())
+}
+
 /// Directories in the order in which the creation of a new log is attempted; empty if it must not be created.
 /// `assigned` is the directory in the metadata. `is_new` means that no directory can have the log already.
 pub fn candidates(
@@ -39,8 +44,7 @@ pub fn candidates(
 ) -> Vec<Arc<Directory>> {
     let online = || directories.iter().filter(|directory| !directory.is_offline());
     let named = online().find(|directory| Some(directory.id) == assigned);
-    let some_offline = some_unusable || online().count() < directories.len();
-    if some_offline && !is_new {
+    if some_offline(directories, some_unusable) && !is_new {
         return named.cloned().into_iter().collect();
     }
     let is_cordoned = |directory: &&Arc<Directory>| cordoned.iter().any(|dir| dir == directory.path());

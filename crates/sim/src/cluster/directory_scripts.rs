@@ -4,7 +4,7 @@ use klamm_metadata::image::PartitionRegistration;
 
 use super::Cluster;
 use super::member::DIRECTORIES;
-use super::network::Delays;
+use super::network::{Delays, End};
 use super::streams::{PARTITIONS, TOPIC};
 
 /// A replica of a broker that does not lead the partition.
@@ -30,10 +30,13 @@ impl Cluster {
         PartitionRegistration::clone(topic.partition(partition).expect("a partition of the topic"))
     }
 
+    fn directories_of(&self, node: i32, partition: i32) -> Vec<&'static str> {
+        let files = self.machines[&node].replica(&format!("{TOPIC}-{partition}"));
+        DIRECTORIES.into_iter().filter(|dir| files.keys().any(|path| path.starts_with(dir))).collect()
+    }
+
     fn directory_of(&self, node: i32, partition: i32) -> Option<&'static str> {
-        let directory = format!("{TOPIC}-{partition}");
-        let files = self.machines[&node].replica(&directory);
-        DIRECTORIES.into_iter().find(|dir| files.keys().any(|path| path.starts_with(dir)))
+        self.directories_of(node, partition).first().copied()
     }
 
     /// A follower that is not in the directory of the metadata log. That directory fails.
@@ -92,4 +95,26 @@ fn a_broker_with_a_failed_directory_takes_replicas_and_starts_when_it_is_repaire
     cluster.recover();
     let now = cluster.directory_of(node, partition);
     assert!(now.is_some_and(|now| now != directory), "the replica is in {now:?}, {directory} had failed");
+}
+
+#[test]
+fn a_broker_starts_with_two_logs_of_a_replica_whose_new_directory_was_never_reported() {
+    let mut cluster = Cluster::idle(1);
+    let Follower { node, partition, .. } = cluster.fail_follower();
+    let replicas = cluster.registration(partition).replicas;
+    let others: Vec<i32> = replicas.iter().copied().filter(|id| *id != node).collect();
+    cluster.reassign_and_wait(partition, &others);
+    cluster.reassign(partition, replicas);
+    cluster.run_until(|cluster| cluster.directories_of(node, partition).len() == 2);
+    let until = cluster.now.mono.plus_ms(10_000);
+    for controller in 1..=cluster.controllers {
+        cluster.network.cut(End::Node(node), End::Node(controller), until);
+    }
+    cluster.let_pass(1_500);
+    assert!(!cluster.registration(partition).isr.contains(&node), "either log may be used after a restart");
+    cluster.note_unclean_end(node, false);
+    cluster.machine(node).kill();
+    cluster.process_ended(node);
+    cluster.recover();
+    assert_eq!(cluster.directories_of(node, partition).len(), 1);
 }

@@ -6,7 +6,8 @@ use std::path::Path;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_metadata::MetadataImage;
+use klamm_metadata::image::PartitionRegistration;
+use klamm_metadata::{MetadataImage, directory_id};
 use klamm_node::LogFigures;
 
 use super::requests::values;
@@ -52,8 +53,7 @@ impl Replicas {
                 let Some(log) = &partition.log else { continue };
                 let registered = image.topics.by_name(TOPIC).and_then(|it| it.partition(partition.partition));
                 let epoch = registered.map_or(-1, |registered| registered.leader_epoch);
-                // It may have been deleted and created again.
-                if registered.is_some_and(|registered| registered.adding_replicas.contains(&machine.id)) {
+                if registered.is_some_and(|registered| may_begin_again(registered, machine.id)) {
                     self.seen.remove(&(machine.id, partition.partition));
                 }
                 self.check_one(machine.id, partition.partition, epoch, log);
@@ -89,6 +89,14 @@ impl Replicas {
         let committed = self.committed.entry(partition).or_default();
         *committed = (*committed).max(high_watermark);
     }
+}
+
+/// Whether a broker may have replaced its replica by an empty one: it was removed and added again, or it is out of sync
+/// and its directory failed before the controller heard of it.
+fn may_begin_again(partition: &PartitionRegistration, node: i32) -> bool {
+    let is_unplaced = partition.directory(node) == Some(directory_id::UNASSIGNED);
+    let is_counted_on = partition.isr.contains(&node) || partition.elr.contains(&node);
+    partition.adding_replicas.contains(&node) || (is_unplaced && !is_counted_on)
 }
 
 /// Checks that all replicas of each partition have the same bytes, and that these contain what clients know.

@@ -15,7 +15,7 @@ pub enum StorageEvent {
     DirectoryOffline { dir: PathBuf, fault: LogFault },
     /// A directory that is not in the metadata was renamed.
     Stray { dir: PathBuf, name: String, now: String },
-    /// A partition's directory was renamed, because the metadata names another log directory that has it too.
+    /// A partition's directory was renamed, because another log directory has the log that is in use.
     Replaced { dir: PathBuf, name: String, now: String },
     /// A checkpoint could not be read; its offsets are taken from the logs.
     CheckpointReset { fault: LogFault },
@@ -94,7 +94,7 @@ impl fmt::Display for StorageEvent {
                 let path = dir.join(name);
                 write!(
                     f,
-                    "{} is renamed to {now}: the metadata names another log directory, which has the partition too",
+                    "{} is renamed to {now}: another log directory has the log of this partition that is in use",
                     path.display()
                 )
             }

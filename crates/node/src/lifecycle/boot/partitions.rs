@@ -9,7 +9,8 @@
 //! | `-stray` | left alone |
 //! | `-future` | removed; its move begins again |
 //! | of a partition that another directory has too, which the metadata names | renamed to `-stray` and kept |
-//! | the same, but the metadata names neither | no start, because the right one is unknown |
+//! | the same, but the metadata names none and no election counts on the replica | the first is opened, the others `-stray` |
+//! | the same, but the metadata names neither of the two | no start, because the right one is unknown |
 //! | in which the disk fails | its directory offline, the others are served |
 
 use std::collections::BTreeMap;
@@ -37,7 +38,7 @@ use crate::host::workers::Workers;
 use crate::lifecycle::replicas::DirectoryFault;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
 use crate::partitions::disposal::Disposal;
-use crate::partitions::{Directory, Partition, acknowledge, checkpoints, log_config};
+use crate::partitions::{Directory, Partition, acknowledge, checkpoints, log_config, placement};
 
 /// Opens and recovers every partition that the image knows; returns the directories that failed meanwhile.
 pub fn open(
@@ -273,11 +274,15 @@ impl Opening<'_> {
         }
     }
 
-    /// Whether the metadata names another directory, and that has the partition too. Then the replica was created again
-    /// while this directory was offline, or the last process ended during a move between the two. Kafka does not start.
+    /// Whether another directory has the log that counts. Then the replica was created again while one of the two was
+    /// offline, or the last process ended during a move between them. Kafka does not start.
     fn is_replaced(&self, dir: &PartitionDir, topic: &TopicImage) -> bool {
-        let registration = topic.partition(dir.topic_partition.partition);
-        let named = registration.and_then(|registration| registration.directory(self.broker.common.node_id));
+        let (index, node_id) = (dir.topic_partition.partition, self.broker.common.node_id);
+        let Some(registration) = topic.partition(index) else { return false };
+        if placement::is_dispensable(registration, node_id) {
+            return self.broker.replicas.partitions.by_id(topic.id, index).is_some();
+        }
+        let named = registration.directory(node_id);
         let is_named = |other: &&Arc<Directory>| Some(other.id) == named && other.id != self.directory.id;
         let other = self.broker.replicas.directories.iter().find(is_named);
         // If that directory cannot be read, this log may be what an operator has saved from it.
