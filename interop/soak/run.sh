@@ -6,5 +6,5 @@ need_klamm
 need_kcat
 # Klamm's own client is tested too: its example comes from the same build, if the sources are there.
 export GROUP_LOAD=${GROUP_LOAD:-$(dirname "$KLAMM_BIN")/examples/group_load}
-[[ -x $GROUP_LOAD ]] || (cd "$repo" && cargo build --release -p klamm-client --example group_load)
+[[ -x $GROUP_LOAD ]] || (cd "$repo" && cargo build --release -p klamm-client-core --example group_load)
 python "$interop/soak/soak.py" "$@"

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use klamm_client::admin::acls::{AclFilter, describe_acls};
-use klamm_client::properties::{self, Properties, parse_properties};
-use klamm_client::{Cluster, Security};
+use klamm_client_core::admin::acls::{AclFilter, describe_acls};
+use klamm_client_core::properties::{self, Properties, parse_properties};
+use klamm_client_core::{Cluster, Security};
 use tempfile::TempDir;
 
 use crate::metrics::get;

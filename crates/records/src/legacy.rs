@@ -94,8 +94,7 @@ impl<'a> LegacyBatch<'a> {
     /// [`BatchFault::BadCrc`].
     pub fn check_crc(&self) -> Result<(), BatchFault> {
         let stored = self.stored_crc();
-        let mut crc = flate2::Crc::new();
-        crc.update(&self.bytes[MAGIC..]);
-        if crc.sum() == stored { Ok(()) } else { Err(BatchFault::BadCrc { stored, computed: crc.sum() }) }
+        let computed = crate::crc::crc32(&self.bytes[MAGIC..]);
+        if computed == stored { Ok(()) } else { Err(BatchFault::BadCrc { stored, computed }) }
     }
 }

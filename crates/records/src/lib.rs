@@ -58,7 +58,7 @@ pub use header::{Attributes, BatchHeader, TimestampType};
 pub use legacy::LegacyBatch;
 pub use legacy_reader::LegacyRecord;
 pub use prefix::BatchPrefix;
-pub use reader::{RecordFault, RecordReader, RecordTime};
+pub use reader::{RecordCursor, RecordFault, RecordReader, RecordTime};
 pub use recompress::recompress;
 pub use record::{Header, Headers, Record};
 pub use validate::{ProduceRules, RecordError, RecordErrorKind, RecordErrors, Refusal, Validated, validate};

@@ -170,6 +170,38 @@ impl<'a, 's> RecordReader<'a, 's> {
     }
 }
 
+/// A position among the decompressed records of a batch. Unlike [`RecordReader`] it borrows nothing, so it can be stored
+/// together with the bytes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RecordCursor {
+    position: usize,
+    index: i32,
+}
+
+impl RecordCursor {
+    /// The next record; `None` after the last one. Every call must have the same arguments.
+    ///
+    /// # Errors
+    /// [`RecordFault`]; the cursor does not move.
+    #[inline]
+    pub fn next<'a>(
+        &mut self,
+        header: &BatchHeader,
+        records: &'a [u8],
+    ) -> Result<Option<Record<'a>>, RecordFault> {
+        if header.record_count < 0 {
+            return Err(RecordFault::BadCount { count: header.record_count });
+        }
+        if self.index == header.record_count {
+            return Ok(None);
+        }
+        let is_last = self.index + 1 == header.record_count;
+        let (body, size) = next_plain(&mut &records[self.position..], self.index, is_last)?;
+        *self = RecordCursor { position: self.position + size, index: self.index + 1 };
+        Ok(Some(to_record(header, body, size)))
+    }
+}
+
 /// When a record was, and where it lies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordTime {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use klamm_client::{Address, ClientFault, Connection, ConnectionOptions, Security};
+use klamm_client_core::{Address, ClientFault, Connection, ConnectionOptions, Security};
 use klamm_node::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinSet, LocalSet};

@@ -10,7 +10,7 @@ use std::task::{Context, Poll, ready};
 
 use rustix::net::{SendAncillaryBuffer, SendFlags};
 use rustls::Connection;
-use tokio::io::{AsyncRead, Interest, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
 use tokio::net::TcpStream;
 
 use crate::handshake_fault::{HandshakeFault, fault_of};
@@ -158,6 +158,28 @@ impl Session {
         until_sent(tcp, cx, || self.try_flush(tcp))
     }
 
+    /// Encrypts a part of the bytes for [`Session::poll_drain`], and returns its size.
+    pub fn encrypt(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.tls.writer().write(bytes)
+    }
+
+    /// Writes the records that rustls has to any stream.
+    pub fn poll_drain(
+        &mut self,
+        stream: Pin<&mut impl AsyncWrite>,
+        cx: &mut Context<'_>,
+    ) -> Poll<io::Result<()>> {
+        let mut polled = Polled { stream, cx, is_pending: false };
+        while self.tls.wants_write() {
+            match self.tls.write_tls(&mut polled) {
+                Err(_) if polled.is_pending => return Poll::Pending,
+                Ok(0) => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                written => drop(written?),
+            }
+        }
+        Poll::Ready(Ok(()))
+    }
+
     /// Adds the record that tells the other side that nothing is missing, once.
     pub fn close(&mut self) {
         self.tls.send_close_notify();
@@ -175,6 +197,27 @@ fn until_sent<T>(
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => ready!(tcp.poll_write_ready(cx))?,
             other => return Poll::Ready(other),
         }
+    }
+}
+
+/// An asynchronous stream for the blocking interface of rustls.
+struct Polled<'a, 'b, S> {
+    stream: Pin<&'a mut S>,
+    cx: &'a mut Context<'b>,
+    is_pending: bool,
+}
+
+impl<S: AsyncWrite> Write for Polled<'_, '_, S> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let Poll::Ready(written) = self.stream.as_mut().poll_write(self.cx, bytes) else {
+            self.is_pending = true;
+            return Err(io::ErrorKind::WouldBlock.into());
+        };
+        written
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
     }
 }
 

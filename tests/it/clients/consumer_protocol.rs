@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_client::group::{GroupConsumer, GroupOptions, GroupProtocol, Subscription};
-use klamm_client::{Consumer, ConsumerOptions};
+use klamm_client_core::group::{GroupConsumer, GroupOptions, GroupProtocol, Subscription};
+use klamm_client_core::{Consumer, ConsumerOptions};
 
 use super::{
     cluster, cluster_with, counts, create, from_the_beginning, member_of, poll_until, shares, write_numbers,

@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use klamm_client::admin::groups::committed_offsets;
-use klamm_client::consumer::ConsumedRecord;
-use klamm_client::group::{Committed, GroupConsumer, GroupOptions};
+use klamm_client_core::admin::groups::committed_offsets;
+use klamm_client_core::consumer::ConsumedRecord;
+use klamm_client_core::group::{Committed, GroupConsumer, GroupOptions};
 
 use super::{cluster, counts, create, dev, member_of, number, poll_until, write_numbers};
 use crate::process::{Node, PATIENCE};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_client::Consumer;
-use klamm_client::group::{Assignor, GroupConsumer, GroupOptions, Subscription};
+use klamm_client_core::Consumer;
+use klamm_client_core::group::{Assignor, GroupConsumer, GroupOptions, Subscription};
 
 use super::{
     cluster, cluster_with, counts, create, dev, from_the_beginning, member_of, poll_until, write_numbers,
@@ -88,16 +88,18 @@ async fn new_topics_and_partitions_are_noticed() {
     create(&impatient(), "a-second", 2).await;
     create(&impatient(), "b-third", 5).await;
     poll_until(&mut [&mut member], |members, _| counts(members) == Some(vec![3])).await;
-    let more = klamm_client::admin::topics::CreatePartitionsTopic {
+    let more = klamm_client_core::admin::topics::CreatePartitionsTopic {
         name: "a-first".to_owned(),
         count: 4,
         assignments: None,
     };
-    klamm_client::admin::topics::create_partitions(&impatient(), vec![more], false).await.expect("an answer");
+    klamm_client_core::admin::topics::create_partitions(&impatient(), vec![more], false)
+        .await
+        .expect("an answer");
     poll_until(&mut [&mut member], |members, _| counts(members) == Some(vec![6])).await;
     // One that is not there yet is taken up as soon as it is.
     let topics = Subscription::Topics(BTreeSet::from(["late".to_owned()]));
-    let options = klamm_client::ConsumerOptions { create_topics: false, ..from_the_beginning() };
+    let options = klamm_client_core::ConsumerOptions { create_topics: false, ..from_the_beginning() };
     let consumer = Consumer::new(cluster(node.port), options);
     let mut early = GroupConsumer::new(consumer, GroupOptions::new("early"), topics);
     poll_until(&mut [&mut early], |members, _| counts(members) == Some(vec![0])).await;

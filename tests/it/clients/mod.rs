@@ -9,11 +9,11 @@ mod records;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
-use klamm_client::admin::topics::{CreatableTopic, create_topics};
-use klamm_client::consumer::{ConsumedRecord, ConsumerOptions, OffsetReset, OffsetSpec, StartAt};
-use klamm_client::group::{GroupConsumer, GroupOptions, Subscription};
-use klamm_client::producer::{Producer, ProducerOptions, RecordRef};
-use klamm_client::{Address, Cluster, ClusterOptions, Consumer, TopicPartition};
+use klamm_client_core::admin::topics::{CreatableTopic, create_topics};
+use klamm_client_core::consumer::{ConsumedRecord, ConsumerOptions, OffsetReset, OffsetSpec, StartAt};
+use klamm_client_core::group::{GroupConsumer, GroupOptions, Subscription};
+use klamm_client_core::producer::{Producer, ProducerOptions, RecordRef};
+use klamm_client_core::{Address, Cluster, ClusterOptions, Consumer, TopicPartition};
 
 use crate::process::{Node, PATIENCE};
 

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use klamm_client::group::{
+use klamm_client_core::group::{
     Assignor, GroupConsumer, GroupOptions, GroupProtocol, RebalanceListener, RebalancingMember, Subscription,
 };
-use klamm_client::{Consumer, ConsumerOptions, TopicPartition};
+use klamm_client_core::{Consumer, ConsumerOptions, TopicPartition};
 
 use super::consumer_protocol::quick;
 use super::{cluster, counts, create, from_the_beginning, number, write_numbers};

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use klamm_client::TopicPartition;
-use klamm_client::admin::records::{IsolationLevel, delete_records, list_offsets};
-use klamm_client::admin::topics::{CreatePartitionsTopic, create_partitions, delete_topics, describe_topics};
-use klamm_client::consumer::OffsetSpec;
-use klamm_client::producer::{Acks, NewRecord, ProduceFault, Producer, ProducerOptions};
-use klamm_client::properties;
+use klamm_client_core::TopicPartition;
+use klamm_client_core::admin::records::{IsolationLevel, delete_records, list_offsets};
+use klamm_client_core::admin::topics::{
+    CreatePartitionsTopic, create_partitions, delete_topics, describe_topics,
+};
+use klamm_client_core::consumer::OffsetSpec;
+use klamm_client_core::producer::{Acks, NewRecord, ProduceFault, Producer, ProducerOptions};
+use klamm_client_core::properties;
 
 use super::{cluster, create, dev, read_all, write_numbers};
 

@@ -4,18 +4,42 @@
 //! Reading is pulled: a window asks the codec for the next bytes when a record needs them, so memory
 //! follows what is held, not what a stream announces. States and buffers live in [`Scratch`] and are
 //! used again for the next batch.
+//!
+//! Each codec is a feature of the crate. Streams of one that is left out count as corrupt: see [`is_available`].
 
+#![cfg_attr(
+    not(all(feature = "gzip", feature = "lz4", feature = "snappy", feature = "zstd")),
+    allow(unused, clippy::ptr_arg, reason = "each codec uses other parts")
+)]
+
+#[cfg(feature = "gzip")]
 mod gzip;
+#[cfg(feature = "lz4")]
 mod lz4;
+#[cfg(feature = "snappy")]
 mod snappy;
 mod window;
+#[cfg(feature = "zstd")]
 mod zstd;
+
+use std::marker::PhantomData;
 
 use bytes::{BufMut, BytesMut};
 
 pub(crate) use window::Window;
 
 use crate::{Compression, CompressionType};
+
+/// Whether this build has the feature of a codec.
+pub fn is_available(codec: CompressionType) -> bool {
+    match codec {
+        CompressionType::None => true,
+        CompressionType::Gzip => cfg!(feature = "gzip"),
+        CompressionType::Snappy => cfg!(feature = "snappy"),
+        CompressionType::Lz4 => cfg!(feature = "lz4"),
+        CompressionType::Zstd => cfg!(feature = "zstd"),
+    }
+}
 
 /// Bounds on decompression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,9 +104,13 @@ impl std::error::Error for CodecFault {}
 #[derive(Default)]
 pub struct Scratch {
     window: Vec<u8>,
+    #[cfg(feature = "gzip")]
     gzip: gzip::State,
+    #[cfg(feature = "snappy")]
     snappy: snappy::State,
+    #[cfg(feature = "lz4")]
     lz4: lz4::State,
+    #[cfg(feature = "zstd")]
     zstd: zstd::State,
 }
 
@@ -112,10 +140,15 @@ fn recycle(buffer: &mut Vec<u8>) {
 
 /// A compressed stream being read.
 enum Stream<'a, 's> {
+    #[cfg(feature = "gzip")]
     Gzip(gzip::Reader<'a, 's>),
+    #[cfg(feature = "snappy")]
     Snappy(snappy::Reader<'a>),
+    #[cfg(feature = "lz4")]
     Lz4(lz4::Reader<'a, 's>),
+    #[cfg(feature = "zstd")]
     Zstd(zstd::Reader<'a, 's>),
+    Unavailable(PhantomData<(&'a (), &'s ())>),
 }
 
 impl Stream<'_, '_> {
@@ -123,10 +156,15 @@ impl Stream<'_, '_> {
     /// total; a codec that knows a larger size beforehand refuses before it allocates.
     fn pull(&mut self, out: &mut Vec<u8>, left: u64) -> Result<bool, Pull> {
         match self {
+            #[cfg(feature = "gzip")]
             Stream::Gzip(reader) => reader.pull(out),
+            #[cfg(feature = "snappy")]
             Stream::Snappy(reader) => reader.pull(out, left),
+            #[cfg(feature = "lz4")]
             Stream::Lz4(reader) => reader.pull(out),
+            #[cfg(feature = "zstd")]
             Stream::Zstd(reader) => reader.pull(out),
+            Stream::Unavailable(_) => Err(Pull::Corrupt),
         }
     }
 }
@@ -141,13 +179,22 @@ enum Pull {
 
 /// Appends the compressed form of `input` to `out`. Lz4 has one level here, the fast one that Kafka's
 /// default level 9 means; gzip and zstd levels are the libraries' own.
+///
+/// # Panics
+/// Unless the codec [`is_available`].
 pub fn compress(compression: Compression, input: &[u8], scratch: &mut Scratch, out: &mut BytesMut) {
     match compression.codec {
         CompressionType::None => out.put_slice(input),
+        #[cfg(feature = "gzip")]
         CompressionType::Gzip => gzip::compress(compression.level, input, &mut scratch.gzip, out),
+        #[cfg(feature = "snappy")]
         CompressionType::Snappy => snappy::compress(input, &mut scratch.snappy, out),
+        #[cfg(feature = "lz4")]
         CompressionType::Lz4 => lz4::compress(input, &mut scratch.lz4, out),
+        #[cfg(feature = "zstd")]
         CompressionType::Zstd => zstd::compress(compression.level, input, &mut scratch.zstd, out),
+        #[allow(unreachable_patterns, reason = "only without some features")]
+        other => panic!("this build has no {}", other.name()),
     }
 }
 

@@ -1,6 +1,6 @@
 //! The part of a decompressed batch that is being read.
 
-use super::{CodecFault, Limits, Pull, Scratch, Stream, gzip, lz4, recycle, snappy, zstd};
+use super::{CodecFault, Limits, Pull, Scratch, Stream, recycle};
 use crate::CompressionType;
 
 /// Room made before a codec is asked for more: one lz4 block of Kafka's producers, and small enough to
@@ -32,12 +32,18 @@ impl<'a, 's> Window<'a, 's> {
     ) -> Window<'a, 's> {
         let stream = match codec {
             CompressionType::None => unreachable!("an uncompressed batch has no stream to open"),
-            CompressionType::Gzip => Stream::Gzip(gzip::Reader::open(input, &mut scratch.gzip)),
-            CompressionType::Snappy => Stream::Snappy(snappy::Reader::open(input)),
-            CompressionType::Lz4 => Stream::Lz4(lz4::Reader::open(input, &mut scratch.lz4)),
+            #[cfg(feature = "gzip")]
+            CompressionType::Gzip => Stream::Gzip(super::gzip::Reader::open(input, &mut scratch.gzip)),
+            #[cfg(feature = "snappy")]
+            CompressionType::Snappy => Stream::Snappy(super::snappy::Reader::open(input)),
+            #[cfg(feature = "lz4")]
+            CompressionType::Lz4 => Stream::Lz4(super::lz4::Reader::open(input, &mut scratch.lz4)),
+            #[cfg(feature = "zstd")]
             CompressionType::Zstd => {
-                Stream::Zstd(zstd::Reader::open(input, limits.zstd_window_log_max, &mut scratch.zstd))
+                Stream::Zstd(super::zstd::Reader::open(input, limits.zstd_window_log_max, &mut scratch.zstd))
             }
+            #[allow(unreachable_patterns, reason = "only without some features")]
+            _ => Stream::Unavailable(std::marker::PhantomData),
         };
         let buffer = &mut scratch.window;
         buffer.clear();

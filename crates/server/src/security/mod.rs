@@ -14,7 +14,7 @@ mod variables;
 
 use std::sync::Arc;
 
-use klamm_client::Security;
+use klamm_client_core::Security;
 use klamm_config::Settings;
 use klamm_node::Node;
 use klamm_security::sasl::Login;

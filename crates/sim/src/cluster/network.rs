@@ -6,7 +6,7 @@
 //! * A link between two nodes can be cut in one direction: what is sent waits until the link is restored.
 //! * When a connection is lost, its callers learn of it at once. Requests that are on their way may still arrive,
 //!   seconds later.
-//! * A response that does not arrive in time closes the connection, as in `klamm-client`.
+//! * A response that does not arrive in time closes the connection, as in `klamm-client-core`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Ipv4Addr};

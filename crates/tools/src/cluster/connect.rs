@@ -3,8 +3,8 @@
 use std::io;
 use std::net::ToSocketAddrs;
 
-use klamm_client::properties::{self, ConsumerSettings, ProducerSettings, PropertiesFault};
-use klamm_client::{Address, Cluster, ClusterOptions, Security};
+use klamm_client_core::properties::{self, ConsumerSettings, ProducerSettings, PropertiesFault};
+use klamm_client_core::{Address, Cluster, ClusterOptions, Security};
 use klamm_config::Properties;
 
 use crate::Environment;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_client::producer::{Delivered, Delivery, ProduceFault};
+use klamm_client_core::producer::{Delivered, Delivery, ProduceFault};
 use tokio::sync::mpsc;
 
 use crate::command_line::environment::wall_clock_ms;

@@ -1,6 +1,6 @@
 //! Settings of clients from command lines and files (Kafka: `ToolsUtils`, `Utils.getPort`).
 
-use klamm_client::admin::delegation_tokens::{NoPrincipal, Principal};
+use klamm_client_core::admin::delegation_tokens::{NoPrincipal, Principal};
 use klamm_config::{Properties, parse_properties};
 
 use crate::command_line::argparse::{ArgOpt, ArgTakes, Matches};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::Mutex;
 
-use klamm_client::properties::PropertiesNote;
-use klamm_client::{Address, ClientFault, Cluster, ClusterOptions, OnUnreachable};
+use klamm_client_core::properties::PropertiesNote;
+use klamm_client_core::{Address, ClientFault, Cluster, ClusterOptions, OnUnreachable};
 
 use crate::Environment;
 use crate::command_line::log;

@@ -6,8 +6,8 @@ use std::borrow::Cow;
 use std::fmt;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::fault::Unsupported;
-use klamm_client::{AuthenticationFault, ClientFault};
+use klamm_client_core::fault::Unsupported;
+use klamm_client_core::{AuthenticationFault, ClientFault};
 
 /// Java's exception for an invalid argument.
 pub const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";

@@ -9,9 +9,11 @@ use klamm_config::settings::security::tls::TlsOptions;
 use rustls::client::Resumption;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection};
+use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::credentials::Credentials;
 use super::handshake;
+use super::layered::Layered;
 use super::setup_fault::TlsSetupFault;
 use super::verifier::OfServers;
 use crate::handshake_fault::HandshakeFault;
@@ -48,9 +50,24 @@ impl TlsConnector {
     /// # Errors
     /// [`HandshakeFault`]. In TLS 1.3, a server's refusal of this side's certificate is an error of the first read.
     pub async fn connect(&self, stream: Stream, host: &str) -> Result<Stream, HandshakeFault> {
+        handshake::perform(stream, self.begin(host)?, None).await
+    }
+
+    /// As [`TlsConnector::connect`], on any stream.
+    ///
+    /// # Errors
+    /// [`HandshakeFault`]
+    pub async fn connect_over<S: AsyncRead + AsyncWrite + Unpin>(
+        &self,
+        stream: S,
+        host: &str,
+    ) -> Result<Layered<S>, HandshakeFault> {
+        Layered::connect(stream, self.begin(host)?).await
+    }
+
+    fn begin(&self, host: &str) -> Result<rustls::Connection, HandshakeFault> {
         let config = self.0.lock().clone();
-        let tls = ClientConnection::new(config, server_name(host)).map_err(HandshakeFault::Protocol)?;
-        handshake::perform(stream, tls.into(), None).await
+        Ok(ClientConnection::new(config, server_name(host)).map_err(HandshakeFault::Protocol)?.into())
     }
 }
 

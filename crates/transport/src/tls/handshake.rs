@@ -12,7 +12,7 @@ use crate::session::Session;
 use crate::stream::Stream;
 
 /// Maximum size of one read. The other side's first requests may follow its last message.
-const READ_BYTES: usize = 4096;
+pub(super) const READ_BYTES: usize = 4096;
 
 /// Maximum time for which a server keeps a refused connection open. Closing it with unread bytes would reset it, and the
 /// client would see that instead of the alert.
@@ -52,16 +52,25 @@ async fn exchange(
             return Ok(());
         }
         let is_first = share.received == 0;
-        let bytes = match read(tcp).await {
-            Ok(bytes) if !bytes.is_empty() => bytes,
-            Err(error) if error.kind() != io::ErrorKind::ConnectionReset => return Err(error.into()),
-            _ => return Err(HandshakeFault::Closed { is_silent: is_first }),
-        };
+        let bytes = received(read(tcp).await, is_first)?;
         share.admit(bytes.len()).await?;
-        match session.continue_handshake(&bytes) {
-            Err(_) if is_first && !matches!(bytes[0], 0x15 | 0x16) => return Err(HandshakeFault::NotTls),
-            other => other?,
-        }
+        advance(session, &bytes, is_first)?;
+    }
+}
+
+/// The bytes of a read; the end of the connection is a fault.
+pub(super) fn received<B: AsRef<[u8]>>(read: io::Result<B>, is_first: bool) -> Result<B, HandshakeFault> {
+    match read {
+        Ok(bytes) if !bytes.as_ref().is_empty() => Ok(bytes),
+        Err(error) if error.kind() != io::ErrorKind::ConnectionReset => Err(error.into()),
+        _ => Err(HandshakeFault::Closed { is_silent: is_first }),
+    }
+}
+
+pub(super) fn advance(session: &mut Session, bytes: &[u8], is_first: bool) -> Result<(), HandshakeFault> {
+    match session.continue_handshake(bytes) {
+        Err(_) if is_first && !matches!(bytes[0], 0x15 | 0x16) => Err(HandshakeFault::NotTls),
+        other => other,
     }
 }
 

@@ -3,7 +3,7 @@
 //! * `connector`, `acceptor` – the two sides; `verifier` – how they check the other's certificate; `suites` – versions and
 //!   cipher suites
 //! * `credentials` – the loaded stores of one side; `validation` – whether they may replace others
-//! * `handshake` – the handshake on a socket; `queue` – limits for many of them
+//! * `handshake` – the handshake on a socket; `queue` – limits for many of them; `layered` – clients on other streams
 //! * `principal` – the principal of a client's certificate
 //! * `issue` – new keys and certificates
 //! * `setup_fault` – settings and stores that cannot be used
@@ -13,6 +13,7 @@ mod connector;
 mod credentials;
 mod handshake;
 mod issue;
+mod layered;
 mod principal;
 mod queue;
 mod setup_fault;
@@ -24,6 +25,7 @@ pub use acceptor::TlsAcceptor;
 pub use connector::TlsConnector;
 pub use credentials::{Credentials, OwnCertificate};
 pub use issue::{Issued, Profile};
+pub use layered::Layered;
 pub use principal::PrincipalRules;
 pub use queue::HandshakeQueue;
 pub use setup_fault::TlsSetupFault;

@@ -9,10 +9,10 @@ mod selection;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use klamm_client::admin::acls::{
+use klamm_client_core::admin::acls::{
     AclBinding, AclEntry, AclFilter, PatternFilter, ResourcePattern, create_acls, delete_acls, describe_acls,
 };
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster};
 
 use crate::Environment;
 use crate::cluster::{connect, settings};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use klamm_client::admin::acls::{
+use klamm_client_core::admin::acls::{
     AclEntry, AclFilter, CLUSTER_NAME, Operation, PatternFilter, PatternType, Permission, ResourceType,
 };
 use klamm_java::java_list;

@@ -6,7 +6,7 @@
 use std::io;
 
 use klamm_base::codec::{Listener, Versions};
-use klamm_client::{ApiRanges, Cluster, Node, properties};
+use klamm_client_core::{ApiRanges, Cluster, Node, properties};
 use klamm_wire::ApiKey;
 
 use crate::Environment;

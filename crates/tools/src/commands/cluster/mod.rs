@@ -5,9 +5,9 @@ mod nodes;
 
 use std::io;
 
-use klamm_client::ClientFault;
-use klamm_client::Cluster;
-use klamm_client::admin::nodes::{
+use klamm_client_core::ClientFault;
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::nodes::{
     ClusterDescription, describe_cluster, unregister_broker, unregister_controller,
 };
 use klamm_config::Properties;

@@ -1,6 +1,6 @@
 //! Addresses of nodes, and the APIs that they serve.
 
-use klamm_client::{Cluster, Node};
+use klamm_client_core::{Cluster, Node};
 
 use crate::Environment;
 use crate::command_line::exit::Exit;
@@ -52,7 +52,7 @@ pub async fn write_versions(
 
 #[cfg(test)]
 mod tests {
-    use klamm_client::Address;
+    use klamm_client_core::Address;
 
     use super::*;
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use klamm_base::ErrorCode;
-use klamm_client::admin::configs::{
+use klamm_client_core::admin::configs::{
     Change, Operation, Resource, ResourceType, alter_configs, describe_configs,
 };
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster};
 
 use super::changes::Changes;
 use super::describe::check_name;

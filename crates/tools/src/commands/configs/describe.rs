@@ -1,12 +1,12 @@
 //! `--describe` of resources with settings: topics, brokers, their loggers, client metrics, groups.
 
 use klamm_base::ErrorCode;
-use klamm_client::ClientFault;
-use klamm_client::Cluster;
-use klamm_client::admin::configs::{Resource, ResourceType, describe_configs, list_config_resources};
-use klamm_client::admin::groups::{GroupFilter, list_groups};
-use klamm_client::admin::nodes::describe_cluster;
-use klamm_client::admin::topics::list_topics;
+use klamm_client_core::ClientFault;
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs, list_config_resources};
+use klamm_client_core::admin::groups::{GroupFilter, list_groups};
+use klamm_client_core::admin::nodes::describe_cluster;
+use klamm_client_core::admin::topics::list_topics;
 use klamm_java::hash_order;
 use klamm_wire::describe_configs::DescribeConfigsResourceResult;
 

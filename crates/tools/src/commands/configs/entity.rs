@@ -1,6 +1,6 @@
 //! The owners of settings, by the names of `--entity-type`.
 
-use klamm_client::admin::configs::ResourceType;
+use klamm_client_core::admin::configs::ResourceType;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Entity {

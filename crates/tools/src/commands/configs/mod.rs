@@ -15,7 +15,7 @@ mod users;
 use std::io;
 
 use klamm_base::ErrorCode;
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster};
 
 use crate::Environment;
 use crate::cluster::connect;

@@ -1,7 +1,7 @@
 //! Quotas of users, clients and ips: `--describe` and `--alter`.
 
 use klamm_base::ErrorCode;
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::{JavaDouble, hash_order_from};
 use klamm_wire::alter_client_quotas::request::{EntityData, EntryData, OpData};
 use klamm_wire::describe_client_quotas::{self, ComponentData, ValueData};

@@ -1,7 +1,7 @@
 //! SCRAM credentials of users: `--describe` and `--alter`. Passwords are salted here and never sent.
 
 use klamm_base::ErrorCode;
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MIN};
 use klamm_wire::alter_user_scram_credentials::{ScramCredentialDeletion, ScramCredentialUpsertion};
 use klamm_wire::describe_user_scram_credentials::UserName;

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use klamm_base::codec::MessageType;
-use klamm_client::consumer::ConsumedRecord;
+use klamm_client_core::consumer::ConsumedRecord;
 use klamm_coordinator::{group, share, txn};
 
 use crate::exception::Exception;
@@ -94,7 +94,7 @@ mod tests {
     use bytes::{BufMut, BytesMut};
     use klamm_base::TopicPartition;
     use klamm_base::codec::Message;
-    use klamm_client::consumer::TimestampType;
+    use klamm_client_core::consumer::TimestampType;
     use klamm_coordinator::group::records::{
         GroupMetadataKey, GroupMetadataValue, OffsetCommitKey, OffsetCommitValue,
     };

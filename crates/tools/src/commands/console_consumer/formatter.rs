@@ -10,7 +10,7 @@
 use std::io::Write;
 
 use bytes::Bytes;
-use klamm_client::consumer::{ConsumedRecord, TimestampType};
+use klamm_client_core::consumer::{ConsumedRecord, TimestampType};
 use klamm_config::Properties;
 
 use super::coordinator_records::{CoordinatorFormatter, CoordinatorLog};

@@ -23,10 +23,10 @@ use std::io;
 use std::sync::atomic::Ordering;
 
 use klamm_base::TopicPartition;
-use klamm_client::Cluster;
-use klamm_client::consumer::Consumer;
-use klamm_client::group::{GroupConsumer, GroupProtocol, Subscription};
-use klamm_client::properties::ConsumerSettings;
+use klamm_client_core::Cluster;
+use klamm_client_core::consumer::Consumer;
+use klamm_client_core::group::{GroupConsumer, GroupProtocol, Subscription};
+use klamm_client_core::properties::ConsumerSettings;
 use klamm_wire::ApiKey;
 
 use crate::Environment;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_client::consumer::{OffsetSpec, StartAt};
+use klamm_client_core::consumer::{OffsetSpec, StartAt};
 use klamm_config::Properties;
 use klamm_java::hash_order;
 

@@ -6,8 +6,8 @@ use std::pin::pin;
 use std::time::Duration;
 
 use klamm_base::ErrorCode;
-use klamm_client::Cluster;
-use klamm_client::consumer::ConsumedRecord;
+use klamm_client_core::Cluster;
+use klamm_client_core::consumer::ConsumedRecord;
 use tokio::time::Instant;
 
 use super::CLASS;

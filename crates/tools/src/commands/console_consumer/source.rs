@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use klamm_client::ClientFault;
-use klamm_client::consumer::{ConsumedRecord, Consumer, StartAt};
-use klamm_client::group::GroupConsumer;
+use klamm_client_core::ClientFault;
+use klamm_client_core::consumer::{ConsumedRecord, Consumer, StartAt};
+use klamm_client_core::group::GroupConsumer;
 
 pub enum RecordSource {
     Alone(Box<Consumer>),

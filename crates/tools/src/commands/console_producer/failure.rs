@@ -1,8 +1,8 @@
 //! Why a record was not sent, as Kafka's producer throws it.
 
 use klamm_base::ErrorCode;
-use klamm_client::ClientFault;
-use klamm_client::producer::{ProduceFault, TransactionFault};
+use klamm_client_core::ClientFault;
+use klamm_client_core::producer::{ProduceFault, TransactionFault};
 
 use crate::exception::{Exception, KAFKA, TIMEOUT};
 
@@ -73,7 +73,7 @@ pub fn headline(topic: &str, (key_len, value_len): (Option<usize>, Option<usize>
 mod tests {
     use std::time::Duration;
 
-    use klamm_client::TopicPartition;
+    use klamm_client_core::TopicPartition;
 
     use super::*;
 

@@ -3,10 +3,10 @@
 use std::io;
 
 use klamm_base::ErrorCode;
-use klamm_client::Cluster;
-use klamm_client::Security;
-use klamm_client::producer::{Deliveries, ProduceFault, Producer, RecordRef};
-use klamm_client::properties::ProducerSettings;
+use klamm_client_core::Cluster;
+use klamm_client_core::Security;
+use klamm_client_core::producer::{Deliveries, ProduceFault, Producer, RecordRef};
+use klamm_client_core::properties::ProducerSettings;
 use tokio::sync::mpsc;
 
 use super::failure;

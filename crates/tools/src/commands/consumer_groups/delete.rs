@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::admin::groups::{delete_groups, delete_offsets};
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::admin::groups::{delete_groups, delete_offsets};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::JavaHashMap;
 
 use super::{chosen_groups, of_group_call, options, print_error, tables, topics};

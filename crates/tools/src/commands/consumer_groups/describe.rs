@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use klamm_base::TopicPartition;
-use klamm_client::Cluster;
-use klamm_client::admin::describe_groups::{
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::describe_groups::{
     DescribeFault, GroupDescription, MemberDescription, describe_groups,
 };
-use klamm_client::admin::group_state::GroupState;
-use klamm_client::admin::records::{IsolationLevel, OffsetSpec, list_offsets};
-use klamm_client::group::commits::Committed;
+use klamm_client_core::admin::group_state::GroupState;
+use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec, list_offsets};
+use klamm_client_core::group::commits::Committed;
 use klamm_java::JavaHashMap;
 
 use super::tables::{self, MISSING, OffsetRow};

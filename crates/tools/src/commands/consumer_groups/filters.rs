@@ -1,6 +1,6 @@
 //! Which groups are listed: states and types as words with commas between them.
 
-use klamm_client::admin::group_state::{GroupState, GroupType};
+use klamm_client_core::admin::group_state::{GroupState, GroupType};
 use klamm_java::hash_order;
 
 use crate::exception::Exception;

@@ -1,8 +1,8 @@
 //! `--list`: all groups, in the order of a hash map.
 
-use klamm_client::admin::group_state::GroupType;
-use klamm_client::admin::groups::{GroupFilter, GroupListing, list_groups};
-use klamm_client::{ClientFault, Cluster, Node};
+use klamm_client_core::admin::group_state::GroupType;
+use klamm_client_core::admin::groups::{GroupFilter, GroupListing, list_groups};
+use klamm_client_core::{ClientFault, Cluster, Node};
 use klamm_java::JavaHashMap;
 
 use super::{filters, in_runtime, options, tables};

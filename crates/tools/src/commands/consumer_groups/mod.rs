@@ -28,9 +28,9 @@ use std::io;
 use std::time::Duration;
 
 use klamm_base::TopicPartition;
-use klamm_client::admin::groups::committed_offsets;
-use klamm_client::group::commits::Committed;
-use klamm_client::{ClientFault, Cluster, ClusterOptions};
+use klamm_client_core::admin::groups::committed_offsets;
+use klamm_client_core::group::commits::Committed;
+use klamm_client_core::{ClientFault, Cluster, ClusterOptions};
 use klamm_config::Properties;
 
 use crate::Environment;

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::Cluster;
-use klamm_client::admin::group_state::GroupState;
-use klamm_client::admin::groups::alter_offsets;
-use klamm_client::admin::records::OffsetSpec;
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::group_state::GroupState;
+use klamm_client_core::admin::groups::alter_offsets;
+use klamm_client_core::admin::records::OffsetSpec;
 use klamm_java::{JavaHashMap, java_list};
 
 use super::describe::{answers, offsets_of};

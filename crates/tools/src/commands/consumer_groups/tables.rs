@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::TopicPartition;
-use klamm_client::admin::describe_groups::{GroupDescription, MemberDescription};
-use klamm_client::admin::groups::GroupListing;
+use klamm_client_core::admin::describe_groups::{GroupDescription, MemberDescription};
+use klamm_client_core::admin::groups::GroupListing;
 use klamm_java::JavaHashMap;
 
 /// Printed for a missing value.

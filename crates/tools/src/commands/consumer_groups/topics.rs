@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::TopicPartition;
-use klamm_client::admin::topics::{TopicDescription, describe_topics};
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::admin::topics::{TopicDescription, describe_topics};
+use klamm_client_core::{ClientFault, Cluster};
 
 use crate::cluster::connect::PARTITIONS_PER_ANSWER;
 use crate::exception::Exception;

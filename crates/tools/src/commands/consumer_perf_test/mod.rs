@@ -9,9 +9,9 @@ mod progress;
 use std::io;
 use std::time::Duration;
 
-use klamm_client::consumer::Consumer;
-use klamm_client::group::{GroupConsumer, Subscription};
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::consumer::Consumer;
+use klamm_client_core::group::{GroupConsumer, Subscription};
+use klamm_client_core::{ClientFault, Cluster};
 
 use crate::Environment;
 use crate::cluster::connect;

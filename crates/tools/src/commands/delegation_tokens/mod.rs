@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use chrono::{Local, TimeZone};
 use klamm_base::base64;
-use klamm_client::admin::delegation_tokens::{
+use klamm_client_core::admin::delegation_tokens::{
     DelegationToken, NewToken, create_token, describe_tokens, expire_token, renew_token,
 };
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::java_list;
 
 use crate::Environment;

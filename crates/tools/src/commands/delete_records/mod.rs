@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::admin::records;
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::admin::records;
+use klamm_client_core::{ClientFault, Cluster};
 
 use crate::Environment;
 use crate::cluster::connect;

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_base::TopicPartition;
-use klamm_client::admin::topics::{CreatableTopic, create_topics, list_topics};
-use klamm_client::consumer::{ConsumedRecord, Consumer, OffsetSpec, StartAt};
-use klamm_client::group::{Committed, GroupMetadata, commits};
-use klamm_client::producer::{NewRecord, ProduceFault, Producer};
-use klamm_client::{ClientFault, Cluster, properties};
+use klamm_client_core::admin::topics::{CreatableTopic, create_topics, list_topics};
+use klamm_client_core::consumer::{ConsumedRecord, Consumer, OffsetSpec, StartAt};
+use klamm_client_core::group::{Committed, GroupMetadata, commits};
+use klamm_client_core::producer::{NewRecord, ProduceFault, Producer};
+use klamm_client_core::{ClientFault, Cluster, properties};
 use klamm_config::Properties;
 use klamm_java::{JavaDouble, SplittableRandom};
 use tokio::time::Instant;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use klamm_client::Cluster;
-use klamm_client::admin::features::{UpgradeType, describe_features, update_features};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::features::{UpgradeType, describe_features, update_features};
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::feature::FEATURES;
 

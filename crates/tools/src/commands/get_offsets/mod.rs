@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use std::io;
 
 use klamm_base::TopicPartition;
-use klamm_client::admin::{records, topics};
-use klamm_client::consumer::{IsolationLevel, OffsetSpec};
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::admin::{records, topics};
+use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
+use klamm_client_core::{ClientFault, Cluster};
 
 use crate::Environment;
 use crate::cluster::connect;

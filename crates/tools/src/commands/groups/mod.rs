@@ -2,9 +2,9 @@
 
 use std::io;
 
-use klamm_client::Cluster;
-use klamm_client::admin::group_state::GroupType;
-use klamm_client::admin::groups::{GroupFilter, GroupListing};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::group_state::GroupType;
+use klamm_client_core::admin::groups::{GroupFilter, GroupListing};
 
 use crate::Environment;
 use crate::cluster::connect;

@@ -7,8 +7,8 @@ use std::io;
 use std::str::FromStr;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::admin::elections::{Elected, ElectionType, elect_leaders};
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::admin::elections::{Elected, ElectionType, elect_leaders};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::JavaHashMap;
 
 use crate::Environment;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use klamm_base::TopicPartition;
-use klamm_client::admin::log_dirs::{LogDirDescription, ReplicaInfo};
+use klamm_client_core::admin::log_dirs::{LogDirDescription, ReplicaInfo};
 use klamm_java::JavaHashMap;
 
 use crate::exception;

@@ -5,9 +5,9 @@ mod json;
 use std::collections::BTreeSet;
 use std::io;
 
-use klamm_client::Cluster;
-use klamm_client::admin::log_dirs::describe_log_dirs;
-use klamm_client::admin::nodes::describe_cluster;
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::log_dirs::describe_log_dirs;
+use klamm_client_core::admin::nodes::describe_cluster;
 use klamm_java::JavaHashMap;
 
 use crate::Environment;

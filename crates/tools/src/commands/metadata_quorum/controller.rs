@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use klamm_base::Uuid;
-use klamm_client::admin::quorum::ControllerEndpoint;
+use klamm_client_core::admin::quorum::ControllerEndpoint;
 use klamm_config::Properties;
 
 use crate::cluster::settings::load_properties;

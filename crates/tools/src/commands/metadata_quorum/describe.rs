@@ -1,9 +1,9 @@
 //! `describe`: the quorum as a summary, or as a table of its replicas.
 
 use klamm_base::Uuid;
-use klamm_client::Cluster;
-use klamm_client::admin::nodes::describe_cluster;
-use klamm_client::admin::quorum::{ControllerEndpoint, QuorumDescription, describe_quorum};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::nodes::describe_cluster;
+use klamm_client_core::admin::quorum::{ControllerEndpoint, QuorumDescription, describe_quorum};
 use klamm_wire::describe_quorum::response::ReplicaState;
 
 use super::{known, url};

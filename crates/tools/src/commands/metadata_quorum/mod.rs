@@ -6,9 +6,9 @@ mod describe;
 use std::io;
 
 use klamm_base::{ErrorCode, Uuid};
-use klamm_client::admin::nodes::unregister_controller;
-use klamm_client::admin::quorum::{ControllerEndpoint, add_voter, remove_voter};
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::admin::nodes::unregister_controller;
+use klamm_client_core::admin::quorum::{ControllerEndpoint, add_voter, remove_voter};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::kafka_uuid;
 
 use crate::Environment;

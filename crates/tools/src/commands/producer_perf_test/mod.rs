@@ -8,8 +8,8 @@ mod statistics;
 
 use std::io;
 
-use klamm_client::Cluster;
-use klamm_client::producer::{NewRecord, ProduceFault, Producer};
+use klamm_client_core::Cluster;
+use klamm_client_core::producer::{NewRecord, ProduceFault, Producer};
 use tokio::time::Instant;
 
 use crate::Environment;

@@ -13,11 +13,11 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::admin::log_dirs::{alter_replica_directories, describe_replicas};
-use klamm_client::admin::nodes::describe_cluster;
-use klamm_client::admin::reassignments::{Reassignment, alter_reassignments, list_reassignments};
-use klamm_client::admin::topics::describe_topics;
-use klamm_client::{Cluster, Node};
+use klamm_client_core::admin::log_dirs::{alter_replica_directories, describe_replicas};
+use klamm_client_core::admin::nodes::describe_cluster;
+use klamm_client_core::admin::reassignments::{Reassignment, alter_reassignments, list_reassignments};
+use klamm_client_core::admin::topics::describe_topics;
+use klamm_client_core::{Cluster, Node};
 use klamm_config::Properties;
 use klamm_java::JavaHashMap;
 use klamm_metadata::placement::{PlacementSpec, UsableBroker, place};
@@ -261,7 +261,7 @@ async fn alter(
         Ok(altered) => altered,
         Err(fault) => targets.into_keys().map(|partition| (partition, Err(fault.clone()))).collect(),
     };
-    let why = |(partition, result): (TopicPartition, Result<(), klamm_client::ClientFault>)| {
+    let why = |(partition, result): (TopicPartition, Result<(), klamm_client_core::ClientFault>)| {
         let exception = Exception::of_fault(result.err()?, "alterPartitionReassignments");
         Some(format!("{partition}: {}", exception.message()))
     };
@@ -351,6 +351,6 @@ async fn cancel(
 }
 
 /// A setting that cannot be changed.
-fn not_altered(fault: klamm_client::ClientFault) -> Exception {
+fn not_altered(fault: klamm_client_core::ClientFault) -> Exception {
     Exception::of_fault(fault, "incrementalAlterConfigs").in_future()
 }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::TopicPartition;
-use klamm_client::Cluster;
-use klamm_client::admin::configs::{Change, Operation, Resource, ResourceType, alter_configs};
-use klamm_client::admin::reassignments::Reassignment;
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::configs::{Change, Operation, Resource, ResourceType, alter_configs};
+use klamm_client_core::admin::reassignments::Reassignment;
 use klamm_java::JavaHashMap;
 
 use super::plan::{Replica, Replicas};

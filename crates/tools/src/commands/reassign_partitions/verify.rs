@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::Cluster;
-use klamm_client::admin::log_dirs::{ReplicaDirectories, describe_replicas};
-use klamm_client::admin::topics::describe_topics;
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::log_dirs::{ReplicaDirectories, describe_replicas};
+use klamm_client_core::admin::topics::describe_topics;
 
 use super::plan::{Plan, Replica, name, names};
 use super::{PARTITIONS_PER_ANSWER, options, reassignments, throttles};

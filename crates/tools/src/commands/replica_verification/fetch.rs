@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use klamm_base::codec::Records;
 use klamm_base::{TopicPartition, Uuid};
-use klamm_client::{Address, ClientFault, Cluster};
+use klamm_client_core::{Address, ClientFault, Cluster};
 use klamm_wire::fetch::{FetchPartition, FetchTopic, FetchableTopicResponse, PartitionData};
 use klamm_wire::{ApiKey, FetchRequest};
 use tokio::task::JoinSet;

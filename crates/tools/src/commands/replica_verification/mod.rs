@@ -13,7 +13,7 @@ mod session;
 use std::io;
 use std::sync::atomic::Ordering;
 
-use klamm_client::Cluster;
+use klamm_client_core::Cluster;
 use klamm_config::Properties;
 
 use crate::Environment;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use klamm_base::{TopicPartition, Uuid};
-use klamm_client::Cluster;
-use klamm_client::admin::topics::{self, TopicDescription};
-use klamm_client::consumer::{IsolationLevel, OffsetSpec, list_offsets};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::topics::{self, TopicDescription};
+use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_java::{JavaHashMap, hash_order_from};
 
 use super::TIME;

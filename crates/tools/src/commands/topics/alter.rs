@@ -1,7 +1,7 @@
 //! `--alter`: more partitions.
 
-use klamm_client::Cluster;
-use klamm_client::admin::topics::{create_partitions, describe_topics};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::topics::{create_partitions, describe_topics};
 use klamm_wire::create_partitions::{CreatePartitionsAssignment, CreatePartitionsTopic};
 
 use super::create::NewTopic;

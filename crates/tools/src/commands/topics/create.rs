@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use klamm_base::ErrorCode;
-use klamm_client::admin::topics::create_topics;
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::admin::topics::create_topics;
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_config::value::Value;
 use klamm_config::{ConfigFault, Properties, table};
 use klamm_java::java_list;

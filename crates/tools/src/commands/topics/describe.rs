@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
 use klamm_base::{ErrorCode, Uuid};
-use klamm_client::admin::configs::{Resource, ResourceType, describe_configs};
-use klamm_client::admin::topics::{
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
+use klamm_client_core::admin::topics::{
     PartitionDescription, TopicDescription, describe_topics, describe_topics_by_id,
 };
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::{hash_order_from, kafka_uuid};
 use klamm_wire::ListPartitionReassignmentsRequest;
 use klamm_wire::describe_configs::DescribeConfigsResourceResult;

@@ -11,8 +11,8 @@ mod options;
 
 use std::io;
 
-use klamm_client::admin::topics::{ByTopic, delete_topics};
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::admin::topics::{ByTopic, delete_topics};
+use klamm_client_core::{ClientFault, Cluster};
 
 use crate::Environment;
 use crate::cluster::connect;

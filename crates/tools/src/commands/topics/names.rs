@@ -1,7 +1,7 @@
 //! The topics that match `--topic`, a regular expression.
 
-use klamm_client::Cluster;
-use klamm_client::admin::topics::{TopicListing, list_topics};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::topics::{TopicListing, list_topics};
 
 use super::options::{EXCLUDE_INTERNAL, IF_EXISTS, TOPIC};
 use crate::cluster::topic_filter::{TopicFilter, is_internal};

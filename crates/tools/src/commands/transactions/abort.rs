@@ -1,8 +1,8 @@
 //! Ends transactions: in one partition without its coordinator, or completely.
 
 use klamm_base::ErrorCode;
-use klamm_client::Cluster;
-use klamm_client::admin::transactions::{OpenTransaction, abort_transaction, terminate_transaction};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::transactions::{OpenTransaction, abort_transaction, terminate_transaction};
 
 use super::{PARTITION, TOPIC, failed, number, partition_of, producers_not_described, producers_of, sub};
 use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::Cluster;
-use klamm_client::admin::topics::{describe_topics, list_topics};
-use klamm_client::admin::transactions::{
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::topics::{describe_topics, list_topics};
+use klamm_client_core::admin::transactions::{
     ProducerState, TransactionFilter, describe_producers, describe_transaction,
 };
 use klamm_java::JavaHashMap;

@@ -10,11 +10,11 @@ use std::collections::BTreeSet;
 use std::io;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::admin::transactions::{
+use klamm_client_core::admin::transactions::{
     ProducerState, TransactionDescription, TransactionFilter, describe_producers, describe_transaction,
     list_transactions,
 };
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::JavaHashMap;
 
 use crate::Environment;
@@ -167,7 +167,7 @@ async fn list(cluster: &Cluster, matches: &Matches, env: &mut Environment<'_>) -
     Ok(tables::write(&headers, &rows, env.out)?)
 }
 
-type Listed = Vec<(i32, Vec<klamm_client::admin::transactions::TransactionListing>)>;
+type Listed = Vec<(i32, Vec<klamm_client_core::admin::transactions::TransactionListing>)>;
 
 /// The transactions by the broker that coordinates them. `what` is the message after an error.
 async fn listed(

@@ -7,9 +7,11 @@ use std::io;
 use std::time::Duration;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_client::consumer::{ConsumedRecord, Consumer};
-use klamm_client::group::{Committed, GroupConsumer, RebalanceListener, RebalancingMember, Subscription};
-use klamm_client::{ClientFault, Cluster};
+use klamm_client_core::consumer::{ConsumedRecord, Consumer};
+use klamm_client_core::group::{
+    Committed, GroupConsumer, RebalanceListener, RebalancingMember, Subscription,
+};
+use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::JavaHashMap;
 use tokio::sync::mpsc;
 

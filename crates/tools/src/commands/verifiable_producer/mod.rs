@@ -5,8 +5,8 @@ mod options;
 
 use std::io;
 
-use klamm_client::Cluster;
-use klamm_client::producer::{NewRecord, ProduceFault, Producer};
+use klamm_client_core::Cluster;
+use klamm_client_core::producer::{NewRecord, ProduceFault, Producer};
 use klamm_java::JavaDouble;
 
 use crate::Environment;

@@ -1,7 +1,7 @@
 //! Compares tables with the output of Kafka's tool.
 
-use klamm_client::admin::group_state::{GroupState, GroupType};
-use klamm_client::{Address, Node};
+use klamm_client_core::admin::group_state::{GroupState, GroupType};
+use klamm_client_core::{Address, Node};
 
 use super::*;
 

@@ -1,0 +1,26 @@
+//! A fault of a poll, with the place that it is about.
+
+use klamm_base::TopicPartition;
+
+use crate::fault::ClientFault;
+
+/// Why a poll has failed.
+#[derive(Clone, Debug)]
+pub struct ReadFault {
+    pub fault: ClientFault,
+    /// Only the topic of the partition counts if its index is negative.
+    pub partition: Option<TopicPartition>,
+    pub offset: Option<i64>,
+}
+
+impl From<ClientFault> for ReadFault {
+    fn from(fault: ClientFault) -> ReadFault {
+        ReadFault { fault, partition: None, offset: None }
+    }
+}
+
+impl From<ReadFault> for ClientFault {
+    fn from(fault: ReadFault) -> ClientFault {
+        fault.fault
+    }
+}

@@ -1,0 +1,112 @@
+//! State of a classic member that its background tasks change.
+
+use std::sync::{Mutex, MutexGuard};
+
+use klamm_base::ErrorCode;
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+use crate::fault::ClientFault;
+
+/// The member id; empty before the coordinator has assigned one.
+#[derive(Default)]
+pub struct Identity {
+    member_id: Mutex<String>,
+}
+
+impl Identity {
+    fn lock(&self) -> MutexGuard<'_, String> {
+        self.member_id.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+    }
+
+    pub fn get(&self) -> String {
+        self.lock().clone()
+    }
+
+    pub fn set(&self, member_id: String) {
+        *self.lock() = member_id;
+    }
+}
+
+/// What heartbeats and commits have learned about the membership in one generation. Heartbeats run in the background.
+pub struct MembershipStatus {
+    rejoin_reason: Mutex<Option<RejoinReason>>,
+    /// Returned by one poll.
+    passing_fault: Mutex<Option<ClientFault>>,
+    pub changed: Notify,
+    /// When the application has last called poll.
+    polled: Mutex<Instant>,
+}
+
+/// Why a member joins again.
+#[derive(Clone, Debug)]
+pub enum RejoinReason {
+    /// Other members join or leave; this one keeps its member id.
+    Rejoin,
+    /// The coordinator does not know the member; `keep_id` when only its generation has ended.
+    Lost {
+        keep_id: bool,
+    },
+    Fatal(ClientFault),
+}
+
+pub fn rejoin_reason(error: ErrorCode) -> Option<RejoinReason> {
+    match error {
+        ErrorCode::RebalanceInProgress => Some(RejoinReason::Rejoin),
+        ErrorCode::UnknownMemberId => Some(RejoinReason::Lost { keep_id: false }),
+        ErrorCode::IllegalGeneration => Some(RejoinReason::Lost { keep_id: true }),
+        ErrorCode::FencedInstanceId => Some(RejoinReason::Fatal(ClientFault::refused(error))),
+        _ => None,
+    }
+}
+
+impl MembershipStatus {
+    pub fn new() -> MembershipStatus {
+        let polled = Mutex::new(Instant::now());
+        MembershipStatus {
+            rejoin_reason: Mutex::default(),
+            passing_fault: Mutex::default(),
+            changed: Notify::new(),
+            polled,
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<RejoinReason>> {
+        self.rejoin_reason.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+    }
+
+    pub fn polled(&self) -> MutexGuard<'_, Instant> {
+        self.polled.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+    }
+
+    pub fn passing_fault(&self) -> MutexGuard<'_, Option<ClientFault>> {
+        self.passing_fault.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+    }
+
+    pub fn set(&self, reason: RejoinReason) {
+        let mut current = self.lock();
+        // A request to rejoin does not replace the loss of the membership.
+        if !matches!(*current, Some(RejoinReason::Lost { .. } | RejoinReason::Fatal(_))) {
+            *current = Some(reason);
+        }
+        self.changed.notify_one();
+    }
+
+    /// Notes the fault of a heartbeat; false when the membership has ended.
+    pub fn goes_on_after(&self, fault: ClientFault) -> bool {
+        tracing::debug!(%fault, "heartbeat failed");
+        if fault.error_code() == Some(ErrorCode::GroupAuthorizationFailed) {
+            *self.passing_fault() = Some(fault);
+            self.changed.notify_one();
+            return true;
+        }
+        let Some(reason) = fault.error_code().and_then(rejoin_reason) else { return true };
+        let goes_on = matches!(reason, RejoinReason::Rejoin);
+        self.set(reason);
+        goes_on
+    }
+
+    pub fn rejoin_reason(&self) -> Option<RejoinReason> {
+        self.lock().clone()
+    }
+}

@@ -1,0 +1,114 @@
+//! The commits of a member.
+
+use std::collections::BTreeMap;
+
+use klamm_base::{ErrorCode, TopicPartition};
+use tokio::time::Instant;
+
+use super::GroupConsumer;
+use super::commits::Committed;
+use super::task::Task;
+use crate::ClientFault;
+
+impl GroupConsumer {
+    /// The positions after the records that [`GroupConsumer::poll`] has returned, where this consumer has not committed
+    /// them.
+    pub fn uncommitted(&self) -> BTreeMap<TopicPartition, Committed> {
+        let mut offsets = self.positions();
+        offsets.retain(|partition, position| self.committed.get(partition) != Some(&position.offset));
+        offsets
+    }
+
+    /// All known positions, committed or not.
+    pub fn positions(&self) -> BTreeMap<TopicPartition, Committed> {
+        let positions = self.consumer.positions().into_iter().filter_map(|(partition, offset)| {
+            let leader_epoch = self.consumer.leader_epoch(&partition).unwrap_or(-1);
+            Some((partition, Committed { offset: offset?, leader_epoch, metadata: String::new() }))
+        });
+        positions.collect()
+    }
+
+    /// Asks for the offsets that the group has committed for the partitions of this member.
+    ///
+    /// # Errors
+    /// [`ClientFault`]
+    pub async fn committed_offsets(&self) -> Result<BTreeMap<TopicPartition, Committed>, ClientFault> {
+        match self.owned.is_empty() {
+            true => Ok(BTreeMap::new()),
+            false => self.membership.committed(self.owned.clone()).await,
+        }
+    }
+
+    /// A commit in the background has ended. After a failure the next one follows in `retry.backoff.ms`.
+    pub(super) fn committed(&mut self, ended: Result<BTreeMap<TopicPartition, i64>, ClientFault>) {
+        match ended {
+            Ok(committed) => self.committed.extend(committed),
+            Err(fault) => {
+                tracing::warn!(%fault, "automatic commit failed");
+                self.next_commit = Instant::now() + self.consumer.cluster().options().backoff().pause(0);
+            }
+        }
+    }
+
+    /// Commits the positions after the records that [`GroupConsumer::poll`] has returned.
+    ///
+    /// # Errors
+    /// [`ClientFault`]: REBALANCE_IN_PROGRESS while the member joins, so that a later commit may succeed;
+    /// ILLEGAL_GENERATION and UNKNOWN_MEMBER_ID when the partitions are no longer this member's.
+    pub async fn commit(&mut self) -> Result<(), ClientFault> {
+        self.commit_offsets(self.uncommitted()).await
+    }
+
+    /// Commits these offsets, each that of the next record to be read. Offsets of partitions that are not this member's are
+    /// left out, because their new owner may have committed later ones.
+    ///
+    /// # Errors
+    /// As [`GroupConsumer::commit`]; ILLEGAL_GENERATION also when some offsets were left out and the others are committed.
+    pub async fn commit_offsets(
+        &mut self,
+        mut offsets: BTreeMap<TopicPartition, Committed>,
+    ) -> Result<(), ClientFault> {
+        let is_lost = self.has_lost_partitions();
+        let is_foreign = |partition: &TopicPartition| is_lost || !self.owned.contains(partition);
+        let foreign: Vec<String> = offsets
+            .extract_if(.., |partition, _| is_foreign(partition))
+            .map(|(partition, _)| partition.to_string())
+            .collect();
+        self.commit_owned(offsets).await?;
+        if foreign.is_empty() {
+            return Ok(());
+        }
+        let message = format!("not committed, because other members may read them: {}", foreign.join(", "));
+        Err(ClientFault::Refused { error: ErrorCode::IllegalGeneration, message: Some(message) })
+    }
+
+    pub(super) async fn commit_owned(
+        &mut self,
+        offsets: BTreeMap<TopicPartition, Committed>,
+    ) -> Result<(), ClientFault> {
+        if self.committing.is_some() {
+            let ended = Task::end_of(&mut self.committing).await;
+            self.committed(ended);
+        }
+        if !offsets.is_empty() {
+            // If the caller stops waiting, either offset may be the committed one.
+            self.committed.retain(|partition, _| !offsets.contains_key(partition));
+            let committed = self.membership.commit(offsets).await?;
+            self.committed.extend(committed);
+        }
+        Ok(())
+    }
+
+    /// Waits for the end of a round, after which a commit that got REBALANCE_IN_PROGRESS can succeed. The partitions change
+    /// with the next poll. False if no round is running.
+    ///
+    /// # Errors
+    /// [`ClientFault`] of the round.
+    pub async fn finish_joining(&mut self) -> Result<bool, ClientFault> {
+        if !self.membership.is_joining() {
+            return Ok(false);
+        }
+        let change = self.membership.changed().await;
+        self.note_change(change).map(|()| true)
+    }
+}

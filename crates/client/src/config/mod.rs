@@ -1,0 +1,212 @@
+//! The settings of a client, and the application's code that it runs.
+
+mod librdkafka;
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+
+use klamm_client_core::group::assignor::Strategy;
+use klamm_client_core::properties::{self, Effect, Properties, PropertiesNote};
+use klamm_client_core::{Security, connection};
+
+use crate::connector::{self, Connector};
+use crate::consuming::assignor::{self, Assignor};
+use crate::error::{Error, Result};
+use crate::interceptor::Interceptor;
+use crate::producing::partitioner::{self, Partitioner};
+
+/// Settings with the names and defaults of Kafka's Java client. One `Config` can serve producers, consumers and admin
+/// clients: each takes the settings that apply to it. The [guide](crate::guide#settings) lists differences.
+///
+/// Settings are checked when a client is created.
+///
+/// ```
+/// let config = klamm_client::Config::new("broker-1:9093,broker-2:9093")
+///     .set("security.protocol", "SASL_SSL")
+///     .set("sasl.mechanism", "SCRAM-SHA-256")
+///     .set("sasl.username", "billing")
+///     .set("sasl.password", std::env::var("KAFKA_PASSWORD").unwrap_or_default())
+///     .set("linger.ms", 20);
+/// ```
+#[derive(Clone, Default)]
+#[must_use]
+pub struct Config {
+    properties: Properties,
+    /// Names from a file, which other programs may share.
+    from_file: BTreeSet<String>,
+    connector: Option<Arc<dyn connection::Connector>>,
+    partitioner: Option<Arc<dyn Partitioner>>,
+    pub(crate) assignors: Vec<Arc<dyn Strategy>>,
+    pub(crate) interceptors: Vec<Arc<dyn Interceptor>>,
+}
+
+/// A checked [`Config`].
+pub struct Settings {
+    /// Those that the engine reads.
+    pub properties: Properties,
+    pub security: Security,
+    pub connector: Option<Arc<dyn connection::Connector>>,
+    pub partitioner: Option<Arc<dyn Partitioner>>,
+    pub pushes_metrics: bool,
+}
+
+impl Config {
+    /// The default settings, with `bootstrap.servers`: addresses of some brokers as `host:port`, separated by commas.
+    ///
+    /// ```
+    /// let config = klamm_client::Config::new("localhost:9092");
+    /// ```
+    pub fn new(bootstrap_servers: impl Into<String>) -> Config {
+        Config::default().set("bootstrap.servers", bootstrap_servers.into())
+    }
+
+    /// Reads a properties file, as Kafka's tools do with `--command-config`. Since other programs may use the same file, its
+    /// unknown settings and those without effect are only logged.
+    ///
+    /// # Errors
+    /// The file cannot be read or parsed.
+    ///
+    /// ```
+    /// # fn example() -> klamm_client::Result<()> {
+    /// let config = klamm_client::Config::from_file("client.properties")?.set("group.id", "billing");
+    /// # Ok(()) }
+    /// ```
+    pub fn from_file(path: impl AsRef<Path>) -> Result<Config> {
+        let unusable = |cause| {
+            Error::caused(
+                crate::ErrorKind::Config,
+                format_args!("cannot read {}", path.as_ref().display()),
+                cause,
+            )
+        };
+        let bytes = std::fs::read(&path).map_err(|error| unusable(error.into()))?;
+        let read = properties::parse_properties(&bytes).map_err(|error| unusable(error.into()))?;
+        let config =
+            read.into_iter().fold(Config::default(), |config, (name, value)| config.set(name, value));
+        Ok(Config { from_file: config.properties.keys().cloned().collect(), ..config })
+    }
+
+    /// Sets or replaces a setting. A client refuses names that are unknown or have no effect.
+    ///
+    /// ```
+    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+    /// let config = config.set("compression.type", "zstd").set("batch.size", 65_536);
+    /// # Ok(()) }
+    /// ```
+    pub fn set(mut self, name: impl AsRef<str>, value: impl ToString) -> Config {
+        let name = librdkafka::kafka_name(name.as_ref());
+        self.from_file.remove(name);
+        self.properties.insert(name.to_owned(), value.to_string());
+        self
+    }
+
+    /// The value of a setting, if it was set.
+    ///
+    /// ```
+    /// let config = klamm_client::Config::new("localhost:9092");
+    /// assert_eq!(config.get("bootstrap.servers"), Some("localhost:9092"));
+    /// ```
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.properties.get(librdkafka::kafka_name(name)).map(String::as_str)
+    }
+
+    /// Opens all connections with this connector.
+    ///
+    /// ```
+    /// fn through(config: klamm_client::Config, proxy: impl klamm_client::Connector) -> klamm_client::Config {
+    ///     config.connector(proxy)
+    /// }
+    /// ```
+    pub fn connector(self, connector: impl Connector) -> Config {
+        Config { connector: Some(Arc::new(connector::Adapter(connector))), ..self }
+    }
+
+    /// Chooses the partitions of records with this function, in place of the settings `partitioner` and `partitioner.class`.
+    ///
+    /// ```
+    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+    /// use klamm_client::Placement;
+    ///
+    /// let config = config.partitioner(|record: &Placement<'_>| Some(i32::from(*record.key?.first()?) % record.partitions));
+    /// # Ok(()) }
+    /// ```
+    pub fn partitioner(self, partitioner: impl Partitioner) -> Config {
+        Config { partitioner: Some(Arc::new(partitioner)), ..self }
+    }
+
+    /// Adds an assignor for groups with the classic protocol. Earlier ones are preferred. Those of
+    /// `partition.assignment.strategy` come last, and only if it is set.
+    ///
+    /// ```
+    /// fn migrating(config: klamm_client::Config, new: impl klamm_client::Assignor) -> klamm_client::Config {
+    ///     // The group changes to the new assignor once all members have it.
+    ///     config.assignor(new).set("partition.assignment.strategy", "range")
+    /// }
+    /// ```
+    pub fn assignor(mut self, assignor: impl Assignor) -> Config {
+        self.assignors.push(Arc::new(assignor::Adapter(assignor)));
+        self
+    }
+
+    /// Adds an interceptor.
+    ///
+    /// ```
+    /// fn audited(config: klamm_client::Config, audit: impl klamm_client::Interceptor) -> klamm_client::Config {
+    ///     config.interceptor(audit)
+    /// }
+    /// ```
+    pub fn interceptor(mut self, interceptor: impl Interceptor) -> Config {
+        self.interceptors.push(Arc::new(interceptor));
+        self
+    }
+
+    /// Checks the names, and reads the files of TLS and SASL.
+    pub(crate) fn settings(&self) -> Result<Settings> {
+        let mut properties = self.properties.clone();
+        let named =
+            properties.remove("partitioner").map(|name| partitioner::named(name.trim())).transpose()?;
+        if self.partitioner.is_some() || named.is_some() {
+            properties.remove("partitioner.class");
+        }
+        librdkafka::translate(&mut properties)?;
+        for name in properties.keys() {
+            self.check_name(name)?;
+        }
+        let pushes_metrics = properties
+            .get("enable.metrics.push")
+            .is_none_or(|value| !value.trim().eq_ignore_ascii_case("false"));
+        let security = Security::take(&mut properties).map_err(Error::config)?;
+        let (connector, partitioner) = (self.connector.clone(), self.partitioner.clone().or(named));
+        Ok(Settings { properties, security, connector, partitioner, pushes_metrics })
+    }
+
+    fn check_name(&self, name: &str) -> Result<()> {
+        let problem = match properties::effect(name) {
+            Effect::Applied => return Ok(()),
+            Effect::None => "has no effect in this client",
+            Effect::Unknown => "is not a setting of Kafka's clients",
+        };
+        let hint = librdkafka::replacement(name).map(|hint| format!("; {hint}")).unwrap_or_default();
+        if !self.from_file.contains(name) {
+            return Err(Error::config(format_args!("{name} {problem}{hint}")));
+        }
+        tracing::warn!("{name} {problem}{hint}");
+        Ok(())
+    }
+}
+
+/// Logs how the engine has adjusted settings. Unused ones are those of other kinds of clients.
+pub fn log(notes: &[PropertiesNote]) {
+    for note in notes.iter().filter(|note| !matches!(note, PropertiesNote::Unused { .. })) {
+        tracing::warn!("{note}");
+    }
+}
+
+/// Shows only the names, because values may be secrets.
+impl fmt::Debug for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Config").field("names", &self.properties.keys()).finish_non_exhaustive()
+    }
+}

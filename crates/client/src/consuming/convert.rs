@@ -1,0 +1,67 @@
+//! Turns the engine's records into those of the application.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use klamm_client_core::consumer::{ConsumedRecord, TimestampType};
+
+use crate::error::{BoxError, Error, ErrorKind};
+use crate::interceptor::Interceptor;
+use crate::record::{ConsumerRecord, Header};
+use crate::serialize::Deserializer;
+
+/// # Errors
+/// A deserializer has failed; the record is returned with the error.
+#[inline]
+pub fn convert<K: 'static, V: 'static>(
+    raw: ConsumedRecord,
+    keys: &dyn Deserializer<K>,
+    values: &dyn Deserializer<V>,
+) -> Result<ConsumerRecord<K, V>, Box<(ConsumedRecord, Error)>> {
+    let topic = &*raw.partition.topic;
+    let key = match raw.key.as_ref().map(|key| keys.deserialize(topic, key)).transpose() {
+        Ok(key) => key,
+        Err(cause) => return Err(failed(raw, "key", cause)),
+    };
+    match raw.value.as_ref().map(|value| values.deserialize(topic, value)).transpose() {
+        Ok(value) => Ok(with(raw, key, value)),
+        Err(cause) => Err(failed(raw, "value", cause)),
+    }
+}
+
+/// Headers are copied, so that only keys and values of the type [`Bytes`] can keep a response in memory.
+#[inline]
+fn with<K, V>(raw: ConsumedRecord, key: Option<K>, value: Option<V>) -> ConsumerRecord<K, V> {
+    let header = |(key, value): &(Bytes, Option<Bytes>)| Header {
+        key: String::from_utf8_lossy(key).into_owned(),
+        value: value.as_deref().map(Bytes::copy_from_slice),
+    };
+    ConsumerRecord {
+        partition: raw.partition,
+        offset: raw.offset,
+        timestamp_ms: raw.timestamp_ms,
+        has_log_append_time: raw.timestamp_type == Some(TimestampType::LogAppendTime),
+        key,
+        value,
+        headers: raw.headers.iter().map(header).collect(),
+    }
+}
+
+#[cold]
+fn failed(raw: ConsumedRecord, part: &str, cause: BoxError) -> Box<(ConsumedRecord, Error)> {
+    let doing = format_args!("cannot deserialize the {part} at offset {} of {}", raw.offset, raw.partition);
+    let error =
+        Error::caused(ErrorKind::Deserialization, doing, cause).at(&raw.partition).at_offset(raw.offset);
+    Box::new((raw, error))
+}
+
+/// The record after the changes of the interceptors.
+pub fn intercept(mut raw: ConsumedRecord, interceptors: &[Arc<dyn Interceptor>]) -> ConsumedRecord {
+    let (key, value, timestamp_type, leader_epoch) =
+        (raw.key.take(), raw.value.take(), raw.timestamp_type, raw.leader_epoch);
+    let mut record = with(raw, key, value);
+    interceptors.iter().for_each(|interceptor| interceptor.on_consume(&mut record));
+    let ConsumerRecord { partition, offset, timestamp_ms, key, value, headers, .. } = record;
+    let headers = headers.into_iter().map(|header| (header.key.into(), header.value)).collect();
+    ConsumedRecord { partition, offset, timestamp_type, timestamp_ms, leader_epoch, key, value, headers }
+}

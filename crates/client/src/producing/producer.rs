@@ -1,0 +1,320 @@
+//! The producer.
+
+use std::borrow::Cow;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use klamm_client_core::producer::{OnDelivery, ProduceFault, Producer, RecordRef};
+use klamm_client_core::{HeaderRef, Topic, properties};
+
+use super::delivery::{Delivery, failure};
+use super::partitioner::{Partitioner, Placement};
+use crate::client::{Client, Monitor};
+use crate::config::{self, Config};
+use crate::error::{Error, ErrorKind, Result};
+use crate::interceptor::{Interceptor, OutgoingRecord};
+use crate::record::{Header, ProducerRecord, RecordMetadata};
+use crate::serialize::{Serializer, Standard};
+use crate::statistics::Statistics;
+
+/// Sends records with keys of type `K` and values of type `V`, in batches. By default it retries for two minutes, and the
+/// records of a partition are stored once and in the order in which they were queued.
+///
+/// Share one producer between tasks with an [`Arc`]. When it is dropped, a background task sends the queued records while the
+/// runtime is running; [`close`](KafkaProducer::close) waits for them and returns errors.
+///
+/// ```
+/// # async fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+/// use klamm_client::{KafkaProducer, ProducerRecord};
+///
+/// let producer = KafkaProducer::<str, i64>::new(&config)?;
+/// for (customer, cents) in [("customer-7", 250), ("customer-9", 1_999)] {
+///     producer.enqueue(ProducerRecord::new("payments").key(customer).value(&cents)).await?;
+/// }
+/// producer.close().await?;
+/// # Ok(()) }
+/// ```
+pub struct KafkaProducer<K: ?Sized = [u8], V: ?Sized = [u8]> {
+    pub(super) engine: Engine,
+    keys: Box<dyn Serializer<K>>,
+    values: Box<dyn Serializer<V>>,
+}
+
+/// The part of a producer that does not depend on its types.
+pub struct Engine {
+    /// `None` only while it is dropped.
+    producer: Option<Producer>,
+    client: Client,
+    is_transactional: bool,
+    /// Maximum time until a record has its result, and a transaction is aborted after that.
+    close_timeout: Duration,
+    partitioner: Option<Arc<dyn Partitioner>>,
+    interceptors: Vec<Arc<dyn Interceptor>>,
+}
+
+impl<K: ?Sized + 'static, V: ?Sized + 'static> KafkaProducer<K, V> {
+    /// A producer of types that [`Standard`] serializes. It connects when the first record is sent.
+    ///
+    /// # Errors
+    /// A setting is invalid, or the caller is outside a tokio runtime.
+    ///
+    /// ```
+    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+    /// let producer = klamm_client::KafkaProducer::<str, [u8]>::new(&config)?;
+    /// # Ok(()) }
+    /// ```
+    pub fn new(config: &Config) -> Result<Self>
+    where
+        Standard: Serializer<K> + Serializer<V>,
+    {
+        KafkaProducer::with_serializers(config, Standard, Standard)
+    }
+
+    /// As [`KafkaProducer::new`], with other serializers.
+    ///
+    /// # Errors
+    /// As [`KafkaProducer::new`].
+    ///
+    /// ```
+    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+    /// use klamm_client::{Json, KafkaProducer, Standard};
+    ///
+    /// let producer = KafkaProducer::<str, [f64]>::with_serializers(&config, Standard, Json)?;
+    /// # Ok(()) }
+    /// ```
+    pub fn with_serializers(
+        config: &Config,
+        keys: impl Serializer<K>,
+        values: impl Serializer<V>,
+    ) -> Result<Self> {
+        Ok(KafkaProducer { engine: Engine::start(config)?, keys: Box::new(keys), values: Box::new(values) })
+    }
+
+    /// Sends a record and waits until the cluster has stored it. That takes `linger.ms` and a round trip; to send many records
+    /// from one task, use [`enqueue`](KafkaProducer::enqueue).
+    ///
+    /// # Errors
+    /// Those of [`enqueue`](KafkaProducer::enqueue); the broker refuses the record; `delivery.timeout.ms` is over.
+    ///
+    /// # Cancel safety
+    /// If the future is dropped, the record is sent once or not at all.
+    ///
+    /// ```
+    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
+    /// let sent = producer.send(klamm_client::ProducerRecord::new("words").value("hello")).await?;
+    /// println!("offset {}", sent.offset);
+    /// # Ok(()) }
+    /// ```
+    pub async fn send(&self, record: ProducerRecord<'_, K, V>) -> Result<RecordMetadata> {
+        self.enqueue(record).await?.await
+    }
+
+    /// Copies a record into the batch of its partition. Waits only for the metadata of a new topic, and while `buffer.memory`
+    /// is full: at most `max.block.ms`.
+    ///
+    /// # Errors
+    /// The record cannot be serialized or is too large; the topic or partition does not exist; the wait has timed out.
+    ///
+    /// # Cancel safety
+    /// If the future is dropped before it completes, the record is not queued.
+    ///
+    /// ```
+    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
+    /// for number in 0..1_000_000 {
+    ///     producer.enqueue(klamm_client::ProducerRecord::new("numbers").value(&number.to_string())).await?;
+    /// }
+    /// producer.flush().await?;
+    /// # Ok(()) }
+    /// ```
+    pub async fn enqueue(&self, record: ProducerRecord<'_, K, V>) -> Result<Delivery> {
+        // Lets other tasks run now and then, among them the one that sends the batches.
+        tokio::task::coop::consume_budget().await;
+        let ProducerRecord { topic, partition, timestamp_ms, key, value, headers } = record;
+        let (key, value) =
+            (serialize(&*self.keys, topic, key, "key")?, serialize(&*self.values, topic, value, "value")?);
+        let place = RecordRef { partition, timestamp_ms, ..RecordRef::default() };
+        if self.engine.interceptors.is_empty() {
+            return self
+                .engine
+                .enqueue(topic, RecordRef { key: key.as_deref(), value: value.as_deref(), ..place }, &headers)
+                .await;
+        }
+        let [key, value] = [key, value].map(|bytes| bytes.map(|bytes| Bytes::from(bytes.into_owned())));
+        let record = OutgoingRecord { topic: topic.to_owned(), partition, timestamp_ms, key, value, headers };
+        Box::pin(self.engine.intercept(record)).await
+    }
+
+    /// Sends all queued records at once, and waits until none is left without a result.
+    ///
+    /// # Errors
+    /// The first error of a record since the last flush, unless its [`Delivery`] has returned it.
+    ///
+    /// # Cancel safety
+    /// If the future is dropped, the records are still sent, and the next flush returns the error.
+    ///
+    /// ```
+    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
+    /// producer.flush().await?;
+    /// # Ok(()) }
+    /// ```
+    pub async fn flush(&self) -> Result<()> {
+        self.engine.producer().flush().await;
+        self.engine.check_records()
+    }
+
+    /// Sends all queued records, aborts an open transaction, and closes the connections.
+    ///
+    /// # Errors
+    /// As [`flush`](KafkaProducer::flush).
+    ///
+    /// # Cancel safety
+    /// Dropping the future is the same as dropping the producer.
+    ///
+    /// ```
+    /// # async fn example(producer: klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
+    /// producer.close().await?;
+    /// # Ok(()) }
+    /// ```
+    pub async fn close(self) -> Result<()> {
+        self.engine.producer().finish(self.engine.close_timeout).await;
+        self.engine.check_records()
+    }
+
+    /// The current counters.
+    ///
+    /// ```
+    /// # fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
+    /// println!("{} bytes wait to be sent", producer.statistics().buffered_bytes);
+    /// # Ok(()) }
+    /// ```
+    pub fn statistics(&self) -> Statistics {
+        self.engine.client.statistics()
+    }
+
+    /// A handle that reads the statistics elsewhere.
+    ///
+    /// ```
+    /// # fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
+    /// let monitor = producer.monitor();
+    /// # Ok(()) }
+    /// ```
+    pub fn monitor(&self) -> Monitor {
+        self.engine.client.monitor()
+    }
+}
+
+impl<K: ?Sized, V: ?Sized> fmt::Debug for KafkaProducer<K, V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("KafkaProducer").field(&self.engine.client).finish()
+    }
+}
+
+fn serialize<'a, T: ?Sized + 'static>(
+    serializer: &dyn Serializer<T>,
+    topic: &str,
+    data: Option<&'a T>,
+    part: &str,
+) -> Result<Option<Cow<'a, [u8]>>> {
+    let failed = |cause| {
+        let doing = format_args!("cannot serialize the {part} of a record for topic {topic}");
+        Error::caused(ErrorKind::Serialization, doing, cause).at_topic(topic)
+    };
+    data.map(|data| serializer.serialize(topic, data).map_err(failed)).transpose()
+}
+
+impl Engine {
+    fn start(config: &Config) -> Result<Engine> {
+        let mut settings = config.settings()?;
+        let read = properties::producer(&settings.properties).map_err(Error::config)?;
+        config::log(&read.notes);
+        let (partitioner, interceptors) = (settings.partitioner.take(), config.interceptors.clone());
+        let client = Client::new("producer", read.cluster, settings)?;
+        let mut options = read.producer;
+        // A record for which the partitioner names no partition may go to any.
+        options.ignore_keys |= partitioner.is_some();
+        let is_transactional = options.transactional_id.is_some();
+        let close_timeout = options.delivery_timeout + client.cluster().options().connection.request_timeout;
+        let producer = Producer::observed(client.cluster().clone(), options, on_delivery(&interceptors));
+        client.count_produced(producer.counters());
+        Ok(Engine {
+            producer: Some(producer),
+            client,
+            is_transactional,
+            close_timeout,
+            partitioner,
+            interceptors,
+        })
+    }
+
+    fn producer(&self) -> &Producer {
+        self.producer.as_ref().unwrap_or_else(|| unreachable!("only `drop` takes the producer"))
+    }
+
+    pub fn producer_mut(&mut self) -> &mut Producer {
+        self.producer.as_mut().unwrap_or_else(|| unreachable!("only `drop` takes the producer"))
+    }
+
+    async fn intercept(&self, mut record: OutgoingRecord) -> Result<Delivery> {
+        self.interceptors.iter().for_each(|interceptor| interceptor.on_send(&mut record));
+        let OutgoingRecord { topic, partition, timestamp_ms, key, value, headers } = &record;
+        let (partition, timestamp_ms, key, value) =
+            (*partition, *timestamp_ms, key.as_deref(), value.as_deref());
+        self.enqueue(topic, RecordRef { partition, timestamp_ms, key, value, headers: &[] }, headers).await
+    }
+
+    async fn enqueue(&self, topic: &str, record: RecordRef<'_>, headers: &[Header]) -> Result<Delivery> {
+        let headers = headers
+            .iter()
+            .map(|header| HeaderRef { key: header.key.as_bytes(), value: header.value.as_deref() });
+        let headers: Vec<HeaderRef<'_>> = headers.collect();
+        let choose = |known: &Topic| {
+            let partitions = i32::try_from(known.partitions.len()).unwrap_or(i32::MAX);
+            self.partitioner.as_ref()?.partition(&Placement {
+                topic,
+                partitions,
+                key: record.key,
+                value: record.value,
+            })
+        };
+        match self.producer().send_one(topic, RecordRef { headers: &headers, ..record }, choose).await {
+            Ok(pending) => Ok(Delivery { pending, is_transactional: self.is_transactional }),
+            Err(fault) => Err(self.refusal(topic, &fault)),
+        }
+    }
+
+    #[cold]
+    fn refusal(&self, topic: &str, fault: &ProduceFault) -> Error {
+        let mut error = Error::of_record(fault).at_topic(topic).in_transaction(self.is_transactional);
+        if let (ProduceFault::NoMetadata { .. }, Some(cause)) = (fault, self.client.cluster().unreachable()) {
+            error = error.explained(cause);
+        }
+        error.context(format_args!("cannot send a record to topic {topic}"))
+    }
+
+    fn check_records(&self) -> Result<()> {
+        let failed = self.producer().take_failure();
+        failed.map_or(Ok(()), |(partition, fault)| {
+            Err(failure(&partition, &fault).in_transaction(self.is_transactional))
+        })
+    }
+}
+
+impl Drop for Engine {
+    fn drop(&mut self) {
+        if let Some(producer) = self.producer.take() {
+            self.client.runtime.spawn(producer.close(self.close_timeout));
+        }
+    }
+}
+
+fn on_delivery(interceptors: &[Arc<dyn Interceptor>]) -> Option<OnDelivery> {
+    let interceptors = Some(interceptors.to_vec()).filter(|all| !all.is_empty())?;
+    Some(Arc::new(move |partition, result| {
+        let result = result.map_err(|fault| failure(partition, fault));
+        interceptors
+            .iter()
+            .for_each(|interceptor| interceptor.on_delivery(partition, result.as_ref().copied()));
+    }))
+}

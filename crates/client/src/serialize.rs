@@ -1,0 +1,165 @@
+//! Keys and values as bytes.
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+
+use crate::error::BoxError;
+
+/// Turns keys or values into bytes. It is not called for null.
+///
+/// ```
+/// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+/// use std::borrow::Cow;
+/// use std::net::Ipv4Addr;
+///
+/// use klamm_client::{BoxError, KafkaProducer, Serializer, Standard};
+///
+/// struct Octets;
+///
+/// impl Serializer<Ipv4Addr> for Octets {
+///     fn serialize<'a>(&self, _topic: &str, address: &'a Ipv4Addr) -> Result<Cow<'a, [u8]>, BoxError> {
+///         Ok(address.octets().to_vec().into())
+///     }
+/// }
+///
+/// let producer = KafkaProducer::<Ipv4Addr, str>::with_serializers(&config, Octets, Standard)?;
+/// # Ok(()) }
+/// ```
+pub trait Serializer<T: ?Sized>: Send + Sync + 'static {
+    /// An error is returned by the call that sends the record, as [`ErrorKind::Serialization`](crate::ErrorKind).
+    fn serialize<'a>(&self, topic: &str, data: &'a T) -> Result<Cow<'a, [u8]>, BoxError>;
+}
+
+/// Turns bytes into keys or values. It is not called for null.
+///
+/// ```
+/// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+/// use std::net::Ipv4Addr;
+///
+/// use klamm_client::{BoxError, Bytes, Deserializer, KafkaConsumer, Standard};
+///
+/// struct Octets;
+///
+/// impl Deserializer<Ipv4Addr> for Octets {
+///     fn deserialize(&self, _topic: &str, bytes: &Bytes) -> Result<Ipv4Addr, BoxError> {
+///         Ok(<[u8; 4]>::try_from(&bytes[..])?.into())
+///     }
+/// }
+///
+/// let consumer = KafkaConsumer::<Ipv4Addr, String>::with_deserializers(&config, Octets, Standard)?;
+/// # Ok(()) }
+/// ```
+pub trait Deserializer<T>: Send + Sync + 'static {
+    /// An error is returned by a poll, as [`ErrorKind::Deserialization`](crate::ErrorKind).
+    fn deserialize(&self, topic: &str, bytes: &Bytes) -> Result<T, BoxError>;
+}
+
+/// The formats of the Java client's serializers.
+///
+/// | Type | Bytes | Java |
+/// |---|---|---|
+/// | `i16`, `i32`, `i64` | big-endian | `Short`, `Integer`, `Long` |
+/// | `f32`, `f64` | IEEE 754, big-endian | `Float`, `Double` |
+/// | `bool` | 0 or 1 | `Boolean` |
+/// | `str`, `String` | UTF-8 | `String` |
+/// | `[u8]`, `Vec<u8>`, [`Bytes`] | unchanged | `ByteArray` |
+/// | `uuid::Uuid`, with the feature `uuid` | text with hyphens | `UUID` |
+/// | `()` | none; a consumer ignores the bytes | |
+///
+/// ```
+/// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+/// use klamm_client::{KafkaConsumer, KafkaProducer};
+///
+/// let producer = KafkaProducer::<str, i64>::new(&config)?;
+/// let consumer = KafkaConsumer::<String, i64>::new(&config)?;
+/// # Ok(()) }
+/// ```
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Standard;
+
+/// Implements a serializer or a deserializer of [`Standard`] by an expression.
+macro_rules! standard {
+    (numbers: $($type:ty),*) => {$(
+        standard!($type as |number| number.to_be_bytes().to_vec());
+        standard!($type, from |bytes| <$type>::from_be_bytes(exactly(bytes, stringify!($type))?));
+    )*};
+    ($type:ty as |$data:pat_param| $bytes:expr) => {
+        impl Serializer<$type> for Standard {
+            fn serialize<'a>(&self, _: &str, $data: &'a $type) -> Result<Cow<'a, [u8]>, BoxError> {
+                Ok($bytes.into())
+            }
+        }
+    };
+    ($type:ty, from |$bytes:pat_param| $data:expr) => {
+        impl Deserializer<$type> for Standard {
+            fn deserialize(&self, _: &str, $bytes: &Bytes) -> Result<$type, BoxError> {
+                Ok($data)
+            }
+        }
+    };
+}
+
+standard!(numbers: i16, i32, i64, f32, f64);
+standard!(bool as |flag| vec![u8::from(*flag)]);
+standard!(
+    bool,
+    from | bytes
+        | match exactly(bytes, "bool")? {
+            [byte @ (0 | 1)] => byte == 1,
+            [byte] => return Err(format!("{byte} is not a bool").into()),
+        }
+);
+standard!(str as |text| text.as_bytes());
+standard!(String as |text| text.as_bytes());
+standard!(String, from | bytes | str::from_utf8(bytes)?.to_owned());
+standard!([u8] as |bytes| bytes);
+standard!(Vec<u8> as |bytes| &bytes[..]);
+standard!(Vec<u8>, from | bytes | bytes.to_vec());
+standard!(Bytes as |bytes| &bytes[..]);
+standard!(Bytes, from | bytes | bytes.clone());
+standard!(() as |_| Vec::new());
+standard!((), from | _ | ());
+#[cfg(feature = "uuid")]
+standard!(uuid::Uuid as |id| id.to_string().into_bytes());
+#[cfg(feature = "uuid")]
+standard!(uuid::Uuid, from | bytes | uuid::Uuid::try_parse_ascii(bytes)?);
+
+fn exactly<const SIZE: usize>(bytes: &[u8], name: &str) -> Result<[u8; SIZE], String> {
+    bytes.try_into().map_err(|_| format!("{name} needs {SIZE} bytes, and there are {}", bytes.len()))
+}
+
+/// JSON in UTF-8, for every type that implements the traits of serde. Needs the feature `json`.
+///
+/// ```
+/// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
+/// use klamm_client::{Json, KafkaConsumer, KafkaProducer, Standard};
+///
+/// #[derive(serde::Serialize, serde::Deserialize)]
+/// struct Order {
+///     article: String,
+///     count: u32,
+/// }
+///
+/// let producer = KafkaProducer::<str, Order>::with_serializers(&config, Standard, Json)?;
+/// let consumer = KafkaConsumer::<String, Order>::with_deserializers(&config, Standard, Json)?;
+/// # Ok(()) }
+/// ```
+#[cfg(feature = "json")]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Json;
+
+#[cfg(feature = "json")]
+impl<T: serde_core::Serialize + ?Sized> Serializer<T> for Json {
+    fn serialize<'a>(&self, _: &str, data: &'a T) -> Result<Cow<'a, [u8]>, BoxError> {
+        Ok(serde_json::to_vec(data)?.into())
+    }
+}
+
+#[cfg(feature = "json")]
+impl<T: serde_core::de::DeserializeOwned> Deserializer<T> for Json {
+    fn deserialize(&self, _: &str, bytes: &Bytes) -> Result<T, BoxError> {
+        // Records are often the contents of files, which some editors begin with a byte-order mark.
+        Ok(serde_json::from_slice(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes))?)
+    }
+}
