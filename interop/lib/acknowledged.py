@@ -44,7 +44,8 @@ class Changes:
                 self.answered[name] = retention
                 self.longest_s = max(self.longest_s, time.monotonic() - last)
                 last = time.monotonic()
-                self.is_over.wait(PAUSE)
+                # On a slow machine, Kafka would otherwise get more topics than it can load in time.
+                self.is_over.wait(PAUSE * (1 + number // 100))
 
     def wait_for(self, count: int) -> None:
         """Waits for `count` more responses."""

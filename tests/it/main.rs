@@ -1,6 +1,7 @@
 //! Runs the binary: processes, ports, signals, one-line errors.
 
 mod check;
+mod client_api;
 mod clients;
 mod cluster;
 mod command_line;

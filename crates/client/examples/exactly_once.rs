@@ -8,93 +8,59 @@
 //! of its own, which must be the same after a restart. PROTOCOL is that of the group: `classic`, the default, or
 //! `consumer`.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_client::consumer::{ConsumedRecord, IsolationLevel, OffsetReset, OffsetSpec};
-use klamm_client::group::{GroupConsumer, GroupOptions, GroupProtocol, Subscription};
-use klamm_client::producer::{NewRecord, TransactionFault};
-use klamm_client::{Address, Cluster, ClusterOptions, Consumer, ConsumerOptions, Producer, ProducerOptions};
-
-type Outcome<T> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
+use klamm_client::{BoxError, Bytes, Config, ConsumerRecord, KafkaConsumer, KafkaProducer, ProducerRecord};
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Outcome<()> {
+async fn main() -> Result<(), BoxError> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [server, input, output, name, protocol @ ..] = arguments.as_slice() else {
+    let [servers, input, output, name, protocol @ ..] = arguments.as_slice() else {
         return Err("usage: exactly_once HOST:PORT INPUT OUTPUT NAME [PROTOCOL]".into());
     };
-    let protocol = match protocol {
-        [name] if name == "consumer" => GroupProtocol::Consumer,
-        _ => GroupProtocol::Classic,
+    let config = Config::new(servers)
+        .set("transactional.id", name)
+        .set("group.id", format!("{input}-to-{output}"))
+        .set("isolation.level", "read_committed")
+        .set("auto.offset.reset", "earliest")
+        .set("enable.auto.commit", false);
+    let config = match protocol {
+        [protocol] if protocol == "consumer" => config.set("group.protocol", protocol),
+        // After a restart, the process continues with its partitions at once. The consumer protocol allows that only after
+        // a clean end.
+        _ => config.set("group.instance.id", name),
     };
-    let mut consumer = consumer(connect(server)?, input, output, name, protocol);
-    let options = ProducerOptions { transactional_id: Some(name.clone()), ..ProducerOptions::default() };
-    let mut producer = Producer::start(connect(server)?, options);
+    let (mut producer, mut consumer) = (KafkaProducer::new(&config)?, KafkaConsumer::new(&config)?);
     producer.init_transactions().await?;
+    consumer.subscribe([input])?;
     loop {
-        let records = consumer.poll(Duration::from_secs(1)).await?;
-        if records.is_empty() {
-            continue;
-        }
+        let records = consumer.poll(Duration::MAX).await?;
         match transform(&mut producer, &consumer, records, output).await {
-            Ok(()) => {}
             // For example, the partitions belong to another member of the group by now.
-            Err(TransactionFault::Abortable(cause)) => {
-                eprintln!("{name}: aborting: {cause}");
+            Err(error) if error.requires_abort() => {
+                eprintln!("{name}: aborting: {error}");
                 producer.abort_transaction().await?;
                 consumer.seek_to_committed();
             }
-            Err(fault) => return Err(fault.into()),
+            result => result?,
         }
     }
 }
 
-/// One transaction: the results of `records`, and the positions behind them.
+/// One transaction: the results of `records`, and the positions after them.
 async fn transform(
-    producer: &mut Producer,
-    consumer: &GroupConsumer,
-    records: impl IntoIterator<Item = ConsumedRecord>,
+    producer: &mut KafkaProducer,
+    consumer: &KafkaConsumer,
+    records: Vec<ConsumerRecord<Bytes, Bytes>>,
     output: &str,
-) -> Result<(), TransactionFault> {
+) -> klamm_client::Result<()> {
     producer.begin_transaction()?;
-    for record in records {
-        let value = record.value.map(|value| value.to_ascii_uppercase().into());
-        let result = NewRecord { topic: output.to_owned(), key: record.key, value, ..NewRecord::default() };
-        // A record that fails makes the commit fail.
-        let _ = producer.send(result).await;
+    for ConsumerRecord { key, value, .. } in records {
+        let value = value.map(|value| value.to_ascii_uppercase());
+        producer
+            .enqueue(ProducerRecord::new(output).optional_key(key.as_ref()).optional_value(value.as_ref()))
+            .await?;
     }
-    producer.send_offsets_to_transaction(consumer.uncommitted(), consumer.group_metadata()).await?;
+    producer.send_offsets_to_transaction(consumer).await?;
     producer.commit_transaction().await
-}
-
-fn consumer(
-    cluster: Cluster,
-    input: &str,
-    output: &str,
-    name: &str,
-    protocol: GroupProtocol,
-) -> GroupConsumer {
-    let options = ConsumerOptions {
-        isolation_level: IsolationLevel::ReadCommitted,
-        offset_reset: OffsetReset::To(OffsetSpec::Earliest),
-        ..ConsumerOptions::default()
-    };
-    let group = GroupOptions {
-        // Only transactions commit offsets.
-        auto_commit_interval: None,
-        protocol,
-        // After a restart, the process continues with its partitions at once. The consumer protocol allows that only after
-        // a clean end.
-        group_instance_id: (protocol == GroupProtocol::Classic).then(|| name.to_owned()),
-        ..GroupOptions::new(format!("{input}-to-{output}"))
-    };
-    let topics = Subscription::Topics(BTreeSet::from([input.to_owned()]));
-    GroupConsumer::new(Consumer::new(cluster, options), group, topics)
-}
-
-fn connect(server: &str) -> Outcome<Cluster> {
-    let addresses =
-        Address::parse_list(server).map_err(|wrong| format!("invalid address: {}", wrong.text))?;
-    Ok(Cluster::new(ClusterOptions::new(addresses)))
 }

@@ -6,70 +6,47 @@
 //! revoked. Each record is processed at least once, since its offset is committed after it was processed: every five
 //! seconds, and before other processes get the partition. Ctrl-C leaves the group, so that the others continue at once.
 
-use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use klamm_client::{BoxError, Config, KafkaConsumer, Member, RebalanceListener, TopicPartition};
 
-use klamm_client::consumer::{OffsetReset, OffsetSpec};
-use klamm_client::group::{
-    GroupConsumer, GroupOptions, GroupProtocol, RebalanceListener, RebalancingMember, Subscription,
-};
-use klamm_client::{Address, Cluster, ClusterOptions, Consumer, ConsumerOptions, TopicPartition};
+struct Report;
 
-const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
-
-struct CommitOnRevocation;
-
-impl RebalanceListener for CommitOnRevocation {
-    async fn revoked(&mut self, member: &mut RebalancingMember<'_>, partitions: &BTreeSet<TopicPartition>) {
-        eprintln!("revoked: {partitions:?}");
-        if let Err(fault) = member.commit().await {
-            eprintln!("the next owner reads some records again: {fault}");
-        }
-    }
-
-    async fn lost(&mut self, _: &mut RebalancingMember<'_>, partitions: &BTreeSet<TopicPartition>) {
-        eprintln!("lost, so that others read some records again: {partitions:?}");
-    }
-
-    async fn assigned(&mut self, _: &mut RebalancingMember<'_>, partitions: &BTreeSet<TopicPartition>) {
+impl RebalanceListener for Report {
+    async fn assigned(&mut self, _: &mut Member<'_>, partitions: &[TopicPartition]) -> Result<(), BoxError> {
         eprintln!("assigned: {partitions:?}");
+        Ok(())
+    }
+
+    async fn revoked(&mut self, _: &mut Member<'_>, partitions: &[TopicPartition]) -> Result<(), BoxError> {
+        eprintln!("revoked: {partitions:?}");
+        Ok(())
+    }
+
+    async fn lost(&mut self, _: &mut Member<'_>, partitions: &[TopicPartition]) -> Result<(), BoxError> {
+        eprintln!("lost, so that others read some records again: {partitions:?}");
+        Ok(())
     }
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<(), Box<dyn std::error::Error>> {
+async fn main() -> Result<(), BoxError> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [server, topic, group_id] = arguments.as_slice() else {
+    let [servers, topic, group_id] = arguments.as_slice() else {
         return Err("usage: group_member HOST:PORT TOPIC GROUP".into());
     };
-    let servers = Address::parse_list(server).map_err(|wrong| format!("invalid address: {}", wrong.text))?;
-    let beginning = OffsetReset::To(OffsetSpec::Earliest);
-    let options = ConsumerOptions { offset_reset: beginning, ..ConsumerOptions::default() };
-    let consumer = Consumer::new(Cluster::new(ClusterOptions::new(servers)), options);
-    let group = GroupOptions {
-        protocol: GroupProtocol::Consumer,
-        auto_commit_interval: None,
-        ..GroupOptions::new(group_id)
-    };
-    let mut member = GroupConsumer::new(consumer, group, Subscription::Topics([topic.clone()].into()));
-    member.set_rebalance_listener(CommitOnRevocation);
-    let mut committed = Instant::now();
+    let config = Config::new(servers)
+        .set("group.id", group_id)
+        .set("group.protocol", "consumer")
+        .set("auto.offset.reset", "earliest");
+    let mut consumer: KafkaConsumer = KafkaConsumer::new(&config)?;
+    consumer.set_rebalance_listener(Report);
+    consumer.subscribe([topic])?;
     let mut interrupt = std::pin::pin!(tokio::signal::ctrl_c());
     loop {
-        let records = tokio::select! {
-            records = member.poll(Duration::from_secs(1)) => records?,
+        let record = tokio::select! {
+            record = consumer.recv() => record?,
             _ = &mut interrupt => break,
         };
-        for record in &records {
-            println!("{} {}: {:?}", record.partition, record.offset, record.value);
-        }
-        if committed.elapsed() >= COMMIT_INTERVAL {
-            committed = Instant::now();
-            if let Err(fault) = member.commit().await {
-                // The next commit includes these offsets.
-                eprintln!("not committed: {fault}");
-            }
-        }
+        println!("{} {}: {:?}", record.partition, record.offset, record.value);
     }
-    Ok(member.close().await?)
+    Ok(consumer.close().await?)
 }

@@ -431,6 +431,17 @@ impl GroupConsumer {
     /// # Errors
     /// [`ClientFault`]: the coordinator removes the member when its session expires.
     pub async fn close(mut self) -> Result<(), ClientFault> {
+        let left = self.leave().await;
+        // A Fetch in flight may take `fetch.max.wait.ms`, which the application does not have to wait for.
+        tokio::spawn(tokio::time::timeout(CLOSE_TIMEOUT, self.consumer.end_sessions()));
+        left
+    }
+
+    /// The part of [`GroupConsumer::close`] that can fail. It can be called again if its future is dropped.
+    ///
+    /// # Errors
+    /// As [`GroupConsumer::close`].
+    pub async fn leave(&mut self) -> Result<(), ClientFault> {
         let close = async {
             let owned = self.owned.clone();
             if self.has_lost_partitions() {
@@ -451,14 +462,13 @@ impl GroupConsumer {
             committed
         };
         let late = ClientFault::TimedOut { api: None };
-        let closed = tokio::time::timeout(CLOSE_TIMEOUT, close).await.unwrap_or(Err(late));
-        // A Fetch in flight may take `fetch.max.wait.ms`, which the application does not have to wait for.
-        tokio::spawn(tokio::time::timeout(CLOSE_TIMEOUT, self.consumer.end_sessions()));
-        closed
+        let left = tokio::time::timeout(CLOSE_TIMEOUT, close).await.unwrap_or(Err(late));
+        self.is_interrupted = false;
+        left
     }
 
     /// As [`GroupConsumer::close`], without the listener and without a commit.
-    pub async fn leave(mut self) {
+    pub async fn abandon(mut self) {
         self.release();
         self.auto_commit_interval = None;
         if let Err(fault) = self.close().await {

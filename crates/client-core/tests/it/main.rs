@@ -10,5 +10,6 @@ mod hostile;
 mod membership;
 mod producer_limits;
 mod producing;
+mod recovery;
 mod security;
 mod transactions;

@@ -246,8 +246,7 @@ impl<K, V> KafkaConsumer<K, V> {
     /// The listener, the commit or the request to leave has failed. The consumer has no partitions in any case.
     ///
     /// # Cancel safety
-    /// Once the future was polled, the consumer has no partitions. If it is dropped, the commit may be missing, and the group
-    /// may have to wait until the member's session expires.
+    /// If the future is dropped, the consumer is still subscribed, and the function can be called again.
     ///
     /// ```
     /// # async fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
@@ -264,7 +263,7 @@ impl<K, V> KafkaConsumer<K, V> {
     /// As [`unsubscribe`](KafkaConsumer::unsubscribe).
     ///
     /// # Cancel safety
-    /// As [`unsubscribe`](KafkaConsumer::unsubscribe).
+    /// Dropping the future is the same as dropping the consumer: the last commit may be missing.
     ///
     /// ```
     /// # async fn example(consumer: klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {

@@ -33,6 +33,7 @@ pub struct Reader {
     pub interceptors: Vec<Arc<dyn Interceptor>>,
     /// When the last wait has ended.
     attended: Instant,
+    is_yielding: bool,
     published: Instant,
 }
 
@@ -85,6 +86,7 @@ impl Reader {
             failure: Failure::default(),
             interceptors: config.interceptors.clone(),
             attended: now,
+            is_yielding: false,
             published: now,
         })
     }
@@ -150,16 +152,18 @@ impl Reader {
         Ok(())
     }
 
-    /// Replaces the engine by one without partitions.
-    fn take_engine(&mut self) -> GroupConsumer {
+    /// Replaces the engine by one without partitions. A background task ends its membership and its fetch sessions.
+    fn abandon(&mut self) {
         self.is_subscribed = false;
         self.client.set_consumed(Vec::new());
-        std::mem::replace(&mut self.engine, self.plan.idle(&self.client))
+        let engine = std::mem::replace(&mut self.engine, self.plan.idle(&self.client));
+        self.client.runtime.spawn(engine.abandon());
     }
 
     pub async fn unsubscribe(&mut self) -> Result<()> {
-        let closed = self.take_engine().close().await;
-        self.failure.check().and(closed.map_err(Error::of_request))
+        let left = self.engine.leave().await;
+        self.abandon();
+        self.failure.check().and(left.map_err(Error::of_request))
     }
 
     /// Whether the consumer must wait before it returns more records.
@@ -177,10 +181,12 @@ impl Reader {
         }
         self.failure.check()?;
         // Commits and rebalances are tasks, which may share a thread with an application that always has records.
-        match self.is_due() {
+        // A call that follows a cancelled one does not yield, so that a consumer whose futures are polled only once progresses.
+        match self.is_due() && !std::mem::replace(&mut self.is_yielding, true) {
             true => tokio::task::yield_now().await,
             false => tokio::task::coop::consume_budget().await,
         }
+        self.is_yielding = false;
         let started = Instant::now();
         loop {
             let waited =
@@ -227,7 +233,6 @@ impl Reader {
 
 impl Drop for Reader {
     fn drop(&mut self) {
-        let engine = self.take_engine();
-        self.client.runtime.spawn(engine.leave());
+        self.abandon();
     }
 }

@@ -166,7 +166,7 @@ pub const SUITES: [Step; 38] = [
         meaning: "half a minute of mixed load, which lasts an hour by default",
         needs: &[Need::Python, Need::Klamm],
         seconds: 92,
-        covers: &["crates/log", "crates/client"],
+        covers: &["crates/log", "crates/client-core"],
         run: Run::Suite { folder: "soak", arguments: &["--smoke"], variables: &[] },
     },
     Step {
@@ -198,7 +198,7 @@ pub const SUITES: [Step; 38] = [
         meaning: "console tools lose and duplicate no more records than Kafka's while brokers fail",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 131,
-        covers: &["crates/client", "crates/tools/src/commands"],
+        covers: &["crates/client", "crates/client-core", "crates/tools/src/commands"],
         run: Run::Suite { folder: "failover", arguments: &["--ci"], variables: &[] },
     },
     Step {
@@ -234,7 +234,7 @@ pub const SUITES: [Step; 38] = [
         meaning: "Klamm's client copies records exactly once while its processes are killed",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 38,
-        covers: &["crates/client", "crates/node/src/coordinators"],
+        covers: &["crates/client", "crates/client-core", "crates/node/src/coordinators"],
         run: Run::Suite {
             folder: "exactlyonce",
             arguments: &["--records", "20000", "--seconds", "20"],
@@ -340,7 +340,7 @@ pub const SUITES: [Step; 38] = [
         meaning: "what clients with ACLs see while nodes and links with TLS and SASL fail",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 110,
-        covers: &["crates/client/src/connection"],
+        covers: &["crates/client-core/src/connection"],
         run: Run::Suite {
             folder: "history",
             arguments: &["--secure", "--nodes", "klamm,kafka,klamm,klamm", "--seconds", "90", "--seed", "4"],

@@ -21,7 +21,7 @@ const fn with_io(name: &'static str, may_import: &'static [&'static str]) -> Ent
     Entry { name, may_import, is_pure: false }
 }
 
-const CRATES: [Entry; 23] = [
+const CRATES: [Entry; 24] = [
     pure("base", &[]),
     pure("java", &["base"]),
     with_io("wire-derive", &[]),
@@ -55,12 +55,14 @@ const CRATES: [Entry; 23] = [
     with_io("transport", &["base", "java", "config"]),
     with_io("http", &["transport"]),
     with_io(
-        "client",
+        "client-core",
         &["base", "wire", "records", "config", "security", "gssapi", "java", "transport", "http"],
     ),
+    // Its API has no types of other crates (ADR 0008).
+    with_io("client", &["client-core"]),
     with_io(
         "server",
-        &["base", "wire", "config", "security", "gssapi", "log", "node", "client", "transport", "http"],
+        &["base", "wire", "config", "security", "gssapi", "log", "node", "client-core", "transport", "http"],
     ),
     with_io(
         "tools",
@@ -75,7 +77,7 @@ const CRATES: [Entry; 23] = [
             "log",
             "metadata",
             "coordinator",
-            "client",
+            "client-core",
         ],
     ),
     with_io("klamm", &["server", "tools"]),
@@ -125,7 +127,7 @@ fn check_imports(entry: &Entry, dependencies: &[Dependency<'_>]) -> Findings {
             // Tests and examples of the binary use the client and the format of batches.
             Some(imported)
                 if entry.name == "klamm"
-                    && ["client", "records"].contains(&imported.name)
+                    && ["client", "client-core", "records"].contains(&imported.name)
                     && dependency.table == Table::Dev => {}
             // Tests may run a crate in the simulator, which is not shipped.
             Some(imported) if imported.name == "sim" && dependency.table == Table::Dev => {}

@@ -322,11 +322,13 @@ impl Membership {
         self.state = State::Outside;
         self.generation_id = -1;
         let member_id = self.identity.get();
+        let left = match member_id.is_empty() || self.options.group_instance_id.is_some() {
+            true => Ok(()),
+            false => leave(&self.cluster, &self.options.group_id, member_id).await,
+        };
+        // Only now, so that another call can repeat a cancelled one.
         self.identity.set(String::new());
-        if member_id.is_empty() || self.options.group_instance_id.is_some() {
-            return Ok(());
-        }
-        leave(&self.cluster, &self.options.group_id, member_id).await
+        left
     }
 }
 

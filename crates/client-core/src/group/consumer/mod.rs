@@ -58,6 +58,8 @@ pub struct Membership {
     committing: Option<Task<Reconciliation>>,
     /// The application reads its partitions, and the coordinator does not know it yet.
     taken: Option<Reconciliation>,
+    /// The last heartbeat until its response, so that another call can repeat a cancelled one.
+    leaving: Option<ConsumerGroupHeartbeatRequest>,
 }
 
 type Names = BTreeMap<Uuid, Option<String>>;
@@ -109,6 +111,7 @@ impl Membership {
             naming: None,
             committing: None,
             taken: None,
+            leaving: None,
         }
     }
 
@@ -161,7 +164,7 @@ impl Membership {
     }
 
     pub fn join(&mut self, topics: Topics) {
-        (self.naming, self.committing, self.taken) = (None, None, None);
+        (self.naming, self.committing, self.taken, self.leaving) = (None, None, None, None);
         self.shared.member().join(topics);
         let (cluster, shared) = (self.heartbeat_cluster.clone(), self.shared.clone());
         let heartbeats = heartbeats(cluster, shared, self.rebalance_timeout);
@@ -237,9 +240,14 @@ impl Membership {
     pub async fn leave(&mut self) -> Result<(), ClientFault> {
         (self.heartbeats, self.naming, self.committing, self.taken) = (None, None, None, None);
         let last = self.shared.member().leave();
-        let Some(last) = last else { return Ok(()) };
-        let response = send(&self.cluster, &last).await?;
-        ClientFault::check(response.error_code, response.error_message)
+        self.leaving = last.or(self.leaving.take());
+        let Some(last) = &self.leaving else { return Ok(()) };
+        let response = send(&self.cluster, last).await;
+        self.leaving = None;
+        match response? {
+            response if response.error_code == ErrorCode::UnknownMemberId.code() => Ok(()),
+            response => ClientFault::check(response.error_code, response.error_message),
+        }
     }
 }
 

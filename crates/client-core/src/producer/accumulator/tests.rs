@@ -7,6 +7,7 @@ use klamm_records::Scratch;
 
 use super::*;
 use crate::PartitionLeader;
+use crate::partitioner::Partitioner;
 use crate::producer::results::Appended;
 
 const BACKOFF: Backoff =
@@ -34,16 +35,16 @@ fn topic(leaders: &[Option<i32>]) -> Topic {
     Topic { name: "t".to_owned(), id: Uuid::ZERO, is_internal: false, partitions }
 }
 
-fn append_to(accumulator: &Accumulator, topic: &Topic, records: &[RecordRef<'_>]) -> Vec<Placed> {
+fn append_to(accumulator: &Accumulator, topic: &Topic, records: &[RecordRef<'_>]) -> Vec<Delivery> {
     let mut all = Vec::new();
     let mut records = records.iter().copied().enumerate().peekable();
-    let appended = accumulator.append(topic, &mut records, None, 5, |_, placed| all.push(placed));
+    let appended = accumulator.append(topic, &mut records, None, 5, |_, placed| all.push(placed.delivery));
     assert!(appended.is_ok(), "there is memory");
     all
 }
 
 /// Appends values to the only partition.
-fn append(accumulator: &Accumulator, values: &[&str]) -> Vec<Placed> {
+fn append(accumulator: &Accumulator, values: &[&str]) -> Vec<Delivery> {
     let records: Vec<RecordRef<'_>> = values
         .iter()
         .map(|value| RecordRef { value: Some(value.as_bytes()), ..RecordRef::default() })
@@ -51,8 +52,8 @@ fn append(accumulator: &Accumulator, values: &[&str]) -> Vec<Placed> {
     append_to(accumulator, &topic(&[Some(0)]), &records)
 }
 
-fn partitions(placed: &[Placed]) -> Vec<i32> {
-    placed.iter().map(|placed| placed.partition).collect()
+fn partitions(placed: &[Delivery]) -> Vec<i32> {
+    placed.iter().map(Delivery::partition).collect()
 }
 
 /// Sends the batch that is due; returns its values, and the attempt.
@@ -103,7 +104,7 @@ fn records_without_a_key_avoid_partitions_without_a_leader() {
     used.dedup();
     assert_eq!(used, [1, 3]);
     let nowhere = append_to(&accumulator, &topic(&[None; 2]), &records[..1]);
-    assert!(nowhere[0].partition < 2, "the record waits for a leader");
+    assert!(nowhere[0].partition() < 2, "the record waits for a leader");
 }
 
 #[test]
@@ -126,7 +127,7 @@ async fn records_of_a_partition_are_sent_together_and_each_gets_its_result() {
     assert_eq!(values, "abc");
     respond(&accumulator, attempt, appended(40));
     for (place, offset) in placed.into_iter().zip(40..) {
-        let delivered = place.answers.of(place.place, place.partition, 5).await.expect("appended");
+        let delivered = place.await.expect("appended");
         assert_eq!((delivered.offset, delivered.timestamp_ms, delivered.partition), (offset, 5, 0));
     }
 }
@@ -162,13 +163,13 @@ async fn a_batch_that_is_too_large_is_sent_in_halves() {
     }
     let mut offsets = Vec::new();
     for place in placed {
-        offsets.push(place.answers.of(place.place, 0, 5).await.expect("appended").offset);
+        offsets.push(place.await.expect("appended").offset);
     }
     assert_eq!(offsets, [7, 20, 21]);
-    let placed = append(&accumulator, &["x"]);
+    let placed = append(&accumulator, &["x"]).remove(0);
     let (_, attempt) = send(&accumulator).expect("due");
     respond(&accumulator, attempt, too_large());
-    let fault = placed[0].answers.of(0, 0, 5).await.expect_err("one record has no halves");
+    let fault = placed.await.expect_err("one record has no halves");
     assert!(fault.to_string().contains("MESSAGE_TOO_LARGE"), "{fault}");
     accumulator.flush(&Notify::new()).await;
 }
@@ -176,9 +177,9 @@ async fn a_batch_that_is_too_large_is_sent_in_halves() {
 #[tokio::test]
 async fn batches_expire_after_the_delivery_timeout() {
     let accumulator = accumulator(|options| options.delivery_timeout = Duration::ZERO);
-    let placed = append(&accumulator, &["a"]);
+    let placed = append(&accumulator, &["a"]).remove(0);
     assert!(send(&accumulator).is_none());
-    let fault = placed[0].answers.of(0, 0, 5).await.expect_err("too late");
+    let fault = placed.await.expect_err("too late");
     assert!(matches!(fault, ProduceFault::Expired { .. }));
     accumulator.flush(&Notify::new()).await;
 }
@@ -196,9 +197,9 @@ fn an_idempotent_batch_waits_for_a_producer_id() {
 #[tokio::test]
 async fn batches_that_are_dropped_give_their_records_a_result() {
     let accumulator = accumulator(|_| {});
-    let placed = append(&accumulator, &["a"]);
+    let placed = append(&accumulator, &["a"]).remove(0);
     drop(accumulator);
-    let fault = placed[0].answers.of(0, 0, 5).await.expect_err("gone");
+    let fault = placed.await.expect_err("gone");
     assert!(matches!(fault, ProduceFault::Closed));
 }
 
@@ -228,4 +229,27 @@ async fn buffer_memory_limits_the_size_of_waiting_records() {
     let memory = memory.expect("a batch has ended");
     let taken = accumulator.append(&topic(&[Some(0)]), &mut records, Some(memory), 5, |_, _| {});
     assert!(taken.is_ok());
+}
+
+#[test]
+fn compressed_batches_fill_the_batch_size_and_give_memory_back() {
+    const BATCH_SIZE: usize = 4096;
+    let accumulator = accumulator(|options| {
+        options.batch_size = BATCH_SIZE;
+        options.compression = klamm_records::Compression::of(CompressionType::Zstd);
+    });
+    let lines: Vec<String> =
+        (0..5000_u64).map(|n| format!(r#"{{"id":{},"state":"shipped","city":"Bergen"}}"#, n * n)).collect();
+    append(&accumulator, &lines.iter().map(String::as_str).collect::<Vec<_>>());
+    let plain: usize = lines.iter().map(String::len).sum();
+    assert!(accumulator.used_memory() > plain, "uncompressed records count towards buffer.memory");
+    let mut batches = Vec::new();
+    while let Some(mut batch) = accumulator.take(&TopicPartition::new("t", 0), None, 0) {
+        batch.seal(&mut Scratch::default());
+        batches.push(batch);
+    }
+    let sizes: Vec<usize> = batches.iter().map(Batch::size).collect();
+    let full = &sizes[1..sizes.len() - 1];
+    assert!(full.iter().all(|size| (BATCH_SIZE * 6 / 10..BATCH_SIZE * 11 / 10).contains(size)), "{sizes:?}");
+    assert_eq!(accumulator.used_memory(), sizes.iter().sum::<usize>());
 }

@@ -1,0 +1,67 @@
+//! Transactions, alone and with the positions of a consumer.
+
+use klamm_client::{ErrorKind, KafkaProducer, ProducerRecord};
+
+use super::{Broker, Numbers, PROTOCOLS, take};
+
+pub async fn writer(broker: &Broker, id: &str) -> KafkaProducer<(), i32> {
+    let mut producer = KafkaProducer::new(&broker.config().set("transactional.id", id)).unwrap();
+    producer.init_transactions().await.unwrap();
+    producer
+}
+
+#[tokio::test]
+async fn an_aborted_copy_is_read_again() {
+    let broker = Broker::start();
+    broker.fill("in", 1, 9).await;
+    broker.create("out", 1, &[]);
+    let (mut producer, mut consumer) =
+        (writer(&broker, "copy").await, Numbers::new(&broker.member("g", PROTOCOLS[2])).unwrap());
+    consumer.subscribe(["in"]).unwrap();
+    for commits in [false, true, false, true, true] {
+        producer.begin_transaction().unwrap();
+        for number in take(&mut consumer, 3).await {
+            producer.enqueue(ProducerRecord::new("out").value(&number)).await.unwrap();
+        }
+        producer.send_offsets_to_transaction(&consumer).await.unwrap();
+        if commits {
+            producer.commit_transaction().await.unwrap();
+        } else {
+            producer.abort_transaction().await.unwrap();
+            consumer.seek_to_committed();
+        }
+    }
+    producer.close().await.expect("records of aborted transactions are no errors");
+    super::patiently(async || broker.numbers("out").await.into_iter().eq(0..9).then_some(())).await;
+}
+
+#[tokio::test]
+async fn errors_say_whether_to_abort_or_to_give_up() {
+    let broker = Broker::start();
+    broker.create("t", 1, &["cleanup.policy=compact"]);
+    let mut producer = writer(&broker, "id").await;
+    let error = producer.enqueue(ProducerRecord::new("t")).await.unwrap_err();
+    assert_eq!((error.kind(), error.requires_abort()), (ErrorKind::Usage, false));
+    producer.begin_transaction().unwrap();
+    let automatic = Numbers::new(&broker.config().set("group.id", "g")).unwrap();
+    let error = producer.send_offsets_to_transaction(&automatic).await.unwrap_err();
+    assert!(error.to_string().contains("enable.auto.commit=false"), "{error}");
+    let delivery = producer.enqueue(ProducerRecord::new("t")).await.unwrap();
+    let error = producer.commit_transaction().await.unwrap_err();
+    assert_eq!(
+        (error.kind(), error.requires_abort(), error.is_fatal()),
+        (ErrorKind::InvalidRecord, true, false)
+    );
+    assert!(delivery.await.unwrap_err().requires_abort());
+    producer.abort_transaction().await.unwrap();
+
+    producer.begin_transaction().unwrap();
+    producer.send(ProducerRecord::new("t").key(&())).await.unwrap();
+    let _successor = writer(&broker, "id").await;
+    let error = producer.commit_transaction().await.unwrap_err();
+    assert_eq!(
+        (error.kind(), error.is_fatal(), error.is_retriable()),
+        (ErrorKind::Fenced, true, false),
+        "{error}"
+    );
+}
