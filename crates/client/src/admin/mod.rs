@@ -1,6 +1,9 @@
 //! Administration of a cluster: [`Admin`], and the types of its calls.
 
 mod client;
+mod new_topic;
+mod outcome;
+mod topic;
 
 pub use client::Admin;
 #[cfg(feature = "sasl")]
@@ -11,3 +14,6 @@ pub use klamm_client_core::admin::{
     configs, delegation_tokens, describe_groups, elections, features, group_state, groups, log_dirs, nodes,
     quorum, reassignments, records, topics, transactions,
 };
+pub use new_topic::{CreatedTopic, NewPartitions, NewTopic};
+pub use outcome::PartitionResults;
+pub use topic::{PartitionDescription, TopicDescription, TopicListing};
