@@ -1,12 +1,8 @@
 //! The program that copies records, in three versions.
 
-use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-use klamm_client::consumer::{ConsumedRecord, IsolationLevel, OffsetReset, OffsetSpec};
-use klamm_client::group::{GroupConsumer, GroupOptions, Subscription};
-use klamm_client::producer::NewRecord;
-use klamm_client::{Cluster, Consumer, ConsumerOptions, Producer, ProducerOptions};
+use klamm_client::{Bytes, Config, ConsumerRecord, KafkaConsumer, KafkaProducer, ProducerRecord};
 
 use crate::Outcome;
 
@@ -19,6 +15,8 @@ const BATCH: usize = 500;
 const LAST_BATCH: usize = 10;
 /// Time without a new record after which the copy is complete.
 const QUIET: Duration = Duration::from_secs(1);
+
+type Records = Vec<ConsumerRecord<Bytes, Bytes>>;
 
 /// How often each record is copied: at most once, at least once, exactly once.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -46,16 +44,15 @@ impl Semantics {
 }
 
 /// Copies all records. The first process stops in the middle of a batch, and waits until it is killed.
-pub async fn copy(cluster: Cluster, name: &str, is_first_life: bool) -> Outcome<()> {
+pub async fn copy(config: Config, name: &str, is_first_life: bool) -> Outcome<()> {
     let semantics = Semantics::ALL.into_iter().find(|it| it.name() == name).ok_or("unknown semantics")?;
+    let mut consumer = member(&config, INPUT, name)?;
     let is_transactional = semantics == Semantics::Exactly;
-    let transactional_id = is_transactional.then(|| name.to_owned());
-    let options = ProducerOptions { transactional_id, ..ProducerOptions::default() };
-    let mut producer = Producer::start(cluster.clone(), options);
+    let mut producer =
+        KafkaProducer::new(&if is_transactional { config.set("transactional.id", name) } else { config })?;
     if is_transactional {
         producer.init_transactions().await?;
     }
-    let mut consumer = member(cluster, INPUT, name);
     for number in 1.. {
         let mut records = next(&mut consumer).await?;
         if records.is_empty() {
@@ -77,8 +74,7 @@ pub async fn copy(cluster: Cluster, name: &str, is_first_life: bool) -> Outcome<
             Semantics::AtMost => {}
             Semantics::AtLeast => consumer.commit().await?,
             Semantics::Exactly => {
-                let offsets = consumer.uncommitted();
-                producer.send_offsets_to_transaction(offsets, consumer.group_metadata()).await?;
+                producer.send_offsets_to_transaction(&consumer).await?;
                 producer.commit_transaction().await?;
             }
         }
@@ -87,21 +83,17 @@ pub async fn copy(cluster: Cluster, name: &str, is_first_life: bool) -> Outcome<
     Ok(())
 }
 
-async fn write(producer: &Producer, semantics: Semantics, records: VecDeque<ConsumedRecord>) -> Outcome<()> {
-    let mut deliveries = Vec::new();
-    for ConsumedRecord { key, value, .. } in records {
-        let record = NewRecord { topic: semantics.output(), key, value, ..NewRecord::default() };
-        deliveries.push(producer.send(record).await?);
+async fn write(producer: &KafkaProducer, semantics: Semantics, records: Records) -> Outcome<()> {
+    let output = semantics.output();
+    for ConsumerRecord { value, .. } in records {
+        producer.enqueue(ProducerRecord::new(&output).optional_value(value.as_ref())).await?;
     }
-    for delivery in deliveries {
-        delivery.delivered().await?;
-    }
-    Ok(())
+    Ok(producer.flush().await?)
 }
 
 /// All values of a topic, without those of aborted transactions.
-pub async fn read(cluster: Cluster, topic: &str) -> Outcome<Vec<Vec<u8>>> {
-    let mut consumer = member(cluster, topic, topic);
+pub async fn read(config: &Config, topic: &str) -> Outcome<Vec<Vec<u8>>> {
+    let mut consumer = member(config, topic, topic)?;
     let mut values = Vec::new();
     loop {
         let records = next(&mut consumer).await?;
@@ -115,7 +107,7 @@ pub async fn read(cluster: Cluster, topic: &str) -> Outcome<Vec<Vec<u8>>> {
 }
 
 /// The next batch; empty after the last record.
-async fn next(consumer: &mut GroupConsumer) -> Outcome<VecDeque<ConsumedRecord>> {
+async fn next(consumer: &mut KafkaConsumer) -> Outcome<Records> {
     // A new member waits until it gets its partitions.
     while consumer.assignment().is_empty() {
         let records = consumer.poll(Duration::from_millis(100)).await?;
@@ -126,19 +118,17 @@ async fn next(consumer: &mut GroupConsumer) -> Outcome<VecDeque<ConsumedRecord>>
     Ok(consumer.poll(QUIET).await?)
 }
 
-fn member(cluster: Cluster, topic: &str, name: &str) -> GroupConsumer {
-    let options = ConsumerOptions {
-        isolation_level: IsolationLevel::ReadCommitted,
-        offset_reset: OffsetReset::To(OffsetSpec::Earliest),
-        max_poll_records: BATCH,
-        ..ConsumerOptions::default()
-    };
-    let group = GroupOptions {
-        auto_commit_interval: None,
+fn member(config: &Config, topic: &str, group: &str) -> Outcome<KafkaConsumer> {
+    let config = config
+        .clone()
+        .set("group.id", group)
+        .set("isolation.level", "read_committed")
+        .set("auto.offset.reset", "earliest")
+        .set("max.poll.records", BATCH)
+        .set("enable.auto.commit", false)
         // After a restart, the program gets its partitions at once.
-        group_instance_id: Some("copier".to_owned()),
-        ..GroupOptions::new(name)
-    };
-    let topics = Subscription::Topics(BTreeSet::from([topic.to_owned()]));
-    GroupConsumer::new(Consumer::new(cluster, options), group, topics)
+        .set("group.instance.id", "copier");
+    let mut consumer = KafkaConsumer::new(&config)?;
+    consumer.subscribe([topic])?;
+    Ok(consumer)
 }

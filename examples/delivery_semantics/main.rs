@@ -14,11 +14,9 @@ mod copy;
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, ExitCode, Stdio};
-use std::time::Duration;
 
-use klamm_client::admin::topics::{CreatableTopic, create_topics};
-use klamm_client::producer::NewRecord;
-use klamm_client::{Address, Cluster, ClusterOptions, Producer, ProducerOptions};
+use klamm_client::admin::NewTopic;
+use klamm_client::{Admin, Config, KafkaProducer, ProducerRecord};
 
 use broker::Broker;
 use copy::{INPUT, MIDDLE, Semantics};
@@ -35,7 +33,7 @@ async fn main() -> ExitCode {
         [] => compare(Broker::start()).await,
         ["--bootstrap-server", server] => compare(Ok(Broker::elsewhere(server.to_owned()))).await,
         ["copy", server, name, life] => {
-            copy::copy(connect(server), name, life == "first").await.map(|()| true)
+            copy::copy(Config::new(server), name, life == "first").await.map(|()| true)
         }
         _ => Err("usage: delivery_semantics [--bootstrap-server HOST:PORT]".into()),
     };
@@ -52,25 +50,19 @@ async fn main() -> ExitCode {
 /// True when each run has lost and repeated what its semantics allow.
 async fn compare(broker: Outcome<Broker>) -> Outcome<bool> {
     let broker = broker?;
-    let cluster = connect(broker.address());
-    let names = Semantics::ALL.map(Semantics::output);
-    let topics = [INPUT.to_owned()].into_iter().chain(names).map(|name| CreatableTopic {
-        name,
-        num_partitions: 1,
-        replication_factor: -1,
-        ..CreatableTopic::default()
-    });
-    for (name, created) in create_topics(&cluster, topics.collect(), false).await? {
-        created.map_err(|fault| format!("topic {name}: {fault}"))?;
+    let config = Config::new(broker.address());
+    let admin = Admin::new(&config)?;
+    for name in [INPUT.to_owned()].into_iter().chain(Semantics::ALL.map(Semantics::output)) {
+        admin.create_topic(NewTopic::new(name).partitions(1)).await?;
     }
-    write(&cluster).await?;
+    write(&config).await?;
     println!("{:<14}{:>8}{:>10}", "", "lost", "repeated");
     let mut is_as_promised = true;
     for semantics in Semantics::ALL {
         kill_in_the_middle(start(&broker, semantics, "first")?)?;
         start(&broker, semantics, "second")?.wait()?;
         let mut counts = BTreeMap::<Vec<u8>, usize>::new();
-        for value in copy::read(connect(broker.address()), &semantics.output()).await? {
+        for value in copy::read(&config, &semantics.output()).await? {
             *counts.entry(value).or_default() += 1;
         }
         let lost = RECORDS - counts.len();
@@ -85,14 +77,12 @@ async fn compare(broker: Outcome<Broker>) -> Outcome<bool> {
     Ok(is_as_promised)
 }
 
-async fn write(cluster: &Cluster) -> Outcome<()> {
-    let producer = Producer::start(cluster.clone(), ProducerOptions::default());
+async fn write(config: &Config) -> Outcome<()> {
+    let producer = KafkaProducer::<str, str>::new(config)?;
     for number in 0..RECORDS {
-        let value = Some(format!("record {number}").into());
-        producer.send(NewRecord { topic: INPUT.to_owned(), value, ..NewRecord::default() }).await?;
+        producer.enqueue(ProducerRecord::new(INPUT).value(&format!("record {number}"))).await?;
     }
-    producer.close(Duration::from_secs(30)).await;
-    Ok(())
+    Ok(producer.close().await?)
 }
 
 /// Starts this program again as the copying process.
@@ -108,9 +98,4 @@ fn kill_in_the_middle(mut program: Child) -> Outcome<()> {
     program.kill()?;
     program.wait()?;
     if is_there { Ok(()) } else { Err("the program has ended too early".into()) }
-}
-
-/// Each process has its own connections.
-fn connect(server: &str) -> Cluster {
-    Cluster::new(ClusterOptions::new(Address::parse_list(server).unwrap_or_default()))
 }

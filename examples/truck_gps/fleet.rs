@@ -1,9 +1,9 @@
 //! The trucks: each drives and sends its position.
 
+use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
 
-use klamm_client::producer::{NewRecord, Producer, ProducerOptions};
-use klamm_client::{Cluster, Rng, SeededRng};
+use klamm_client::{Config, KafkaProducer, ProducerRecord};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::{Outcome, TOPIC};
@@ -29,9 +29,8 @@ impl Position {
     }
 
     /// `None` if the record is not a position.
-    pub fn from_record(key: &[u8], value: &[u8]) -> Option<Position> {
-        let truck = String::from_utf8(key.to_vec()).ok()?;
-        let mut fields = std::str::from_utf8(value).ok()?.split(';');
+    pub fn from_record(truck: String, value: &str) -> Option<Position> {
+        let mut fields = value.split(';');
         Some(Position {
             truck,
             number: fields.next()?.parse().ok()?,
@@ -49,29 +48,25 @@ pub struct Sent {
 }
 
 /// Runs all trucks for some time; returns when every position is acknowledged.
-pub async fn drive(cluster: &Cluster, time: Duration) -> Outcome<Vec<Sent>> {
-    let mut chance = SeededRng::new(std::process::id().into());
-    let producer = Producer::start(cluster.clone(), ProducerOptions::default());
-    let mut trucks: Vec<Truck> = (1..=TRUCKS).map(|id| Truck::new(id, &mut chance)).collect();
+pub async fn drive(config: &Config, time: Duration) -> Outcome<Vec<Sent>> {
+    let producer = KafkaProducer::<str, str>::new(config)?;
+    let mut trucks: Vec<Truck> = (1..=TRUCKS).map(Truck::new).collect();
     let (mut ticks, end) = (tokio::time::interval(PACE), Instant::now() + time);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut on_their_way = Vec::new();
     while Instant::now() < end {
         ticks.tick().await;
         for truck in &mut trucks {
-            let position = truck.drive(&mut chance);
-            let record = NewRecord {
-                topic: TOPIC.to_owned(),
-                key: Some(position.truck.clone().into()),
-                value: Some(position.to_value().into()),
-                ..NewRecord::default()
-            };
-            on_their_way.push((position.truck, producer.send(record).await?));
+            let position = truck.drive();
+            let value = position.to_value();
+            let delivery =
+                producer.enqueue(ProducerRecord::new(TOPIC).key(&position.truck).value(&value)).await?;
+            on_their_way.push((position.truck, delivery));
         }
     }
     let mut sent = Vec::new();
     for (truck, delivery) in on_their_way {
-        sent.push(Sent { truck, partition: delivery.delivered().await?.partition });
+        sent.push(Sent { truck, partition: delivery.await?.partition });
     }
     Ok(sent)
 }
@@ -83,23 +78,23 @@ struct Truck {
 }
 
 impl Truck {
-    fn new(id: usize, chance: &mut SeededRng) -> Truck {
+    fn new(id: usize) -> Truck {
         let position = Position {
             truck: format!("lorry-{id}"),
             number: 0,
-            latitude: 47.0 + part(chance) * 2.0,
-            longitude: 9.0 + part(chance) * 4.0,
+            latitude: 47.0 + random() * 2.0,
+            longitude: 9.0 + random() * 4.0,
             speed_kmh: 60,
         };
-        Truck { position, heading: part(chance) * std::f64::consts::TAU }
+        Truck { position, heading: random() * std::f64::consts::TAU }
     }
 
     /// Drives for a moment; the simulated time runs a thousand times faster than the clock.
-    fn drive(&mut self, chance: &mut SeededRng) -> Position {
+    fn drive(&mut self) -> Position {
         let Position { number, latitude, longitude, speed_kmh, .. } = &mut self.position;
         *number += 1;
-        *speed_kmh = (*speed_kmh + (part(chance) * 9.0) as u32).saturating_sub(4).clamp(0, 99);
-        self.heading += (part(chance) - 0.5) / 4.0;
+        *speed_kmh = (*speed_kmh + (random() * 9.0) as u32).saturating_sub(4).clamp(0, 99);
+        self.heading += (random() - 0.5) / 4.0;
         let degrees = f64::from(*speed_kmh) * PACE.as_secs_f64() * 1000.0 / 3600.0 / 111.0;
         *latitude += degrees * self.heading.sin();
         *longitude += degrees * self.heading.cos();
@@ -108,6 +103,6 @@ impl Truck {
 }
 
 /// Between 0 and 1.
-fn part(chance: &mut SeededRng) -> f64 {
-    (chance.next_u64() >> 11) as f64 / (1u64 << 53) as f64
+fn random() -> f64 {
+    (RandomState::new().hash_one(()) >> 11) as f64 / (1u64 << 53) as f64
 }

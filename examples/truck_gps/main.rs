@@ -17,8 +17,8 @@ mod summary;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use klamm_client::admin::topics::{CreatableTopic, create_topics};
-use klamm_client::{Address, Cluster, ClusterOptions};
+use klamm_client::admin::NewTopic;
+use klamm_client::{Admin, Config};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -51,42 +51,22 @@ async fn run() -> Outcome<bool> {
         [flag, server] if flag == "--bootstrap-server" => Broker::elsewhere(server.clone()),
         _ => return Err("usage: truck_gps [--bootstrap-server HOST:PORT]".into()),
     };
-    let cluster = connect(&broker)?;
-    create_topic(&cluster).await?;
+    let config = Config::new(broker.address());
+    Admin::new(&config)?.create_topic(NewTopic::new(TOPIC).partitions(PARTITIONS)).await?;
     introduce(&broker);
 
     let started = Instant::now();
     // Sends the services the total number of positions when the fleet is back.
     let (fleet_is_back, all) = watch::channel(None);
-    let dashboard = tokio::spawn(services::dashboard(connect(&broker)?, started, all.clone()));
-    let notifications = tokio::spawn(services::notifications(connect(&broker)?, started, all));
+    let dashboard = tokio::spawn(services::dashboard(config.clone(), started, all.clone()));
+    let notifications = tokio::spawn(services::notifications(config.clone(), started, all));
     // What is sent before a group has begun is not lost: its first members start at the earliest offset.
-    let sent = fleet::drive(&cluster, Duration::from_secs(6)).await?;
+    let sent = fleet::drive(&config, Duration::from_secs(6)).await?;
     fleet_is_back.send_replace(Some(sent.len()));
 
     let summary = Summary { sent, dashboard: dashboard.await??, notifications: notifications.await?? };
     print!("{summary}");
     Ok(summary.is_complete())
-}
-
-/// Each service has its own connections.
-fn connect(broker: &Broker) -> Outcome<Cluster> {
-    let addresses = Address::parse_list(broker.address());
-    let addresses = addresses.map_err(|wrong| format!("invalid address: {}", wrong.text))?;
-    Ok(Cluster::new(ClusterOptions::new(addresses)))
-}
-
-async fn create_topic(cluster: &Cluster) -> Outcome<()> {
-    let topic = CreatableTopic {
-        name: TOPIC.to_owned(),
-        num_partitions: PARTITIONS,
-        replication_factor: -1,
-        ..CreatableTopic::default()
-    };
-    for (name, created) in create_topics(cluster, vec![topic], false).await? {
-        created.map_err(|fault| format!("topic {name}: {fault}"))?;
-    }
-    Ok(())
 }
 
 fn introduce(broker: &Broker) {

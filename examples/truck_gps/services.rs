@@ -1,11 +1,9 @@
 //! The two services: a dashboard with the positions of all trucks, and one that reports fast trucks.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_client::consumer::{ConsumerOptions, OffsetReset, OffsetSpec};
-use klamm_client::group::{GroupConsumer, GroupOptions, Subscription};
-use klamm_client::{Cluster, Consumer};
+use klamm_client::{Config, KafkaConsumer};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -24,21 +22,19 @@ pub type Seen = BTreeMap<String, Vec<Position>>;
 /// How many positions there are in all, once that is known.
 pub type All = watch::Receiver<Option<usize>>;
 
-fn member(cluster: &Cluster, group: &str) -> GroupConsumer {
-    let options =
-        ConsumerOptions { offset_reset: OffsetReset::To(OffsetSpec::Earliest), ..ConsumerOptions::default() };
-    let topics = Subscription::Topics(BTreeSet::from([TOPIC.to_owned()]));
-    GroupConsumer::new(Consumer::new(cluster.clone(), options), GroupOptions::new(group), topics)
+type Consumer = KafkaConsumer<String, String>;
+
+fn member(config: &Config, group: &str) -> Outcome<Consumer> {
+    let mut consumer =
+        Consumer::new(&config.clone().set("group.id", group).set("auto.offset.reset", "earliest"))?;
+    consumer.subscribe([TOPIC])?;
+    Ok(consumer)
 }
 
 /// The positions that one consumer has read since the last call.
-async fn read(consumer: &mut GroupConsumer) -> Outcome<Vec<Position>> {
+async fn read(consumer: &mut Consumer) -> Outcome<Vec<Position>> {
     let records = consumer.poll(Duration::from_millis(100)).await?;
-    let position = |key: Option<_>, value: Option<_>| -> Option<Position> {
-        let (key, value): (&[u8], &[u8]) = (key?, value?);
-        Position::from_record(key, value)
-    };
-    Ok(records.iter().filter_map(|r| position(r.key.as_deref(), r.value.as_deref())).collect())
+    Ok(records.into_iter().filter_map(|record| Position::from_record(record.key?, &record.value?)).collect())
 }
 
 /// Whether the service has read all positions.
@@ -48,12 +44,8 @@ fn is_done(seen: &Seen, all: &All, started: Instant) -> bool {
 }
 
 /// Two consumers that share the partitions, and one list of all trucks.
-pub async fn dashboard(cluster: Cluster, started: Instant, all: All) -> Outcome<Seen> {
-    // Members of a group have their own connections, as if they were on two machines.
-    let mut consumers = [member(&cluster, "dashboard"), {
-        let another = Cluster::new(cluster.options().clone());
-        member(&another, "dashboard")
-    }];
+pub async fn dashboard(config: Config, started: Instant, all: All) -> Outcome<Seen> {
+    let mut consumers = [member(&config, "dashboard")?, member(&config, "dashboard")?];
     let (mut seen, mut next_frame) = (Seen::new(), started + FRAME);
     while !is_done(&seen, &all, started) {
         let [first, second] = &mut consumers;
@@ -72,7 +64,7 @@ pub async fn dashboard(cluster: Cluster, started: Instant, all: All) -> Outcome<
     Ok(seen)
 }
 
-fn draw(seen: &Seen, consumers: &[GroupConsumer], started: Instant) {
+fn draw(seen: &Seen, consumers: &[Consumer], started: Instant) {
     let at = started.elapsed().as_secs_f64();
     let shares: Vec<String> = consumers.iter().map(partitions).collect();
     println!("{at:5.1} s  dashboard      partitions {}", shares.join(" and "));
@@ -85,15 +77,15 @@ fn draw(seen: &Seen, consumers: &[GroupConsumer], started: Instant) {
     }
 }
 
-fn partitions(consumer: &GroupConsumer) -> String {
+fn partitions(consumer: &Consumer) -> String {
     let partitions = consumer.assignment();
     let partitions: Vec<String> = partitions.iter().map(|at| at.partition.to_string()).collect();
     if partitions.is_empty() { "none yet".to_owned() } else { partitions.join("+") }
 }
 
 /// One consumer that reads all positions, and prints a line when a truck becomes too fast.
-pub async fn notifications(cluster: Cluster, started: Instant, all: All) -> Outcome<Seen> {
-    let mut consumer = member(&cluster, "notifications");
+pub async fn notifications(config: Config, started: Instant, all: All) -> Outcome<Seen> {
+    let mut consumer = member(&config, "notifications")?;
     let mut seen = Seen::new();
     while !is_done(&seen, &all, started) {
         for position in read(&mut consumer).await? {
