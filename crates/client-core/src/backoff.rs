@@ -17,12 +17,13 @@ impl Backoff {
         Backoff { first, max, jitter: random_factor }
     }
 
-    /// The pause after a failure that follows this number of others. Without room to grow it is constant, as in Kafka.
+    /// The pause after a failure that follows this number of others. It is never shorter than `first`, the minimum time between
+    /// two requests for metadata, so that a retry can use the next response.
     pub fn pause(self, earlier_failures: u32) -> Duration {
         if self.max <= self.first {
             return self.first;
         }
-        doubled(self.first, earlier_failures, self.max).mul_f64((self.jitter)()).min(self.max)
+        doubled(self.first, earlier_failures, self.max).mul_f64((self.jitter)()).clamp(self.first, self.max)
     }
 }
 
@@ -44,10 +45,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_double_and_vary_by_a_fifth_below_their_maximum() {
+    fn pauses_double_and_vary_by_a_fifth_within_their_limits() {
         let ms = Duration::from_millis;
         let backoff = Backoff::new(ms(100), ms(1000));
-        for (failures, least, most) in [(0, 79, 120), (2, 319, 480), (40, 799, 1000)] {
+        for (failures, least, most) in [(0, 100, 120), (2, 319, 480), (40, 799, 1000)] {
             let pauses: BTreeSet<Duration> = (0..200).map(|_| backoff.pause(failures)).collect();
             assert!(pauses.len() > 20, "{pauses:?}");
             assert!(pauses.iter().all(|pause| (ms(least)..=ms(most)).contains(pause)), "{pauses:?}");

@@ -134,6 +134,6 @@ async fn an_idle_consumer_does_not_repeat_its_partitions() {
         .await
     };
     let (before, after) = (idle(3).await, idle(10).await);
-    let bytes = after.bytes_sent + after.bytes_received - before.bytes_sent - before.bytes_received;
-    assert!(bytes < (after.requests - before.requests) * 200, "{before:?} {after:?}");
+    let bytes = after.bytes_sent - before.bytes_sent;
+    assert!(bytes < (after.requests - before.requests) * 100, "{before:?} {after:?}");
 }

@@ -8,7 +8,6 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::ClusterOptions;
-use crate::backoff::Backoff;
 
 #[derive(Debug)]
 pub struct Refresh {
@@ -65,7 +64,7 @@ impl Refresh {
         self.expires = Some(now + options.metadata_max_age);
         let pause_max = options.retry_backoff_max.max(options.retry_backoff);
         self.pause = (self.pause * 2).clamp(options.retry_backoff, pause_max);
-        self.not_before = Some(now + Backoff::new(self.pause, pause_max).pause(0));
+        self.not_before = Some(now + self.pause);
     }
 }
 

@@ -52,5 +52,5 @@ async fn metadata_of_a_missing_topic_is_requested_after_the_backoff() {
     consumer.refresh.started(now);
     consumer.refresh.ended(now, true, consumer.cluster.options());
     let due = consumer.send_requests().expect("a request for metadata");
-    assert!(due <= now + consumer.cluster.options().retry_backoff.mul_f64(1.2));
+    assert!(due <= now + consumer.cluster.options().retry_backoff);
 }

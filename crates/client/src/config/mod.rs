@@ -171,6 +171,11 @@ impl Config {
             properties.remove("partitioner.class");
         }
         librdkafka::translate(&mut properties)?;
+        // The Java client refuses a trailing comma, and librdkafka does not.
+        if let Some(servers) = properties.get_mut("bootstrap.servers") {
+            *servers =
+                servers.split(',').filter(|server| !server.trim().is_empty()).collect::<Vec<_>>().join(",");
+        }
         for name in properties.keys() {
             self.check_name(name)?;
         }

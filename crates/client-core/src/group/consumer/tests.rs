@@ -306,7 +306,7 @@ fn a_static_member_announces_that_it_will_return() {
 }
 
 #[test]
-fn only_a_missing_permission_for_topics_is_no_end() {
+fn a_missing_permission_does_not_end_the_membership() {
     let script = "
         join t                   | send epoch=0 timeout=300 topics=t owned=
         answer 1 -               | reconcile
@@ -314,7 +314,7 @@ fn only_a_missing_permission_for_topics_is_no_end() {
         refuse TOPIC_AUTHORIZATION_FAILED | failed TOPIC_AUTHORIZATION_FAILED
         answer 1                 | wait
         refuse GROUP_AUTHORIZATION_FAILED | failed GROUP_AUTHORIZATION_FAILED
-        answer 1                 | failed GROUP_AUTHORIZATION_FAILED
+        answer 1                 | wait
     ";
     play(dynamic(), script);
     for error in [
