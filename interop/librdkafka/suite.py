@@ -6,6 +6,7 @@ since many of these tests measure time.
 """
 import argparse
 import concurrent.futures
+import itertools
 import json
 import os
 import pathlib
@@ -19,6 +20,7 @@ import upstream
 from nodes import AUTHORIZER, FEW_PARTITIONS, Cluster, is_cluster, single
 from secured import OPEN, Security, lines
 from upstream import FAILED, SKIPPED
+from verified import CLIENT_AUTH, ISSUERS, LateRelay, VerifyingNode
 
 HERE = pathlib.Path(__file__).resolve().parent
 TESTS = pathlib.Path(os.environ["LIBRDKAFKA"]) / "tests"
@@ -82,11 +84,12 @@ def add_java(root: pathlib.Path) -> None:
 
 
 def run_number(number: str, home: pathlib.Path, bootstrap: str, root: pathlib.Path, scenario: str,
-               options: argparse.Namespace) -> Timed:
-    """The verdict of each test with this number. The scenario's folder, above `home`, has the configuration."""
+               options: argparse.Namespace, **more: str) -> Timed:
+    """The verdict of each test with this number. The scenario's folder, above `home`, has the configuration. `more` are
+    further variables."""
     digits, colon, part = number.partition(":")
     variables = {
-        **os.environ, "TESTS": f"{digits}_", "SUBTESTS": part, "BROKERS": bootstrap, "KAFKA_PATH": str(root),
+        **os.environ, **more, "TESTS": f"{digits}_", "SUBTESTS": part, "BROKERS": bootstrap, "KAFKA_PATH": str(root),
         "TEST_KAFKA_VERSION": VERSION, "RDKAFKA_TEST_CONF": str(home.parent / "test.conf"),
         "LD_LIBRARY_PATH": f"{TESTS}/../src:{TESTS}/../src-cpp", "TEST_CONSUMER_GROUP_PROTOCOL": options.protocol}
     log = home / f"{number}.log"
@@ -134,11 +137,32 @@ def told(found: Timed) -> upstream.Results:
     return {name: (verdict, why) for name, (verdict, _, why) in found.items()}
 
 
+def run_tls(options: argparse.Namespace, home: pathlib.Path, root: pathlib.Path) -> upstream.Results:
+    """Runs 0097 for all listeners and issuers at once, because it mostly waits."""
+    def run(listener: str, issuer: str) -> upstream.Results:
+        case = f"{listener}-{issuer}"
+        folder, bootstrap = home / case / "0097", f"127.0.0.1:{LateRelay(node.ports[1][listener]).port}"
+        folder.mkdir(parents=True)
+        configure(folder.parent, bootstrap, node.client_settings(listener, issuer))
+        found = run_number("0097", folder, bootstrap, root, "default", options, SSL_client_auth=CLIENT_AUTH[listener],
+                           **files[issuer])
+        if options.keep and any(verdict == FAILED for verdict, _, _ in found.values()):
+            shutil.copy(folder / "0097.log", pathlib.Path(options.keep) / f"0097-{case}.log")
+        return told({f"{name}:{case}": result for name, result in found.items() if not name.endswith("_local")})
+
+    cases = list(itertools.product(CLIENT_AUTH, ISSUERS))
+    with VerifyingNode(home, options.program) as node, concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+        files = {issuer: node.client_files(issuer) for issuer in ISSUERS}
+        return {name: result for found in pool.map(lambda case: run(*case), cases) for name, result in found.items()}
+
+
 def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
     """Each scenario has a broker of its own."""
     chosen = set(options.tests or ((HERE / "ci.txt").read_text().split() if options.ci else ()))
     root = upstream.archive(home, options.program)
     add_java(root)
+    if options.tls:
+        return run_tls(options, home, root)
     if options.secure:
         programs = dict.fromkeys([1, 2, 3], options.program)
         with Cluster(home, programs, [1], programs, SESSIONS, security=Security(home / "certificates")) as cluster:
@@ -167,6 +191,7 @@ if __name__ == "__main__":
     parser.add_argument("tests", nargs="*", help="numbers such as 0011; without any all that talk to one broker")
     parser.add_argument("--ci", action="store_true", help="only those that ci.txt names")
     parser.add_argument("--secure", action="store_true", help="only the tests of SASL, on three brokers with TLS")
+    parser.add_argument("--tls", action="store_true", help="only the test of certificates, with each ssl.client.auth")
     parser.add_argument("--all", action="store_true", help="those left out as well")
     parser.add_argument("--quick", action="store_true", help="less data")
     parser.add_argument("--protocol", choices=("classic", "consumer"), default="classic", help="of all groups")
