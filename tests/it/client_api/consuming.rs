@@ -137,3 +137,35 @@ async fn an_idle_consumer_does_not_repeat_its_partitions() {
     let bytes = after.bytes_sent - before.bytes_sent;
     assert!(bytes < (after.requests - before.requests) * 100, "{before:?} {after:?}");
 }
+
+#[tokio::test]
+async fn the_lag_of_an_idle_partition_is_known_again_after_a_reset() {
+    let broker = Broker::start();
+    broker.fill("t", 1, 1).await;
+    let (mut consumer, only) =
+        (Numbers::new(&broker.config().set("group.id", "g")).unwrap(), partition("t", 0));
+    consumer.assign([only.clone()]).unwrap();
+    take(&mut consumer, 1).await;
+    consumer.commit().await.unwrap();
+    for _ in 0..3 {
+        consumer.poll(MOMENT * 5).await.unwrap();
+        consumer.seek_to_committed();
+        let lag = patiently(async || consumer.poll(MOMENT).await.ok().and(consumer.lag(&only))).await;
+        assert_eq!(lag, 0);
+    }
+}
+
+#[tokio::test]
+async fn a_backlog_does_not_hide_the_error_of_another_partition() {
+    const RECORDS: i32 = 2000;
+    let broker = Broker::start();
+    broker.fill("t", 2, RECORDS).await;
+    let config = broker.config().set("auto.offset.reset", "none").set("max.partition.fetch.bytes", 100);
+    let mut consumer = Numbers::new(&config).unwrap();
+    consumer.assign([partition("t", 0), partition("t", 1)]).unwrap();
+    consumer.seek(&partition("t", 0), Offset::At(0)).unwrap();
+    consumer.seek(&partition("t", 1), Offset::At(9999)).unwrap();
+    let error = patiently(async || consumer.poll(MOMENT).await.err()).await;
+    assert_eq!(error.topic_partition(), Some(partition("t", 1)));
+    assert!(consumer.position(&partition("t", 0)) < Some(i64::from(RECORDS) / 4));
+}

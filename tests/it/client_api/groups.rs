@@ -150,3 +150,37 @@ async fn patterns_select_topics() {
         assert_eq!(consumer.assignment(), [super::partition("wanted", 0)]);
     }
 }
+
+#[tokio::test]
+async fn an_overdue_automatic_commit_does_not_block_a_pattern() {
+    let broker = Broker::start();
+    broker.fill("a", 1, 1).await;
+    broker.fill("b", 1, 1).await;
+    let mut consumer =
+        Numbers::new(&broker.config().set("group.id", "g").set("auto.commit.interval.ms", 0)).unwrap();
+    for topic in ["a", "b"] {
+        consumer.subscribe_matching(move |name| name == topic).unwrap();
+        tokio::time::sleep(MOMENT * 3).await;
+        assert_eq!(&*next(&mut consumer).await.unwrap().partition.topic, topic);
+    }
+}
+
+#[tokio::test]
+async fn a_member_that_closes_during_a_round_commits() {
+    let broker = Broker::start();
+    broker.fill("t", 1, 10).await;
+    for protocol in &PROTOCOLS[..2] {
+        let config = broker.member(protocol.1, *protocol).set("enable.auto.commit", true);
+        let mut members = [(); 2].map(|()| Numbers::new(&config).unwrap());
+        let [first, second] = &mut members;
+        first.subscribe(["t"]).unwrap();
+        take(first, 3).await;
+        first.pause(&super::partition("t", 0)).unwrap();
+        first.subscribe(["t", "other"]).unwrap();
+        // Begins the round.
+        super::cancellation::until(2, first.poll(std::time::Duration::ZERO)).await;
+        first.unsubscribe().await.unwrap();
+        second.subscribe(["t"]).unwrap();
+        assert_eq!(take(second, 1).await, [3], "{protocol:?}");
+    }
+}

@@ -129,3 +129,21 @@ async fn statistics_count_records_and_requests() {
                kafka_consumer_partition_records_lag{client_id=\"a\\\"b\",topic=\"t\",partition=\"0\"} 6\n";
     assert!(text.contains(lag), "{text}");
 }
+
+#[tokio::test]
+async fn a_flush_ends_while_other_tasks_keep_sending() {
+    let broker = Broker::start();
+    broker.create("t", 1, &[]);
+    let producer = KafkaProducer::<(), i32>::new(&broker.config()).unwrap();
+    producer.enqueue(ProducerRecord::new("t")).await.unwrap();
+    let endless = async {
+        for number in 0.. {
+            producer.enqueue(ProducerRecord::new("t").value(&number)).await.unwrap();
+        }
+    };
+    tokio::select! {
+        flushed = tokio::time::timeout(super::PATIENCE, producer.flush()) => flushed.unwrap().unwrap(),
+        () = endless => panic!("no more numbers"),
+    }
+    assert!(producer.statistics().produced[0].records > 0);
+}

@@ -25,7 +25,11 @@ impl Buffer {
     pub fn add(&mut self, node: i32, read: Read, position: &mut Position) {
         match read.next {
             None => position.advance(read.next_offset, read.last_epoch),
-            Some(_) => self.reads.push_back((node, read)),
+            Some(_) => {
+                // Another node, such as the former leader, may still answer a request for the same offset.
+                position.ignore_requests_in_flight();
+                self.reads.push_back((node, read));
+            }
         }
     }
 

@@ -46,7 +46,7 @@ pub enum PartitionResponse {
 }
 
 impl Fetch {
-    /// In a session, partitions without news have no response.
+    /// In a session, the response leaves out unchanged partitions.
     ///
     /// # Errors
     /// [`ClientFault`] of the whole request.

@@ -75,7 +75,7 @@ pub struct Consumer {
     requests: JoinSet<Event>,
     /// When each request was sent.
     in_flight: BTreeMap<(Kind, i32), Instant>,
-    /// By node. A Fetch request takes the session along.
+    /// By node. A Fetch request has the session until its response.
     sessions: BTreeMap<i32, Session>,
     interest: Interest,
     refresh: Refresh,

@@ -157,6 +157,10 @@ impl Position {
         self.version
     }
 
+    pub fn ignore_requests_in_flight(&mut self) {
+        self.version += 1;
+    }
+
     /// Place of the partition in the next Fetch request: those that were read longest ago come first, because a response is
     /// filled in the order of the request (Kafka: `SubscriptionState.movePartitionToEnd`).
     pub fn last_read(&self) -> u64 {

@@ -66,6 +66,8 @@ impl Consumer {
             let kind = match need {
                 Need::Find(_) => Kind::Find,
                 Need::Validate { .. } => Kind::Validate,
+                // A fault is returned after the records that have arrived, so no more may follow before it.
+                Need::Fetch { .. } if self.fault.is_some() => continue,
                 Need::Fetch { .. }
                     if busy_nodes.contains(&node) || self.buffer.paused.contains(partition) =>
                 {
@@ -167,6 +169,8 @@ impl Consumer {
         let request_timeout = cluster.options().connection.request_timeout;
         let fetch = Fetch { options: self.options.clone(), request_timeout, partitions: wanted.collect() };
         let mut session = self.sessions.remove(&node).unwrap_or_default();
+        let is_new = |partition| self.positions.get(partition).is_some_and(|it| it.progress.ends.is_none());
+        session.learn_ends_of(asked.keys().filter(|partition| is_new(*partition)));
         self.buffer.release(node);
         self.requests.spawn(async move {
             let answered =

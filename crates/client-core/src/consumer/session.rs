@@ -68,6 +68,13 @@ impl Session {
         Plan { session_id: self.id, session_epoch: self.epoch, named, forgotten }
     }
 
+    /// Makes the next response contain these partitions. In a session, the broker leaves out ends that it has sent before.
+    pub fn learn_ends_of<'a>(&mut self, mut partitions: impl Iterator<Item = &'a TopicPartition>) {
+        if partitions.any(|partition| self.partitions.contains_key(partition)) {
+            self.epoch = FULL;
+        }
+    }
+
     /// Whether the request of the last plan can name all topics by their ids.
     fn has_ids(&self) -> bool {
         has_ids(&self.partitions)

@@ -7,6 +7,7 @@ use tokio::time::Instant;
 
 use super::GroupConsumer;
 use super::commits::Committed;
+use super::membership::Membership;
 use super::task::Task;
 use crate::ClientFault;
 
@@ -82,7 +83,7 @@ impl GroupConsumer {
         Err(ClientFault::Refused { error: ErrorCode::IllegalGeneration, message: Some(message) })
     }
 
-    pub(super) async fn commit_owned(
+    async fn commit_owned(
         &mut self,
         offsets: BTreeMap<TopicPartition, Committed>,
     ) -> Result<(), ClientFault> {
@@ -99,16 +100,55 @@ impl GroupConsumer {
         Ok(())
     }
 
-    /// Waits for the end of a round, after which a commit that got REBALANCE_IN_PROGRESS can succeed. The partitions change
-    /// with the next poll. False if no round is running.
+    /// As [`GroupConsumer::commit_offsets`], but waits for the end of a round instead of returning REBALANCE_IN_PROGRESS. A
+    /// cooperative member keeps its partitions during a round; they change with the next poll.
     ///
     /// # Errors
-    /// [`ClientFault`] of the round.
-    pub async fn finish_joining(&mut self) -> Result<bool, ClientFault> {
-        if !self.membership.is_joining() {
-            return Ok(false);
+    /// As [`GroupConsumer::commit_offsets`], and [`ClientFault`] of the round.
+    pub async fn commit_between_rounds(
+        &mut self,
+        offsets: BTreeMap<TopicPartition, Committed>,
+    ) -> Result<(), ClientFault> {
+        loop {
+            let committed = self.commit_offsets(offsets.clone()).await;
+            let error = committed.as_ref().err().and_then(ClientFault::error_code);
+            if error != Some(ErrorCode::RebalanceInProgress) || !self.membership.is_joining() {
+                return committed;
+            }
+            let change = self.membership.changed().await;
+            self.note_change(change)?;
         }
-        let change = self.membership.changed().await;
-        self.note_change(change).map(|()| true)
+    }
+
+    /// Whether the next automatic commit only waits for its time.
+    pub(super) fn commits_automatically(&self) -> bool {
+        self.auto_commit_interval.is_some() && self.committing.is_none() && self.membership.is_member()
+    }
+
+    pub(super) fn commit_if_due(&mut self) {
+        if !self.commits_automatically() || Instant::now() < self.next_commit {
+            return;
+        }
+        self.next_commit = Instant::now() + self.auto_commit_interval.unwrap_or_default();
+        let mut offsets = self.uncommitted();
+        if let Membership::Standalone(_) = self.membership {
+            offsets.append(&mut self.revoked);
+        }
+        if !offsets.is_empty() {
+            self.committing = Some(Task::spawn(self.membership.commit(offsets)));
+        }
+    }
+
+    /// The automatic commit before the member leaves.
+    pub(super) async fn commit_last(&mut self) -> Result<(), ClientFault> {
+        match self.auto_commit_interval {
+            Some(_) if self.membership.is_joining() => self.commit_between_rounds(self.uncommitted()).await,
+            Some(_) if self.membership.is_member() => {
+                let mut offsets = self.revoked.clone();
+                offsets.extend(self.uncommitted());
+                self.commit_owned(offsets).await
+            }
+            _ => Ok(()),
+        }
     }
 }

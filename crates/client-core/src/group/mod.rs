@@ -52,6 +52,12 @@ pub use options::{GroupOptions, GroupProtocol};
 pub use rebalance::{OnRebalance, Rebalance, RebalanceListener, RebalancingMember};
 pub use watch::Subscription;
 
+/// The former name of [`consumer_protocol`].
+#[deprecated(note = "use `consumer_protocol`")]
+pub mod words {
+    pub use super::consumer_protocol::*;
+}
+
 use crate::clock::{bound, bounded};
 use crate::consumer::{ConsumedRecord, ReadFault, StartAt};
 use crate::{ClientFault, Consumer};
@@ -65,6 +71,9 @@ use watch::{Topics, Watch};
 
 /// Maximum time for the last commit and for leaving the group (Kafka: `KafkaConsumer.DEFAULT_CLOSE_TIMEOUT_MS`).
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Keeps a poll without records from spinning.
+const COMMIT_INTERVAL_MIN: Duration = Duration::from_millis(10);
 
 /// A consumer that is a member of a group.
 pub struct GroupConsumer {
@@ -145,7 +154,8 @@ impl GroupConsumer {
         options: &GroupOptions,
         subscription: Subscription,
     ) -> GroupConsumer {
-        let auto_commit_interval = options.auto_commit_interval.map(bounded);
+        let auto_commit_interval =
+            options.auto_commit_interval.map(|interval| bounded(interval).max(COMMIT_INTERVAL_MIN));
         GroupConsumer {
             is_cooperative: false,
             poll_max: bounded(options.rebalance_timeout) / 2,
@@ -239,8 +249,7 @@ impl GroupConsumer {
                 return Ok(false);
             }
             let mut until = deadline.min(Instant::now() + self.poll_max);
-            if self.auto_commit_interval.is_some() && self.committing.is_none() && self.membership.is_member()
-            {
+            if may_join && self.commits_automatically() {
                 until = until.min(self.next_commit);
             }
             tokio::select! {
@@ -274,9 +283,7 @@ impl GroupConsumer {
     /// The application may drop the future at each call of its listener, so that the state changes only after the call.
     async fn advance(&mut self) -> Result<bool, ClientFault> {
         self.membership.polled();
-        if self.has_lost_partitions() {
-            self.lose_all().await;
-        }
+        self.lose_if_removed().await;
         self.take_assignment().await;
         if let Some(added) = self.added.clone() {
             if !self.is_interrupted {
@@ -305,20 +312,7 @@ impl GroupConsumer {
             }
             Due::Reconcile(step) => self.begin_reconciling(step).await,
         }
-        if let Some(interval) = self.auto_commit_interval
-            && self.committing.is_none()
-            && self.membership.is_member()
-            && Instant::now() >= self.next_commit
-        {
-            self.next_commit = Instant::now() + interval;
-            let mut offsets = self.uncommitted();
-            if let Membership::Standalone(_) = self.membership {
-                offsets.append(&mut self.revoked);
-            }
-            if !offsets.is_empty() {
-                self.committing = Some(Task::spawn(self.membership.commit(offsets)));
-            }
-        }
+        self.commit_if_due();
         Ok(true)
     }
 
@@ -335,6 +329,7 @@ impl GroupConsumer {
     /// Joins, after a commit of the positions. An eager member gives up all partitions first, a cooperative one those of
     /// topics that it no longer subscribes to.
     async fn begin_joining(&mut self, topics: Topics) {
+        self.lose_if_removed().await;
         let is_given_up =
             |partition: &&TopicPartition| !self.is_cooperative || !topics.names.contains(&*partition.topic);
         let given_up: BTreeSet<TopicPartition> = self.owned.iter().filter(is_given_up).cloned().collect();
@@ -344,6 +339,7 @@ impl GroupConsumer {
         self.is_resubscribed = false;
         let offsets = self.last_offsets();
         self.stop_reading(&given_up);
+        self.lose_if_removed().await;
         let (owned, last) = (self.owned.clone(), self.last.clone());
         let creates_topics = self.consumer.creates_topics();
         self.membership.join(Joining { topics, owned, last, offsets, creates_topics });
@@ -384,8 +380,12 @@ impl GroupConsumer {
         self.consumer.assign(kept.map(|partition| (partition, StartAt::Offset(0))));
     }
 
-    /// The group has removed the member: stops reading all partitions, without a commit.
-    async fn lose_all(&mut self) {
+    /// If the group has removed the member, stops reading all partitions, without a commit. That may also happen while the
+    /// listener runs.
+    async fn lose_if_removed(&mut self) {
+        if !self.has_lost_partitions() {
+            return;
+        }
         self.is_lost = true;
         let lost = self.owned.clone();
         if !lost.is_empty() {
@@ -443,20 +443,12 @@ impl GroupConsumer {
     /// As [`GroupConsumer::close`].
     pub async fn leave(&mut self) -> Result<(), ClientFault> {
         let close = async {
+            self.lose_if_removed().await;
             let owned = self.owned.clone();
-            if self.has_lost_partitions() {
-                self.lose_all().await;
-            } else if !owned.is_empty() {
+            if !owned.is_empty() {
                 self.notify_listener(Event::Revoked, &owned).await;
             }
-            let committed = match self.auto_commit_interval {
-                Some(_) if self.membership.is_member() => {
-                    let mut offsets = std::mem::take(&mut self.revoked);
-                    offsets.extend(self.uncommitted());
-                    self.commit_owned(offsets).await
-                }
-                _ => Ok(()),
-            };
+            let committed = self.commit_last().await;
             self.release();
             self.membership.leave().await?;
             committed

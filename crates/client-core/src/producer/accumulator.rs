@@ -3,6 +3,7 @@
 //! Callers of the producer append records, the sender takes batches. [`super::queue`] has the states of a batch.
 
 use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use super::options::ProducerOptions;
 use super::placement::TopicQueues;
 use super::queue::{Counts, Ended, Queue, Response, Which};
 use super::record::{BATCH_OVERHEAD, ProduceFault, RecordRef};
-use super::results::{Delivery, Failures, OnDelivery, Told};
+use super::results::{Delivery, Failures, OnDelivery, Outcome};
 use super::sequences::ProducerId;
 use super::transactional::Transactional;
 use crate::Topic;
@@ -33,15 +34,16 @@ pub struct Accumulator {
     state: Mutex<State>,
     transactional: Option<Arc<Transactional>>,
     pub on_delivery: Option<OnDelivery>,
-    /// Signalled when every batch has ended.
+    /// Signalled when an entry of `State::open` is removed.
     emptied: Notify,
 }
 
 struct State {
     topics: BTreeMap<Arc<str>, TopicQueues>,
     rng: Box<dyn Rng + Send>,
-    /// Number of batches without a result.
-    open: usize,
+    /// Number of batches without a result, by the number of flushes that had begun before them.
+    open: BTreeMap<u64, usize>,
+    flushes: u64,
     /// Number of callers that wait for a flush or for memory. While there are any, no batch lingers.
     waiting_callers: usize,
     failures: Failures,
@@ -83,7 +85,8 @@ impl Accumulator {
             state: Mutex::new(State {
                 topics: BTreeMap::new(),
                 rng,
-                open: 0,
+                open: BTreeMap::new(),
+                flushes: 0,
                 waiting_callers: 0,
                 failures: Failures::default(),
             }),
@@ -139,7 +142,7 @@ impl Accumulator {
         now_ms: i64,
         mut placed: impl FnMut(usize, Placed),
     ) -> Result<(), NeedsMemory> {
-        let State { topics, rng, open, .. } = &mut *self.state();
+        let State { topics, rng, open, flushes, .. } = &mut *self.state();
         let of_topic = match topics.get_mut(&*topic.name) {
             Some(known) => known,
             None => topics.entry(topic.name.as_str().into()).or_default(),
@@ -149,7 +152,10 @@ impl Accumulator {
             let partition = of_topic.partition_for(record, topic, &self.options, rng.as_mut());
             let (batch, is_new) =
                 self.batch_for(of_topic, (&topic.name, partition), record.size(), &mut memory)?;
-            *open += usize::from(is_new);
+            if is_new {
+                batch.flushes = *flushes;
+                *open.entry(*flushes).or_default() += 1;
+            }
             let (size_before, timestamp_ms) = (batch.size(), record.timestamp_ms.unwrap_or(now_ms));
             let (results, place) = batch.append(record, timestamp_ms);
             let size = batch.size();
@@ -244,11 +250,14 @@ impl Accumulator {
         let ended = {
             let mut state = self.state();
             let queue = state.queue(partition);
-            let open = queue.open();
+            let (open, flushes) = (queue.open(), queue.in_flight(attempt).map(|batch| batch.flushes));
             let ended = queue.respond(attempt, response, Instant::now(), &self.options, self.backoff);
             // A split batch becomes two.
             let added = (queue.open() + usize::from(ended.is_some())).saturating_sub(open);
-            state.open += added;
+            flushes
+                .and_then(|flushes| state.open.get_mut(&flushes))
+                .into_iter()
+                .for_each(|open| *open += added);
             ended
         };
         self.end_sent(ended);
@@ -279,7 +288,7 @@ impl Accumulator {
 
     /// Whether a batch has no result yet.
     pub fn has_open(&self) -> bool {
-        self.state().open > 0
+        !self.state().open.is_empty()
     }
 
     /// The producer has a new id or epoch: see [`Queue::restart_sequences`].
@@ -300,12 +309,13 @@ impl Accumulator {
 
     fn end(&self, ended: impl IntoIterator<Item = Ended>) {
         for (batch, result) in ended {
-            let results = batch.answers.clone();
+            let (results, flushes) = (batch.answers.clone(), batch.flushes);
             let (mut records, mut failed, size) = (0, 0, result.is_ok().then(|| batch.size()));
             batch.answer(result);
-            for told in results.take_unreported() {
-                *if told.result.is_ok() { &mut records } else { &mut failed } += told.places.len() as u64;
-                self.report(&results.partition, &told);
+            for outcome in results.take_unreported() {
+                *if outcome.result.is_ok() { &mut records } else { &mut failed } +=
+                    outcome.places.len() as u64;
+                self.report(&results.partition, &outcome);
             }
             let mut state = self.state();
             let counts = &mut state.queue(&results.partition).counts;
@@ -316,21 +326,25 @@ impl Accumulator {
             if failed > 0 {
                 state.failures.add(results);
             }
-            state.open -= 1;
-            if state.open == 0 {
+            if *state.open.entry(flushes).and_modify(|open| *open -= 1).or_default() == 0 {
+                state.open.remove(&flushes);
                 self.emptied.notify_waiters();
             }
         }
     }
 
     /// Called without a lock, because the application's code runs.
-    fn report(&self, partition: &TopicPartition, Told { places, result }: &Told) {
+    fn report(&self, partition: &TopicPartition, Outcome { places, result }: &Outcome) {
         if let Err(fault) = result {
             tracing::warn!(%partition, records = places.len(), %fault, "records were not delivered");
         }
         let Some(on_delivery) = &self.on_delivery else { return };
         for index in 0..places.len() {
-            on_delivery(partition, result.as_ref().map(|appended| appended.after(index).base_offset));
+            let result = result.as_ref().map(|appended| appended.after(index).base_offset);
+            // A panic would end the sender, and no record would get a result any more.
+            if catch_unwind(AssertUnwindSafe(|| on_delivery(partition, result))).is_err() {
+                tracing::error!(%partition, "the callback for the result of a record has panicked");
+            }
         }
     }
 
@@ -355,12 +369,17 @@ impl Accumulator {
         all.collect()
     }
 
-    /// Returns when every record has its result. Until then no batch lingers. `ready` wakes the sender.
+    /// Returns when every record that was appended before has its result. Until then no batch lingers. `ready` wakes the sender.
     pub async fn flush(&self, ready: &Notify) {
         let _waiting = self.skip_linger(ready);
+        let number = {
+            let mut state = self.state();
+            state.flushes += 1;
+            state.flushes
+        };
         loop {
             let emptied = self.emptied.notified();
-            if self.state().open == 0 {
+            if self.state().open.range(..number).next().is_none() {
                 return;
             }
             emptied.await;

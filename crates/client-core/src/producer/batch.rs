@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::options::ProducerOptions;
 use super::record::{BATCH_OVERHEAD, ProduceFault, RecordRef};
-use super::results::{Appended, BatchResults, Told};
+use super::results::{Appended, BatchResults, Outcome};
 use super::sequences::Sequence;
 
 /// Records that are sent in one batch.
@@ -28,6 +28,8 @@ pub struct Batch {
     /// Leader epoch at the last time that it was sent.
     pub leader_epoch: i32,
     pub created: Instant,
+    /// Number of flushes that had begun before it was created. Only later ones wait for it.
+    pub flushes: u64,
     body: Body,
     /// Expected while the batch is open: its size after compression divided by that before.
     ratio: f32,
@@ -70,6 +72,7 @@ impl Batch {
             retry_at: None,
             leader_epoch: -1,
             created: now,
+            flushes: 0,
             body: Body::Open(builder(options, memory.num_permits())),
             ratio,
             plain_size: 0,
@@ -209,8 +212,8 @@ impl Batch {
     /// Gives records that the broker has refused their own faults, by their index in the batch.
     pub fn refuse(&mut self, refused: &BTreeMap<usize, ProduceFault>) {
         let places = self.places.iter().flat_map(Clone::clone).enumerate();
-        self.answers.tell(places.filter_map(|(index, place)| {
-            Some(Told { places: place..place + 1, result: Err(refused.get(&index)?.clone()) })
+        self.answers.complete(places.filter_map(|(index, place)| {
+            Some(Outcome { places: place..place + 1, result: Err(refused.get(&index)?.clone()) })
         }));
         self.refused = refused.keys().copied().collect();
     }
@@ -269,6 +272,7 @@ impl Batch {
             retry_at: None,
             leader_epoch: self.leader_epoch,
             created: self.created,
+            flushes: self.flushes,
             body: Body::Open(builder),
             ratio: self.ratio,
             plain_size: 0,
@@ -281,10 +285,10 @@ impl Batch {
 
     /// Gives every record this result.
     pub fn answer(mut self, result: Result<Appended, ProduceFault>) {
-        self.tell(result);
+        self.complete(result);
     }
 
-    fn tell(&mut self, result: Result<Appended, ProduceFault>) {
+    fn complete(&mut self, result: Result<Appended, ProduceFault>) {
         let mut places = std::mem::take(&mut self.places);
         if !self.refused.is_empty() {
             let each = places.into_iter().flatten().enumerate();
@@ -295,10 +299,10 @@ impl Batch {
             return;
         }
         let mut index = 0;
-        self.answers.tell(places.into_iter().map(|places| {
+        self.answers.complete(places.into_iter().map(|places| {
             let result = result.clone().map(|appended| appended.after(index));
             index += places.len();
-            Told { places, result }
+            Outcome { places, result }
         }));
     }
 }
@@ -306,7 +310,7 @@ impl Batch {
 impl Drop for Batch {
     /// Ends the calls that wait for a result.
     fn drop(&mut self) {
-        self.tell(Err(ProduceFault::Closed));
+        self.complete(Err(ProduceFault::Closed));
     }
 }
 

@@ -199,6 +199,11 @@ impl Queue {
         self.next_attempt
     }
 
+    /// The batch of an attempt, unless it has expired.
+    pub fn in_flight(&self, attempt: u64) -> Option<&Batch> {
+        self.in_flight.iter().find(|sent| sent.attempt == attempt).map(|sent| &sent.batch)
+    }
+
     /// Applies the response to an attempt. Returns the batch when it has ended.
     pub fn respond(
         &mut self,
@@ -281,6 +286,9 @@ impl Queue {
         refused: &BTreeMap<usize, ProduceFault>,
         options: &ProducerOptions,
     ) -> Option<Ended> {
+        if refused.range(..batch.len()).next().is_none() {
+            return Some(self.lose(batch, fault.into()));
+        }
         batch.refuse(refused);
         if options.transactional_id.is_some() {
             return Some(self.lose(batch, fault.into()));

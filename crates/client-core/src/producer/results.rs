@@ -36,8 +36,8 @@ pub struct BatchResults {
 
 #[derive(Default)]
 struct State {
-    told: Vec<Told>,
-    /// Number of entries of `told` that [`BatchResults::take_unreported`] has returned.
+    outcomes: Vec<Outcome>,
+    /// Number of entries of `outcomes` that [`BatchResults::take_unreported`] has returned.
     reported: usize,
     /// Number of failed records whose [`Delivery`] has not returned the fault.
     unseen: usize,
@@ -47,7 +47,7 @@ struct State {
 
 /// The result of consecutive records.
 #[derive(Clone)]
-pub struct Told {
+pub struct Outcome {
     pub places: Range<usize>,
     pub result: Result<Appended, ProduceFault>,
 }
@@ -62,11 +62,11 @@ impl BatchResults {
     }
 
     /// Gives these records their results. Each record gets one.
-    pub fn tell(&self, told: impl IntoIterator<Item = Told>) {
+    pub fn complete(&self, outcomes: impl IntoIterator<Item = Outcome>) {
         let mut state = self.state();
-        for told in told {
-            state.unseen += if told.result.is_err() { told.places.len() } else { 0 };
-            state.told.push(told);
+        for outcome in outcomes {
+            state.unseen += if outcome.result.is_err() { outcome.places.len() } else { 0 };
+            state.outcomes.push(outcome);
         }
         let wakers: Vec<Waker> = state.wakers.iter_mut().filter_map(Option::take).collect();
         drop(state);
@@ -74,15 +74,15 @@ impl BatchResults {
     }
 
     /// The results that were added since the last call.
-    pub fn take_unreported(&self) -> Vec<Told> {
+    pub fn take_unreported(&self) -> Vec<Outcome> {
         let state = &mut *self.state();
-        state.told[std::mem::replace(&mut state.reported, state.told.len())..].to_vec()
+        state.outcomes[std::mem::replace(&mut state.reported, state.outcomes.len())..].to_vec()
     }
 
     /// The first fault, if the application has not seen all of them.
     pub fn unseen_fault(&self) -> Option<ProduceFault> {
         let state = self.state();
-        state.told.iter().filter(|_| state.unseen > 0).find_map(|told| told.result.clone().err())
+        state.outcomes.iter().filter(|_| state.unseen > 0).find_map(|outcome| outcome.result.clone().err())
     }
 }
 
@@ -122,7 +122,7 @@ impl Future for Delivery {
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let Delivery { results, place, timestamp_ms, slot } = self.get_mut();
         let state = &mut *results.state();
-        let Some(told) = state.told.iter().find(|told| told.places.contains(place)) else {
+        let Some(outcome) = state.outcomes.iter().find(|outcome| outcome.places.contains(place)) else {
             let slot = *slot.get_or_insert_with(|| {
                 state.wakers.push(None);
                 state.wakers.len() - 1
@@ -130,9 +130,10 @@ impl Future for Delivery {
             state.wakers[slot] = Some(context.waker().clone());
             return Poll::Pending;
         };
-        state.unseen = state.unseen.saturating_sub(usize::from(told.result.is_err()));
-        Poll::Ready(told.result.clone().map(|appended| {
-            let Appended { base_offset: offset, append_time_ms } = appended.after(*place - told.places.start);
+        state.unseen = state.unseen.saturating_sub(usize::from(outcome.result.is_err()));
+        Poll::Ready(outcome.result.clone().map(|appended| {
+            let Appended { base_offset: offset, append_time_ms } =
+                appended.after(*place - outcome.places.start);
             let timestamp_ms = if append_time_ms < 0 { *timestamp_ms } else { append_time_ms };
             Delivered { partition: results.partition.partition, offset, timestamp_ms }
         }))

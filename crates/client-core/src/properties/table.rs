@@ -148,9 +148,10 @@ pub enum Effect {
 }
 
 pub fn effect(name: &str) -> Effect {
-    // Brokers are clients too, so their table has all of these but one.
-    let is_security = (name.starts_with("ssl.") || name.starts_with("sasl."))
-        && (name == "sasl.mechanism" || klamm_config::table::broker().contains_key(name));
+    // Brokers are clients too, so their table has the others.
+    let is_security = matches!(name, "sasl.mechanism" | "sasl.oauthbearer.header.urlencode")
+        || ((name.starts_with("ssl.") || name.starts_with("sasl."))
+            && klamm_config::table::broker().contains_key(name));
     match [ADMIN, PRODUCER, CONSUMER].into_iter().any(|rows| find(rows, name).is_some()) {
         true if WITHOUT_EFFECT.iter().any(|prefix| name.starts_with(prefix)) => Effect::None,
         false if !is_security && !name.starts_with("config.providers.") => Effect::Unknown,

@@ -552,6 +552,11 @@ async fn a_poll_may_take_longer_than_the_maximum_poll_interval() {
     };
     let topics = Subscription::Topics(BTreeSet::from(["t".to_owned()]));
     let mut member = GroupConsumer::new(consumer, options, topics);
+    // The round runs on another thread, whose clock is not paused.
+    while member.generation_id() < 1 {
+        member.poll(Duration::from_millis(1)).await.expect("a member");
+        std::thread::sleep(Duration::from_millis(1));
+    }
     assert!(member.poll(HOUR / 2).await.expect("a member").is_empty());
     assert_eq!(member.generation_id(), 1);
     assert!(broker.asked(&[ApiKey::LeaveGroup]).is_empty());

@@ -8,12 +8,13 @@ use klamm_base::ErrorCode;
 use klamm_client_core::consumer::StartAt;
 use klamm_client_core::group::{GroupConsumer, GroupOptions, GroupProtocol, Subscription};
 use klamm_client_core::{Consumer, ConsumerOptions, TopicPartition};
+use klamm_wire::fetch::{FetchableTopicResponse, PartitionData};
 use klamm_wire::{
     ApiKey, ConsumerGroupHeartbeatResponse, FetchRequest, FetchResponse, FindCoordinatorResponse,
     JoinGroupResponse, MetadataResponse, SyncGroupResponse,
 };
 
-use crate::broker::{Broker, Reply};
+use crate::broker::{Broker, Reply, id_of};
 
 const MOMENT: Duration = Duration::from_millis(10);
 const POLLS_MAX: usize = 3000;
@@ -24,7 +25,22 @@ async fn a_lost_fetch_session_is_replaced() {
     let broker = Broker::start(&[("t", 2)], move |asked| {
         (asked.api == ApiKey::Fetch).then(|| match responses.next() {
             Some((error_code, session_id)) => {
-                asked.answer(&FetchResponse { error_code, session_id, ..FetchResponse::default() })
+                let partitions = [0, 1].map(|partition_index| PartitionData {
+                    partition_index,
+                    preferred_read_replica: -1,
+                    ..Default::default()
+                });
+                let topic = FetchableTopicResponse {
+                    topic_id: id_of("t"),
+                    partitions: partitions.into(),
+                    ..Default::default()
+                };
+                asked.answer(&FetchResponse {
+                    error_code,
+                    session_id,
+                    responses: vec![topic],
+                    ..Default::default()
+                })
             }
             None => Reply::Silence,
         })

@@ -10,7 +10,7 @@ use klamm_client_core::{ClientFault, ErrorCode, TopicPartition};
 use crate::error::BoxError;
 
 /// Decides which member of a group with the classic protocol reads which partition. It runs in the member that leads the
-/// group, so all members need it. With `group.protocol=consumer` the broker decides: see `group.remote.assignor`.
+/// group, on this library's heartbeat thread, so all members need it. With `group.protocol=consumer` the broker decides: see `group.remote.assignor`.
 ///
 /// ```
 /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use klamm_client_core::TopicPartition;
 use klamm_client_core::group::{Committed, GroupConsumer};
-use klamm_client_core::{ErrorCode, TopicPartition};
 
 use super::offset::{CommittedOffset, Offset};
 use crate::error::{Error, ErrorKind, Result};
@@ -138,15 +138,11 @@ impl Member<'_> {
         self.commit_all(offsets).await
     }
 
-    /// A cooperative member keeps its partitions during a round of its group, but can only commit before or after it.
     async fn commit_all(&mut self, offsets: BTreeMap<TopicPartition, Committed>) -> Result<()> {
-        loop {
-            let Err(fault) = self.0.commit_offsets(offsets.clone()).await else { return Ok(()) };
-            let is_early = fault.error_code() == Some(ErrorCode::RebalanceInProgress);
-            if !is_early || !self.0.finish_joining().await.map_err(Error::of_request)? {
-                return Err(Error::of_request(fault).context("cannot commit"));
-            }
-        }
+        self.0
+            .commit_between_rounds(offsets)
+            .await
+            .map_err(|fault| Error::of_request(fault).context("cannot commit"))
     }
 }
 

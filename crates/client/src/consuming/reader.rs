@@ -33,6 +33,8 @@ pub struct Reader {
     pub interceptors: Vec<Arc<dyn Interceptor>>,
     /// When the last wait has ended.
     attended: Instant,
+    /// It has ended with records, and not with an error or by cancellation.
+    had_records: bool,
     is_yielding: bool,
     published: Instant,
 }
@@ -86,6 +88,7 @@ impl Reader {
             failure: Failure::default(),
             interceptors: config.interceptors.clone(),
             attended: now,
+            had_records: false,
             is_yielding: false,
             published: now,
         })
@@ -168,7 +171,7 @@ impl Reader {
 
     /// Whether the consumer must wait before it returns more records.
     pub fn is_due(&self) -> bool {
-        self.attended.elapsed() >= BUSY_MAX
+        !self.had_records || self.attended.elapsed() >= BUSY_MAX
     }
 
     /// Takes part in the group until there are records; false after `timeout`.
@@ -179,10 +182,11 @@ impl Reader {
                 "the consumer has no partitions to read; call subscribe or assign first",
             ));
         }
+        self.had_records = false;
         self.failure.check()?;
         // Commits and rebalances are tasks, which may share a thread with an application that always has records.
         // A call that follows a cancelled one does not yield, so that a consumer whose futures are polled only once progresses.
-        match self.is_due() && !std::mem::replace(&mut self.is_yielding, true) {
+        match self.attended.elapsed() >= BUSY_MAX && !std::mem::replace(&mut self.is_yielding, true) {
             true => tokio::task::yield_now().await,
             false => tokio::task::coop::consume_budget().await,
         }
@@ -199,6 +203,7 @@ impl Reader {
             let has_records = waited.map_err(Error::of_poll)?;
             self.failure.check()?;
             if has_records || self.attended - started >= timeout {
+                self.had_records = has_records;
                 return Ok(has_records);
             }
         }

@@ -33,7 +33,7 @@ pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Why a call has failed. The message names the cause, and the topic, partition and offset if there are any.
 ///
-/// Clients repeat requests that can succeed later until a timeout of their settings is over, so most errors are final.
+/// Clients repeat requests that can succeed later until a timeout of their settings expires, so most errors are final.
 ///
 /// ```
 /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
@@ -262,7 +262,7 @@ impl Error {
         Error::of_record(&fault.into())
     }
 
-    /// A record that fails takes its transaction along.
+    /// If a record fails, so does its transaction.
     pub(crate) fn in_transaction(mut self, is_transactional: bool) -> Error {
         let has_ended = matches!(self.kind(), ErrorKind::Usage | ErrorKind::Aborted | ErrorKind::Closed);
         if is_transactional && !has_ended && !self.is_fatal() {

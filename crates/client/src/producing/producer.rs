@@ -146,7 +146,7 @@ impl<K: ?Sized + 'static, V: ?Sized + 'static> KafkaProducer<K, V> {
         Box::pin(self.engine.intercept(record)).await
     }
 
-    /// Sends all queued records at once, and waits until none is left without a result.
+    /// Sends all queued records at once, and waits for their results. Records that other tasks queue later do not count.
     ///
     /// # Errors
     /// The first error of a record since the last flush, unless its [`Delivery`] has returned it.

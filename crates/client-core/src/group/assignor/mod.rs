@@ -99,6 +99,12 @@ impl Assignor {
         subscription.encode()
     }
 
+    /// The former name of [`Assignor::metadata`].
+    #[deprecated(note = "use `metadata`")]
+    pub fn words(self, subscription: Subscription, last: &BTreeSet<TopicPartition>) -> Bytes {
+        self.metadata(subscription, last)
+    }
+
     /// Decodes the metadata of a member.
     ///
     /// # Errors

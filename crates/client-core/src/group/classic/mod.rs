@@ -15,8 +15,11 @@
 //! | any | [`Membership::leave`] | outside |
 //!
 //! A member that must join sends heartbeats until it does: the application may be busy for longer than the session
-//! timeout. [`round`]: one JoinGroup and SyncGroup.
+//! timeout. Rounds and heartbeats run on the thread of [`background`](crate::background), for the same reason.
+//!
+//! - [`round`]: one JoinGroup and SyncGroup; [`heartbeats`]; [`status`]: what these find out
 
+mod heartbeats;
 mod round;
 mod status;
 
@@ -24,8 +27,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_wire::leave_group::MemberIdentity;
-use klamm_wire::{ApiKey, HeartbeatRequest, LeaveGroupRequest};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::GroupOptions;
@@ -33,17 +35,15 @@ use super::commits::{self, Committed, GroupMetadata};
 use super::extensions::Extensions;
 use super::membership::{Assigned, Change, Joining};
 use super::task::Task;
-use crate::{ClientFault, Cluster, Connection, CoordinatorType};
-use round::{Round, RoundEnd};
+use crate::{ClientFault, Cluster};
+use heartbeats::Heartbeats;
+use round::{Joined, Round, RoundEnd};
 use status::{Identity, MembershipStatus, RejoinReason, rejoin_reason};
-
-/// The first version in which a list of members leaves.
-const FIRST_BATCHED_LEAVE: i16 = 3;
 
 /// Membership of one consumer in its group.
 pub struct Membership {
     cluster: Cluster,
-    /// Connections of the thread that sends heartbeats.
+    /// Connections of the background thread.
     heartbeat_cluster: Cluster,
     options: Arc<GroupOptions>,
     extensions: Extensions,
@@ -54,11 +54,16 @@ pub struct Membership {
     generation_id: i32,
     /// Number of rounds in a row that have ended with a fault.
     failures: u32,
+    /// Closed when the commit before the current round has ended.
+    last_commit: Option<oneshot::Receiver<()>>,
 }
+
+type Generation = (Joined, Task<()>);
 
 enum State {
     Outside,
-    Joining(Task<Result<RoundEnd, ClientFault>>),
+    /// The task returns the member's generation with the task of its heartbeats; `None` if the member is lost.
+    Joining(Task<Result<Option<Generation>, ClientFault>>),
     /// The task sends heartbeats.
     Stable(#[expect(dead_code, reason = "dropping it ends the task")] Task<()>),
 }
@@ -75,6 +80,7 @@ impl Membership {
             state: State::Outside,
             generation_id: -1,
             failures: 0,
+            last_commit: None,
         }
     }
 
@@ -128,7 +134,7 @@ impl Membership {
     /// # Errors
     /// The fault after which the member cannot join again, or one that is returned once.
     pub fn must_join(&self) -> Result<bool, ClientFault> {
-        if let Some(fault) = self.status.passing_fault().take() {
+        if let Some(fault) = self.status.transient_fault().take() {
             return Err(fault);
         }
         match (&self.state, self.status.rejoin_reason()) {
@@ -147,10 +153,15 @@ impl Membership {
     /// Begins a round, in the background; it commits `offsets` first, as a member of the old generation.
     pub fn join(&mut self, joining: Joining) {
         let Joining { topics, owned, last, offsets, creates_topics } = joining;
-        let commit = (!offsets.is_empty()).then(|| self.commit(offsets));
+        let commit = (!offsets.is_empty()).then(|| self.commit_on(self.heartbeat_cluster.clone(), offsets));
         // Late errors of the old generation do not concern the new one.
         let old = std::mem::replace(&mut self.status, Arc::new(MembershipStatus::new()));
         if let Some(RejoinReason::Lost { keep_id }) = old.rejoin_reason() {
+            if !owned.is_empty() {
+                // Lost just now: the next poll gives the partitions up, and joins then.
+                self.status = old;
+                return;
+            }
             self.generation_id = -1;
             if !keep_id {
                 self.identity.set(String::new());
@@ -161,7 +172,7 @@ impl Membership {
             return self.refuse_regex();
         }
         let round = Round {
-            cluster: self.cluster.clone(),
+            cluster: self.heartbeat_cluster.clone(),
             options: self.options.clone(),
             strategies: self.extensions.strategies.clone(),
             identity: self.identity.clone(),
@@ -171,20 +182,35 @@ impl Membership {
             generation_id: self.generation_id,
             creates_topics,
         };
+        self.begin(round, commit);
+    }
+
+    fn begin(&mut self, round: Round, commit: Option<impl Future<Output: Send> + Send + 'static>) {
         let pause =
             self.failures.checked_sub(1).map(|earlier| self.cluster.options().backoff().pause(earlier));
-        let old_state = std::mem::replace(&mut self.state, State::Outside);
-        self.state = State::Joining(Task::spawn(async move {
+        let (old_state, identity) =
+            (std::mem::replace(&mut self.state, State::Outside), self.identity.clone());
+        let heartbeats = Heartbeats {
+            cluster: round.cluster.clone(),
+            options: self.options.clone(),
+            status: self.status.clone(),
+        };
+        let (committing, last_commit) = oneshot::channel();
+        self.last_commit = Some(last_commit);
+        self.state = State::Joining(Task::spawn_in_background(async move {
             if let Some(commit) = commit {
                 // After a failed commit the next owner reads some records again.
-                let _ = commit.await;
+                commit.await;
             }
             // Heartbeats of the old generation end here.
-            drop(old_state);
+            drop((committing, old_state));
             if let Some(pause) = pause {
                 tokio::time::sleep(pause).await;
             }
-            round.run().await
+            let RoundEnd::Joined(joined) = round.run().await? else { return Ok(None) };
+            *heartbeats.status.polled() = Instant::now();
+            let heartbeats = Task::spawn(heartbeats.run(identity.get(), joined.generation_id));
+            Ok(Some((joined, heartbeats)))
         }));
     }
 
@@ -208,67 +234,13 @@ impl Membership {
                 self.status.set(RejoinReason::Fatal(fault));
             }
         });
-        let RoundEnd::Joined(joined) = end? else {
+        let Some((joined, heartbeats)) = end? else {
             self.generation_id = -1;
             return Ok(Change::Lost);
         };
         self.generation_id = joined.generation_id;
-        self.polled();
-        self.state = State::Stable(Task::spawn_in_background(self.heartbeats()));
+        self.state = State::Stable(heartbeats);
         Ok(Change::Assigned(Assigned { partitions: joined.partitions, shared: joined.shared }))
-    }
-
-    /// Sends heartbeats until the group has lost the member. The next one follows an interval after a success, and soon
-    /// after a failure; after a session timeout without a response the coordinator is looked up again.
-    fn heartbeats(&self) -> impl Future<Output = ()> + Send + 'static {
-        let request = HeartbeatRequest {
-            group_id: self.options.group_id.clone(),
-            generation_id: self.generation_id,
-            member_id: self.identity.get(),
-            group_instance_id: self.options.group_instance_id.clone(),
-        };
-        let cluster = self.heartbeat_cluster.clone();
-        let (status, options) = (self.status.clone(), self.options.clone());
-        async move {
-            let limits = cluster.options();
-            let (mut pause, mut failures) = (options.heartbeat_interval, 0);
-            loop {
-                let idle_until = *status.polled() + options.rebalance_timeout;
-                tokio::time::sleep_until((Instant::now() + pause).min(idle_until)).await;
-                if status.polled().elapsed() >= options.rebalance_timeout {
-                    tracing::warn!(
-                        group = options.group_id,
-                        "no poll within max.poll.interval.ms; leaving the group"
-                    );
-                    status.set(RejoinReason::Lost { keep_id: false });
-                    if options.group_instance_id.is_none() {
-                        // Without a response the session expires instead.
-                        let _ = leave(&cluster, &options.group_id, request.member_id).await;
-                    }
-                    return;
-                }
-                let timeout = options.session_timeout.min(limits.connection.request_timeout);
-                let request = &request;
-                let call = |coordinator: Connection| async move {
-                    coordinator.call_within(request, i16::MAX, timeout).await.map(|(response, _)| response)
-                };
-                let (kind, group_id) = (CoordinatorType::Group, &options.group_id);
-                let response =
-                    cluster.try_coordinator(kind, group_id, call, |response| response.error_code).await;
-                (pause, failures) = match response {
-                    Ok(_) => (options.heartbeat_interval, 0),
-                    Err(_) => {
-                        (limits.backoff().pause(failures).min(options.heartbeat_interval), failures + 1)
-                    }
-                };
-                if let Err(fault) =
-                    response.and_then(|response| ClientFault::check(response.error_code, None))
-                    && !status.goes_on_after(fault)
-                {
-                    return;
-                }
-            }
-        }
     }
 
     /// Commits as this member; returns the committed offsets.
@@ -279,7 +251,15 @@ impl Membership {
         &self,
         offsets: BTreeMap<TopicPartition, Committed>,
     ) -> impl Future<Output = Result<BTreeMap<TopicPartition, i64>, ClientFault>> + Send + 'static {
-        let (cluster, committer, status) = (self.cluster.clone(), self.metadata(), self.status.clone());
+        self.commit_on(self.cluster.clone(), offsets)
+    }
+
+    fn commit_on(
+        &self,
+        cluster: Cluster,
+        offsets: BTreeMap<TopicPartition, Committed>,
+    ) -> impl Future<Output = Result<BTreeMap<TopicPartition, i64>, ClientFault>> + Send + 'static {
+        let (committer, status) = (self.metadata(), self.status.clone());
         let (is_joining, on_commit) = (self.is_joining(), self.extensions.on_commit.clone());
         async move {
             let committed = commits::commit_all(&cluster, committer, offsets, on_commit.as_ref()).await;
@@ -319,63 +299,20 @@ impl Membership {
     /// # Errors
     /// [`ClientFault`]: the coordinator removes the member when its session expires.
     pub async fn leave(&mut self) -> Result<(), ClientFault> {
+        if let Some(last_commit) = &mut self.last_commit {
+            // Nothing is ever sent.
+            let _ = last_commit.await;
+        }
+        self.last_commit = None;
         self.state = State::Outside;
         self.generation_id = -1;
         let member_id = self.identity.get();
         let left = match member_id.is_empty() || self.options.group_instance_id.is_some() {
             true => Ok(()),
-            false => leave(&self.cluster, &self.options.group_id, member_id).await,
+            false => heartbeats::leave(&self.cluster, &self.options.group_id, member_id).await,
         };
         // Only now, so that another call can repeat a cancelled one.
         self.identity.set(String::new());
         left
-    }
-}
-
-async fn leave(cluster: &Cluster, group_id: &str, member_id: String) -> Result<(), ClientFault> {
-    let call = |coordinator: Connection| async move {
-        let is_batched = coordinator.ranges().serves(ApiKey::LeaveGroup, FIRST_BATCHED_LEAVE);
-        let identity = MemberIdentity { member_id: member_id.clone(), ..MemberIdentity::default() };
-        let request = LeaveGroupRequest {
-            group_id: group_id.to_owned(),
-            member_id: if is_batched { String::new() } else { member_id },
-            members: if is_batched { vec![identity] } else { Vec::new() },
-        };
-        coordinator.call(&request).await
-    };
-    let kind = CoordinatorType::Group;
-    let response = cluster.try_coordinator(kind, group_id, call, |response| response.error_code).await?;
-    ClientFault::check(response.error_code, None)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_rejoin_does_not_replace_a_lost_membership() {
-        let status = MembershipStatus::new();
-        status.set(RejoinReason::Rejoin);
-        assert!(matches!(status.rejoin_reason(), Some(RejoinReason::Rejoin)));
-        status.set(RejoinReason::Lost { keep_id: true });
-        status.set(RejoinReason::Rejoin);
-        assert!(matches!(status.rejoin_reason(), Some(RejoinReason::Lost { keep_id: true })));
-    }
-
-    #[test]
-    fn error_codes_decide_whether_a_member_joins_again() {
-        assert!(matches!(rejoin_reason(ErrorCode::RebalanceInProgress), Some(RejoinReason::Rejoin)));
-        assert!(matches!(
-            rejoin_reason(ErrorCode::UnknownMemberId),
-            Some(RejoinReason::Lost { keep_id: false })
-        ));
-        assert!(matches!(
-            rejoin_reason(ErrorCode::IllegalGeneration),
-            Some(RejoinReason::Lost { keep_id: true })
-        ));
-        assert!(matches!(rejoin_reason(ErrorCode::FencedInstanceId), Some(RejoinReason::Fatal(_))));
-        for nothing in [ErrorCode::None, ErrorCode::NotCoordinator, ErrorCode::RequestTimedOut] {
-            assert!(rejoin_reason(nothing).is_none());
-        }
     }
 }

@@ -32,7 +32,7 @@ impl Identity {
 pub struct MembershipStatus {
     rejoin_reason: Mutex<Option<RejoinReason>>,
     /// Returned by one poll.
-    passing_fault: Mutex<Option<ClientFault>>,
+    transient_fault: Mutex<Option<ClientFault>>,
     pub changed: Notify,
     /// When the application has last called poll.
     polled: Mutex<Instant>,
@@ -65,7 +65,7 @@ impl MembershipStatus {
         let polled = Mutex::new(Instant::now());
         MembershipStatus {
             rejoin_reason: Mutex::default(),
-            passing_fault: Mutex::default(),
+            transient_fault: Mutex::default(),
             changed: Notify::new(),
             polled,
         }
@@ -79,8 +79,8 @@ impl MembershipStatus {
         self.polled.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
 
-    pub fn passing_fault(&self) -> MutexGuard<'_, Option<ClientFault>> {
-        self.passing_fault.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+    pub fn transient_fault(&self) -> MutexGuard<'_, Option<ClientFault>> {
+        self.transient_fault.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
 
     pub fn set(&self, reason: RejoinReason) {
@@ -96,7 +96,7 @@ impl MembershipStatus {
     pub fn goes_on_after(&self, fault: ClientFault) -> bool {
         tracing::debug!(%fault, "heartbeat failed");
         if fault.error_code() == Some(ErrorCode::GroupAuthorizationFailed) {
-            *self.passing_fault() = Some(fault);
+            *self.transient_fault() = Some(fault);
             self.changed.notify_one();
             return true;
         }
@@ -108,5 +108,37 @@ impl MembershipStatus {
 
     pub fn rejoin_reason(&self) -> Option<RejoinReason> {
         self.lock().clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rejoin_does_not_replace_a_lost_membership() {
+        let status = MembershipStatus::new();
+        status.set(RejoinReason::Rejoin);
+        assert!(matches!(status.rejoin_reason(), Some(RejoinReason::Rejoin)));
+        status.set(RejoinReason::Lost { keep_id: true });
+        status.set(RejoinReason::Rejoin);
+        assert!(matches!(status.rejoin_reason(), Some(RejoinReason::Lost { keep_id: true })));
+    }
+
+    #[test]
+    fn error_codes_decide_whether_a_member_joins_again() {
+        assert!(matches!(rejoin_reason(ErrorCode::RebalanceInProgress), Some(RejoinReason::Rejoin)));
+        assert!(matches!(
+            rejoin_reason(ErrorCode::UnknownMemberId),
+            Some(RejoinReason::Lost { keep_id: false })
+        ));
+        assert!(matches!(
+            rejoin_reason(ErrorCode::IllegalGeneration),
+            Some(RejoinReason::Lost { keep_id: true })
+        ));
+        assert!(matches!(rejoin_reason(ErrorCode::FencedInstanceId), Some(RejoinReason::Fatal(_))));
+        for nothing in [ErrorCode::None, ErrorCode::NotCoordinator, ErrorCode::RequestTimedOut] {
+            assert!(rejoin_reason(nothing).is_none());
+        }
     }
 }
