@@ -52,6 +52,10 @@ impl Session {
         self.tls.is_handshaking()
     }
 
+    pub(crate) fn is_tls_12(&self) -> bool {
+        self.tls.protocol_version() == Some(rustls::ProtocolVersion::TLSv1_2)
+    }
+
     /// Processes bytes of the handshake, and keeps those after it.
     pub(crate) fn continue_handshake(&mut self, mut bytes: &[u8]) -> Result<(), HandshakeFault> {
         while !bytes.is_empty() && self.is_handshaking() {

@@ -21,6 +21,10 @@ const LINGER: Duration = Duration::from_millis(200);
 /// Maximum number of reads in that time.
 const LINGER_READS_MAX: usize = 16;
 
+/// The alert of TLS 1.2 for a client without a certificate (RFC 5246, 7.4.6), before anything is encrypted. rustls would send
+/// `certificate_required`, which exists only in TLS 1.3.
+const HANDSHAKE_FAILURE: [u8; 7] = [0x15, 3, 3, 0, 2, 2, 40];
+
 /// Servers pass their `queue`.
 pub async fn perform(
     stream: Stream,
@@ -33,7 +37,12 @@ pub async fn perform(
         return Ok(Stream::encrypted(tcp, session));
     };
     // The alert, if the socket has room for it.
-    let _ = session.try_flush(&tcp);
+    let _ = match fault {
+        HandshakeFault::Protocol(rustls::Error::NoCertificatesPresented) if session.is_tls_12() => {
+            tcp.try_write(&HANDSHAKE_FAILURE).map(drop)
+        }
+        _ => session.try_flush(&tcp),
+    };
     drop((session, share));
     if queue.is_some() && !fault.is_retriable() {
         let _ = tokio::time::timeout(LINGER, linger(&mut tcp)).await;
