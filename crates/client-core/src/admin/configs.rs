@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use klamm_base::ErrorCode;
-use klamm_wire::describe_configs::{DescribeConfigsResource, DescribeConfigsResourceResult};
+use klamm_wire::describe_configs::DescribeConfigsResource;
+pub use klamm_wire::describe_configs::DescribeConfigsResourceResult;
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::{
     ApiKey, DescribeConfigsRequest, IncrementalAlterConfigsRequest, ListConfigResourcesRequest,

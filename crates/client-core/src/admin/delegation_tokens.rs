@@ -6,6 +6,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use bytes::Bytes;
+pub use klamm_base::base64::{decode as hmac_of_text, encode as text_of_hmac};
 use klamm_wire::create_delegation_token::CreatableRenewers;
 use klamm_wire::describe_delegation_token::{DescribeDelegationTokenOwner, DescribedDelegationToken};
 use klamm_wire::{

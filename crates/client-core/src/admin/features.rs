@@ -75,5 +75,10 @@ pub async fn update_features(
         validate_only,
     };
     let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
-    ClientFault::check(response.error_code, response.error_message)
+    ClientFault::check(response.error_code, response.error_message)?;
+    // Before version 2, each feature has its own result.
+    response
+        .results
+        .into_iter()
+        .try_for_each(|result| ClientFault::check(result.error_code, result.error_message))
 }

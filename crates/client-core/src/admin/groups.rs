@@ -5,8 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, TopicPartition};
+use klamm_wire::leave_group::MemberIdentity;
 use klamm_wire::offset_delete::{OffsetDeleteRequestPartition, OffsetDeleteRequestTopic};
-use klamm_wire::{ApiKey, DeleteGroupsRequest, ListGroupsRequest, ListGroupsResponse, OffsetDeleteRequest};
+use klamm_wire::{
+    ApiKey, DeleteGroupsRequest, LeaveGroupRequest, ListGroupsRequest, ListGroupsResponse,
+    OffsetDeleteRequest,
+};
 
 use super::group_state::{GroupState, GroupType};
 use crate::fault::Unsupported;
@@ -140,8 +144,20 @@ pub async fn alter_offsets(
 ) -> Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault> {
     let committed = |offset: &i64| Committed { offset: *offset, leader_epoch: -1, metadata: String::new() };
     let offsets = offsets.iter().map(|(partition, offset)| (partition.clone(), committed(offset))).collect();
+    commit_offsets(cluster, group_id, &offsets).await
+}
+
+/// As [`alter_offsets`], with metadata.
+///
+/// # Errors
+/// [`ClientFault`] when nothing was answered.
+pub async fn commit_offsets(
+    cluster: &Cluster,
+    group_id: &str,
+    offsets: &BTreeMap<TopicPartition, Committed>,
+) -> Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault> {
     let attempt = || async {
-        let codes = commits::commit(cluster, GroupMetadata::outside(group_id), &offsets).await?;
+        let codes = commits::commit(cluster, GroupMetadata::outside(group_id), offsets).await?;
         // Members come or go; that ends.
         let is_passing = |error: &&ErrorCode| **error == ErrorCode::RebalanceInProgress;
         match codes.values().find(is_passing) {
@@ -184,6 +200,29 @@ pub async fn delete_offsets(
         }
     }
     Ok(codes)
+}
+
+/// Removes a member from its group. A static member can be named by its instance id, with an empty member id.
+///
+/// # Errors
+/// [`ClientFault`]: UNKNOWN_MEMBER_ID
+pub async fn remove_member(
+    cluster: &Cluster,
+    group_id: &str,
+    member_id: &str,
+    instance_id: Option<&str>,
+) -> Result<(), ClientFault> {
+    let member = MemberIdentity {
+        member_id: member_id.to_owned(),
+        group_instance_id: instance_id.map(str::to_owned),
+        reason: Some("removed by an admin client".to_owned()),
+    };
+    let request =
+        LeaveGroupRequest { group_id: group_id.to_owned(), member_id: String::new(), members: vec![member] };
+    let kind = CoordinatorType::Group;
+    let response = cluster.ask_coordinator(kind, group_id, &request, |response| response.error_code).await?;
+    ClientFault::check(response.error_code, None)?;
+    response.members.iter().try_for_each(|member| ClientFault::check(member.error_code, None))
 }
 
 #[cfg(test)]

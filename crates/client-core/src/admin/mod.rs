@@ -12,6 +12,7 @@
 //! - [`transactions`]: list, describe and abort transactions, and the producers of partitions
 //! - [`groups`]: list, delete, and the offsets of groups; [`describe_groups`]: their members; [`group_state`]: words
 //! - [`acls`]: describe, create and delete ACLs; [`delegation_tokens`]: create, renew, expire and describe tokens
+//! - [`quotas`]: limits of clients; [`users`]: SCRAM credentials
 
 #[cfg(feature = "sasl")]
 pub mod acls;
@@ -25,7 +26,10 @@ pub mod groups;
 pub mod log_dirs;
 pub mod nodes;
 pub mod quorum;
+pub mod quotas;
 pub mod reassignments;
 pub mod records;
 pub mod topics;
 pub mod transactions;
+#[cfg(feature = "sasl")]
+pub mod users;

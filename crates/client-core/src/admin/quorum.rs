@@ -1,6 +1,7 @@
 //! The quorum of controllers (Kafka: `KafkaAdminClient.describeMetadataQuorum`, `addRaftVoter`, `removeRaftVoter`).
 
 use klamm_base::Uuid;
+pub use klamm_wire::describe_quorum::response::ReplicaState;
 use klamm_wire::describe_quorum::{request, response};
 use klamm_wire::{AddRaftVoterRequest, DescribeQuorumRequest, RemoveRaftVoterRequest, add_raft_voter};
 

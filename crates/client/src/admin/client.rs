@@ -1,6 +1,6 @@
 //! The admin client. Its calls are in the other files of this folder.
 
-use klamm_client_core::{Cluster, properties};
+use klamm_client_core::{ClientFault, Cluster, properties};
 
 use crate::client::{Client, Monitor};
 use crate::config::{self, Config};
@@ -8,6 +8,14 @@ use crate::error::{Error, Result};
 use crate::statistics::Statistics;
 
 /// Administers a cluster. Calls are repeated after temporary errors until `default.api.timeout.ms` is over.
+///
+/// A change returns when the controller has stored it. Brokers learn of it a moment later, so a call that follows at once
+/// may still describe the earlier state. If a response is lost, the repeated request can fail because the first one has
+/// succeeded, for example with [`ErrorKind::AlreadyExists`](crate::ErrorKind).
+///
+/// # Errors
+/// Besides the errors that it lists, each call can fail with the [`ErrorKind`](crate::ErrorKind) `Connection`, `Timeout`,
+/// `Authentication`, `Authorization`, or `Unsupported` if the cluster is too old for it.
 ///
 /// # Cancel safety
 /// If the future of a call is dropped, the cluster may make its change or not. The client stays usable.
@@ -43,6 +51,11 @@ impl Admin {
 
     pub(super) fn cluster(&self) -> &Cluster {
         self.client.cluster()
+    }
+
+    /// Updates the list of brokers, for calls that ask each of them.
+    pub(super) async fn refresh(&self) -> Result<(), ClientFault> {
+        self.cluster().retry(|| self.cluster().refresh()).await
     }
 
     /// The current counters.

@@ -1,13 +1,13 @@
 //! Turns the engine's results into those of the calls.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, btree_map};
 use std::fmt;
 
 use klamm_client_core::{ClientFault, ErrorCode, TopicPartition};
 
 use crate::error::{Error, Result};
 
-/// The result of each partition of a call.
+/// The result of each partition of a call. It iterates in the order of the partitions.
 ///
 /// ```
 /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
@@ -18,7 +18,35 @@ use crate::error::{Error, Result};
 /// }
 /// # Ok(()) }
 /// ```
-pub type PartitionResults<T> = BTreeMap<TopicPartition, Result<T>>;
+#[derive(Clone, Debug)]
+#[must_use = "partitions can fail separately: call `all`, or iterate"]
+pub struct PartitionResults<T>(BTreeMap<TopicPartition, Result<T>>);
+
+impl<T> PartitionResults<T> {
+    /// The values of all partitions.
+    ///
+    /// # Errors
+    /// That of the first partition that has failed. Changes of the other partitions stay in effect.
+    ///
+    /// ```
+    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
+    /// let partition = klamm_client::TopicPartition::new("orders", 0);
+    /// admin.alter_group_offsets("billing", [(partition, 0)]).await?.all()?;
+    /// # Ok(()) }
+    /// ```
+    pub fn all(self) -> Result<BTreeMap<TopicPartition, T>> {
+        self.into_iter().map(|(partition, result)| Ok((partition, result?))).collect()
+    }
+}
+
+impl<T> IntoIterator for PartitionResults<T> {
+    type Item = (TopicPartition, Result<T>);
+    type IntoIter = btree_map::IntoIter<TopicPartition, Result<T>>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.into_iter()
+    }
+}
 
 /// An error whose message begins with `cannot` and the action.
 pub fn cannot(action: impl fmt::Display, fault: ClientFault) -> Error {
@@ -44,7 +72,7 @@ pub fn by_partition<T>(
         let result = result.map_err(|fault| at_partition(action, &partition, fault));
         (partition, result)
     };
-    results.into_iter().map(named).collect()
+    PartitionResults(results.into_iter().map(named).collect())
 }
 
 /// The result of the only item of a request.

@@ -1,11 +1,10 @@
 //! Quotas of users, clients and ips: `--describe` and `--alter`.
 
 use klamm_base::ErrorCode;
-use klamm_client_core::{ClientFault, Cluster};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::quotas::{self, DescribedQuotas, EntityData, NameFilter, OpData};
 use klamm_java::{JavaDouble, hash_order_from};
-use klamm_wire::alter_client_quotas::request::{EntityData, EntryData, OpData};
-use klamm_wire::describe_client_quotas::{self, ComponentData, ValueData};
-use klamm_wire::{AlterClientQuotasRequest, DescribeClientQuotasRequest};
+use klamm_wire::describe_client_quotas::ValueData;
 
 use super::changes::Changes;
 use super::entity::Entity;
@@ -51,29 +50,21 @@ fn values(values: &[ValueData]) -> String {
     names.into_iter().map(text).collect::<Vec<String>>().join(", ")
 }
 
-async fn entries(cluster: &Cluster, target: &Target) -> Result<Vec<describe_client_quotas::EntryData>, Exit> {
-    const EXACT: i8 = 0;
-    const DEFAULT: i8 = 1;
-    const ANY: i8 = 2;
+async fn entries(cluster: &Cluster, target: &Target) -> Result<Vec<DescribedQuotas>, Exit> {
     if target.names.len() > target.types.len() {
         return Err(Exception::illegal_argument("More entity names specified than entity types").into());
     }
-    let component = |(at, entity): (usize, &Entity)| {
-        let (match_type, name) = match target.names.get(at).map(String::as_str) {
-            None => (ANY, None),
-            Some("") => (DEFAULT, None),
-            Some(name) => (EXACT, Some(name.to_owned())),
+    let filter = |(at, entity): (usize, &Entity)| {
+        let name = match target.names.get(at).map(String::as_str) {
+            None => NameFilter::Any,
+            Some("") => NameFilter::Default,
+            Some(name) => NameFilter::Exactly(name),
         };
-        let entity_type = entity.quota_names().map_or("", |(wire, _)| wire).to_owned();
-        ComponentData { entity_type, match_type, r#match: name }
+        (entity.quota_names().map_or("", |(wire, _)| wire), name)
     };
-    let components = target.types.iter().enumerate().map(component).collect();
-    let request = DescribeClientQuotasRequest { components, strict: true };
-    let response = cluster.ask_any(&request).await;
-    let response = response.and_then(|response| {
-        ClientFault::check(response.error_code, response.error_message.clone()).map(|()| response)
-    });
-    Ok(response.map_err(|fault| of_future(fault, "describeClientQuotas"))?.entries.unwrap_or_default())
+    let filters: Vec<_> = target.types.iter().enumerate().map(filter).collect();
+    let described = quotas::describe_quotas(cluster, &filters).await;
+    Ok(described.map_err(|fault| of_future(fault, "describeClientQuotas"))?)
 }
 
 /// Sets and removes quotas of one owner.
@@ -101,15 +92,8 @@ pub async fn alter(cluster: &Cluster, target: &Target, changes: &Changes) -> Res
     });
     let unset = changes.delete.iter().map(|key| Ok(OpData { key: key.clone(), value: 0.0, remove: true }));
     let ops = set.chain(unset).collect::<Result<Vec<OpData>, Exception>>()?;
-    let entries = vec![EntryData { entity: owner.collect(), ops }];
-    let request = AlterClientQuotasRequest { entries, validate_only: false };
-    let of_future = |fault| of_future(fault, "alterClientQuotas");
-    let response = cluster
-        .ask_controller(&request, |response| response.entries.first().map_or(0, |entry| entry.error_code));
-    let response = response.await.map_err(of_future)?;
-    for entry in response.entries {
-        ClientFault::check(entry.error_code, entry.error_message).map_err(of_future)?;
-    }
+    let altered = quotas::alter_quotas(cluster, owner.collect(), ops, false).await;
+    altered.map_err(|fault| of_future(fault, "alterClientQuotas"))?;
     Ok(())
 }
 

@@ -1,11 +1,9 @@
 //! SCRAM credentials of users: `--describe` and `--alter`. Passwords are salted here and never sent.
 
 use klamm_base::ErrorCode;
-use klamm_client_core::{ClientFault, Cluster};
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::users::{self, ScramCredentialDeletion, ScramCredentialUpsertion};
 use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MIN};
-use klamm_wire::alter_user_scram_credentials::{ScramCredentialDeletion, ScramCredentialUpsertion};
-use klamm_wire::describe_user_scram_credentials::UserName;
-use klamm_wire::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
 
 use super::changes::Changes;
 use super::of_future;
@@ -25,13 +23,8 @@ fn name_of(mechanism: i8) -> &'static str {
 
 /// Prints one line for each user with credentials: of these names, or of all users.
 pub async fn describe(cluster: &Cluster, names: &[String], env: &mut Environment<'_>) -> Result<(), Exit> {
-    let users = names.iter().map(|name| UserName { name: name.clone() }).collect::<Vec<UserName>>();
-    let request = DescribeUserScramCredentialsRequest { users: (!users.is_empty()).then_some(users) };
-    let response = cluster.ask_any(&request).await;
-    let response = response.and_then(|response| {
-        ClientFault::check(response.error_code, response.error_message.clone()).map(|()| response)
-    });
-    for user in response.map_err(|fault| of_future(fault, "describeUserScramCredentials"))?.results {
+    let described = users::describe_users(cluster, names).await;
+    for user in described.map_err(|fault| of_future(fault, "describeUserScramCredentials"))? {
         let name = &user.user;
         match ErrorCode::from_code(user.error_code) {
             ErrorCode::None => {
@@ -81,14 +74,8 @@ pub async fn alter(
     let deletions = changes.delete.iter().filter_map(|name| mechanism(name));
     let deletions = deletions
         .map(|mechanism| ScramCredentialDeletion { name: user.to_owned(), mechanism: mechanism as i8 });
-    let request = AlterUserScramCredentialsRequest { deletions: deletions.collect(), upsertions };
-    let of_future = |fault| of_future(fault, "alterUserScramCredentials");
-    let response = cluster
-        .ask_controller(&request, |response| response.results.first().map_or(0, |result| result.error_code));
-    let response = response.await.map_err(of_future)?;
-    for result in response.results {
-        ClientFault::check(result.error_code, result.error_message).map_err(of_future)?;
-    }
+    let altered = users::alter_user(cluster, deletions.collect(), upsertions).await;
+    altered.map_err(|fault| of_future(fault, "alterUserScramCredentials"))?;
     Ok(())
 }
 
