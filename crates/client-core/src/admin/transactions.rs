@@ -95,11 +95,12 @@ pub async fn describe_transaction(
     let states = response.await?.transaction_states;
     let state = states.into_iter().next().ok_or(ClientFault::refused(ErrorCode::UnknownServerError))?;
     ClientFault::check(state.error_code, None)?;
+    let coordinator = cluster.coordinator_node(kind, transactional_id).await?;
     let partitions = state.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|partition| TopicPartition::new(topic.topic.as_str(), *partition))
     });
     Ok(TransactionDescription {
-        coordinator: cluster.coordinator_node(kind, transactional_id).await?,
+        coordinator,
         partitions: partitions.collect(),
         state: state.transaction_state,
         producer_id: state.producer_id,

@@ -114,10 +114,11 @@ impl Admin {
         result.map_err(|fault| cannot(format_args!("unregister broker {id}"), fault))
     }
 
-    /// Removes the registration of a controller that has stopped for good.
+    /// Removes the registration of a controller that has stopped for good. It keeps its vote: see
+    /// [`remove_voter`](Admin::remove_voter).
     ///
     /// # Errors
-    /// The controller is not registered, or is still a voter: see [`remove_voter`](Admin::remove_voter).
+    /// `CONTROLLER_ID_NOT_REGISTERED`; `INVALID_REQUEST` for the active controller.
     ///
     /// ```
     /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {

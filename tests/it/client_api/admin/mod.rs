@@ -1,0 +1,9 @@
+//! The calls of `klamm_client::Admin`, with real nodes.
+
+mod cluster;
+mod groups;
+mod security;
+mod settings;
+mod support;
+mod topics;
+mod transactions;
