@@ -1,5 +1,6 @@
 //! The API of `klamm-client` against a running node, as an application uses it.
 
+mod admin;
 mod cancellation;
 mod consuming;
 mod extensions;

@@ -41,7 +41,7 @@ fn public_items_have_examples() {
             let (is_member, line) = (line.starts_with(' '), line.trim_start());
             if let Some(name) = ITEMS.iter().find_map(|item| name_after(line, item))
                 && is_exported(if is_member { owner } else { name })
-                && (is_member || name.starts_with(char::is_uppercase))
+                && name.starts_with(|first: char| first.is_uppercase() || (is_member && first.is_lowercase()))
             {
                 checked += 1;
                 missing.extend((!has_example).then(|| line.to_owned()));

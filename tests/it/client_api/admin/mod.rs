@@ -1,5 +1,6 @@
 //! The calls of `klamm_client::Admin`, with real nodes.
 
+mod cancellation;
 mod cluster;
 mod groups;
 mod security;
