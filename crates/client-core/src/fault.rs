@@ -9,7 +9,7 @@ use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::ApiKey;
 
 use crate::Address;
-use crate::security::authentication::AuthenticationFault;
+use crate::authentication::AuthenticationFault;
 
 /// Why a request has no response, or the response is an error.
 #[derive(Clone, Debug)]

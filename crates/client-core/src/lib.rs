@@ -36,6 +36,7 @@
 
 pub mod address;
 pub mod admin;
+mod authentication;
 mod background;
 mod backoff;
 mod clock;

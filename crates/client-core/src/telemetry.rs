@@ -21,12 +21,14 @@ use crate::{ClientFault, Cluster, Connection};
 /// Pause while the client has no connection, and minimum time between two requests.
 const PAUSE: Duration = Duration::from_secs(1);
 
+type Labels = Vec<(&'static str, String)>;
+
 /// One value.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Metric {
     /// For example `org.apache.kafka.producer.connection.creation.total`.
     pub name: String,
-    pub labels: Vec<(&'static str, String)>,
+    pub labels: Labels,
     pub value: f64,
     /// A total that only grows.
     pub is_counter: bool,
@@ -59,7 +61,7 @@ struct Pusher<R> {
     /// The time from which counters count.
     started_ms: i64,
     /// Counters at the last push, for a subscription of differences.
-    totals: BTreeMap<(String, Vec<(&'static str, String)>), f64>,
+    totals: BTreeMap<(String, Labels), f64>,
 }
 
 impl<R: Fn() -> Vec<Metric>> Pusher<R> {

@@ -148,16 +148,18 @@ impl fmt::Display for PropertiesFault {
             PropertiesFault::Provider { text } => f.write_str(text),
             PropertiesFault::InvalidPattern { pattern } => write!(f, "invalid regular expression: {pattern}"),
             PropertiesFault::Security(fault) => fault.fmt(f),
-            PropertiesFault::NotServed { name: "security.protocol", value } => {
-                write!(f, "security.protocol={value} {NEEDS_SECURITY}")
-            }
-            PropertiesFault::NotServed { name: "compression.type", value } => {
-                write!(f, "compression.type={value} needs the feature `{value}` of klamm-client")
-            }
             PropertiesFault::NotServed { name, value } => {
-                write!(f, "{name}={value} is not supported by Klamm's client")
+                write!(f, "{name}={value} {}", why_not(name, value))
             }
         }
+    }
+}
+
+fn why_not(name: &str, value: &str) -> String {
+    match name {
+        "security.protocol" => NEEDS_SECURITY.to_owned(),
+        "compression.type" => format!("needs the feature `{value}` of klamm-client"),
+        _ => "is not supported by Klamm's client".to_owned(),
     }
 }
 

@@ -12,13 +12,12 @@
 //! # }
 //! ```
 //!
-//! - `fault`: settings that cannot be used; `authentication`: failed authentications
+//! - `fault`: settings that cannot be used
 //! - `tls`: handshakes; `sasl`: credentials; `absent`: builds without their features
 //! - `tokens`: the current OAuth token; `endpoint`: requests a new one; `random`: nonces
 
 #[cfg(not(feature = "sasl"))]
 mod absent;
-pub(crate) mod authentication;
 #[cfg(feature = "sasl")]
 mod endpoint;
 mod fault;
@@ -34,9 +33,9 @@ pub(crate) mod tokens;
 use std::fmt;
 use std::sync::Arc;
 
+pub use crate::authentication::AuthenticationFault;
 #[cfg(not(feature = "sasl"))]
 pub(crate) use absent::*;
-pub use authentication::AuthenticationFault;
 pub use fault::SecurityFault;
 pub use klamm_config::settings::security::tls::TlsOptions;
 #[cfg(feature = "sasl")]

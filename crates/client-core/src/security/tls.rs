@@ -11,9 +11,9 @@ use klamm_transport::{HandshakeFault, Stream};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
-use super::authentication::AuthenticationFault;
 use super::fault::SecurityFault;
 use crate::address::Address;
+use crate::authentication::AuthenticationFault;
 use crate::fault::ClientFault;
 
 /// Reads the stores that `ssl.*` name.

@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use klamm_security::sasl::{BearerToken, Login, TokenSource};
 
-use super::authentication::AuthenticationFault;
 use super::endpoint::{Endpoint, SETTING};
 use super::fault::SecurityFault;
+use crate::authentication::AuthenticationFault;
 use crate::background;
 use crate::clock::now_ms;
 

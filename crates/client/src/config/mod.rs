@@ -11,11 +11,11 @@ use klamm_client_core::group::assignor::Strategy;
 use klamm_client_core::properties::{self, Effect, Properties, PropertiesNote};
 use klamm_client_core::{Security, connection};
 
-use crate::connector::{self, Connector};
-use crate::consuming::assignor::{self, Assignor};
 use crate::error::{Error, Result};
-use crate::interceptor::Interceptor;
-use crate::producing::partitioner::{self, Partitioner};
+use crate::extensions::assignor::{self, Assignor};
+use crate::extensions::connector::{self, Connector};
+use crate::extensions::interceptor::Interceptor;
+use crate::extensions::partitioner::{self, Partitioner};
 
 /// Settings with the names and defaults of Kafka's Java client. One `Config` can serve producers, consumers and admin
 /// clients: each takes the settings that apply to it. The [guide](crate::guide#settings) lists differences.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use klamm_client_core::consumer::{ConsumedRecord, TimestampType};
 
 use crate::error::{BoxError, Error, ErrorKind};
-use crate::interceptor::Interceptor;
+use crate::extensions::interceptor::Interceptor;
 use crate::record::{ConsumerRecord, Header};
 use crate::serialize::Deserializer;
 

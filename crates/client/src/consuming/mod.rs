@@ -2,10 +2,9 @@
 //!
 //! - `consumer`: the client and its polls; `positions`: its seeks, pauses and commits
 //! - `reader`: the part that does not depend on its types; `convert`: the part that does
-//! - `listener`, `member`: the application's code in a rebalance, and what it can do; `assignor`: its assignors
+//! - `listener`, `member`: the application's code in a rebalance, and what it can do
 //! - `offset`: positions and committed offsets
 
-pub(crate) mod assignor;
 mod consumer;
 mod convert;
 mod listener;
@@ -14,7 +13,6 @@ mod offset;
 mod positions;
 mod reader;
 
-pub use assignor::{Assignor, Group, GroupMember};
 pub use consumer::KafkaConsumer;
 pub use listener::RebalanceListener;
 pub use member::Member;

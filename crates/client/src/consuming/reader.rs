@@ -15,7 +15,7 @@ use super::listener::{Failure, Install};
 use crate::client::Client;
 use crate::config::{self, Config};
 use crate::error::{Error, ErrorKind, Result};
-use crate::interceptor::Interceptor;
+use crate::extensions::interceptor::Interceptor;
 use crate::statistics::ConsumedPartition;
 
 /// Time between two updates of the statistics that monitors read.

@@ -10,11 +10,11 @@ use klamm_client_core::producer::{OnDelivery, ProduceFault, Producer, RecordRef}
 use klamm_client_core::{HeaderRef, Topic, properties};
 
 use super::delivery::{Delivery, failure};
-use super::partitioner::{Partitioner, Placement};
 use crate::client::{Client, Monitor};
 use crate::config::{self, Config};
 use crate::error::{Error, ErrorKind, Result};
-use crate::interceptor::{Interceptor, OutgoingRecord};
+use crate::extensions::interceptor::{Interceptor, OutgoingRecord};
+use crate::extensions::partitioner::{Partitioner, Placement};
 use crate::record::{Header, ProducerRecord, RecordMetadata};
 use crate::serialize::{Serializer, Standard};
 use crate::statistics::Statistics;

@@ -2,13 +2,6 @@
 
 mod config;
 mod documentation;
+mod earlier;
 mod formats;
 mod futures;
-
-/// Programs as they were written for the first release. They must keep compiling without a change.
-#[expect(dead_code, deprecated)]
-#[path = "../earlier"]
-mod earlier {
-    mod exactly_once;
-    mod group_member;
-}

@@ -11,7 +11,7 @@ pub fn all() -> Vec<Step> {
     BEFORE_SUITES.into_iter().chain(SUITES).collect()
 }
 
-const BEFORE_SUITES: [Step; 15] = [
+const BEFORE_SUITES: [Step; 16] = [
     Step {
         name: "fmt",
         meaning: "formatting",
@@ -116,6 +116,14 @@ const BEFORE_SUITES: [Step; 15] = [
         seconds: 5,
         covers: &["packaging", "crates/xtask/src/package"],
         run: Run::Check(|repo| package::run(repo, "release")),
+    },
+    Step {
+        name: "client",
+        meaning: "features, documentation and package of the Rust client",
+        needs: &[Need::Clippy],
+        seconds: 120,
+        covers: &["crates/client"],
+        run: Run::Script("packaging/client.sh"),
     },
     Step {
         name: "install",

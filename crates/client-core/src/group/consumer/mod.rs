@@ -59,7 +59,7 @@ pub struct Membership {
     /// The application reads its partitions, and the coordinator does not know it yet.
     taken: Option<Reconciliation>,
     /// The last heartbeat until its response, so that another call can repeat a cancelled one.
-    leaving: Option<ConsumerGroupHeartbeatRequest>,
+    leaving: Option<Box<ConsumerGroupHeartbeatRequest>>,
 }
 
 type Names = BTreeMap<Uuid, Option<String>>;
@@ -240,7 +240,7 @@ impl Membership {
     pub async fn leave(&mut self) -> Result<(), ClientFault> {
         (self.heartbeats, self.naming, self.committing, self.taken) = (None, None, None, None);
         let last = self.shared.member().leave();
-        self.leaving = last.or(self.leaving.take());
+        self.leaving = last.map(Box::new).or(self.leaving.take());
         let Some(last) = &self.leaving else { return Ok(()) };
         let response = send(&self.cluster, last).await;
         self.leaving = None;
