@@ -64,7 +64,7 @@ async fn entries(cluster: &Cluster, target: &Target) -> Result<Vec<DescribedQuot
     };
     let filters: Vec<_> = target.types.iter().enumerate().map(filter).collect();
     let described = quotas::describe_quotas(cluster, &filters).await;
-    Ok(described.map_err(|fault| of_future(fault, "describeClientQuotas"))?)
+    described.map_err(|fault| of_future(fault, "describeClientQuotas"))
 }
 
 /// Sets and removes quotas of one owner.
