@@ -1,8 +1,9 @@
-"""Compares Klamm's console producer and consumer with Kafka's while brokers of a three-node Kafka cluster fail.
+"""Compares Klamm's console producer and consumer, and programs that use the library klamm-client, with Kafka's tools while
+brokers of a three-node Kafka cluster fail.
 
-In each scenario both producers write the same lines at the same time, each to its own topic. The consumers of both,
-without a group and in groups of both protocols, read one topic that librdkafka writes. Klamm's tools may not lose or duplicate more records
-than Kafka's in the same run, nor deliver them much later.
+In each scenario the three producers write the same lines at the same time, each to its own topic. The consumers of all
+three, without a group and in groups of both protocols, read one topic that librdkafka writes. Klamm's tools and the library
+may not lose or duplicate more records than Kafka's tools in the same run, nor deliver them much later.
 """
 import argparse
 import collections
@@ -17,7 +18,7 @@ import confluent_kafka
 
 from cluster import OFFSETS_PARTITION, OFFSETS_PARTITIONS, Cluster
 from scenarios import SCENARIOS, Scenario
-from tools import KAFKAS, OURS, Consumer, Producer
+from tools import KAFKAS, LIBRARY, OURS, OWNERS, Consumer, Producer
 from wait import wait_for
 
 LINES_PER_SECOND = 50
@@ -58,7 +59,7 @@ def is_worse(ours: Outcome, kafkas: Outcome) -> bool:
 
 
 class Run:
-    """One run of a scenario. `owner` is `OURS` or `KAFKAS` everywhere."""
+    """One run of a scenario. `owner` is one of `OWNERS` everywhere."""
 
     def __init__(self, scenario: Scenario, cluster: Cluster, home: pathlib.Path) -> None:
         self.scenario, self.cluster, self.home = scenario, cluster, home
@@ -71,7 +72,7 @@ class Run:
 
     def prepare(self) -> None:
         replicas = [list(brokers) for brokers in self.scenario.replicas]
-        for topic in (self.read_topic, self.topic(OURS), self.topic(KAFKAS)):
+        for topic in (self.read_topic, *map(self.topic, OWNERS)):
             self.cluster.create(topic, replicas, STAMPED)
         self.writer = confluent_kafka.Producer({
             "bootstrap.servers": self.cluster.bootstrap, "enable.idempotence": True, "linger.ms": 50, "log_level": 0})
@@ -81,24 +82,25 @@ class Run:
         self.writer.flush(60)
 
     def topic(self, owner: str) -> str:
-        return f"{self.name}-{'ours' if owner == OURS else 'kafkas'}"
+        return f"{self.name}-{owner}"
 
     def log(self, owner: str, tool: str) -> pathlib.Path:
-        return self.home / f"{self.scenario.name}-{tool}-{'ours' if owner == OURS else 'kafkas'}.log"
+        return self.home / f"{self.scenario.name}-{tool}-{owner}.log"
 
     def start_producers(self) -> None:
-        for owner in (KAFKAS, OURS):
-            self.producers[owner] = Producer(
-                owner, self.cluster.bootstrap, self.topic(owner), self.scenario.producer, self.log(owner, "producer"))
+        settings = {"bootstrap.servers": self.cluster.bootstrap, **self.scenario.producer}
+        for owner in OWNERS:
+            self.producers[owner] = Producer(owner, settings, self.topic(owner), self.log(owner, "producer"))
 
     def start_consumers(self) -> None:
-        for owner in (KAFKAS, OURS):
+        for owner in OWNERS:
             classic, consumer = self.groups(owner)
-            for kind, options in (
-                    ("alone", ()), ("classic", ("--group", classic)),
-                    ("consumer", ("--group", consumer, "--command-property", "group.protocol=consumer"))):
+            kinds = {"alone": {}, "classic": {"group.id": classic},
+                     "consumer": {"group.id": consumer, "group.protocol": "consumer"}}
+            for kind, settings in kinds.items():
                 self.consumers[kind, owner] = Consumer(
-                    owner, self.cluster.bootstrap, self.read_topic, options, self.log(owner, kind))
+                    owner, {"bootstrap.servers": self.cluster.bootstrap, **settings}, self.read_topic,
+                    len(self.scenario.replicas), self.log(owner, kind))
 
     def groups(self, owner: str) -> tuple[str, str]:
         """Two group ids that the broker `follower` of the scenarios coordinates."""
@@ -147,10 +149,13 @@ class Run:
 
     def wait_for_first(self) -> None:
         """Waits until every running tool has written or read a record."""
-        topics = [producer.topic for producer in self.producers.values()]
-        wait_for(f"every tool has a record; see {self.home}", lambda: all(
-            read_topic(self.cluster, topic) for topic in topics) and all(
-            consumer.came for consumer in self.consumers.values()), 60)
+        def has_each_one() -> bool:
+            silent = [tool.log.name for tool in self.producers.values() if not read_topic(self.cluster, tool.topic)]
+            silent += [tool.log.name for tool in self.consumers.values() if not tool.came]
+            assert not silent, f"see {', '.join(silent)} in {self.home}"
+            return True
+
+        wait_for("every tool has a record", has_each_one, retried=AssertionError)
 
     def work(self, steps: list[tuple[float, str, str]]) -> None:
         """Writes lines and executes the steps, each at its second."""
@@ -275,9 +280,10 @@ def main() -> int:
             for kind, outcomes in Run(scenario, cluster, logs).run().items():
                 for owner, found in outcomes.items():
                     print(f"  {kind:9} {owner:8} {found}", flush=True)
-                if is_worse(outcomes[OURS], outcomes[KAFKAS]):
-                    worse.append(f"{scenario.name}: {kind}")
-                    print(f"  {kind}: ours is worse", flush=True)
+                for owner in (OURS, LIBRARY):
+                    if is_worse(outcomes[owner], outcomes[KAFKAS]):
+                        worse.append(f"{scenario.name}: {kind}, {owner}")
+                        print(f"  {kind}: {owner} is worse", flush=True)
             print(f"  {time.monotonic() - begun:.0f} s", flush=True)
     print("\n".join(["worse than Kafka's:", *worse]) if worse else f"{time.monotonic() - started:.0f} s: none is worse")
     return 1 if worse else 0

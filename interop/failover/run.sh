@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# Compares Klamm's console producer and consumer with Kafka's while brokers fail; see failover.py.
+# Compares Klamm's console producer and consumer, and programs that use klamm-client, with Kafka's tools while
+# brokers fail; see failover.py.
 source "$(dirname "$0")/../lib/env.sh"
+source "$(dirname "$0")/../rustclient/build.sh"
 need_python
 need_klamm
 need_kafka_tools
 need_kafka_broker
+need_rust_programs
 # In a separate mount namespace the suite has its own /etc/hosts, and name resolution uses nothing else.
 own=(unshare --mount)
 [[ $(id -u) == 0 ]] || own=(unshare --user --map-root-user --mount)

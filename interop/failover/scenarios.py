@@ -23,8 +23,8 @@ class Scenario:
     seconds: int
     # Broker ids of the replicas of each partition, the preferred leader first.
     replicas: tuple[tuple[int, ...], ...] = ((2, 3, 1),)
-    # Options of the producers.
-    producer: tuple[str, ...] = ()
+    # Settings of the producers.
+    producer: dict[str, str] = dataclasses.field(default_factory=dict)
     # Number of records in the topic when the consumers start.
     backlog: int = 0
     # Whether the short form includes the scenario.
@@ -57,9 +57,9 @@ SCENARIOS = [
     Scenario("nameless", "the host name of the only replica's broker does not resolve for 11 s",
              "3 stop leader; 3 unname leader; 6 start leader; 14 name leader", 22, ALONE),
     Scenario("no-leader", "one of three partitions has no leader for 17 s",
-             "3 kill leader; 20 start leader", 26, ((2,), (3,), (1,)), ("--batch-size", "200")),
+             "3 kill leader; 20 start leader", 26, ((2,), (3,), (1,)), {"batch.size": "200"}),
     Scenario("idle", "the brokers close idle connections of producers with acks=0",
-             "3 hold lines; 15 release lines", 20, producer=("--request-required-acks", "0")),
+             "3 hold lines; 15 release lines", 20, producer={"acks": "0"}),
     Scenario("slow-reader", "the output of the consumers is not read for longer than the session timeout",
              "1 block consumers; 60 unblock consumers", 62, backlog=100_000),
 ]

@@ -1,4 +1,4 @@
-"""Runs the console producers and consumers of Klamm and Kafka and notes when each record is read."""
+"""Runs the console tools of Klamm and Kafka and the programs that use klamm-client, and notes when each record is read."""
 import collections
 import os
 import pathlib
@@ -6,18 +6,35 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Iterable
+from collections.abc import Mapping
 
 from jvm import FRUGAL, INTEROP
 
-OURS, KAFKAS = "ours", "kafka's"
+OURS, LIBRARY, KAFKAS = "ours", "library", "kafkas"
+OWNERS = (KAFKAS, OURS, LIBRARY)
+Settings = Mapping[str, str]
+# The settings in which Kafka's console producer differs from the Java client. The library gets them too.
+CONSOLE_PRODUCER = {"linger.ms": "1000", "retries": "3", "request.timeout.ms": "1500", "send.buffer.bytes": "102400"}
+# Settings for which the console tools have options.
+OPTIONS = {"batch.size": "--batch-size", "acks": "--request-required-acks", "group.id": "--group",
+           "bootstrap.servers": "--bootstrap-server"}
 CLASSES = {
     "kafka-console-producer": "org.apache.kafka.tools.ConsoleProducer",
     "kafka-console-consumer": "org.apache.kafka.tools.consumer.ConsoleConsumer",
 }
 
 
-def line(owner: str, tool: str, words: Iterable[str]) -> list[str]:
+def program_line(name: str, settings: Settings, log: pathlib.Path, *arguments: str) -> list[str]:
+    """The command line of a program of ../rustclient. Its settings are written next to its log."""
+    file = log.with_suffix(".properties")
+    file.write_text("".join(f"{setting}={value}\n" for setting, value in settings.items()))
+    return [f"{os.environ['RUST_PROGRAMS']}/{name}", str(file), *arguments]
+
+
+def tool_line(owner: str, tool: str, settings: Settings, *arguments: str) -> list[str]:
+    words = list(arguments)
+    for name, value in settings.items():
+        words += [OPTIONS[name], value] if name in OPTIONS else ["--command-property", f"{name}={value}"]
     if owner == OURS:
         return [os.environ["KLAMM_BIN"], tool, *words]
     # The first run archives its loaded classes, which halves the start time of the others.
@@ -31,11 +48,10 @@ def line(owner: str, tool: str, words: Iterable[str]) -> list[str]:
 class Tool:
     """A running tool. Its standard error goes to the file `log`."""
 
-    def __init__(self, owner: str, tool: str, words: Iterable[str], log: pathlib.Path) -> None:
+    def __init__(self, line: list[str], log: pathlib.Path) -> None:
         self.log = log
         with open(log, "w") as errors:
-            self.process = subprocess.Popen(
-                line(owner, tool, words), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors)
+            self.process = subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors)
 
     def end(self, patience: float = 0) -> None:
         """Waits up to `patience` seconds for the tool to end, then kills it."""
@@ -49,9 +65,9 @@ class Tool:
 class Producer(Tool):
     """Sends each line that `write` is given."""
 
-    def __init__(self, owner: str, bootstrap: str, topic: str, options: Iterable[str], log: pathlib.Path) -> None:
-        words = ["--bootstrap-server", bootstrap, "--topic", topic, *options]
-        super().__init__(owner, "kafka-console-producer", words, log)
+    def __init__(self, owner: str, settings: Settings, topic: str, log: pathlib.Path) -> None:
+        super().__init__(program_line("keyed_producer", {**CONSOLE_PRODUCER, **settings}, log, topic) if owner == LIBRARY
+                         else tool_line(owner, "kafka-console-producer", settings, "--topic", topic), log)
         self.topic = topic
 
     def write(self, value: str) -> None:
@@ -74,9 +90,9 @@ class Producer(Tool):
 class Consumer(Tool):
     """Reads a topic until `stop` and notes when each record arrives."""
 
-    def __init__(self, owner: str, bootstrap: str, topic: str, options: Iterable[str], log: pathlib.Path) -> None:
-        words = ["--bootstrap-server", bootstrap, "--topic", topic, "--from-beginning", *options]
-        super().__init__(owner, "kafka-console-consumer", words, log)
+    def __init__(self, owner: str, settings: Settings, topic: str, partitions: int, log: pathlib.Path) -> None:
+        super().__init__(program_line("print_topic", settings, log, topic, str(partitions)) if owner == LIBRARY
+                         else tool_line(owner, "kafka-console-consumer", settings, "--topic", topic, "--from-beginning"), log)
         self.came: dict[str, float] = {}
         self.counts: collections.Counter[str] = collections.Counter()
         self.is_read = threading.Event()
