@@ -5,7 +5,7 @@
 //! failed re-authentication.
 //!
 //! - [`exchange`]: state shared by the task and the callers: pending requests and the throttle time (KIP-219)
-//! - `dial`: TCP and TLS; `session`: SASL; `driver`: the task; `line`: its writes; `frame`: headers
+//! - `dial`: TCP and TLS; `session`: SASL; `driver`: the task; `line`: its writes; `spare`: its memory for responses; `frame`: headers
 
 mod dial;
 mod driver;
@@ -15,6 +15,7 @@ mod line;
 mod options;
 #[cfg(feature = "sasl")]
 mod session;
+mod spare;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};

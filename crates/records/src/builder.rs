@@ -121,12 +121,12 @@ const BATCH_BYTES_MAX: usize = i32::MAX as usize / 1024 * 1023;
 
 impl BatchBuilder {
     pub fn new(options: BatchOptions) -> BatchBuilder {
-        BatchBuilder::with_capacity(options, 512)
+        BatchBuilder::in_buffer(options, BytesMut::with_capacity(512))
     }
 
-    /// With memory for this number of bytes before compression, including the header.
-    pub fn with_capacity(options: BatchOptions, capacity: usize) -> BatchBuilder {
-        let mut batch = BytesMut::with_capacity(capacity);
+    /// Uses the memory of this buffer, and replaces its contents.
+    pub fn in_buffer(options: BatchOptions, mut batch: BytesMut) -> BatchBuilder {
+        batch.clear();
         batch.resize(BatchHeader::SIZE, 0);
         BatchBuilder {
             options,

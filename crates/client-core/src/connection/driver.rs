@@ -15,6 +15,7 @@ use super::frame::{self, Frame};
 use super::line::Line;
 #[cfg(feature = "sasl")]
 use super::session::Session;
+use super::spare::Spare;
 use crate::address::Address;
 use crate::security::tls;
 
@@ -114,7 +115,8 @@ impl Driver {
         if let Some(fault) = dial::tls_required(&self.address, &buffer) {
             return self.exchange.set_cause(fault);
         }
-        while let Some(frame) = next_frame(&mut read, &mut buffer).await {
+        let spare = Spare::default();
+        while let Some(frame) = next_frame(&mut read, &mut buffer, &spare).await {
             self.exchange.meter.received(size_of::<i32>() + frame.len());
             let is_expected = match frame.starts_with(&frame::SASL_ID.to_be_bytes()) {
                 true => sasl.try_send(frame).is_ok(),
@@ -148,15 +150,19 @@ fn due_session<'a>(
 }
 
 /// The next frame without its size.
-async fn next_frame(read: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) -> Option<Bytes> {
+async fn next_frame(
+    read: &mut (impl AsyncRead + Unpin),
+    buffer: &mut BytesMut,
+    spare: &Spare,
+) -> Option<Bytes> {
     fill(read, buffer, size_of::<i32>()).await?;
     let size = usize::try_from(buffer.get_i32()).ok().filter(|size| *size <= RESPONSE_BYTES_MAX)?;
     if size <= READ_BYTES.max(buffer.len()) {
+        spare.free();
         fill(read, buffer, size).await?;
         return Some(buffer.split_to(size).freeze());
     }
-    // Memory of exactly its size, which is freed with its last record.
-    let mut frame = Vec::with_capacity(size.min(RESERVED_BYTES_MAX));
+    let mut frame = spare.take(size.min(RESERVED_BYTES_MAX));
     frame.extend_from_slice(buffer);
     buffer.clear();
     while frame.len() < size {
@@ -166,7 +172,7 @@ async fn next_frame(read: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) 
         }
         (&mut *read).take(missing as u64).read_buf(&mut frame).await.ok().filter(|count| *count > 0)?;
     }
-    Some(frame.into())
+    Some(spare.lend(frame))
 }
 
 /// Reads until the buffer has this number of bytes; `None` when the connection ends before.

@@ -7,6 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use bytes::BytesMut;
 use klamm_base::TopicPartition;
 use klamm_base::rng::Rng;
 use klamm_records::{CompressionType, Scratch};
@@ -31,6 +32,8 @@ pub struct Accumulator {
     /// Number of free bytes.
     memory: Arc<Semaphore>,
     memory_max: usize,
+    /// Buffers of `batch.size` for new batches, which save page faults. They are part of the free memory.
+    spare: Mutex<Vec<BytesMut>>,
     state: Mutex<State>,
     transactional: Option<Arc<Transactional>>,
     pub on_delivery: Option<OnDelivery>,
@@ -82,6 +85,7 @@ impl Accumulator {
             backoff,
             memory: Arc::new(Semaphore::new(memory_max)),
             memory_max,
+            spare: Mutex::default(),
             state: Mutex::new(State {
                 topics: BTreeMap::new(),
                 rng,
@@ -189,9 +193,26 @@ impl Accumulator {
                 memory.take().or_else(|| self.memory.clone().try_acquire_many_owned(self.permits(size)).ok());
             let (partition, memory) =
                 (TopicPartition::new(topic, partition), memory.ok_or(NeedsMemory { size })?);
-            queue.push(Batch::new(partition, &self.options, memory, ratio.expected(), Instant::now()));
+            queue.push(Batch::new(
+                partition,
+                &self.options,
+                self.with_buffer(memory),
+                ratio.expected(),
+                Instant::now(),
+            ));
         }
         Ok((queue.last().unwrap_or_else(|| unreachable!("the queue has a batch")), !fits))
+    }
+
+    fn spare(&self) -> MutexGuard<'_, Vec<BytesMut>> {
+        self.spare.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+    }
+
+    fn with_buffer(&self, memory: OwnedSemaphorePermit) -> (OwnedSemaphorePermit, BytesMut) {
+        let (mut spare, size) = (self.spare(), memory.num_permits());
+        let buffer = spare.pop_if(|buffer| buffer.capacity() == size);
+        spare.truncate(self.memory.available_permits() / self.options.batch_size.max(1));
+        (memory, buffer.unwrap_or_else(|| BytesMut::with_capacity(size)))
     }
 
     /// Partitions whose first batch may be sent now. Ends batches that are older than `delivery.timeout.ms`.
@@ -311,7 +332,8 @@ impl Accumulator {
         for (batch, result) in ended {
             let (results, flushes) = (batch.answers.clone(), batch.flushes);
             let (mut records, mut failed, size) = (0, 0, result.is_ok().then(|| batch.size()));
-            batch.answer(result);
+            let buffer = batch.answer(result);
+            self.spare().extend(buffer.filter(|buffer| buffer.capacity() == self.options.batch_size));
             for outcome in results.take_unreported() {
                 *if outcome.result.is_ok() { &mut records } else { &mut failed } +=
                     outcome.places.len() as u64;

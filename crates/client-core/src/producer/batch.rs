@@ -59,7 +59,7 @@ impl Batch {
     pub fn new(
         partition: TopicPartition,
         options: &ProducerOptions,
-        memory: OwnedSemaphorePermit,
+        (memory, buffer): (OwnedSemaphorePermit, BytesMut),
         ratio: f32,
         now: Instant,
     ) -> Batch {
@@ -73,7 +73,7 @@ impl Batch {
             leader_epoch: -1,
             created: now,
             flushes: 0,
-            body: Body::Open(builder(options, memory.num_permits())),
+            body: Body::Open(builder(options, buffer)),
             ratio,
             plain_size: 0,
             places: Vec::new(),
@@ -247,7 +247,8 @@ impl Batch {
     ) -> Option<[Group; 2]> {
         let bytes = self.seal(scratch);
         let batch = BatchView::parse(&bytes).ok()?;
-        let mut groups = [0, 1].map(|_| Group { builder: builder(options, 0), places: Vec::new() });
+        let mut groups =
+            [0, 1].map(|_| Group { builder: builder(options, BytesMut::new()), places: Vec::new() });
         let mut records = batch.records(scratch, &Limits::default()).ok()?;
         for (index, place) in self.places.iter().flat_map(Clone::clone).enumerate() {
             let record = records.next()?.ok()?;
@@ -283,9 +284,11 @@ impl Batch {
         }
     }
 
-    /// Gives every record this result.
-    pub fn answer(mut self, result: Result<Appended, ProduceFault>) {
+    /// Gives every record this result. Returns the batch's buffer, unless a request still uses it.
+    pub fn answer(mut self, result: Result<Appended, ProduceFault>) -> Option<BytesMut> {
         self.complete(result);
+        let Body::Sealed(bytes) = &mut self.body else { return None };
+        std::mem::take(bytes).try_into_mut().ok()
     }
 
     fn complete(&mut self, result: Result<Appended, ProduceFault>) {
@@ -314,10 +317,7 @@ impl Drop for Batch {
     }
 }
 
-fn builder(options: &ProducerOptions, capacity: usize) -> BatchBuilder {
+fn builder(options: &ProducerOptions, buffer: BytesMut) -> BatchBuilder {
     let (compression, transactional) = (options.compression, options.transactional_id.is_some());
-    BatchBuilder::with_capacity(
-        BatchOptions { compression, transactional, ..BatchOptions::default() },
-        capacity,
-    )
+    BatchBuilder::in_buffer(BatchOptions { compression, transactional, ..BatchOptions::default() }, buffer)
 }

@@ -34,6 +34,8 @@ use crate::backoff::Backoff;
 /// Number of batches of a producer that a broker recognises when they are sent again
 /// (Kafka: `ProducerStateEntry.NUM_BATCHES_TO_RETAIN`).
 const KNOWN_BATCHES: u64 = 5;
+/// tokio's timers end up to this much late, and `linger.ms` is a maximum.
+const TIMER_DELAY: Duration = Duration::from_millis(1);
 
 #[derive(Default)]
 pub struct Queue {
@@ -146,7 +148,8 @@ impl Queue {
             || first.size() >= options.batch_size
             || first.order.is_some()
             || skips_linger;
-        Some(if is_closed { first.created } else { first.created + options.linger })
+        let linger = options.linger - TIMER_DELAY.min(options.linger / 2);
+        Some(if is_closed { first.created } else { first.created + linger })
     }
 
     /// Whether the first waiting batch may be sent while others are in flight.
