@@ -14,12 +14,15 @@ import served
 from connection import Connection
 from nodes import FEW_PARTITIONS, KAFKA, KLAMM, Cluster
 from relay import carry
+from topic_values import topic_values
 from wait import PATIENCE, wait_for
 
 SETTINGS = (*FEW_PARTITIONS, "auto.create.topics.enable=false", "inter.broker.listener.name=PLAINTEXT",
             "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT",
             "group.min.session.timeout.ms=3000", "group.consumer.min.session.timeout.ms=3000",
             "group.consumer.min.heartbeat.interval.ms=300", "group.consumer.heartbeat.interval.ms=300")
+# librdkafka logs a line for each client that asks Kafka which metrics it wants.
+NO_PUSH = {"enable.metrics.push": "false"}
 
 
 class Proxy:
@@ -68,7 +71,7 @@ class Broker(Cluster):
 
     def settings(self, more: dict[str, object] | None = None) -> dict[str, object]:
         """Those of a client."""
-        return {"bootstrap.servers": self.bootstrap, **(more or {})}
+        return {"bootstrap.servers": self.bootstrap, **NO_PUSH, **(more or {})}
 
     def create(self, partitions: int, *topics: str) -> None:
         admin = AdminClient(self.settings())
@@ -78,6 +81,9 @@ class Broker(Cluster):
             wait_for(f"all partitions of {topics} have a leader", lambda: all(
                 served.ask_offset(connection, topic, partition, served.LATEST, 0).error_code == 0
                 for topic in topics for partition in range(partitions)))
+
+    def values(self, topic: str, partitions: int, isolation: str = "read_committed") -> list[list[str]]:
+        return topic_values(self.bootstrap, topic, partitions, isolation, NO_PUSH)
 
     def ends(self, topic: str, partitions: int) -> list[int]:
         with Connection(self.bootstrap) as connection:

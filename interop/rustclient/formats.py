@@ -9,7 +9,6 @@ import served
 from broker import Broker
 from connection import Connection
 from programs import Program, java, run, rust
-from topic_values import topic_values
 from wait import PATIENCE
 
 PARTITIONERS = ("random", "consistent", "consistent_random", "murmur2", "murmur2_random", "fnv1a", "fnv1a_random")
@@ -38,7 +37,7 @@ VALUES = {
 
 def places(broker: Broker, topic: str) -> dict[str | None, int | None]:
     """The partition of each key, or None if it is in several. A value is the index of its key."""
-    found, partitions = collections.defaultdict(set), topic_values(broker.bootstrap, topic, PARTITIONS)
+    found, partitions = collections.defaultdict(set), broker.values(topic, PARTITIONS)
     assert sum(map(len, partitions)) == ROUNDS * len(KEYS), f"{topic} has {sum(map(len, partitions))} records"
     for partition, values in enumerate(partitions):
         for value in values:
@@ -106,7 +105,7 @@ def batches(broker: Broker) -> str:
         for name, line in (("rust", rust("keyed_producer")), ("java", java("Lines"))):
             broker.create(1, topic := f"batches-{codec}-{name}")
             run(line, settings, topic, lines)
-            assert topic_values(broker.bootstrap, topic, 1) == [lines], f"{topic} has other values"
+            assert broker.values(topic, 1) == [lines], f"{topic} has other values"
             stored = stored_batches(broker, topic)
             assert {batch.attributes & 7 for batch in stored} == {attribute}, f"{topic} has another codec"
             counts.append(len(stored))

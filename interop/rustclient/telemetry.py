@@ -38,7 +38,7 @@ def telemetry(broker: Broker) -> str:
 
     broker.create(1, topic := "observed")
     subscribe(broker, topic)
-    settings, started = broker.settings({"client.id": topic}), time.time_ns()
+    settings, started = {"bootstrap.servers": broker.bootstrap, "client.id": topic}, time.time_ns()
     with Program(rust("keyed_producer"), settings, topic) as producer, Program(rust("print_topic"), settings, topic, 1):
         producer.write(["first"] * RECORDS)
         producer.wait_for("the first records are counted", lambda: has_arrived(RECORDS))

@@ -8,7 +8,6 @@ import administration
 from broker import Broker
 from connection import Connection
 from programs import Program, rust
-from topic_values import topic_values
 
 PARTITIONS = 4
 KILLS = 4
@@ -48,7 +47,7 @@ def copy(broker: Broker, protocol: str) -> str:
 
     def values(topic: str, isolation: str = "read_committed") -> list[int]:
         """Sorted by key, and in the order of its partition for each key."""
-        partitions = topic_values(broker.bootstrap, topic, PARTITIONS, isolation)
+        partitions = broker.values(topic, PARTITIONS, isolation)
         return sorted((int(value) for values in partitions for value in values), key=lambda it: it % PARTITIONS)
 
     broker.create(PARTITIONS, source := f"source-{protocol}", target := f"copy-{protocol}")
