@@ -201,7 +201,10 @@ async fn the_next_commit_completes_a_cancelled_one() {
         consumer.commit().await.unwrap();
         let is_read = until(point, consumer.committed()).await.is_some();
         assert_eq!(consumer.committed().await.unwrap()[&only].offset, next);
-        is_committed && is_reset && is_read
+        let fresh = Numbers::new(&broker.config()).unwrap();
+        let is_listed = until(point, fresh.partitions_for("t")).await.is_some();
+        assert_eq!(fresh.partitions_for("t").await.unwrap(), std::slice::from_ref(&only));
+        is_committed && is_reset && is_read && is_listed
     })
     .await;
 }

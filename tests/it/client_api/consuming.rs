@@ -96,6 +96,16 @@ async fn without_a_reset_errors_name_partition_and_offset() {
 }
 
 #[tokio::test]
+async fn a_consumer_lists_the_partitions_of_a_topic() {
+    let broker = Broker::start();
+    broker.fill("t", 2, 1).await;
+    let consumer = Numbers::new(&broker.config()).unwrap();
+    assert_eq!(consumer.partitions_for("t").await.unwrap(), [partition("t", 0), partition("t", 1)]);
+    let error = consumer.partitions_for("missing").await.unwrap_err();
+    assert_eq!((error.kind(), error.topic()), (ErrorKind::NotFound, Some("missing")));
+}
+
+#[tokio::test]
 async fn assigned_partitions_use_the_offsets_of_a_group() {
     let broker = Broker::start();
     broker.fill("t", 1, 10).await;

@@ -227,6 +227,31 @@ impl<K, V> KafkaConsumer<K, V> {
         self.reader.assign(partitions.into_iter().collect())
     }
 
+    /// All partitions of a topic, sorted. The list is at most `metadata.max.age.ms` old. The topic is not created.
+    ///
+    /// # Errors
+    /// The topic does not exist, or there is no response within `default.api.timeout.ms`.
+    ///
+    /// # Cancel safety
+    /// It changes nothing, so the future can be dropped at any time.
+    ///
+    /// ```
+    /// # async fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
+    /// let all = consumer.partitions_for("orders").await?;
+    /// consumer.assign(all)?;
+    /// # Ok(()) }
+    /// ```
+    pub async fn partitions_for(&self, topic: &str) -> Result<Vec<TopicPartition>> {
+        let (cluster, names) = (self.reader.client.cluster(), [topic.to_owned()].into());
+        let failed = |fault| Error::of_request(fault).at_topic(topic);
+        let mut partitions = Vec::new();
+        for found in cluster.retry(|| cluster.topics(&names, false)).await.map_err(failed)?.into_values() {
+            let found = found.map_err(failed)?;
+            partitions.extend(found.partitions.iter().map(|known| TopicPartition::new(topic, known.index)));
+        }
+        Ok(partitions)
+    }
+
     /// Calls this listener in all later rebalances.
     ///
     /// ```

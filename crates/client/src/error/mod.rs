@@ -238,7 +238,13 @@ impl Error {
     }
 
     pub(crate) fn of_record(fault: &ProduceFault) -> Error {
-        let mut error = Error::new(ErrorKind::of_record(fault), fault);
+        let hint = match fault {
+            ProduceFault::NoMemory { .. } => {
+                " Earlier records fill buffer.memory; max.block.ms limits the wait."
+            }
+            _ => "",
+        };
+        let mut error = Error::new(ErrorKind::of_record(fault), format_args!("{fault}{hint}"));
         let mut cause = fault;
         while let ProduceFault::Transaction(
             TransactionFault::Abortable(inner) | TransactionFault::Fatal(inner),
