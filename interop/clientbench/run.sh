@@ -5,7 +5,8 @@ source "$(dirname "$0")/../lib/env.sh"
 here=$interop/clientbench
 work=$INTEROP_WORK/clientbench
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$work/target}
-export CLIENTBENCH_BIN=$CARGO_TARGET_DIR/release/clientbench CLIENTBENCH_CLASSES=$work/java
+profile=${RUST_PROFILE:-release}
+export CLIENTBENCH_BIN=$CARGO_TARGET_DIR/${profile/#dev/debug}/clientbench CLIENTBENCH_CLASSES=$work/java
 
 # Confluent's own release build, with OpenSSL, is part of its Python package.
 describe_librdkafka() {
@@ -26,7 +27,7 @@ build_programs() {
   describe_librdkafka
   # The dependencies of klamm-client have the versions that the repository tests.
   [[ $here/Cargo.lock -nt $repo/Cargo.lock ]] || cp "$repo/Cargo.lock" "$here"
-  PKG_CONFIG_PATH=$work/lib cargo build --quiet --release --manifest-path "$here/Cargo.toml"
+  PKG_CONFIG_PATH=$work/lib cargo build --quiet --profile "$profile" --manifest-path "$here/Cargo.toml"
   [[ $work/java/Bench.class -nt $here/Bench.java ]] ||
     javac --release 17 -cp "$INTEROP_BROKER/*" -d "$work/java" "$here/Bench.java"
 }

@@ -59,7 +59,7 @@ impl Need {
             Need::Shellcheck => "shellcheck",
             Need::Node => "Node.js with npm",
             Need::Go => "Go",
-            Need::Cxx => "a C++ compiler with make and zlib",
+            Need::Cxx => "a C++ compiler with make, pkg-config and zlib",
             Need::Kerberos => "MIT Kerberos with its KDC",
             Need::Klamm => "the release build of klamm",
         }
@@ -77,6 +77,7 @@ impl Need {
             Need::Go => run("go", &["version"]),
             Need::Cxx => {
                 run("make", &["--version"])
+                    && run("pkg-config", &["--version"])
                     && run("g++", &["-fsyntax-only", "-x", "c++", "-include", "zlib.h", "/dev/null"])
             }
             Need::Kerberos => run("dpkg", &[&["--status"], KERBEROS].concat()),
@@ -96,7 +97,7 @@ impl Need {
             Need::Shellcheck => debian(&["shellcheck"]),
             Need::Node => debian(&["npm"]),
             Need::Go => debian(&["golang-go"]),
-            Need::Cxx => debian(&["g++", "make", "zlib1g-dev"]),
+            Need::Cxx => debian(&["g++", "make", "pkg-config", "zlib1g-dev"]),
             Need::Kerberos => debian(KERBEROS),
             Need::Klamm => None,
         }

@@ -5,9 +5,11 @@ use super::steps::{Run, Step};
 
 /// Selects a controller and three brokers in separate processes, and the broker whose address the clients get.
 const ON_CLUSTER: &[(&str, &str)] = &[("KLAMM_CLUSTER", "2")];
+/// Builds the programs that use the Rust client without optimisation.
+const UNOPTIMISED: &[(&str, &str)] = &[("RUST_PROFILE", "dev")];
 
 /// Some suites run again in another way.
-pub const SUITES: [Step; 38] = [
+pub const SUITES: [Step; 42] = [
     Step {
         name: "golden",
         meaning: "the golden bytes are those that Kafka's classes write",
@@ -195,11 +197,31 @@ pub const SUITES: [Step; 38] = [
     },
     Step {
         name: "failover",
-        meaning: "console tools lose and duplicate no more records than Kafka's while brokers fail",
+        meaning: "the Rust client and the console tools do no worse than Java's while brokers fail",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 131,
-        covers: &["crates/client", "crates/client-core", "crates/tools/src/commands"],
-        run: Run::Suite { folder: "failover", arguments: &["--ci"], variables: &[] },
+        seconds: 240,
+        covers: &["crates/client", "crates/client-core", "crates/tools/src/commands", "interop/rustclient"],
+        run: Run::Suite { folder: "failover", arguments: &["--ci"], variables: UNOPTIMISED },
+    },
+    Step {
+        name: "rustclient",
+        meaning: "programs that use the Rust client work together with Java's and librdkafka",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 200,
+        covers: &["crates/client", "crates/client-core"],
+        run: Run::Suite { folder: "rustclient", arguments: &[], variables: UNOPTIMISED },
+    },
+    Step {
+        name: "clientbench",
+        meaning: "the benchmark of the Rust client runs; its figures are not judged",
+        needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 180,
+        covers: &[],
+        run: Run::Suite {
+            folder: "clientbench",
+            arguments: &["--rounds", "1", "--scale", "0.1", "--cases", "small", "large-tls"],
+            variables: UNOPTIMISED,
+        },
     },
     Step {
         name: "history",
@@ -256,6 +278,14 @@ pub const SUITES: [Step; 38] = [
         seconds: 76,
         covers: &["crates/coordinator", "crates/node/src/api/group"],
         run: Run::Suite { folder: "franzgo", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "sarama",
+        meaning: "sarama's own test of quotas",
+        needs: &[Need::Python, Need::Go, Need::Klamm],
+        seconds: 60,
+        covers: &["crates/security/src/quota"],
+        run: Run::Suite { folder: "sarama", arguments: &[], variables: &[] },
     },
     Step {
         name: "clients",
@@ -354,5 +384,13 @@ pub const SUITES: [Step; 38] = [
         seconds: 35,
         covers: &["crates/security/src/sasl"],
         run: Run::Suite { folder: "librdkafka", arguments: &["--secure", "--jobs", "5"], variables: &[] },
+    },
+    Step {
+        name: "librdkafka-tls",
+        meaning: "librdkafka's own test of certificates passes",
+        needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
+        seconds: 35,
+        covers: &["crates/transport"],
+        run: Run::Suite { folder: "librdkafka", arguments: &["--tls"], variables: &[] },
     },
 ];
