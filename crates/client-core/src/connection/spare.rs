@@ -65,7 +65,8 @@ mod tests {
         buffer.extend_from_slice(b"response");
         let place = buffer.as_ptr();
         let slice = spare.lend(buffer).slice(2..);
-        assert_ne!(spare.take(1000).as_ptr(), place);
+        let other = spare.take(1000);
+        assert_ne!(other.as_ptr(), place);
         drop(slice);
         let again = spare.take(1100);
         assert_eq!((again.as_ptr(), again.len()), (place, 0));
