@@ -16,8 +16,9 @@ MIB = 1 << 20
 PARTITIONS = 100
 BUFFER_MEMORY = 16 * MIB
 FETCH_MAX_BYTES = 2 * MIB
-# Growth besides the records: code that runs for the first time, stacks, the state of a compressor.
-OVERHEAD = 4 * MIB
+# Growth besides the records: stacks, the state of a compressor, and code that runs for the first time, which is about
+# 3 MiB larger without optimisation.
+OVERHEAD = 7 * MIB
 # The backlog has this number of batches in each partition, and of records in each batch.
 BATCHES, BATCH_RECORDS = 4, 3000
 FETCH = 1
