@@ -45,7 +45,7 @@ impl Copy {
 
 /// Whether builds and tests read a file.
 fn is_needed(file: &Path) -> bool {
-    ["crates", "src", "tests", "interop/golden/data"].iter().any(|folder| file.starts_with(folder))
+    [".cargo", "crates", "src", "tests", "interop/golden/data"].iter().any(|folder| file.starts_with(folder))
         || !has_parent(file)
 }
 
