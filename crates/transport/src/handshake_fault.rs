@@ -104,8 +104,10 @@ fn meaning(alert: AlertDescription) -> &'static str {
             "refuses the certificate of this side, which may be missing, expired, for another host or from an unknown CA"
         }
         Alert::ProtocolVersion => "supports none of the TLS versions of this side (ssl.enabled.protocols)",
+        // TLS 1.2 has one alert for both causes.
         Alert::HandshakeFailure | Alert::InsufficientSecurity => {
-            "has no cipher suite in common with this side (ssl.cipher.suites), or needs another certificate"
+            "has no cipher suite in common with this side (ssl.cipher.suites), or requires a certificate that this side \
+             does not have (ssl.keystore.*)"
         }
         _ => "has ended the connection",
     }
