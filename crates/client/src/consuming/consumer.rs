@@ -92,7 +92,7 @@ impl<K: 'static, V: 'static> KafkaConsumer<K, V> {
     /// If the future is dropped, no record is lost. It can be a branch of `select!`.
     ///
     /// ```
-    /// # fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
+    /// # async fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
     /// tokio::select! {
     ///     record = consumer.recv() => println!("{:?}", record?.value),
     ///     _ = tokio::signal::ctrl_c() => println!("stopping"),
