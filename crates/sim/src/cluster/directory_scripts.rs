@@ -110,8 +110,13 @@ fn a_broker_starts_with_two_logs_of_a_replica_whose_new_directory_was_never_repo
     for controller in 1..=cluster.controllers {
         cluster.network.cut(End::Node(node), End::Node(controller), until);
     }
-    cluster.let_pass(1_500);
+    cluster.let_pass(900);
     assert!(!cluster.registration(partition).isr.contains(&node), "either log may be used after a restart");
+    // The report of the directory has not timed out yet. On a lost connection it could still arrive after the crash.
+    for connection in cluster.network.connections() {
+        let lost = cluster.network.close(connection);
+        cluster.lost(lost);
+    }
     cluster.note_unclean_end(node, false);
     cluster.machine(node).kill();
     cluster.process_ended(node);
