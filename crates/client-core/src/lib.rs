@@ -42,7 +42,7 @@ mod background;
 mod backoff;
 mod clock;
 pub mod cluster;
-mod concurrent;
+pub mod concurrent;
 pub mod connection;
 pub mod consumer;
 pub mod fault;

@@ -21,7 +21,7 @@ const fn with_io(name: &'static str, may_import: &'static [&'static str]) -> Ent
     Entry { name, may_import, is_pure: false }
 }
 
-const CRATES: [Entry; 26] = [
+const CRATES: [Entry; 29] = [
     pure("base", &[]),
     pure("java", &["base"]),
     with_io("wire-derive", &[]),
@@ -67,6 +67,13 @@ const CRATES: [Entry; 26] = [
         "registry",
         &["base", "wire", "records", "config", "security", "schema", "transport", "http", "client-core"],
     ),
+    // The console and the command line use a cluster only as clients, through the same operations (ADR 0010).
+    with_io(
+        "operations",
+        &["base", "java", "wire", "records", "config", "security", "schema", "client-core"],
+    ),
+    with_io("console", &["base", "config", "security", "transport", "http", "client-core", "operations"]),
+    with_io("cli", &["base", "wire", "config", "security", "transport", "client-core", "operations"]),
     with_io(
         "server",
         &[
@@ -81,6 +88,7 @@ const CRATES: [Entry; 26] = [
             "transport",
             "http",
             "registry",
+            "console",
         ],
     ),
     with_io(
@@ -99,7 +107,7 @@ const CRATES: [Entry; 26] = [
             "client-core",
         ],
     ),
-    with_io("klamm", &["server", "tools"]),
+    with_io("klamm", &["server", "tools", "cli"]),
     with_io(
         "sim",
         &["base", "wire", "records", "config", "raft", "replica", "metadata", "coordinator", "log", "node"],

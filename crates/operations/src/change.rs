@@ -1,0 +1,53 @@
+//! Changes of a cluster, and their dry runs.
+
+use klamm_client_core::Cluster;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::{CommandLine, Result};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mode {
+    /// Checks the change as far as the cluster allows, and describes its effect. Changes nothing.
+    DryRun,
+    Apply,
+}
+
+impl Mode {
+    pub fn is_dry_run(self) -> bool {
+        self == Mode::DryRun
+    }
+}
+
+/// A change that a user has asked for.
+pub trait Change {
+    /// What has changed, or would change.
+    type Outcome: Serialize + JsonSchema;
+
+    /// The command that makes the same change. It contains no secrets.
+    fn command(&self) -> CommandLine;
+
+    /// # Errors
+    /// The change is invalid, or the cluster refuses it or cannot be reached.
+    fn run(&self, cluster: &Cluster, mode: Mode) -> impl Future<Output = Result<Self::Outcome>>;
+}
+
+/// The result of a change.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Changed{T}")]
+pub struct Changed<T> {
+    /// If true, nothing has changed, and `outcome` describes what would.
+    pub dry_run: bool,
+    /// The command that makes the same change, quoted for a POSIX shell.
+    pub command: String,
+    pub outcome: T,
+}
+
+/// Runs a change, and adds its command to the outcome.
+///
+/// # Errors
+/// Those of [`Change::run`].
+pub async fn perform<C: Change>(change: &C, cluster: &Cluster, mode: Mode) -> Result<Changed<C::Outcome>> {
+    let outcome = change.run(cluster, mode).await?;
+    Ok(Changed { dry_run: mode.is_dry_run(), command: change.command().to_string(), outcome })
+}

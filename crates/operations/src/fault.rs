@@ -1,0 +1,120 @@
+//! Why an operation has failed, in words for people.
+
+use std::fmt;
+
+use klamm_client_core::{ClientFault, ErrorCode};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+pub type Result<T> = std::result::Result<T, Fault>;
+
+/// An error.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Fault {
+    pub kind: FaultKind,
+    /// The cause.
+    pub message: String,
+    /// What the user can do about it.
+    pub remedy: Option<String>,
+    /// Kafka's name of the error, if the cluster has sent one.
+    pub code: Option<&'static str>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum FaultKind {
+    /// The request is wrong.
+    Invalid,
+    /// The user is not logged in, or the credentials are wrong.
+    Unauthenticated,
+    /// The user lacks a permission, or the console is read-only.
+    Forbidden,
+    NotFound,
+    /// The present state does not allow the change.
+    Conflict,
+    /// The cluster does not have the feature, or it is turned off.
+    Unsupported,
+    /// A later attempt may succeed.
+    Unavailable,
+}
+
+impl Fault {
+    pub fn new(kind: FaultKind, message: impl fmt::Display) -> Fault {
+        Fault { kind, message: message.to_string(), remedy: None, code: None }
+    }
+
+    pub fn invalid(message: impl fmt::Display) -> Fault {
+        Fault::new(FaultKind::Invalid, message)
+    }
+
+    pub fn not_found(message: impl fmt::Display) -> Fault {
+        Fault::new(FaultKind::NotFound, message)
+    }
+
+    #[must_use]
+    pub fn with_remedy(self, remedy: impl fmt::Display) -> Fault {
+        Fault { remedy: Some(remedy.to_string()), ..self }
+    }
+
+    /// Begins the message with what has failed, such as `cannot delete topic orders`.
+    #[must_use]
+    pub fn context(self, failure: impl fmt::Display) -> Fault {
+        Fault { message: format!("{failure}: {}", self.message), ..self }
+    }
+}
+
+impl From<ClientFault> for Fault {
+    fn from(fault: ClientFault) -> Fault {
+        let ClientFault::Refused { error, message } = &fault else {
+            let kind = match fault {
+                _ if fault.authentication().is_some() => FaultKind::Unauthenticated,
+                ClientFault::UnsupportedVersion { .. } => FaultKind::Unsupported,
+                _ => FaultKind::Unavailable,
+            };
+            return Fault::new(kind, fault);
+        };
+        let in_words = || error.name().replace('_', " ").to_lowercase();
+        let message = message.clone().filter(|text| !text.is_empty()).unwrap_or_else(in_words);
+        Fault { code: fault.error_code().map(ErrorCode::name), ..Fault::new(kind_of(*error), message) }
+    }
+}
+
+fn kind_of(error: ErrorCode) -> FaultKind {
+    use ErrorCode::*;
+    match error {
+        SaslAuthenticationFailed => FaultKind::Unauthenticated,
+        TopicAuthorizationFailed
+        | GroupAuthorizationFailed
+        | ClusterAuthorizationFailed
+        | TransactionalIdAuthorizationFailed
+        | DelegationTokenAuthorizationFailed => FaultKind::Forbidden,
+        UnknownTopicOrPartition
+        | UnknownTopicId
+        | GroupIdNotFound
+        | TransactionalIdNotFound
+        | ResourceNotFound
+        | LogDirNotFound
+        | BrokerIdNotRegistered => FaultKind::NotFound,
+        TopicAlreadyExists
+        | NonEmptyGroup
+        | GroupSubscribedToTopic
+        | UnknownMemberId
+        | RebalanceInProgress
+        | ReassignmentInProgress
+        | NoReassignmentInProgress
+        | ElectionNotNeeded
+        | InvalidTxnState => FaultKind::Conflict,
+        SecurityDisabled | TopicDeletionDisabled | UnsupportedVersion => FaultKind::Unsupported,
+        UnknownServerError | BrokerNotAvailable => FaultKind::Unavailable,
+        _ if klamm_client_core::fault::is_retriable(error) => FaultKind::Unavailable,
+        _ => FaultKind::Invalid,
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for Fault {}

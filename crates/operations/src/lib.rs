@@ -1,0 +1,17 @@
+//! What people ask of a cluster and do to it, for the web console and for `klamm topic` and the like. See ADR 0010.
+//!
+//! A question is an async function on a [`Cluster`](klamm_client_core::Cluster). Its result is both the response of the
+//! console's API and the output of `-o json`, so fields may be added, but not removed or changed. A [`Change`] is a value
+//! that can be tried without effect, and knows its command line.
+//!
+//! Not in this crate: HTTP, terminals, parts of a broker.
+//!
+//! - [`change`]: changes and dry runs; [`command_line`]: their commands; [`fault`]: errors
+
+pub mod change;
+pub mod command_line;
+pub mod fault;
+
+pub use change::{Change, Changed, Mode};
+pub use command_line::CommandLine;
+pub use fault::{Fault, FaultKind, Result};
