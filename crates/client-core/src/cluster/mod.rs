@@ -91,8 +91,9 @@ impl Cluster {
     }
 
     /// The same cluster with connections of its own, for requests on another runtime: a connection is driven by the runtime
-    /// on which it was opened.
-    pub(crate) fn with_own_connections(&self) -> Cluster {
+    /// on which it was opened. Also for long polls, which delay all later requests on their connection.
+    #[doc(hidden)]
+    pub fn with_own_connections(&self) -> Cluster {
         let (options, known) = (self.shared.options.clone(), self.shared.known.clone());
         Cluster { shared: Arc::new(Shared { options, links: self.shared.links.separate(), known }) }
     }

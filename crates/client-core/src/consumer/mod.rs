@@ -35,6 +35,8 @@ use klamm_base::TopicPartition;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+#[doc(hidden)]
+pub use collect::{Fetched, Read};
 pub use fault::ReadFault;
 pub use offsets::{FoundOffset, IsolationLevel, OffsetSpec, list_offsets};
 pub use options::ConsumerOptions;
