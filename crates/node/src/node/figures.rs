@@ -129,11 +129,6 @@ impl Node {
     pub fn figures(&self, groups_max: usize) -> NodeFigures {
         let broker = &*self.broker;
         let image = broker.common.image.get();
-        let sessions = {
-            let sessions = broker.replicas.fetch_sessions.lock();
-            let (count, evictions) = (sessions.len(), sessions.evictions());
-            SessionFigures { sessions: count, partitions: sessions.partitions(), evictions }
-        };
         let topics: Vec<_> = image.topics.iter().map(|topic| topic_figures(broker, topic)).collect();
         let mut counts = broker.replicas.partitions.counts_of_removed();
         topics.iter().for_each(|topic| counts.add(&topic.counts));
@@ -145,7 +140,7 @@ impl Node {
             directories: self.directory_figures(),
             topics,
             counts,
-            sessions,
+            sessions: session_figures(broker),
             isr_changes: broker.replicas.isr_changes.counts(),
             groups: broker.coordinators.groups.figures(groups_max),
             transactions: broker.coordinators.transactions.figures(),
@@ -186,6 +181,12 @@ impl Node {
         }
         all
     }
+}
+
+pub(super) fn session_figures(broker: &Broker) -> SessionFigures {
+    let sessions = broker.replicas.fetch_sessions.lock();
+    let (count, evictions) = (sessions.len(), sessions.evictions());
+    SessionFigures { sessions: count, partitions: sessions.partitions(), evictions }
 }
 
 /// `None` on a node without the broker role.

@@ -6,12 +6,15 @@ use klamm_base::Now;
 use klamm_security::sasl::{AuthenticationFailure, Progress, Session, Surroundings};
 
 use super::Node;
+use super::figures::{SessionFigures, session_figures};
 use crate::api::connection::accounts::ClusterAccounts;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::Connection;
+use crate::partitions::TopicCounts;
 use crate::waiting::schema_lookups::SchemaLookups;
 
-/// The users and ACLs of a node, for clients that do not use Kafka's protocol, and its questions to a registry.
+/// The users and ACLs of a node, for clients that do not use Kafka's protocol, its questions to a registry, and the
+/// figures that are cheap enough for a console.
 #[derive(Clone, Copy)]
 pub struct Services<'a>(pub &'a Node);
 
@@ -19,6 +22,15 @@ impl<'a> Services<'a> {
     /// What the node asks a Schema Registry, for topics with validation.
     pub fn schema_lookups(self) -> &'a Arc<SchemaLookups> {
         &self.0.broker.common.host.schema_lookups
+    }
+
+    /// Totals of all topics since the start, including deleted topics.
+    pub fn counts(self) -> TopicCounts {
+        self.0.broker.replicas.partitions.counts()
+    }
+
+    pub fn fetch_sessions(self) -> SessionFigures {
+        session_figures(&self.0.broker)
     }
 
     /// Passes a client's token to its session, with the users of the cluster.

@@ -127,6 +127,15 @@ impl Partitions {
         self.table.read().removed
     }
 
+    /// Sum of the counters of all partitions, including removed ones. Takes no partition's lock.
+    pub fn counts(&self) -> TopicCounts {
+        let table = self.table.read();
+        let mut counts = table.removed;
+        let partitions = table.by_id.values().flat_map(|topic| topic.partitions.values());
+        partitions.for_each(|partition| counts.add(&partition.counters.read()));
+        counts
+    }
+
     /// All partitions remember too many producers. Two atomic reads.
     pub fn has_too_many_producers(&self) -> bool {
         self.producers.is_passed()
