@@ -1,0 +1,91 @@
+// Starts the console: session, login, navigation, shortcuts, and the banner for a lost connection.
+
+import { api, connection, session } from '../kit/api.js';
+import { h } from '../kit/dom.js';
+import { refresh } from '../kit/live.js';
+import { pageHeader } from '../kit/parts.js';
+import { failure, notice } from '../kit/states.js';
+import { frame, openGoTo } from './frame.js';
+import { followLink, leavePage, loadPage, showPage } from './router.js';
+import { restoreTheme } from './theme.js';
+
+const app = /** @type {HTMLElement} */ (document.getElementById('app'));
+const banner = /** @type {HTMLElement} */ (document.getElementById('banner'));
+
+/** Absent while the login is shown. @type {ReturnType<typeof frame> | undefined} */
+let shown;
+
+async function start() {
+  shown = undefined;
+  leavePage();
+  try {
+    Object.assign(session, await api.get('/session'));
+    await (session.login_required && !session.logged_in ? showLogin() : showConsole());
+  } catch (/** @type {any} */ fault) {
+    app.replaceChildren(h('main', { class: 'login' }, pageHeader({ title: 'Error' }), failure(fault, () => location.reload())));
+  }
+}
+
+async function showLogin() {
+  const { loginPage } = await import('./login.js');
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close();
+  app.replaceChildren(loginPage(start));
+  app.querySelector('input')?.focus();
+}
+
+async function showConsole() {
+  shown = frame();
+  shown.update();
+  app.replaceChildren(...shown.elements);
+  await showPage(shown.main);
+}
+
+/** After a change of tabs the focus stays on the tabs. Otherwise it goes to the new page. */
+async function navigated() {
+  if (!shown) return;
+  const { main, update } = shown;
+  const wasOnTab = document.activeElement?.closest('.tabs');
+  update();
+  if (!(await showPage(main))) return;
+  const tab = wasOnTab && main.querySelector('.tabs [aria-current]');
+  (tab instanceof HTMLElement ? tab : main).focus({ preventScroll: true });
+  scrollTo(0, 0);
+}
+
+/** @param {KeyboardEvent} event */
+function shortcut(event) {
+  const isTyping = event.target instanceof Element && event.target.closest('input, textarea, select, dialog');
+  const search = app.querySelector('input[type=search]');
+  const hasModifier = event.ctrlKey || event.metaKey;
+  if (shown && event.key === 'k' && hasModifier) openGoTo();
+  else if (shown && event.key === '/' && !isTyping && !hasModifier) search instanceof HTMLInputElement ? search.select() : openGoTo();
+  else return;
+  event.preventDefault();
+}
+
+let probe = 0;
+
+function lost() {
+  if (probe) return;
+  banner.append(notice('warning', 'The connection to the node is lost. Reconnecting…'));
+  probe = setInterval(() => document.hidden || api.get('/session').catch(() => {}), 2000);
+}
+
+function recovered() {
+  if (!probe) return;
+  clearInterval(probe);
+  probe = 0;
+  banner.replaceChildren();
+  refresh();
+}
+
+connection.addEventListener('unreachable', lost);
+connection.addEventListener('reachable', recovered);
+connection.addEventListener('unauthenticated', () => shown && start());
+addEventListener('popstate', navigated);
+addEventListener('click', followLink);
+addEventListener('keydown', shortcut);
+restoreTheme();
+// The page's code loads together with the session. `showPage` reports a failure.
+loadPage().catch(() => {});
+start();

@@ -1,0 +1,40 @@
+// The table of pages, and the entries of the navigation.
+//
+// A page is a module under `pages/` whose default export gets a `Page` (see kit/parts.js) and returns its content, or a
+// promise of it. `:name` in a path is a parameter, and `:name?` may be absent. `css` is loaded before the page is shown.
+
+/** @import { IconName } from '../kit/icons.js' */
+
+/** @type {{ path: string, module: string, css?: string[] }[]} */
+export const ROUTES = [
+  { path: '/', module: 'overview/overview.js' },
+  { path: '/nodes/:id', module: 'overview/node.js' },
+  { path: '/logs', module: 'overview/logs.js' },
+
+  { path: '/topics', module: 'topics/list.js' },
+  { path: '/topics/:name/:tab?', module: 'topics/topic.js' },
+
+  { path: '/reassignments', module: 'reassignments/list.js' },
+
+  { path: '/groups', module: 'groups/list.js' },
+  { path: '/groups/:id', module: 'groups/group.js' },
+
+  { path: '/transactions', module: 'transactions/list.js' },
+
+  { path: '/schemas', module: 'schemas/list.js' },
+  { path: '/schemas/:subject', module: 'schemas/subject.js' },
+
+  { path: '/access/:tab?', module: 'access/access.js' },
+];
+
+/** @type {{ label: string, href: string, icon: IconName, matches: RegExp }[]} */
+export const SECTIONS = [
+  { label: 'Overview', href: '/', icon: 'overview', matches: /^\/(nodes\/|$)/ },
+  { label: 'Topics', href: '/topics', icon: 'topic', matches: /^\/topics/ },
+  { label: 'Groups', href: '/groups', icon: 'group', matches: /^\/groups/ },
+  { label: 'Schemas', href: '/schemas', icon: 'schema', matches: /^\/schemas/ },
+  { label: 'Access', href: '/access/acls', icon: 'lock', matches: /^\/access/ },
+  { label: 'Transactions', href: '/transactions', icon: 'transaction', matches: /^\/transactions/ },
+  { label: 'Reassignments', href: '/reassignments', icon: 'move', matches: /^\/reassignments/ },
+  { label: 'Logs', href: '/logs', icon: 'log', matches: /^\/logs/ },
+];
