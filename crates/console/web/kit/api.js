@@ -79,22 +79,28 @@ async function send(request, signal) {
 }
 
 /**
- * Server-sent events with JSON data, until the server ends the stream. There is no automatic reconnection.
+ * Server-sent events with JSON data, until the server ends the stream. An event `fault` is thrown. There is no
+ * automatic reconnection.
  * @param {string} path @param {Query} query @param {AbortSignal} signal
  * @returns {AsyncGenerator<{ event: string, data: any }>}
  */
 async function* events(path, query, signal) {
-  const reader = (await open({ path, query }, signal)).body?.pipeThrough(new TextDecoderStream()).getReader();
+  const { body } = await open({ path, query }, signal);
+  if (!body) return;
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   try {
-    for (let rest = ''; reader; ) {
+    for (let rest = ''; ; ) {
       const { done, value } = await overNetwork(reader.read(), signal);
       if (done) return;
       const blocks = (rest + value).split('\n\n');
       rest = blocks.pop() ?? '';
-      yield* blocks.flatMap(parseEvent);
+      for (const message of blocks.flatMap(parseEvent)) {
+        if (message.event === 'fault') throw new Fault(message.data);
+        yield message;
+      }
     }
   } finally {
-    reader?.cancel().catch(() => {});
+    reader.cancel().catch(() => {});
   }
 }
 

@@ -107,7 +107,7 @@ function mergeChildren(parent, wanted) {
     return old && old !== node ? merge(old, node) : resolve(node);
   });
   const used = new Set(children);
-  for (const child of [...parent.childNodes]) if (!used.has(child)) child.remove();
+  for (const child of Array.from(parent.childNodes)) if (!used.has(child)) child.remove();
   place(parent, children);
 }
 
@@ -124,7 +124,7 @@ function place(parent, children) {
 /** Replaces the stand-ins in a new node. @param {Node} node @returns {Node} */
 function resolve(node) {
   if (drawn.has(node)) {
-    for (const child of [...node.childNodes]) {
+    for (const child of Array.from(node.childNodes)) {
       const real = resolve(child);
       if (real !== child) child.replaceWith(real);
     }

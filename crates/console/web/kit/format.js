@@ -75,7 +75,7 @@ export function sentence(message) {
 }
 
 /** Control, direction and zero-width characters, and unusual spaces. */
-const HIDDEN = /((?![ \u{fe0f}])[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}]|^ | $)/u;
+const HIDDEN = /((?! |\u{fe0f})[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}]|^ | $)/u;
 const HIDDEN_IN_TEXT = /((?![\t\n\r\u{200d}])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}])/u;
 
 /** @param {string} character */

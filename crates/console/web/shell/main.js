@@ -52,13 +52,18 @@ async function navigated() {
   scrollTo(0, 0);
 }
 
+function focusSearch() {
+  const search = app.querySelector('input[type=search]');
+  if (search instanceof HTMLInputElement) search.select();
+  else openGoTo();
+}
+
 /** @param {KeyboardEvent} event */
 function shortcut(event) {
   const isTyping = event.target instanceof Element && event.target.closest('input, textarea, select, dialog');
-  const search = app.querySelector('input[type=search]');
   const hasModifier = event.ctrlKey || event.metaKey;
   if (shown && event.key === 'k' && hasModifier) openGoTo();
-  else if (shown && event.key === '/' && !isTyping && !hasModifier) search instanceof HTMLInputElement ? search.select() : openGoTo();
+  else if (shown && event.key === '/' && !isTyping && !hasModifier) focusSearch();
   else return;
   event.preventDefault();
 }

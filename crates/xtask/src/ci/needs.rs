@@ -15,6 +15,7 @@ pub enum Need {
     Shellcheck,
     /// Node.js and its npm.
     Node,
+    Chromium,
     Go,
     /// With make and the headers of zlib.
     Cxx,
@@ -58,6 +59,7 @@ impl Need {
             Need::Python => "Python 3 with venv",
             Need::Shellcheck => "shellcheck",
             Need::Node => "Node.js with npm",
+            Need::Chromium => "Chromium",
             Need::Go => "Go",
             Need::Cxx => "a C++ compiler with make, pkg-config and zlib",
             Need::Kerberos => "MIT Kerberos with its KDC",
@@ -74,6 +76,7 @@ impl Need {
             Need::Python => run("python3", &["-c", "import ensurepip, venv"]),
             Need::Shellcheck => run("shellcheck", &["--version"]),
             Need::Node => run("npm", &["--version"]),
+            Need::Chromium => run("chromium", &["--version"]),
             Need::Go => run("go", &["version"]),
             Need::Cxx => {
                 run("make", &["--version"])
@@ -96,6 +99,7 @@ impl Need {
             Need::Python => debian(&["python3-venv"]),
             Need::Shellcheck => debian(&["shellcheck"]),
             Need::Node => debian(&["npm"]),
+            Need::Chromium => debian(&["chromium", "fonts-inter", "procps"]),
             Need::Go => debian(&["golang-go"]),
             Need::Cxx => debian(&["g++", "make", "pkg-config", "zlib1g-dev"]),
             Need::Kerberos => debian(KERBEROS),

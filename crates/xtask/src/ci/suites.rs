@@ -9,7 +9,7 @@ const ON_CLUSTER: &[(&str, &str)] = &[("KLAMM_CLUSTER", "2")];
 const UNOPTIMISED: &[(&str, &str)] = &[("RUST_PROFILE", "dev")];
 
 /// Some suites run again in another way.
-pub const SUITES: [Step; 47] = [
+pub const SUITES: [Step; 48] = [
     Step {
         name: "golden",
         meaning: "the golden bytes are those that Kafka's classes write",
@@ -166,6 +166,14 @@ pub const SUITES: [Step; 47] = [
         seconds: 20,
         covers: &["crates/node/src/waiting/schema_lookups", "crates/server/src/registry"],
         run: Run::Suite { folder: "validation", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "console",
+        meaning: "the web console works in Chromium, also while a node fails",
+        needs: &[Need::Node, Need::Chromium, Need::Klamm],
+        seconds: 180,
+        covers: &["crates/console", "crates/operations", "crates/server/src/console"],
+        run: Run::Suite { folder: "console", arguments: &[], variables: &[] },
     },
     Step {
         name: "kill9",

@@ -55,8 +55,8 @@ const BEFORE_SUITES: [Step; 16] = [
     },
     Step {
         name: "lint",
-        meaning: "shell and Python scripts",
-        needs: &[Need::Python, Need::Shellcheck],
+        meaning: "shell scripts, Python and the console's JavaScript",
+        needs: &[Need::Python, Need::Shellcheck, Need::Node],
         seconds: 22,
         covers: &[],
         run: Run::Script(".ci/lint"),
