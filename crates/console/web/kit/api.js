@@ -26,7 +26,7 @@ import { withQuery } from './url.js';
 /** Filled before any page is drawn. */
 export const session = /** @type {Session} */ ({});
 
-/** Events for the shell: `reachable`, `unreachable`, `unauthenticated`. */
+/** Events for the shell: `unreachable` and `unauthenticated`. */
 export const connection = new EventTarget();
 
 export class Fault extends Error {
@@ -48,14 +48,12 @@ function url(path, query) {
   return withQuery(`/api/v1${path}`, query);
 }
 
-/** Waits for the network, and tells the shell whether the node responds. @template T @param {Promise<T>} transfer @param {AbortSignal} [signal] */
+/** Waits for the network, and tells the shell if the node does not respond. @template T @param {Promise<T>} transfer @param {AbortSignal} [signal] */
 async function overNetwork(transfer, signal) {
   try {
-    const result = await transfer;
-    connection.dispatchEvent(new Event('reachable'));
-    return result;
+    return await transfer;
   } catch {
-    signal?.throwIfAborted();
+    if (signal?.aborted && signal.reason.name !== 'TimeoutError') throw signal.reason;
     connection.dispatchEvent(new Event('unreachable'));
     throw new Fault({ kind: 'unreachable', message: 'The node does not respond', remedy: 'Check that it is running.' });
   }
@@ -113,12 +111,17 @@ function parseEvent(block) {
   return data ? [{ event: values('event:')[0] ?? 'message', data: JSON.parse(data) }] : [];
 }
 
+/** Without it, a node that hangs would stop all polls unnoticed. @param {AbortSignal} [signal] */
+function withTimeLimit(signal) {
+  return AbortSignal.any([AbortSignal.timeout(45_000), ...(signal ? [signal] : [])]);
+}
+
 export const api = {
   url,
   send,
   events,
   /** @param {string} path @param {Query} [query] @param {AbortSignal} [signal] */
-  get: (path, query, signal) => send({ path, query }, signal),
+  get: (path, query, signal) => send({ path, query }, withTimeLimit(signal)),
   /** @param {string} path @param {unknown} body @param {AbortSignal} [signal] */
   post: (path, body, signal) => send({ method: 'POST', path, body }, signal),
 };

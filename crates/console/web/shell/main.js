@@ -15,12 +15,14 @@ const banner = /** @type {HTMLElement} */ (document.getElementById('banner'));
 /** Absent while the login is shown. @type {ReturnType<typeof frame> | undefined} */
 let shown;
 
+const needsLogin = () => session.login_required && !session.logged_in;
+
 async function start() {
   shown = undefined;
   leavePage();
   try {
     Object.assign(session, await api.get('/session'));
-    await (session.login_required && !session.logged_in ? showLogin() : showConsole());
+    await (needsLogin() ? showLogin() : showConsole());
   } catch (/** @type {any} */ fault) {
     app.replaceChildren(h('main', { class: 'login' }, pageHeader({ title: 'Error' }), failure(fault, () => location.reload())));
   }
@@ -68,25 +70,30 @@ function shortcut(event) {
   event.preventDefault();
 }
 
-let probe = 0;
+let isChecking = false;
 
-function lost() {
-  if (probe) return;
-  banner.append(notice('warning', 'The connection to the node is lost. Reconnecting…'));
-  probe = setInterval(() => document.hidden || api.get('/session').catch(() => {}), 2000);
-}
-
-function recovered() {
-  if (!probe) return;
-  clearInterval(probe);
-  probe = 0;
+/** One failed request proves little, so the session decides between the banner, the login and nothing. */
+async function checkSession() {
+  if (isChecking || !shown) return;
+  isChecking = true;
+  Object.assign(session, await sessionOnceReachable());
+  isChecking = false;
+  if (needsLogin()) start();
+  else if (banner.firstChild) refresh();
   banner.replaceChildren();
-  refresh();
 }
 
-connection.addEventListener('unreachable', lost);
-connection.addEventListener('reachable', recovered);
-connection.addEventListener('unauthenticated', () => shown && start());
+async function sessionOnceReachable() {
+  for (;;) {
+    const found = await api.get('/session', {}, AbortSignal.timeout(5000)).catch(() => null);
+    if (found) return found;
+    if (!banner.firstChild) banner.append(notice('warning', 'The connection to the node is lost. Reconnecting…'));
+    await new Promise((resolve) => setTimeout(resolve, 2000));
+  }
+}
+
+connection.addEventListener('unreachable', checkSession);
+connection.addEventListener('unauthenticated', checkSession);
 addEventListener('popstate', navigated);
 addEventListener('click', followLink);
 addEventListener('keydown', shortcut);
