@@ -16,6 +16,7 @@ import { failure, loading, staleNotice } from './states.js';
  * @property {(signal: AbortSignal) => Promise<T>} load
  * @property {(data: T, view: View) => Content} render
  * @property {number} [every] Milliseconds between loads, 3000 by default. With 0, only `refresh` loads again.
+ * @property {() => Content} [pending] Drawn above the loading and error states, such as the page's heading.
  * @property {(view: View) => void} [started] For controls outside of `render`.
  * @property {unknown} [key] When it changes, the data is dropped and loaded again.
  */
@@ -61,7 +62,7 @@ const liveWidget = widget((host, life) => {
   const view = { reload: () => reload?.(), redraw: () => patch(host, content) };
 
   function content() {
-    if (!loaded) return fault ? failure(fault, view.reload) : loading();
+    if (!loaded) return [options.pending?.(), fault ? failure(fault, view.reload) : loading()];
     return [fault && staleNotice(fault), h('div', { key: 'data', class: 'contents' }, options.render(loaded.data, view))];
   }
 

@@ -20,6 +20,17 @@ export function faultNotice({ message, remedy }, tone = 'danger') {
   return notice(tone, visibleText(sentence(message)), remedy && visibleText(sentence(remedy)));
 }
 
+/**
+ * The `missing` of a partial response, with one line for each cause. A missing permission is no fault of the cluster.
+ * @param {{ what: string, fault: FaultLike }[]} missing
+ */
+export function missingNotice(missing) {
+  const causes = Map.groupBy(missing, ({ fault }) => [fault.message, fault.remedy].flatMap((text) => (text ? sentence(text) : [])).join(' '));
+  const lines = [...causes].map(([cause, parts]) => h('p', null, visibleText(`${sentence(parts.map(({ what }) => what).join(', '))} ${cause}`)));
+  const tone = missing.every(({ fault }) => fault.kind === 'forbidden') ? 'info' : 'warning';
+  return missing.length > 0 && notice(tone, 'Some data is missing', lines);
+}
+
 /** The shell has a banner for a lost connection, and a page for the login. @param {FaultLike} fault */
 export function staleNotice({ kind, message }) {
   if (kind === 'unreachable' || kind === 'unauthenticated') return null;

@@ -2,7 +2,7 @@
 
 import { api, connection, session } from '../kit/api.js';
 import { h } from '../kit/dom.js';
-import { refresh } from '../kit/live.js';
+import { poll, refresh } from '../kit/live.js';
 import { pageHeader } from '../kit/parts.js';
 import { failure, notice } from '../kit/states.js';
 import { frame, openGoTo } from './frame.js';
@@ -16,6 +16,11 @@ const banner = /** @type {HTMLElement} */ (document.getElementById('banner'));
 let shown;
 
 const needsLogin = () => session.login_required && !session.logged_in;
+
+/** The node samples the lag of groups only when it is asked for them, so an open console asks on every page. */
+async function sampleLag() {
+  if (shown) await api.get('/groups', { limit: 0 }).catch(() => {});
+}
 
 async function start() {
   shown = undefined;
@@ -101,3 +106,4 @@ restoreTheme();
 // The page's code loads together with the session. `showPage` reports a failure.
 loadPage().catch(() => {});
 start();
+setTimeout(() => poll(sampleLag, 30_000, new AbortController().signal), 2000);
