@@ -41,6 +41,8 @@ pub enum Command {
         name: String,
         arguments: Vec<OsString>,
     },
+    /// `klamm topic` and the like, with all words after the program's name.
+    Noun(Vec<OsString>),
     Help(Topic),
     /// The help of one of Kafka's tools, by its name.
     ToolHelp(String),
@@ -220,6 +222,7 @@ pub fn parse(arguments: &[OsString]) -> Result<Command, UsageFault> {
         "install-links" => install_links(rest),
         "help" | "--help" | "-h" => help(rest),
         "version" | "--version" | "-V" => Ok(Command::Version),
+        word if klamm_cli::accepts(word) => Ok(Command::Noun(arguments[1..].to_vec())),
         word => Err(unknown_command(word)),
     }
 }
@@ -235,17 +238,20 @@ fn help(words: &[OsString]) -> Result<Command, UsageFault> {
         "serve" => Ok(Command::Help(Topic::Serve)),
         "schema-registry" | REGISTRY_START => Ok(Command::Help(Topic::Registry)),
         "install-links" => Ok(Command::Help(Topic::InstallLinks)),
+        word if klamm_cli::accepts(word) => Ok(Command::Noun([words, &["--help".into()]].concat())),
         word => Err(unknown_command(word)),
     }
 }
 
 fn unknown_command(word: &str) -> UsageFault {
     let tool = klamm_tools::names().find(|name| name.strip_prefix("kafka-") == Some(word));
+    let nouns = klamm_cli::nouns();
+    let commands = OWN_COMMANDS.into_iter().chain(nouns.iter().map(|(noun, _)| noun.as_str()));
     let meant = match word {
         // Options without a command are those of `dev`.
         _ if DEV_OPTIONS.contains(&word.split('=').next().unwrap_or(word)) => Some(format!("dev {word}")),
         "start" | "run" | "broker" => Some("dev".to_owned()),
-        _ => tool.or_else(|| nearest(word, OWN_COMMANDS)).map(str::to_owned),
+        _ => tool.or_else(|| nearest(word, commands)).map(str::to_owned),
     };
     UsageFault::UnknownCommand { word: word.to_owned(), meant }
 }

@@ -26,6 +26,7 @@ fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let done = match arguments::parse(&arguments) {
         Ok(Command::Tool { name, arguments }) => return run_tool(&name, &arguments),
+        Ok(Command::Noun(words)) => return klamm_cli::run(&words),
         Ok(Command::ToolHelp(name)) => return show_help(&name),
         Ok(Command::Help(topic)) => {
             print(usage::text(topic));

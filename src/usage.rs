@@ -99,6 +99,8 @@ klamm {version}: Apache Kafka in one binary
   klamm dev [OPTIONS]              start a node for development on localhost; needs no configuration
   klamm serve [FILE] [OPTIONS]     start a node with Kafka's server.properties and KAFKA_* variables
   klamm schema-registry [FILE]     start a Schema Registry without a broker
+
+{nouns}
   klamm kafka-... [ARGUMENTS]      run one of Kafka's tools, also through links with these names (or .sh):
 {tools}
   klamm kafka-run-class CLASS ...  run the tool with this Java class
@@ -107,8 +109,18 @@ klamm {version}: Apache Kafka in one binary
   klamm --version
 ",
         version = env!("CARGO_PKG_VERSION"),
+        nouns = nouns(),
         tools = tools(),
     )
+}
+
+/// A line for `klamm topic` and each of the like.
+fn nouns() -> String {
+    let line = |(noun, summary): (String, String)| {
+        let (first, rest) = summary.split_at_checked(1).unwrap_or_default();
+        format!("{:INDENT$}{}{rest}\n", format!("  klamm {noun} ..."), first.to_lowercase())
+    };
+    klamm_cli::nouns().into_iter().map(line).collect()
 }
 
 /// The names of all tools, in lines of the second column.

@@ -1,0 +1,73 @@
+//! The nouns. Each module has an enum `Verb` or a struct `Flags`, and a function `run`.
+//!
+//! | Verb | Meaning |
+//! |---|---|
+//! | `list` | one row for each |
+//! | `describe NAME` | fields and sections of one |
+//! | `create NAME` | fails if it exists |
+//! | `set NAME ...` | changes what is given, and keeps the rest |
+//! | `delete NAME...` | asks first |
+
+// mod acl; mod quota; mod schema; mod user;
+
+// mod cluster;
+
+// mod config;
+
+// mod group; mod transaction;
+
+mod profile;
+
+// mod reassignment; mod topic;
+
+// mod record;
+
+use clap::Subcommand;
+
+use crate::context::Context;
+use crate::exit::Done;
+
+#[derive(Subcommand)]
+pub enum Noun {
+    // Topic
+
+    // .
+    // Record
+
+    // .
+    // Group
+
+    // .
+    // Cluster
+
+    // .
+    // Config
+
+    // .
+    // Acl, User, Quota, Schema
+
+    // .
+    // Transaction
+
+    // .
+    // Reassignment
+    /// Save the addresses and credentials of clusters under names
+    #[command(subcommand)]
+    Profile(profile::Verb),
+}
+
+pub async fn run(noun: Noun, context: &Context) -> Done {
+    match noun {
+        // Topic, Reassignment, Config
+        // .
+        // Record
+        // .
+        // Group, Transaction
+        // .
+        // Cluster
+        // .
+        // Acl, User, Quota, Schema
+        // .
+        Noun::Profile(verb) => profile::run(verb, context),
+    }
+}

@@ -1,0 +1,61 @@
+//! What a command works with: the cluster, the registry, and the output.
+
+use std::cell::OnceCell;
+use std::io;
+
+use klamm_client_core::Cluster;
+use klamm_client_core::registry::Registry;
+use klamm_operations::{Fault, Result};
+use serde::Serialize;
+
+use crate::exit::{Done, Exit};
+use crate::output::{self, Format, Page};
+use crate::target::{Target, TargetFlags};
+
+pub struct Context {
+    pub flags: TargetFlags,
+    pub format: Format,
+    target: OnceCell<Result<Target>>,
+    cluster: tokio::sync::OnceCell<Cluster>,
+}
+
+impl Context {
+    pub fn new(flags: TargetFlags, format: Format) -> Context {
+        Context { flags, format, target: OnceCell::new(), cluster: tokio::sync::OnceCell::new() }
+    }
+
+    /// The settings of flags, variables and the profile. Commands without a cluster do not read them.
+    pub fn target(&self) -> Result<&Target> {
+        self.target.get_or_init(|| Target::of(&self.flags)).as_ref().map_err(Fault::clone)
+    }
+
+    /// Connects at the first call, and fails at once if the cluster cannot be reached.
+    pub async fn cluster(&self) -> Result<Cluster> {
+        self.cluster.get_or_try_init(|| async { self.target()?.connect().await }).await.cloned()
+    }
+
+    /// Fails if no registry is configured; [`Target::registry`] does not.
+    pub fn registry(&self) -> Result<Registry> {
+        self.target()?.registry()?.ok_or_else(|| {
+            Fault::invalid("the address of the Schema Registry is unknown")
+                .with_remedy("add --registry URL, or set schema.registry.url in the profile")
+        })
+    }
+
+    /// Prints the value as JSON, or else the page that `describe` fills.
+    pub fn show(&self, value: &impl Serialize, describe: impl FnOnce(&mut Page)) -> Done {
+        let mut page = Page::new(self.format, false);
+        describe(&mut page);
+        self.print(value, &page)
+    }
+
+    pub(crate) fn print(&self, value: &impl Serialize, page: &Page) -> Done {
+        let printed = output::print(match self.format {
+            Format::Table | Format::Wide => page.render(output::has_colour(&io::stdout())),
+            Format::Json => output::json(value)?,
+            Format::Name => page.render_names(),
+        });
+        page.print_notices(self.format);
+        if page.has_failed() { Err(Exit::Reported) } else { Ok(printed?) }
+    }
+}

@@ -1,0 +1,63 @@
+//! Sizes, durations and times for people. JSON has the exact numbers.
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use chrono::{DateTime, Local};
+
+use super::cell::Cell;
+
+/// `1.5 MiB`; `-` for a negative size.
+pub fn bytes(size: impl TryInto<u64>) -> Cell {
+    const UNITS: [&str; 7] = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+    let Ok(size) = size.try_into() else { return Cell::absent() };
+    let power = size.checked_ilog(1024).unwrap_or(0);
+    let (value, unit) = (size as f64 / 1024_f64.powi(power as i32), UNITS[power as usize]);
+    let decimals = usize::from(power > 0 && value < 100.0);
+    Cell::number(format_args!("{value:.decimals$} {unit}"))
+}
+
+/// The two largest units, such as `2d3h`, `5m` or `250ms`.
+pub fn duration(duration: Duration) -> Cell {
+    const UNITS: [(u128, &str); 5] =
+        [(86_400_000, "d"), (3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
+    let mut rest = duration.as_millis();
+    let parts = UNITS.into_iter().map(|(millis, unit)| {
+        let count = rest / millis;
+        rest %= millis;
+        (count, unit)
+    });
+    let largest = parts.skip_while(|(count, _)| *count == 0).take(2).filter(|(count, _)| *count > 0);
+    let text: String = largest.flat_map(|(count, unit)| [count.to_string(), unit.to_owned()]).collect();
+    Cell::number(if text.is_empty() { "0s" } else { text.as_str() })
+}
+
+/// As [`duration`]; `-` for a negative number.
+pub fn millis(millis: impl TryInto<u64>) -> Cell {
+    millis.try_into().ok().map(|millis| duration(Duration::from_millis(millis))).into()
+}
+
+/// Local time of milliseconds since 1970; `-` for a negative number.
+pub fn time(timestamp_ms: i64) -> Cell {
+    let time = DateTime::from_timestamp_millis(timestamp_ms).filter(|_| timestamp_ms >= 0);
+    time.map(|time| Cell::text(time.with_timezone(&Local).format("%Y-%m-%d %H:%M:%S"))).into()
+}
+
+/// `1 topic`, `2 topics`
+pub fn count(count: impl Display, noun: &str) -> String {
+    let count = count.to_string();
+    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_have_the_largest_units() {
+        let sizes = [-1, 0, 1023, 1536, 300 << 20, i64::MAX].map(|size| bytes(size).to_string());
+        assert_eq!(sizes, ["-", "0 B", "1023 B", "1.5 KiB", "300 MiB", "8.0 EiB"]);
+        let durations = [-1, 0, 250, 61_500, 3_600_001, 604_800_000].map(|count| millis(count).to_string());
+        assert_eq!(durations, ["-", "0s", "250ms", "1m1s", "1h", "7d"]);
+    }
+}

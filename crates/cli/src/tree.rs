@@ -1,0 +1,82 @@
+//! The whole command line: global flags and nouns.
+
+use std::ffi::OsString;
+use std::process::ExitCode;
+
+use clap::{CommandFactory, Parser, Subcommand};
+
+use crate::commands::{self, Noun};
+use crate::context::Context;
+use crate::exit::Done;
+use crate::output::Format;
+use crate::target::TargetFlags;
+
+/// The global flags, which may also precede the noun.
+const SHORT_FLAGS: [&str; 3] = ["-b", "-X", "-o"];
+const LONG_FLAGS: [&str; 7] =
+    ["bootstrap-server", "profile", "command-config", "client-property", "registry", "timeout", "output"];
+
+/// Apache Kafka in one binary
+#[derive(Parser)]
+#[command(name = "klamm", version, disable_help_subcommand = true)]
+struct Arguments {
+    #[command(subcommand)]
+    noun: Noun,
+    #[command(flatten)]
+    target: TargetFlags,
+    /// Format: tables, tables with more columns, JSON, or only names
+    #[arg(short, long, global = true, value_enum, default_value_t, value_name = "FORMAT")]
+    #[arg(help_heading = "Global options", display_order = 210)]
+    output: Format,
+}
+
+/// Whether a command of this crate begins with this word. Does not build the parser.
+pub fn accepts(word: &str) -> bool {
+    let long = word.strip_prefix("--").and_then(|flag| flag.split('=').next());
+    Noun::has_subcommand(word)
+        || SHORT_FLAGS.iter().any(|flag| word.starts_with(flag))
+        || long.is_some_and(|flag| LONG_FLAGS.contains(&flag))
+}
+
+/// The nouns with their summaries.
+pub fn nouns() -> Vec<(String, String)> {
+    let root = Arguments::command();
+    let nouns = root.get_subcommands().filter(|noun| !noun.is_hide_set());
+    nouns
+        .map(|noun| (noun.get_name().to_owned(), noun.get_about().cloned().unwrap_or_default().to_string()))
+        .collect()
+}
+
+/// Runs the command with these words after the program's name.
+pub fn run(words: &[OsString]) -> ExitCode {
+    let arguments = Arguments::parse_from([OsString::from("klamm")].iter().chain(words));
+    let context = Context::new(arguments.target, arguments.output);
+    block_on(commands::run(arguments.noun, &context))
+        .map_or_else(|exit| exit.report(context.format), |()| ExitCode::SUCCESS)
+}
+
+fn block_on(command: impl Future<Output = Done>) -> Done {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let done = tokio::task::LocalSet::new().block_on(&runtime, command);
+    // Does not wait for DNS requests that are still running.
+    runtime.shutdown_background();
+    done
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_definition_is_consistent() {
+        Arguments::command().debug_assert();
+    }
+
+    #[test]
+    fn global_flags_may_come_first() {
+        for flag in Arguments::command().get_arguments() {
+            assert!(flag.get_long().is_none_or(|long| accepts(&format!("--{long}=x"))), "{flag:?}");
+            assert!(flag.get_short().is_none_or(|short| accepts(&format!("-{short}"))), "{flag:?}");
+        }
+    }
+}

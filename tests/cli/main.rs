@@ -1,0 +1,8 @@
+//! Runs `klamm topic` and the other commands for people against nodes of `klamm dev`.
+
+#[allow(dead_code, reason = "shared with the tests in `it`")]
+#[path = "../it/process.rs"]
+mod process;
+
+mod harness;
+mod profile;
