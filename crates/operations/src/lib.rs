@@ -6,11 +6,19 @@
 //!
 //! Not in this crate: HTTP, terminals, parts of a broker.
 //!
-//! - [`change`]: changes and dry runs; [`command_line`]: their commands; [`fault`]: errors
+//! - [`change`]: changes and dry runs; [`command_line`]: their commands; [`fault`]: errors; [`units`]: durations and sizes
+//! - [`page`]: long lists; [`brokers`]: partial results when brokers are down, the layout of topics, offsets
+//! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions
 
+pub mod brokers;
 pub mod change;
 pub mod command_line;
+pub mod configs;
 pub mod fault;
+pub mod page;
+pub mod reassignments;
+pub mod topics;
+pub mod units;
 
 pub use change::{Change, Changed, Mode};
 pub use command_line::CommandLine;

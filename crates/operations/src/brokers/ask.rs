@@ -1,0 +1,83 @@
+//! Requests with a short time limit, and results that say what is missing.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use klamm_client_core::concurrent::{first_ok, join_all};
+use klamm_client_core::{ClientFault, Cluster};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::{Fault, FaultKind, Result};
+
+/// Maximum time for the response of one broker.
+pub const TIME_LIMIT: Duration = Duration::from_secs(2);
+
+/// A part of a result that could not be read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Missing {
+    /// Such as `sizes on broker 2`.
+    pub what: String,
+    pub fault: Fault,
+}
+
+impl Missing {
+    pub fn new(what: impl Into<String>, fault: impl Into<Fault>) -> Missing {
+        Missing { what: what.into(), fault: fault.into() }
+    }
+}
+
+/// The value; or `None`, and an entry in `missing`.
+pub fn optional<T>(result: Result<T>, what: impl Into<String>, missing: &mut Vec<Missing>) -> Option<T> {
+    result.map_err(|fault| missing.push(Missing::new(what, fault))).ok()
+}
+
+/// Waits for a request for at most `limit`.
+///
+/// # Errors
+/// That of the request, or [`FaultKind::Unavailable`].
+pub async fn within<T, E: Into<Fault>>(
+    limit: Duration,
+    request: impl Future<Output = std::result::Result<T, E>>,
+) -> Result<T> {
+    match tokio::time::timeout(limit, request).await {
+        Ok(result) => result.map_err(Into::into),
+        Err(_) => {
+            Err(Fault::new(FaultKind::Unavailable, format!("no response within {} s", limit.as_secs())))
+        }
+    }
+}
+
+/// Asks the brokers concurrently, each for at most [`TIME_LIMIT`].
+pub async fn each<T, E: Into<Fault>, F: Future<Output = std::result::Result<T, E>>>(
+    brokers: impl IntoIterator<Item = i32>,
+    ask: impl Fn(i32) -> F,
+) -> BTreeMap<i32, Result<T>> {
+    let ask = &ask;
+    let asked = brokers.into_iter().map(|id| async move { (id, within(TIME_LIMIT, ask(id)).await) });
+    join_all(asked.collect()).await.into_iter().collect()
+}
+
+/// Asks a question that every broker can answer. Without a response within [`TIME_LIMIT`] it is asked again, and
+/// [`Cluster::any`] then picks a broker that is not busy. Not for changes.
+///
+/// # Errors
+/// That of the first attempt that ends.
+pub async fn any<T, F: Future<Output = std::result::Result<T, ClientFault>>>(
+    cluster: &Cluster,
+    ask: impl Fn() -> F,
+) -> Result<T> {
+    const ATTEMPTS: usize = 3;
+    let attempts = (0..ATTEMPTS).map(|_| async { Ok::<_, ()>(cluster.retry(&ask).await) });
+    let first = first_ok(attempts.collect(), TIME_LIMIT).await;
+    Ok(first.unwrap_or(Err(ClientFault::TimedOut { api: None }))?)
+}
+
+/// The result for the only topic or resource of a request.
+///
+/// # Errors
+/// Its fault, or the response does not contain it.
+pub fn only<K, T>(results: BTreeMap<K, std::result::Result<T, ClientFault>>) -> Result<T> {
+    let empty = || Fault::new(FaultKind::Unavailable, "the response of the broker is empty");
+    Ok(results.into_values().next().ok_or_else(empty)??)
+}

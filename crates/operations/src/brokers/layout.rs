@@ -1,0 +1,133 @@
+//! Brokers, topics and replicas as they are now. The cache of [`Cluster::topics`] may be minutes old.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use klamm_client_core::{ClientFault, Cluster, TopicPartition};
+use klamm_wire::MetadataRequest;
+use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponsePartition, MetadataResponseTopic};
+
+use super::ask;
+use crate::{Fault, FaultKind, Result};
+
+pub struct Layout {
+    /// The racks of the brokers that are alive.
+    pub brokers: BTreeMap<i32, Option<String>>,
+    pub topics: BTreeMap<Arc<str>, TopicLayout>,
+    /// Topics that do not exist, or that the user may not describe.
+    pub refused: BTreeMap<String, Fault>,
+}
+
+#[derive(Clone, Debug)]
+pub struct TopicLayout {
+    pub name: Arc<str>,
+    pub id: klamm_base::Uuid,
+    pub is_internal: bool,
+    /// Sorted by index.
+    pub partitions: Vec<PartitionLayout>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct PartitionLayout {
+    pub index: i32,
+    pub leader: Option<i32>,
+    pub replicas: Vec<i32>,
+    pub isr: Vec<i32>,
+    pub offline: Vec<i32>,
+}
+
+impl Layout {
+    /// All topics that the user may describe.
+    ///
+    /// # Errors
+    /// No broker responds.
+    pub async fn all(cluster: &Cluster) -> Result<Layout> {
+        Layout::load(cluster, None).await
+    }
+
+    /// # Errors
+    /// No broker responds. Faults of single topics are in [`Layout::refused`].
+    pub async fn of(cluster: &Cluster, names: impl IntoIterator<Item: ToString>) -> Result<Layout> {
+        let names = names.into_iter().map(|name| Some(name.to_string()));
+        let topics = names.map(|name| MetadataRequestTopic { name, ..MetadataRequestTopic::default() });
+        Layout::load(cluster, Some(topics.collect())).await
+    }
+
+    async fn load(cluster: &Cluster, topics: Option<Vec<MetadataRequestTopic>>) -> Result<Layout> {
+        let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
+        let response = ask::any(cluster, || cluster.metadata(&request)).await?;
+        let brokers = response.brokers.into_iter().map(|broker| (broker.node_id, broker.rack)).collect();
+        let mut layout = Layout { brokers, topics: BTreeMap::new(), refused: BTreeMap::new() };
+        response.topics.into_iter().for_each(|topic| layout.add(topic));
+        Ok(layout)
+    }
+
+    fn add(&mut self, topic: MetadataResponseTopic) {
+        let Some(name) = topic.name else { return };
+        if let Err(fault) = ClientFault::check(topic.error_code, None) {
+            let fault = topic_fault(&name, fault);
+            self.refused.insert(name, fault);
+            return;
+        }
+        let mut partitions: Vec<_> = topic.partitions.into_iter().map(PartitionLayout::from).collect();
+        partitions.sort_by_key(|partition| partition.index);
+        let (name, id, is_internal) = (Arc::<str>::from(name), topic.topic_id, topic.is_internal);
+        self.topics.insert(name.clone(), TopicLayout { name, id, is_internal, partitions });
+    }
+
+    /// # Errors
+    /// The topic does not exist, or the user may not describe it.
+    pub fn topic(&self, name: &str) -> Result<&TopicLayout> {
+        self.topics.get(name).ok_or_else(|| self.refused.get(name).cloned().unwrap_or_else(|| no_topic(name)))
+    }
+
+    /// # Errors
+    /// As [`Layout::topic`], or the topic does not have this partition.
+    pub fn partition(&self, id: &TopicPartition) -> Result<&PartitionLayout> {
+        let partitions = &self.topic(&id.topic)?.partitions;
+        let place = partitions.binary_search_by_key(&id.partition, |partition| partition.index);
+        place.map(|place| &partitions[place]).map_err(|_| {
+            Fault::not_found(format!("topic {} has no partition {}", id.topic, id.partition))
+                .with_remedy(format!("Its partitions are 0 to {}.", partitions.len().saturating_sub(1)))
+        })
+    }
+
+    /// The partitions of all topics.
+    pub fn partition_ids(&self) -> impl Iterator<Item = TopicPartition> {
+        self.topics.values().flat_map(|topic| topic.partitions.iter().map(|partition| topic.id_of(partition)))
+    }
+}
+
+impl TopicLayout {
+    pub fn id_of(&self, partition: &PartitionLayout) -> TopicPartition {
+        TopicPartition::new(self.name.clone(), partition.index)
+    }
+}
+
+impl From<MetadataResponsePartition> for PartitionLayout {
+    fn from(partition: MetadataResponsePartition) -> PartitionLayout {
+        PartitionLayout {
+            index: partition.partition_index,
+            leader: (partition.leader_id >= 0).then_some(partition.leader_id),
+            replicas: partition.replica_nodes,
+            isr: partition.isr_nodes,
+            offline: partition.offline_replicas,
+        }
+    }
+}
+
+fn no_topic(name: &str) -> Fault {
+    Fault::not_found(format!("topic {name} does not exist"))
+        .with_remedy("`klamm topic list` shows the topics.")
+}
+
+fn topic_fault(name: &str, fault: ClientFault) -> Fault {
+    let fault = Fault::from(fault);
+    match fault.kind {
+        FaultKind::NotFound => Fault { code: fault.code, ..no_topic(name) },
+        FaultKind::Forbidden => fault
+            .context(format!("cannot describe topic {name}"))
+            .with_remedy("The user needs the permission Describe on the topic."),
+        _ => fault.context(format!("cannot describe topic {name}")),
+    }
+}

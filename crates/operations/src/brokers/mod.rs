@@ -1,0 +1,12 @@
+//! Questions that several subjects need, and that a dead broker does not hold up.
+//!
+//! - [`ask`]: time limits and partial results; [`permission`]: what the user may do
+//! - [`layout`]: brokers, topics and replicas; [`moving`]: reassignments
+//! - [`offsets`]: where partitions begin and end; [`sizes`]: their sizes
+
+pub mod ask;
+pub mod layout;
+pub mod moving;
+pub mod offsets;
+pub mod permission;
+pub mod sizes;

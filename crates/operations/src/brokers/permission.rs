@@ -1,0 +1,55 @@
+//! Permissions: dry runs of requests that Kafka cannot validate, and remedies for refusals.
+
+use std::fmt::Display;
+
+use klamm_client_core::{ClientFault, Cluster, ErrorCode};
+use klamm_wire::metadata::MetadataRequestTopic;
+use klamm_wire::{DescribeClusterRequest, MetadataRequest};
+
+use super::ask;
+use crate::{Fault, FaultKind, Result};
+
+/// Bits of authorized operations (Kafka: `AclOperation`).
+const DELETE: i32 = 1 << 6;
+const ALTER: i32 = 1 << 7;
+/// The broker has not reported the operations.
+const UNKNOWN: i32 = i32::MIN;
+
+/// Says what has failed and, if the user lacks it, which permission is needed, such as `Delete on the topic`.
+pub fn refusal(fault: impl Into<Fault>, failure: impl Display, permission: &str) -> Fault {
+    let fault = fault.into().context(failure);
+    match fault.kind {
+        FaultKind::Forbidden => fault.with_remedy(format!("The user needs the permission {permission}.")),
+        _ => fault,
+    }
+}
+
+/// # Errors
+/// The user lacks Delete on the topic.
+pub async fn may_delete(cluster: &Cluster, topic: &str) -> Result<()> {
+    let request = MetadataRequest {
+        topics: Some(vec![MetadataRequestTopic { name: Some(topic.to_owned()), ..Default::default() }]),
+        allow_auto_topic_creation: false,
+        include_topic_authorized_operations: true,
+        ..MetadataRequest::default()
+    };
+    let response = ask::any(cluster, || cluster.metadata(&request)).await?;
+    let operations = response.topics.first().map_or(UNKNOWN, |topic| topic.topic_authorized_operations);
+    check(operations, DELETE, ErrorCode::TopicAuthorizationFailed)
+}
+
+/// # Errors
+/// The user lacks Alter on the cluster.
+pub async fn may_alter_cluster(cluster: &Cluster) -> Result<()> {
+    let request =
+        DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
+    let response = ask::any(cluster, || cluster.ask_any(&request)).await?;
+    check(response.cluster_authorized_operations, ALTER, ErrorCode::ClusterAuthorizationFailed)
+}
+
+fn check(operations: i32, needed: i32, error: ErrorCode) -> Result<()> {
+    match operations == UNKNOWN || operations & needed != 0 {
+        true => Ok(()),
+        false => Err(ClientFault::refused(error).into()),
+    }
+}

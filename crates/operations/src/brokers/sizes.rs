@@ -1,0 +1,88 @@
+//! The sizes of replicas on disk.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
+use klamm_wire::describe_log_dirs::DescribableLogDirTopic;
+use klamm_wire::{DescribeLogDirsRequest, DescribeLogDirsResponse};
+
+use super::ask::{self, Missing};
+use super::layout::Layout;
+use crate::FaultKind;
+
+#[derive(Default)]
+pub struct Sizes {
+    /// Bytes by partition and broker.
+    replicas: BTreeMap<TopicPartition, BTreeMap<i32, i64>>,
+    pub missing: Vec<Missing>,
+}
+
+impl Sizes {
+    /// Asks the live brokers that have these partitions.
+    pub async fn load(cluster: &Cluster, layout: &Layout, partitions: &[TopicPartition]) -> Sizes {
+        let requests = requests(layout, partitions);
+        let mut sizes = Sizes::default();
+        for (broker, response) in
+            ask::each(requests.keys().copied(), |id| ask(cluster, id, &requests[&id])).await
+        {
+            match response {
+                Ok(response) => sizes.add(broker, response),
+                Err(fault) if fault.kind == FaultKind::Forbidden => {
+                    let fault = fault.with_remedy("The user needs the permission Describe on the cluster.");
+                    return Sizes { missing: vec![Missing::new("sizes", fault)], ..Sizes::default() };
+                }
+                Err(fault) => sizes.missing.push(Missing::new(format!("sizes on broker {broker}"), fault)),
+            }
+        }
+        sizes
+    }
+
+    fn add(&mut self, broker: i32, response: DescribeLogDirsResponse) {
+        for topic in response.results.into_iter().flat_map(|directory| directory.topics) {
+            let name = Arc::<str>::from(topic.name);
+            for replica in topic.partitions.into_iter().filter(|replica| !replica.is_future_key) {
+                let id = TopicPartition::new(name.clone(), replica.partition_index);
+                self.replicas.entry(id).or_default().insert(broker, replica.partition_size);
+            }
+        }
+    }
+
+    pub fn of_replica(&self, id: &TopicPartition, broker: i32) -> Option<i64> {
+        self.replicas.get(id)?.get(&broker).copied()
+    }
+
+    /// The size of the largest replica.
+    pub fn of_partition(&self, id: &TopicPartition) -> Option<i64> {
+        self.replicas.get(id)?.values().copied().max()
+    }
+}
+
+fn requests(layout: &Layout, partitions: &[TopicPartition]) -> BTreeMap<i32, DescribeLogDirsRequest> {
+    let mut asked = BTreeMap::<i32, BTreeMap<&str, Vec<i32>>>::new();
+    for id in partitions {
+        let replicas = layout.partition(id).into_iter().flat_map(|partition| &partition.replicas);
+        for broker in replicas.filter(|broker| layout.brokers.contains_key(broker)) {
+            asked.entry(*broker).or_default().entry(&id.topic).or_default().push(id.partition);
+        }
+    }
+    let topic = |(name, partitions): (&str, _)| DescribableLogDirTopic { topic: name.to_owned(), partitions };
+    let requests = asked.into_iter().map(|(broker, topics)| {
+        (broker, DescribeLogDirsRequest { topics: Some(topics.into_iter().map(topic).collect()) })
+    });
+    requests.collect()
+}
+
+async fn ask(
+    cluster: &Cluster,
+    broker: i32,
+    request: &DescribeLogDirsRequest,
+) -> Result<DescribeLogDirsResponse, ClientFault> {
+    let response = cluster.node(broker).await?.call(request).await?;
+    ClientFault::check(response.error_code, None)?;
+    // Before version 3, a refusal is an empty list.
+    match response.results.is_empty() {
+        true => Err(ClientFault::refused(ErrorCode::ClusterAuthorizationFailed)),
+        false => Ok(response),
+    }
+}

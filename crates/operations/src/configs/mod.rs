@@ -1,0 +1,21 @@
+//! Settings of topics, brokers, groups and loggers.
+//!
+//! - `resource`: what has settings; `setting`: one setting; `levels`: where its value comes from; `values`: units
+//! - `describe`: the settings of a resource; `change`: sets and resets them; `outcome`, `warnings`: the effect
+
+mod change;
+mod describe;
+mod levels;
+mod outcome;
+mod resource;
+mod setting;
+mod values;
+mod warnings;
+
+pub use change::{SetConfig, UnsetConfig};
+pub use describe::{ConfigQuery, Settings, describe};
+pub(crate) use describe::{describe_request, entries_of};
+pub use outcome::{ChangedSetting, ChangedSettings};
+pub use resource::{ConfigKind, THROTTLED_REPLICAS};
+pub use setting::{ConfigOrigin, ConfigType, ConfigUnit, ConfigValue, Setting};
+pub(crate) use values::{parse_values, with_suggestion};

@@ -1,0 +1,121 @@
+//! Effects of a change of settings that the user may not expect.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
+
+use super::describe::Settings;
+use super::outcome::ChangedSetting;
+use super::resource::ConfigKind;
+use crate::brokers::layout::Layout;
+use crate::brokers::offsets;
+
+const SMALLER: &str = "The oldest records of partitions above the new size will be deleted.";
+const SHORTER: &str = "Records that are older than the new retention will be deleted.";
+const COMPACTS: &str =
+    "Only the newest record of each key will be kept, and records without a key are refused.";
+const DELETES: &str =
+    "Records will be deleted by retention.ms and retention.bytes, even the newest one of a key.";
+const UNCLEAN: &str = "Acknowledged records may be lost when a leader fails.";
+
+pub async fn of(
+    cluster: &Cluster,
+    kind: ConfigKind,
+    name: &str,
+    before: &Settings,
+    changes: &[ChangedSetting],
+) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for change in changes {
+        let warning = effect(change);
+        warnings.extend(match (warning, kind, limit(after(change))) {
+            (Some(SHORTER), ConfigKind::Topic, Some(age)) => expiring(cluster, name, age).await,
+            (None, ..) if before.get(&change.name).is_none() => unknown(kind, &change.name),
+            _ => warning.map(str::to_owned),
+        });
+    }
+    warnings
+}
+
+fn after(change: &ChangedSetting) -> &str {
+    change.after.as_ref().map_or("", |value| &value.text)
+}
+
+/// `None` for -1, which is no limit.
+fn limit(text: &str) -> Option<u64> {
+    text.parse().ok()
+}
+
+fn effect(change: &ChangedSetting) -> Option<&'static str> {
+    let (old, new) = (change.before.as_ref().map_or("", |value| &value.text), after(change));
+    let is_lower = limit(new).is_some_and(|new| limit(old).is_none_or(|old| new < old));
+    let gains = |word| new.contains(word) && !old.contains(word);
+    match change.name.strip_prefix("log.").unwrap_or(&change.name) {
+        "retention.ms" if is_lower => Some(SHORTER),
+        "retention.bytes" if is_lower => Some(SMALLER),
+        "cleanup.policy" if gains("compact") => Some(COMPACTS),
+        "cleanup.policy" if gains("delete") => Some(DELETES),
+        "unclean.leader.election.enable" if gains("true") => Some(UNCLEAN),
+        _ => None,
+    }
+}
+
+/// Brokers accept settings of any name, and a reset of any name.
+fn unknown(kind: ConfigKind, key: &str) -> Option<String> {
+    let meant = kind.nearest(key).map(|meant| format!(" Did you mean {meant}?")).unwrap_or_default();
+    kind.definition(key).is_none().then(|| format!("{key} is not a known setting.{meant}"))
+}
+
+async fn expiring(cluster: &Cluster, topic: &str, age_ms: u64) -> Option<String> {
+    match count_older(cluster, topic, age_ms).await {
+        Some(0) => None,
+        Some(count) => Some(format!("{SHORTER} Number of such records now: {count}.")),
+        None => Some(SHORTER.to_owned()),
+    }
+}
+
+async fn count_older(cluster: &Cluster, topic: &str, age_ms: u64) -> Option<i64> {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?.as_millis();
+    let spec = OffsetSpec::Timestamp(now.saturating_sub(age_ms.into()).try_into().ok()?);
+    let layout = Layout::of(cluster, [topic]).await.ok()?;
+    let ids: Vec<_> = layout.partition_ids().collect();
+    let (ranges, kept) = tokio::join!(
+        offsets::ranges(cluster, &layout, &ids),
+        offsets::find(cluster, &layout, &ids, spec, IsolationLevel::ReadUncommitted)
+    );
+    let older = ranges.into_values().zip(kept.into_values()).map(|(range, kept)| {
+        let (range, kept) = (range.ok()?, kept.ok()?);
+        Some((if kept < 0 { range.end } else { kept } - range.start).max(0))
+    });
+    older.sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::configs::setting::ConfigValue;
+
+    #[test]
+    fn changes_that_destroy_records_have_a_warning() {
+        for (name, before, after, expected) in [
+            ("retention.ms", "1000", "999", Some(SHORTER)),
+            ("retention.ms", "-1", "999", Some(SHORTER)),
+            ("retention.ms", "1000", "-1", None),
+            ("log.retention.bytes", "-1", "5", Some(SMALLER)),
+            ("retention.bytes", "5", "6", None),
+            ("cleanup.policy", "delete", "compact", Some(COMPACTS)),
+            ("cleanup.policy", "compact", "compact,delete", Some(DELETES)),
+            ("cleanup.policy", "compact,delete", "delete", None),
+        ] {
+            let value = |text: &str| Some(ConfigValue { text: text.to_owned(), readable: None });
+            let change = ChangedSetting {
+                name: name.to_owned(),
+                before: value(before),
+                after: value(after),
+                sensitive: false,
+            };
+            assert_eq!(effect(&change), expected, "{name}: {before} to {after}");
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! Adds partitions to a topic.
+
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::topics::{CreatePartitionsTopic, create_partitions};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::visible;
+use crate::brokers::ask::only;
+use crate::brokers::layout::Layout;
+use crate::brokers::permission;
+use crate::{Change, CommandLine, Fault, Mode, Result};
+
+const KEYS_MOVE: &str = "Most keys get another partition, so their new records may be read before their old ones. \
+                         Partitions cannot be removed again.";
+const INTERNAL: &str = "Coordinators find groups and transactions by the number of partitions of this topic, \
+                        so these would lose their state.";
+
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AddPartitions {
+    pub name: String,
+    /// Number of partitions after the change.
+    pub total: i32,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct AddedPartitions {
+    pub name: String,
+    pub before: usize,
+    pub after: usize,
+    pub warnings: Vec<String>,
+}
+
+impl Change for AddPartitions {
+    type Outcome = AddedPartitions;
+
+    fn command(&self) -> CommandLine {
+        CommandLine::new("topic add-partitions").operand(&self.name).option("total", [self.total])
+    }
+
+    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<AddedPartitions> {
+        let layout = Layout::of(cluster, [&self.name]).await?;
+        let topic = layout.topic(&self.name)?;
+        let (before, after) = (topic.partitions.len(), usize::try_from(self.total).unwrap_or(0));
+        if after <= before {
+            return Err(Fault::invalid(format!(
+                "the partition count of topic {} is {before} already",
+                self.name
+            ))
+            .with_remedy("Give a larger total. Partitions cannot be removed."));
+        }
+        let failure = format!("cannot add partitions to topic {}", self.name);
+        self.send(cluster, mode)
+            .await
+            .map_err(|fault| permission::refusal(fault, failure, "Alter on the topic"))?;
+        if mode == Mode::Apply {
+            visible::partitions(cluster, &self.name, after).await;
+        }
+        let warning = if topic.is_internal { INTERNAL } else { KEYS_MOVE };
+        Ok(AddedPartitions { name: self.name.clone(), before, after, warnings: vec![warning.to_owned()] })
+    }
+}
+
+impl AddPartitions {
+    async fn send(&self, cluster: &Cluster, mode: Mode) -> Result<()> {
+        let topic = CreatePartitionsTopic { name: self.name.clone(), count: self.total, assignments: None };
+        only(create_partitions(cluster, vec![topic], mode.is_dry_run()).await?)
+    }
+}

@@ -1,0 +1,57 @@
+//! Deletes a topic.
+
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::topics::delete_topics;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::describe::describe;
+use super::summary::TopicSummary;
+use super::visible;
+use crate::brokers::ask::only;
+use crate::brokers::permission;
+use crate::{Change, CommandLine, Mode, Result};
+
+const INTERNAL: &str =
+    "The topic is internal. Offsets of groups, transactions or schemas may be lost with it.";
+
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteTopic {
+    pub name: String,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct DeletedTopic {
+    /// The topic before the change.
+    pub topic: TopicSummary,
+    pub warnings: Vec<String>,
+}
+
+impl Change for DeleteTopic {
+    type Outcome = DeletedTopic;
+
+    fn command(&self) -> CommandLine {
+        CommandLine::new("topic delete").operand(&self.name)
+    }
+
+    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedTopic> {
+        let topic = describe(cluster, &self.name).await?.topic;
+        let deleted = match mode {
+            Mode::DryRun => permission::may_delete(cluster, &self.name).await,
+            Mode::Apply => self.delete(cluster).await,
+        };
+        let failure = format!("cannot delete topic {}", self.name);
+        deleted.map_err(|fault| permission::refusal(fault, failure, "Delete on the topic"))?;
+        Ok(DeletedTopic { warnings: Vec::from_iter(topic.internal.then(|| INTERNAL.to_owned())), topic })
+    }
+}
+
+impl DeleteTopic {
+    async fn delete(&self, cluster: &Cluster) -> Result<()> {
+        only(delete_topics(cluster, std::slice::from_ref(&self.name)).await?)?;
+        cluster.forget_topic(&self.name);
+        visible::partitions(cluster, &self.name, 0).await;
+        Ok(())
+    }
+}

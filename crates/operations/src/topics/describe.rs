@@ -1,0 +1,134 @@
+//! One topic with its partitions and replicas.
+
+use std::collections::BTreeMap;
+
+use klamm_client_core::admin::reassignments::Reassignment;
+use klamm_client_core::{Cluster, TopicPartition};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::hosts::{TopicBroker, TopicBrokers};
+use super::summary::{TopicHealth, TopicSummary, Usage};
+use crate::Result;
+use crate::brokers::ask::Missing;
+use crate::brokers::layout::{Layout, PartitionLayout};
+use crate::brokers::moving;
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct TopicDetails {
+    pub topic: TopicSummary,
+    pub id: String,
+    /// The live brokers, and others that have a replica.
+    pub brokers: Vec<TopicBroker>,
+    pub partitions: Vec<PartitionDetails>,
+    pub missing: Vec<Missing>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct PartitionDetails {
+    pub partition: i32,
+    pub leader: Option<i32>,
+    pub health: TopicHealth,
+    pub start_offset: Option<i64>,
+    /// The high watermark.
+    pub end_offset: Option<i64>,
+    /// Size of the largest replica.
+    pub size_bytes: Option<i64>,
+    /// The first one is the preferred leader.
+    pub replicas: Vec<Replica>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Replica {
+    pub broker: i32,
+    pub state: ReplicaState,
+    /// What a running reassignment does with the replica.
+    pub movement: Option<Movement>,
+    pub size_bytes: Option<i64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ReplicaState {
+    Leader,
+    InSync,
+    OutOfSync,
+    /// Its broker or its log directory is down.
+    Offline,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Movement {
+    Adding,
+    Removing,
+}
+
+/// # Errors
+/// The topic does not exist, the user may not describe it, or no broker responds.
+pub async fn describe(cluster: &Cluster, name: &str) -> Result<TopicDetails> {
+    let layout = Layout::of(cluster, [name]).await?;
+    let topic = layout.topic(name)?;
+    let ids: Vec<_> = layout.partition_ids().collect();
+    let (usage, moving) = tokio::join!(Usage::load(cluster, &layout, &ids), moving::behind(cluster, &layout));
+    let mut summary = TopicSummary::of(topic, &moving);
+    usage.fill(&mut summary, topic);
+    let partitions = ids.iter().zip(&topic.partitions).map(|(id, partition)| {
+        Observed { id, partition, moving: moving.get(id), usage: &usage, alive: &layout.brokers }.details()
+    });
+    Ok(TopicDetails {
+        topic: summary,
+        id: topic.id.to_string(),
+        brokers: TopicBrokers::of(&layout).items,
+        partitions: partitions.collect(),
+        missing: usage.missing(),
+    })
+}
+
+/// What is known about one partition.
+struct Observed<'a> {
+    id: &'a TopicPartition,
+    partition: &'a PartitionLayout,
+    moving: Option<&'a Reassignment>,
+    usage: &'a Usage,
+    alive: &'a BTreeMap<i32, Option<String>>,
+}
+
+impl Observed<'_> {
+    fn details(&self) -> PartitionDetails {
+        let range = self.usage.range(self.id);
+        let replica = |broker: &i32| Replica {
+            broker: *broker,
+            state: self.state(*broker),
+            movement: self.movement(*broker),
+            size_bytes: self.usage.sizes.of_replica(self.id, *broker),
+        };
+        PartitionDetails {
+            partition: self.partition.index,
+            leader: self.partition.leader,
+            health: TopicHealth::of(self.partition, self.moving),
+            start_offset: range.map(|range| range.start),
+            end_offset: range.map(|range| range.end),
+            size_bytes: self.usage.sizes.of_partition(self.id),
+            replicas: self.partition.replicas.iter().map(replica).collect(),
+        }
+    }
+
+    fn state(&self, broker: i32) -> ReplicaState {
+        if self.partition.leader == Some(broker) {
+            ReplicaState::Leader
+        } else if self.partition.offline.contains(&broker) || !self.alive.contains_key(&broker) {
+            ReplicaState::Offline
+        } else if self.partition.isr.contains(&broker) {
+            ReplicaState::InSync
+        } else {
+            ReplicaState::OutOfSync
+        }
+    }
+
+    fn movement(&self, broker: i32) -> Option<Movement> {
+        let moving = self.moving?;
+        let adding = moving.adding.contains(&broker).then_some(Movement::Adding);
+        adding.or(moving.removing.contains(&broker).then_some(Movement::Removing))
+    }
+}
