@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use klamm_client_core::registry::{Cause, RegistryFault};
 use klamm_client_core::{ClientFault, ErrorCode};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -76,6 +77,22 @@ impl From<ClientFault> for Fault {
         let in_words = || error.name().replace('_', " ").to_lowercase();
         let message = message.clone().filter(|text| !text.is_empty()).unwrap_or_else(in_words);
         Fault { code: fault.error_code().map(ErrorCode::name), ..Fault::new(kind_of(*error), message) }
+    }
+}
+
+impl From<RegistryFault> for Fault {
+    fn from(fault: RegistryFault) -> Fault {
+        let kind = match fault.cause {
+            // Not `Unauthenticated`, which would end a login that the cluster accepts.
+            Cause::Status(401 | 403) => FaultKind::Forbidden,
+            Cause::Status(404) => FaultKind::NotFound,
+            Cause::Status(409) => FaultKind::Conflict,
+            Cause::Status(400 | 413 | 422) | Cause::Settings | Cause::Schema | Cause::Data => {
+                FaultKind::Invalid
+            }
+            _ => FaultKind::Unavailable,
+        };
+        Fault::new(kind, fault)
     }
 }
 

@@ -70,6 +70,23 @@ impl fmt::Display for AclBinding {
     }
 }
 
+/// The operations that have a meaning for resources of a type (Kafka: `AclEntry.supportedOperations`).
+pub fn operations_of(resource_type: ResourceType) -> &'static [Operation] {
+    use Operation::*;
+    match resource_type {
+        ResourceType::Topic => {
+            &[All, Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs]
+        }
+        ResourceType::Group => &[All, Read, Delete, Describe, DescribeConfigs, AlterConfigs],
+        ResourceType::Cluster => {
+            &[All, Create, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite]
+        }
+        ResourceType::TransactionalId => &[All, Write, Describe, TwoPhaseCommit],
+        ResourceType::DelegationToken => &[All, Describe],
+        ResourceType::User => &[All, CreateTokens, DescribeTokens],
+    }
+}
+
 /// The ACLs that match the filter, as one broker knows them.
 ///
 /// # Errors

@@ -4,16 +4,17 @@ use std::fmt;
 use std::sync::Arc;
 
 use klamm_config::Properties;
+use klamm_http::Method;
 use serde_json::Value;
 
 use super::fault::{Cause, RegistryFault, SCHEMA_NOT_FOUND, SUBJECT_NOT_FOUND};
 use super::framing::SchemaId;
 use super::location::segment;
-use super::rest::Rest;
+use super::rest::{Request, Rest};
 use super::settings::Settings;
 use super::text::{SchemaText, SubjectVersion, int};
 
-type Result<T> = std::result::Result<T, RegistryFault>;
+pub(super) type Result<T> = std::result::Result<T, RegistryFault>;
 
 /// A client of a Schema Registry. Requests run on the caller's runtime, and can be cancelled at any time.
 #[derive(Clone, Debug)]
@@ -54,7 +55,7 @@ impl Registry {
     }
 
     /// Also finds a version that was deleted softly, because records may still need it.
-    pub(super) async fn referenced(&self, subject: &str, version: i32) -> Result<SubjectVersion> {
+    pub async fn stored_version(&self, subject: &str, version: i32) -> Result<SubjectVersion> {
         self.get_version(subject, Some(version), if version > 0 { "?deleted=true" } else { "" }).await
     }
 
@@ -112,13 +113,19 @@ impl Registry {
         }
     }
 
-    async fn call<T>(
+    /// A POST if there is a body, otherwise a GET.
+    pub(super) async fn call<T>(
         &self,
         path: &str,
         body: Option<&SchemaText>,
         read: fn(&Value) -> Option<T>,
     ) -> Result<T> {
-        let response = self.rest.request(path, body.map(SchemaText::to_json).as_ref()).await?;
+        let method = if body.is_some() { Method::Post } else { Method::Get };
+        self.send(Request { method, path, body: body.map(SchemaText::to_json).as_ref() }, read).await
+    }
+
+    pub(super) async fn send<T>(&self, request: Request<'_>, read: fn(&Value) -> Option<T>) -> Result<T> {
+        let response = self.rest.request(request).await?;
         read(&response).ok_or_else(|| {
             let text = format_args!("the response of {:?} is not that of a Schema Registry", self.rest);
             RegistryFault::new(Cause::Malformed, text)
@@ -126,17 +133,17 @@ impl Registry {
     }
 }
 
-fn path_of(subject: &str) -> Result<String> {
+pub(super) fn path_of(subject: &str) -> Result<String> {
     match subject {
         "" => Err(RegistryFault::new(Cause::Settings, "the name of the subject is empty")),
         _ => Ok(format!("/subjects/{}", segment(subject))),
     }
 }
 
-fn texts(json: &Value) -> Option<Vec<String>> {
+pub(super) fn texts(json: &Value) -> Option<Vec<String>> {
     json.as_array()?.iter().map(|text| text.as_str().map(str::to_owned)).collect()
 }
 
-fn while_doing(doing: impl fmt::Display) -> impl FnOnce(RegistryFault) -> RegistryFault {
+pub(super) fn while_doing(doing: impl fmt::Display) -> impl FnOnce(RegistryFault) -> RegistryFault {
     move |fault| fault.context(doing)
 }

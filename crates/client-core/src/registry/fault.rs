@@ -6,6 +6,8 @@ use std::fmt;
 pub const SCHEMA_NOT_FOUND: i32 = 40403;
 /// The `error_code` for a subject that does not exist.
 pub const SUBJECT_NOT_FOUND: i32 = 40401;
+/// The `error_code` for a subject without settings of its own.
+pub const CONFIG_NOT_FOUND: i32 = 40408;
 
 /// `Display` names the URL, subject, version or id, and never credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]

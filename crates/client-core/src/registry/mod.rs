@@ -3,10 +3,12 @@
 //!
 //! - `settings`: Confluent's option names; `location`: URLs; `fault`: errors
 //! - `rest`: one request, with retries at all URLs; `client`: the resources; `text`: schemas as they are stored
+//! - `admin`: the resources that only administration needs
 //! - `references`: the schemas to which one refers; `lookups`: a cache that is filled in the background
 //! - `framing`: the id in front of a key or value; `strategy`: names of subjects
 //! - `writer`: selects the schema of a serializer; `target`: writes with it; `reader`: the schemas of consumed records
 
+mod admin;
 mod client;
 mod fault;
 mod framing;

@@ -39,7 +39,7 @@ impl Registry {
             if !names.insert(reference.name.clone()) {
                 continue;
             }
-            let version = self.referenced(&reference.subject, reference.version).await;
+            let version = self.stored_version(&reference.subject, reference.version).await;
             let SchemaText { text, references, .. } =
                 version.map_err(|fault| fault.context(format_args!("reference {}", reference.name)))?.schema;
             bytes += text.len() + references.iter().map(|it| it.name.len() + it.subject.len()).sum::<usize>();

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use klamm_base::base64;
+use klamm_http::Method;
 use klamm_http::client::{Fetch, FetchFault, Url};
 use serde_json::Value;
 
@@ -20,6 +21,13 @@ const RESPONSE_BYTES_MAX: usize = 64 << 20;
 const QUOTED_CHARS_MAX: usize = 4000;
 
 type Fields = Vec<(&'static str, String)>;
+
+#[derive(Clone, Copy)]
+pub struct Request<'a> {
+    pub method: Method,
+    pub path: &'a str,
+    pub body: Option<&'a Value>,
+}
 
 pub struct Rest {
     /// Each URL with its header fields. There is at least one.
@@ -54,11 +62,14 @@ impl Rest {
         })
     }
 
-    /// A POST if there is a body, otherwise a GET. It may be sent several times, so it must be idempotent.
-    pub async fn request(&self, path: &str, body: Option<&Value>) -> Result<Value, RegistryFault> {
+    /// A DELETE is sent once, because the registry refuses a repeated one. Other requests must be idempotent.
+    pub async fn request(&self, request: Request<'_>) -> Result<Value, RegistryFault> {
+        if request.method == Method::Delete {
+            return self.attempt(self.current.load(Ordering::Relaxed), request).await;
+        }
         let mut failures = 0;
         loop {
-            match self.round(path, body).await {
+            match self.round(request).await {
                 Err(fault) if fault.is_retriable() && failures < self.retries => {
                     tracing::debug!("{fault}; trying again");
                     tokio::time::sleep(self.backoff.pause(failures)).await;
@@ -70,11 +81,11 @@ impl Rest {
     }
 
     /// Tries each URL once.
-    async fn round(&self, path: &str, body: Option<&Value>) -> Result<Value, RegistryFault> {
+    async fn round(&self, request: Request<'_>) -> Result<Value, RegistryFault> {
         let first = self.current.load(Ordering::Relaxed);
         let mut index = first;
         loop {
-            let (result, next) = (self.attempt(index, path, body).await, (index + 1) % self.nodes.len());
+            let (result, next) = (self.attempt(index, request).await, (index + 1) % self.nodes.len());
             if !result.as_ref().is_err_and(RegistryFault::is_retriable) {
                 self.current.store(index, Ordering::Relaxed);
                 return result;
@@ -86,12 +97,13 @@ impl Rest {
         }
     }
 
-    async fn attempt(&self, index: usize, path: &str, body: Option<&Value>) -> Result<Value, RegistryFault> {
+    async fn attempt(&self, index: usize, request: Request<'_>) -> Result<Value, RegistryFault> {
+        let Request { method, path, body } = request;
         let (base, fields) = &self.nodes[index];
         let url = Url::parse(&format!("{base}{path}")).map_err(|fault| unanswered(base, &fault))?;
         let mut fetch = match body {
-            Some(body) => Fetch::post(url, CONTENT_TYPE, body.to_string()),
-            None => Fetch::get(url),
+            Some(body) => Fetch::new(method, url).with_body(CONTENT_TYPE, body.to_string()),
+            None => Fetch::new(method, url),
         };
         fetch.fields.extend(fields.iter().cloned());
         fetch.tls.clone_from(&self.tls);

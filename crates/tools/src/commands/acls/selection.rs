@@ -5,6 +5,7 @@ use std::fmt;
 
 use klamm_client_core::admin::acls::{
     AclEntry, AclFilter, CLUSTER_NAME, Operation, PatternFilter, PatternType, Permission, ResourceType,
+    operations_of,
 };
 use klamm_java::java_list;
 
@@ -167,19 +168,7 @@ fn granted(
 }
 
 fn check_operations(resource_type: ResourceType, entries: &BTreeSet<AclEntry>) -> Result<(), Exit> {
-    use Operation::*;
-    let supported: &[Operation] = match resource_type {
-        ResourceType::Topic => {
-            &[All, Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs]
-        }
-        ResourceType::Group => &[All, Read, Delete, Describe, DescribeConfigs, AlterConfigs],
-        ResourceType::Cluster => {
-            &[All, Create, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite]
-        }
-        ResourceType::TransactionalId => &[All, Write, Describe, TwoPhaseCommit],
-        ResourceType::DelegationToken => &[All, Describe],
-        ResourceType::User => &[All, CreateTokens, DescribeTokens],
-    };
+    let supported = operations_of(resource_type);
     if entries.iter().all(|entry| supported.contains(&entry.operation)) {
         return Ok(());
     }
