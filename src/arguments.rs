@@ -251,6 +251,11 @@ fn unknown_command(word: &str) -> UsageFault {
         // Options without a command are those of `dev`.
         _ if DEV_OPTIONS.contains(&word.split('=').next().unwrap_or(word)) => Some(format!("dev {word}")),
         "start" | "run" | "broker" => Some("dev".to_owned()),
+        _ if word.strip_suffix('s').is_some_and(klamm_cli::accepts) => {
+            let noun = word.trim_end_matches('s');
+            Some(tool.map_or(noun.to_owned(), |tool| format!("{noun} or klamm {tool}")))
+        }
+        "produce" | "consume" => Some(format!("record {word}")),
         _ => tool.or_else(|| nearest(word, commands)).map(str::to_owned),
     };
     UsageFault::UnknownCommand { word: word.to_owned(), meant }

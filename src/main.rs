@@ -19,14 +19,17 @@ use std::process::ExitCode;
 
 use arguments::Command;
 use fault::CommandFault;
+use klamm_cli::Program;
 use klamm_server::OsRng;
 use klamm_tools::command_line::print_stream::{print, print_error};
+
+const PROGRAM: Program = Program { commands: usage::other_commands, check_files: serve::check_files };
 
 fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let done = match arguments::parse(&arguments) {
         Ok(Command::Tool { name, arguments }) => return run_tool(&name, &arguments),
-        Ok(Command::Noun(words)) => return klamm_cli::run(&words),
+        Ok(Command::Noun(words)) => return klamm_cli::run(&words, PROGRAM),
         Ok(Command::ToolHelp(name)) => return show_help(&name),
         Ok(Command::Help(topic)) => {
             print(usage::text(topic));

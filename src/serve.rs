@@ -103,12 +103,7 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
         overrides: &arguments.overrides,
         variables: &variables,
         formats: arguments.format || has_cluster_id || origin.file.is_none(),
-        check_security: &|settings| {
-            klamm_server::check_security(settings)
-                .into_iter()
-                .chain(klamm_server::check_validation(settings))
-                .collect()
-        },
+        check_security: &check_files,
     };
     let now_ms = Clock::start().now().wall_ms;
     let mut out = Vec::new();
@@ -117,6 +112,14 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
     let code = start_check::run(&configuration, &mut env).map_err(CommandFault::System)?;
     print(String::from_utf8_lossy(&out));
     Ok(ExitCode::from(code))
+}
+
+/// Reads key stores and logins as a start does, and returns why they cannot be used.
+pub fn check_files(settings: &Settings) -> Vec<String> {
+    klamm_server::check_security(settings)
+        .into_iter()
+        .chain(klamm_server::check_validation(settings))
+        .collect()
 }
 
 fn read(

@@ -1,5 +1,7 @@
 //! The texts of `klamm --help` and of the help of its own commands.
 
+use klamm_cli::OtherCommand;
+
 use crate::names::SERVER_START;
 
 /// Maximum length of a line.
@@ -59,7 +61,7 @@ The same command has the name schema-registry-start. Ctrl-C or SIGTERM stops it.
 const STOPPING: &str = "Ctrl-C or SIGTERM stops a node; a second signal kills it.\n";
 
 const INSTALL_LINKS: &str = "\
-klamm install-links DIR
+klamm install-links DIR: create links with the names of Kafka's scripts
 
 Creates a directory with the layout of Kafka's archive: DIR/bin with links to this program under the names of
 Kafka's scripts (kafka-topics.sh ...), DIR/config with sample properties files, and an empty DIR/libs.
@@ -83,6 +85,19 @@ pub fn text(topic: Topic) -> String {
         Topic::Registry => REGISTRY.to_owned(),
         Topic::InstallLinks => INSTALL_LINKS.to_owned(),
     }
+}
+
+/// The commands that `klamm_cli` does not parse.
+pub fn other_commands() -> Vec<OtherCommand> {
+    let own = [
+        ("dev", Topic::Dev),
+        ("serve", Topic::Serve),
+        ("schema-registry", Topic::Registry),
+        ("install-links", Topic::InstallLinks),
+    ];
+    let own = own.map(|(name, topic)| OtherCommand { name, help: Some(text(topic)) });
+    let tools = klamm_tools::names().chain([SERVER_START]).map(|name| OtherCommand { name, help: None });
+    own.into_iter().chain(tools).collect()
 }
 
 /// A section without its heading.

@@ -10,18 +10,20 @@ use serde::Serialize;
 
 use crate::exit::{Done, Exit};
 use crate::output::{self, Format, Page};
+use crate::program::Program;
 use crate::target::{Target, TargetFlags};
 
 pub struct Context {
     pub flags: TargetFlags,
     pub format: Format,
+    pub program: Program,
     target: OnceCell<Result<Target>>,
     cluster: tokio::sync::OnceCell<Cluster>,
 }
 
 impl Context {
-    pub fn new(flags: TargetFlags, format: Format) -> Context {
-        Context { flags, format, target: OnceCell::new(), cluster: tokio::sync::OnceCell::new() }
+    pub fn new(flags: TargetFlags, format: Format, program: Program) -> Context {
+        Context { flags, format, program, target: OnceCell::new(), cluster: tokio::sync::OnceCell::new() }
     }
 
     /// The settings of flags, variables and the profile. Commands without a cluster do not read them.

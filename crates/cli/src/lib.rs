@@ -11,7 +11,7 @@
 //!
 //! Not in this crate: Kafka's tools, and the commands that start a node.
 //!
-//! - [`commands`]: one module for each noun; `tree`: the whole command line
+//! - [`commands`]: one module for each noun; `tree`: the whole command line; `manual`: completions and man pages
 //! - [`context`]: what a command works with; [`target`]: which cluster it uses; [`change`]: dry runs and confirmations
 //! - [`output`]: tables and formats; [`input`]: files and prompts; [`parse`]: values of flags; [`exit`]: errors
 
@@ -20,11 +20,14 @@ pub mod commands;
 pub mod context;
 pub mod exit;
 pub mod input;
+mod manual;
 pub mod output;
 pub mod parse;
+mod program;
 pub mod target;
 #[cfg(test)]
 pub mod testing;
 mod tree;
 
+pub use program::{OtherCommand, Program};
 pub use tree::{accepts, nouns, run};

@@ -3,6 +3,16 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Local, NaiveDate, NaiveDateTime, NaiveTime, Utc};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use serde::de::DeserializeOwned;
+
+/// A variant of an enum, by its name in JSON with `-` for `_`.
+pub fn choice<T: DeserializeOwned + Clone + Send + Sync + 'static>(
+    names: &'static [&'static str],
+) -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(names.iter().copied())
+        .try_map(|name| serde_json::from_value::<T>(name.replace('-', "_").into()))
+}
 
 /// `NAME=VALUE`; the value may be empty.
 pub fn pair(text: &str) -> Result<(String, String), String> {

@@ -8,7 +8,9 @@ use clap::{CommandFactory, Parser, Subcommand};
 use crate::commands::{self, Noun};
 use crate::context::Context;
 use crate::exit::Done;
+use crate::manual::{self, Manual};
 use crate::output::Format;
+use crate::program::Program;
 use crate::target::TargetFlags;
 
 /// The global flags, which may also precede the noun.
@@ -21,7 +23,7 @@ const LONG_FLAGS: [&str; 7] =
 #[command(name = "klamm", version, disable_help_subcommand = true)]
 struct Arguments {
     #[command(subcommand)]
-    noun: Noun,
+    command: Command,
     #[command(flatten)]
     target: TargetFlags,
     /// Format: tables, tables with more columns, JSON, or only names
@@ -30,10 +32,18 @@ struct Arguments {
     output: Format,
 }
 
+#[derive(Subcommand)]
+enum Command {
+    #[command(flatten)]
+    Noun(Box<Noun>),
+    #[command(flatten)]
+    Manual(Manual),
+}
+
 /// Whether a command of this crate begins with this word. Does not build the parser.
 pub fn accepts(word: &str) -> bool {
     let long = word.strip_prefix("--").and_then(|flag| flag.split('=').next());
-    Noun::has_subcommand(word)
+    Command::has_subcommand(word)
         || SHORT_FLAGS.iter().any(|flag| word.starts_with(flag))
         || long.is_some_and(|flag| LONG_FLAGS.contains(&flag))
 }
@@ -48,11 +58,14 @@ pub fn nouns() -> Vec<(String, String)> {
 }
 
 /// Runs the command with these words after the program's name.
-pub fn run(words: &[OsString]) -> ExitCode {
+pub fn run(words: &[OsString], program: Program) -> ExitCode {
     let arguments = Arguments::parse_from([OsString::from("klamm")].iter().chain(words));
-    let context = Context::new(arguments.target, arguments.output);
-    block_on(commands::run(arguments.noun, &context))
-        .map_or_else(|exit| exit.report(context.format), |()| ExitCode::SUCCESS)
+    let context = Context::new(arguments.target, arguments.output, program);
+    let done = match arguments.command {
+        Command::Noun(noun) => block_on(commands::run(*noun, &context)),
+        Command::Manual(manual) => block_on(manual::run(manual, Arguments::command(), &context)),
+    };
+    done.map_or_else(|exit| exit.report(context.format), |()| ExitCode::SUCCESS)
 }
 
 fn block_on(command: impl Future<Output = Done>) -> Done {

@@ -12,7 +12,8 @@
 
 // mod cluster;
 
-// mod config;
+mod config;
+mod doctor;
 
 // mod group; mod transaction;
 
@@ -41,7 +42,9 @@ pub enum Noun {
     // Cluster
 
     // .
-    // Config
+    /// Read and change the settings of topics, brokers and groups; check a server.properties
+    #[command(subcommand)]
+    Config(config::Verb),
 
     // .
     // Acl, User, Quota, Schema
@@ -54,6 +57,8 @@ pub enum Noun {
     /// Save the addresses and credentials of clusters under names
     #[command(subcommand)]
     Profile(profile::Verb),
+    /// Find out why clients cannot connect
+    Doctor(doctor::Flags),
 }
 
 pub async fn run(noun: Noun, context: &Context) -> Done {
@@ -69,5 +74,7 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         // Acl, User, Quota, Schema
         // .
         Noun::Profile(verb) => profile::run(verb, context),
+        Noun::Config(verb) => config::run(verb, context).await,
+        Noun::Doctor(flags) => doctor::run(flags, context).await,
     }
 }

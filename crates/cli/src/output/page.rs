@@ -9,6 +9,8 @@ use super::cell::Cell;
 use super::table::{self, Column, Table};
 use super::terminal::{self, Tone, escaped, escaped_lines};
 
+const PARAGRAPH_WIDTH: usize = 80;
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
     #[default]
@@ -18,9 +20,7 @@ pub enum Format {
     Name,
 }
 
-#[derive(Default)]
 enum Block {
-    #[default]
     Gap,
     Text(String, Tone),
     Fields(Vec<(String, Cell)>),
@@ -76,6 +76,18 @@ impl Page {
         let text = escaped_lines(&text.trim_end().replace("\r\n", "\n")).into_owned();
         self.blocks.push(Block::Text(text, Tone::Plain));
         self
+    }
+
+    /// Sentences, in lines of limited length.
+    pub fn paragraph(&mut self, text: &str) -> &mut Page {
+        let mut line = String::new();
+        for word in text.split_whitespace() {
+            if !line.is_empty() && line.len() + word.len() > PARAGRAPH_WIDTH {
+                self.line(std::mem::take(&mut line).trim_end());
+            }
+            line.extend([word, " "]);
+        }
+        self.line(line.trim_end())
     }
 
     /// `Label  value`. Consecutive fields are aligned.

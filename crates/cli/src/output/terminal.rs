@@ -53,10 +53,22 @@ pub fn escaped_lines(text: &str) -> Cow<'_, str> {
     replace(text, |c| is_active(c) && c != '\n' && c != '\t', |c| c.escape_default().to_string())
 }
 
-/// Indented JSON with a line end. Also escapes the active characters that JSON would allow.
+/// Also escapes the active characters that JSON allows.
+pub fn escaped_json(json: &str) -> Cow<'_, str> {
+    replace(json, |c| is_active(c) && c != '\n', |c| format!("\\u{:04x}", u32::from(c)))
+}
+
+/// Indented JSON with a line end.
 pub fn json(value: &impl Serialize) -> io::Result<String> {
-    let text = serde_json::to_string_pretty(value)? + "\n";
-    Ok(replace(&text, |c| is_active(c) && c != '\n', |c| format!("\\u{:04x}", u32::from(c))).into_owned())
+    Ok(escaped_json(&serde_json::to_string_pretty(value)?).into_owned() + "\n")
+}
+
+/// Hides the user and the password in a URL.
+pub fn without_login(text: &str) -> String {
+    match (text.split_once("://"), text.rsplit_once('@')) {
+        (Some((scheme, _)), Some((_, host))) => format!("{scheme}://[hidden]@{host}"),
+        _ => text.to_owned(),
+    }
 }
 
 fn replace(text: &str, is_replaced: fn(char) -> bool, escape: fn(char) -> String) -> Cow<'_, str> {

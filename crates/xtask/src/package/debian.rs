@@ -24,6 +24,7 @@ pub fn write(repo: &Repo, tree: &Path, out: &Path) -> io::Result<PathBuf> {
     fs::create_dir_all(content.join("etc/klamm"))?;
     fs::write(content.join(CONFIGURATION), sample.replace(LOG_DIRS[0], LOG_DIRS[1]))?;
     std::os::unix::fs::symlink("/opt/klamm/bin/klamm", content.join("usr/bin/klamm"))?;
+    fs::rename(tree.join("share"), content.join("usr/share"))?;
     fs::rename(tree, content.join("opt/klamm"))?;
 
     for script in ["postinst", "prerm"] {

@@ -1,7 +1,8 @@
 //! Release packages in `target/package`: an archive for any Linux with glibc, and a Debian package.
 //!
 //! Both contain the same directory `klamm` with the layout of Kafka's archive; the Debian package installs it as
-//! `/opt/klamm` and adds the service. `packaging/container/Containerfile` builds an image from the archive.
+//! `/opt/klamm`, with `share` as `/usr/share`, and adds the service.
+//! `packaging/container/Containerfile` builds an image from the archive.
 
 mod debian;
 
@@ -21,6 +22,13 @@ const FILES: [(&str, &str); 5] = [
     ("packaging/klamm.service", "klamm.service"),
     ("packaging/container/install", "container/install"),
     ("packaging/container/run", "container/run"),
+];
+
+/// Shells, with the folder and the name of their script.
+const COMPLETIONS: [(&str, &str, &str); 3] = [
+    ("bash", "bash-completion/completions", "klamm"),
+    ("zsh", "zsh/vendor-completions", "_klamm"),
+    ("fish", "fish/vendor_completions.d", "klamm.fish"),
 ];
 
 /// Builds with a cargo profile and writes the packages.
@@ -58,8 +66,19 @@ fn lay_out(repo: &Repo, binary: &Path, tree: &Path) -> io::Result<()> {
     for (file, place) in FILES {
         copy(&repo.root.join(file), &tree.join(place))?;
     }
+    write_manual(&klamm, &tree.join("share"))?;
     // From its place in `bin`, the program makes relative links.
     execute(Command::new(&klamm).arg("install-links").arg(tree).stdout(io::stderr()))
+}
+
+/// Man pages and completions, at their usual places below `share`.
+fn write_manual(klamm: &Path, share: &Path) -> io::Result<()> {
+    for (shell, folder, name) in COMPLETIONS {
+        fs::create_dir_all(share.join(folder))?;
+        let script = fs::File::create(share.join(folder).join(name))?;
+        execute(Command::new(klamm).args(["completions", shell]).stdout(script))?;
+    }
+    execute(Command::new(klamm).arg("man").arg(share.join("man/man1")).stdout(io::stderr()))
 }
 
 fn copy(file: &Path, to: &Path) -> io::Result<()> {

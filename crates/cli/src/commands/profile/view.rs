@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::context::Context;
 use crate::exit::Done;
+use crate::output::without_login;
 use crate::target::profiles::Profiles;
 use crate::target::{BOOTSTRAP, REGISTRY};
 
@@ -33,13 +34,8 @@ fn shown(name: &str, value: &str) -> String {
     const PUBLIC_ENDINGS: [&str; 5] = [".location", ".type", ".url", ".source", ".class"];
     let name = name.to_lowercase();
     let is_public = PUBLIC_ENDINGS.iter().any(|ending| name.ends_with(ending));
-    if !is_public && SECRET_WORDS.iter().any(|word| name.contains(word)) {
-        return HIDDEN.to_owned();
-    }
-    match (value.split_once("://"), value.rsplit_once('@')) {
-        (Some((scheme, _)), Some((_, host))) => format!("{scheme}://{HIDDEN}@{host}"),
-        _ => value.to_owned(),
-    }
+    let is_secret = !is_public && SECRET_WORDS.iter().any(|word| name.contains(word));
+    if is_secret { HIDDEN.to_owned() } else { without_login(value) }
 }
 
 pub fn list(context: &Context) -> Done {

@@ -1,0 +1,48 @@
+//! Man pages: `klamm.1`, `klamm-topic.1`, `klamm-topic-create.1` and so on.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use clap::Command;
+use clap_mangen::Man;
+use klamm_operations::Fault;
+
+use super::others;
+use crate::context::Context;
+use crate::exit::Done;
+use crate::output::units::count;
+use crate::program::OtherCommand;
+
+const ENVIRONMENT: &str = "KLAMM_BOOTSTRAP, KLAMM_REGISTRY and KLAMM_PROFILE are the defaults of -b, --registry and \
+                           --profile. NO_COLOR turns colours off. Profiles are in ~/.config/klamm/profiles.toml, or \
+                           below XDG_CONFIG_HOME.";
+
+pub fn write(root: Command, others: &[OtherCommand], dir: &Path, context: &Context) -> Done {
+    let (own, tools): (Vec<_>, Vec<_>) = others.iter().partition(|other| other.help.is_some());
+    let tools: Vec<_> = tools.iter().map(|tool| tool.name).collect();
+    let tools = format!("Kafka's tools are commands too, each with its own --help: {}.", tools.join(", "));
+    let root = root
+        .after_help(format!("{tools}\n\n{ENVIRONMENT}"))
+        .subcommands(own.into_iter().map(others::command));
+    let mut files = Vec::new();
+    fs::create_dir_all(dir)
+        .and_then(|()| write_tree(&root, "klamm", dir, &mut files))
+        .map_err(|error| Fault::invalid(format_args!("cannot write to {}: {error}", dir.display())))?;
+    context.show(&files, |page| {
+        page.names(&files).line(format_args!("Wrote {} to {}.", count(files.len(), "page"), dir.display()));
+    })
+}
+
+fn write_tree(command: &Command, words: &str, dir: &Path, files: &mut Vec<String>) -> io::Result<()> {
+    let name = words.replace(' ', "-");
+    let page = command.clone().display_name(&name).bin_name(words);
+    let mut text = Vec::new();
+    let man = Man::new(page).title(name.to_uppercase()).source(concat!("Klamm ", env!("CARGO_PKG_VERSION")));
+    man.render(&mut text)?;
+    files.push(format!("{name}.1"));
+    fs::write(dir.join(format!("{name}.1")), text)?;
+    let mut below =
+        command.get_subcommands().filter(|below| !below.is_hide_set() && below.get_name() != "help");
+    below.try_for_each(|below| write_tree(below, &format!("{words} {}", below.get_name()), dir, files))
+}
