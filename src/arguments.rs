@@ -11,8 +11,16 @@ use crate::usage::Topic;
 
 /// Commands that are suggested for a misspelt one.
 const OWN_COMMANDS: [&str; 4] = ["dev", "serve", "schema-registry", "install-links"];
-const DEV_OPTIONS: [&str; 7] =
-    ["--dir", "--port", "--registry-port", "--nodes", "--secure", "--ephemeral", "--override"];
+const DEV_OPTIONS: [&str; 8] = [
+    "--dir",
+    "--port",
+    "--console-port",
+    "--registry-port",
+    "--nodes",
+    "--secure",
+    "--ephemeral",
+    "--override",
+];
 /// Maximum number of nodes of `klamm dev`: more do not fit on its screen.
 const NODES_MAX: u16 = 9;
 const SERVE_OPTIONS: [&str; 3] = ["--check", "--format", "--override"];
@@ -55,7 +63,8 @@ pub struct DevArguments {
     pub dir: Option<PathBuf>,
     /// Port of the first node; 0 chooses free ports.
     pub port: u16,
-    pub registry: RegistryPort,
+    pub console: ServicePort,
+    pub registry: ServicePort,
     /// Number of nodes.
     pub nodes: u16,
     /// With TLS, SASL and ACLs.
@@ -64,10 +73,10 @@ pub struct DevArguments {
     pub overrides: Vec<(String, String)>,
 }
 
-/// Port of the first node's Schema Registry.
+/// Port of the first node's console or Schema Registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RegistryPort {
-    /// 8081 if it is free.
+pub enum ServicePort {
+    /// The usual port if it is free.
     Usual,
     Given(u16),
     Off,
@@ -85,7 +94,8 @@ impl Default for DevArguments {
         DevArguments {
             dir: None,
             port: 9092,
-            registry: RegistryPort::Usual,
+            console: ServicePort::Usual,
+            registry: ServicePort::Usual,
             nodes: 1,
             secure: false,
             ephemeral: false,
@@ -132,7 +142,8 @@ pub enum UsageFault {
     },
     MissingValue(&'static str),
     BadPort(String),
-    BadRegistryPort(String),
+    /// The option and its value.
+    BadServicePort(&'static str, String),
     BadNodes(String),
     /// Not `name=value`.
     BadOverride(String),
@@ -166,8 +177,8 @@ impl fmt::Display for UsageFault {
             }
             UsageFault::MissingValue(option) => write!(f, "{option} needs a value")?,
             UsageFault::BadPort(text) => write!(f, "--port {text} is not a number from 0 to 65535")?,
-            UsageFault::BadRegistryPort(text) => {
-                write!(f, "--registry-port {text} is neither off nor a number from 0 to 65535")?
+            UsageFault::BadServicePort(option, text) => {
+                write!(f, "{option} {text} is neither off nor a number from 0 to 65535")?
             }
             UsageFault::BadNodes(text) => write!(f, "--nodes {text} is not a number from 1 to {NODES_MAX}")?,
             UsageFault::BadOverride(text) => write!(f, "--override {text} is not name=value")?,
@@ -325,7 +336,8 @@ fn dev(mut words: Words<'_>) -> Result<Command, UsageFault> {
         match option.as_str() {
             "--dir" => dev.dir = Some(words.value("--dir").and_then(directory)?),
             "--port" => dev.port = port(&words.value("--port")?)?,
-            "--registry-port" => dev.registry = registry_port(&words.value("--registry-port")?)?,
+            "--console-port" => dev.console = service_port(&mut words, "--console-port")?,
+            "--registry-port" => dev.registry = service_port(&mut words, "--registry-port")?,
             "--nodes" => dev.nodes = nodes(&words.value("--nodes")?)?,
             "--secure" => dev.secure = true,
             "--ephemeral" => dev.ephemeral = true,
@@ -380,12 +392,13 @@ fn registry(mut words: Words<'_>) -> Result<Command, UsageFault> {
     Ok(Command::Registry(registry))
 }
 
-fn registry_port(text: &OsString) -> Result<RegistryPort, UsageFault> {
-    match text.to_string_lossy() {
-        text if text == "off" => Ok(RegistryPort::Off),
-        text => {
-            text.parse().map(RegistryPort::Given).map_err(|_| UsageFault::BadRegistryPort(text.into_owned()))
-        }
+fn service_port(words: &mut Words<'_>, option: &'static str) -> Result<ServicePort, UsageFault> {
+    match words.value(option)?.to_string_lossy() {
+        text if text == "off" => Ok(ServicePort::Off),
+        text => text
+            .parse()
+            .map(ServicePort::Given)
+            .map_err(|_| UsageFault::BadServicePort(option, text.into_owned())),
     }
 }
 

@@ -2,14 +2,29 @@
 
 use std::path::{Path, PathBuf};
 
+/// The services of all nodes, from node 1 on.
+pub struct Urls {
+    pub consoles: Vec<String>,
+    pub registries: Vec<String>,
+}
+
+impl Urls {
+    /// A line for each kind of service that the nodes have, with these additions.
+    fn lines(&self, of_console: &str, of_registry: &str) -> String {
+        let console = format!("  console    {}{of_console}\n", self.consoles.join(" "));
+        let schemas = format!("  schemas    Schema Registry on {}\n{of_registry}", self.registries.join(","));
+        let lines = [(&self.consoles, console), (&self.registries, schemas)];
+        lines.into_iter().filter(|(urls, _)| !urls.is_empty()).map(|(_, line)| line).collect()
+    }
+}
+
 /// Address and directories of a node.
 pub struct Banner<'a> {
     /// The command that runs this program.
     pub program: &'a str,
     pub host: &'a str,
     pub port: u16,
-    /// URLs of the Schema Registry; empty without one.
-    pub registry: &'a str,
+    pub urls: &'a Urls,
     pub dirs: &'a [PathBuf],
     pub ephemeral: bool,
 }
@@ -27,7 +42,7 @@ impl Banner<'_> {
   Klamm {version} is running: Kafka on {address}
 
   data       {dirs} ({kept})
-{schemas}
+{services}
   write      {program} kafka-console-producer --bootstrap-server {address} --topic truck_gps
   read       {program} kafka-console-consumer --bootstrap-server {address} --topic truck_gps --from-beginning
   topics     {program} kafka-topics --bootstrap-server {address} --describe
@@ -38,7 +53,7 @@ impl Banner<'_> {
 
 ",
             version = env!("CARGO_PKG_VERSION"),
-            schemas = schemas(self.registry),
+            services = self.urls.lines("", ""),
         )
     }
 }
@@ -49,8 +64,7 @@ pub struct ClusterBanner<'a> {
     pub program: &'a str,
     /// From node 1 on: its port, and whether it is a controller too.
     pub nodes: &'a [(u16, bool)],
-    /// URLs of the Schema Registry; empty without one.
-    pub registry: &'a str,
+    pub urls: &'a Urls,
     pub dir: &'a Path,
     pub ephemeral: bool,
 }
@@ -58,7 +72,7 @@ pub struct ClusterBanner<'a> {
 impl ClusterBanner<'_> {
     /// The text, with its last newline.
     pub fn text(&self) -> String {
-        let ClusterBanner { program, nodes, registry, dir, ephemeral } = self;
+        let ClusterBanner { program, nodes, urls, dir, ephemeral } = self;
         let node = |(id, (port, is_controller)): (usize, &(u16, bool))| {
             let roles = if *is_controller { "broker and controller" } else { "broker" };
             format!("  node {id}     localhost:{port}, {roles}\n")
@@ -68,20 +82,19 @@ impl ClusterBanner<'_> {
             "
   Klamm {version} is running {count} nodes: Kafka on {addresses}
 
-{nodes}{schemas}  data       {dir} ({kept})
+{nodes}{services}  data       {dir} ({kept})
              node N: data in N/, settings in N.properties, log in N.log
 
   write      {program} kafka-console-producer --topic truck_gps \\
                --bootstrap-server {addresses}
   read       {program} kafka-console-consumer --topic truck_gps --from-beginning \\
                --bootstrap-server {addresses}
-  topics     {program} kafka-topics --describe \\
-               --bootstrap-server {addresses}
+  topics     {program} kafka-topics --describe --bootstrap-server {addresses}
   stop       Ctrl-C
 
 ",
             version = env!("CARGO_PKG_VERSION"),
-            schemas = schemas(registry),
+            services = urls.lines("", ""),
             count = nodes.len(),
             addresses = addresses.join(","),
             nodes = (1..).zip(*nodes).map(node).collect::<String>(),
@@ -97,8 +110,7 @@ pub struct SecureBanner<'a> {
     pub program: &'a str,
     /// From node 1 on.
     pub addresses: &'a [String],
-    /// URLs of the Schema Registry; empty without one.
-    pub registry: &'a str,
+    pub urls: &'a Urls,
     pub dir: &'a Path,
     pub ephemeral: bool,
 }
@@ -106,7 +118,7 @@ pub struct SecureBanner<'a> {
 impl SecureBanner<'_> {
     /// The text, with its last newline.
     pub fn text(&self) -> String {
-        let SecureBanner { program, addresses, registry, dir, ephemeral } = self;
+        let SecureBanner { program, addresses, urls, dir, ephemeral } = self;
         let file = |name: &str| quoted(&dir.join(name).to_string_lossy());
         let (all, first) = (addresses.join(","), addresses.first().map_or("", String::as_str));
         let client = file("client.properties");
@@ -122,7 +134,7 @@ impl SecureBanner<'_> {
              {librdkafka}  (librdkafka, kcat -F)
              These log in as the super user admin. app.properties and app.librdkafka log in as app,
              which has no rights until you allow it something.
-{schemas}
+{services}
   write      {program} kafka-console-producer --topic truck_gps {options}
   read       {program} kafka-console-consumer --topic truck_gps --from-beginning {options}
   allow      {program} kafka-acls --add --allow-principal User:app --producer --consumer \\
@@ -133,18 +145,13 @@ impl SecureBanner<'_> {
             version = env!("CARGO_PKG_VERSION"),
             dir = dir.display(),
             kept = if *ephemeral { "deleted at the end" } else { "kept" },
-            schemas = match schemas(registry) {
-                line if line.is_empty() => line,
-                line =>
-                    line + "             It has the same users and passwords; its certificate is signed by ca.pem.\n",
-            },
+            services = urls.lines(
+                "  (log in as admin, with the password in client.librdkafka)",
+                "             It has the same users and passwords. All certificates are signed by ca.pem.\n",
+            ),
             librdkafka = file("client.librdkafka"),
         )
     }
-}
-
-fn schemas(registry: &str) -> String {
-    if registry.is_empty() { String::new() } else { format!("  schemas    Schema Registry on {registry}\n") }
 }
 
 /// A path as one word of a shell.
@@ -159,7 +166,12 @@ fn quoted(path: &str) -> String {
 mod tests {
     use super::*;
 
-    const REGISTRY: &str = "http://localhost:8081";
+    fn urls() -> Urls {
+        Urls {
+            consoles: vec!["http://localhost:8080".into()],
+            registries: vec!["http://localhost:8081".into()],
+        }
+    }
 
     #[test]
     fn the_text_fits_on_one_screen_and_its_commands_can_be_copied() {
@@ -168,7 +180,7 @@ mod tests {
             program: "klamm",
             host: "localhost",
             port: 9092,
-            registry: REGISTRY,
+            urls: &urls(),
             dirs: &dirs,
             ephemeral: false,
         }
@@ -178,6 +190,7 @@ mod tests {
         assert!(
             text.contains("klamm kafka-console-consumer --bootstrap-server localhost:9092 --topic truck_gps")
         );
+        assert!(text.contains("\n  console    http://localhost:8080\n"));
         assert!(text.contains("/home/me/.local/share/klamm (kept)"));
     }
 
@@ -188,7 +201,7 @@ mod tests {
             SecureBanner {
                 program: "klamm",
                 addresses: &addresses,
-                registry: REGISTRY,
+                urls: &urls(),
                 dir: Path::new(dir),
                 ephemeral: false,
             }
@@ -204,8 +217,7 @@ mod tests {
         let dir = Path::new("/home/me/.local/share/klamm-cluster");
         let text = |controllers: u16, count: u16| {
             let nodes: Vec<_> = (0..count).map(|node| (9092 + node, node < controllers)).collect();
-            ClusterBanner { program: "klamm", nodes: &nodes, registry: REGISTRY, dir, ephemeral: false }
-                .text()
+            ClusterBanner { program: "klamm", nodes: &nodes, urls: &urls(), dir, ephemeral: false }.text()
         };
         let three = text(3, 3);
         assert!(three.lines().all(|line| line.chars().count() <= 110));

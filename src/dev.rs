@@ -1,7 +1,9 @@
 //! `klamm dev`: one combined node on localhost that needs no file and no format step. [`cluster`] runs several;
-//! [`secure`] adds TLS, SASL and ACLs; [`files`] writes their settings; [`registry`] adds the Schema Registry.
+//! [`secure`] adds TLS, SASL and ACLs; [`files`] writes their settings; [`registry`] adds the Schema Registry, and
+//! [`console`] the web console.
 
 mod cluster;
+mod console;
 mod files;
 mod registry;
 mod secure;
@@ -14,15 +16,17 @@ use std::path::{Path, PathBuf};
 
 use klamm_server::listener::{BindFault, bind};
 use klamm_server::{
-    Clock, OsRng, RealDisk, RegistrySettings, Rng, ServerFault, Settings, StartFault, dev_properties, logging,
+    Clock, ConsoleSettings, OsRng, RealDisk, RegistrySettings, Rng, ServerFault, Settings, StartFault,
+    dev_properties, logging,
 };
 use klamm_tools::Environment;
 use klamm_tools::command_line::print_stream::print_error;
 use klamm_tools::commands::storage::fresh::format_for_development;
 
-use crate::arguments::{DevArguments, RegistryPort};
-use crate::banner::{Banner, SecureBanner};
+use crate::arguments::{DevArguments, ServicePort};
+use crate::banner::{Banner, SecureBanner, Urls};
 use crate::fault::{CommandFault, StartedAs};
+pub use console::DEV_NODE_VARIABLE;
 use secure::Secure;
 
 /// File in the data directory with the port of the node that runs there.
@@ -84,10 +88,12 @@ fn temporary_dir(mode: u32) -> Result<PathBuf, CommandFault> {
 }
 
 fn serve(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Result<(), CommandFault> {
-    let (mut tries, mut registry_port) = (0, registry::port(arguments, 0));
+    let (mut tries, mut registry_port, mut console_port) =
+        (0, registry::port(arguments, 0), console::port(arguments, 0));
+    let may_change = |given, port| given == ServicePort::Usual && port != Some(0);
     loop {
         tries += 1;
-        let settings = settings(arguments, dir, secure, registry_port)?;
+        let settings = settings(arguments, dir, secure, (registry_port, console_port))?;
         format(&settings, None, secure)?;
         let faulted = settings.clone();
         let ready = |settings: &Settings| {
@@ -100,11 +106,14 @@ fn serve(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Resul
             Err(ServerFault::Listener { name, .. })
                 if name == "CONTROLLER" && tries < CONTROLLER_PORT_TRIES => {}
             Err(ServerFault::Listener { name, .. })
-                if name == RegistrySettings::LISTENERS
-                    && arguments.registry == RegistryPort::Usual
-                    && registry_port != Some(0) =>
+                if name == RegistrySettings::LISTENERS && may_change(arguments.registry, registry_port) =>
             {
                 registry_port = Some(0);
+            }
+            Err(ServerFault::Listener { name, .. })
+                if name == ConsoleSettings::LISTENER && may_change(arguments.console, console_port) =>
+            {
+                console_port = Some(0);
             }
             Err(fault) => {
                 if let Some(port) = port_of_running(&fault, dir) {
@@ -161,13 +170,13 @@ fn settings(
     arguments: &DevArguments,
     dir: &Path,
     secure: Option<&Secure>,
-    registry_port: Option<u16>,
+    (registry_port, console_port): (Option<u16>, Option<u16>),
 ) -> Result<Settings, CommandFault> {
     let controller_port = bind("localhost", 0).map_err(CommandFault::NoFreePort)?.port;
     let mut properties = dev_properties(dir, arguments.port, controller_port);
     secure.inspect(|secure| secure.apply(&mut properties));
     registry::apply(&mut properties, arguments, registry_port);
-    let mut settings = Settings::from_properties(&properties, &arguments.overrides)
+    let mut settings = console::settings(&properties, arguments, console_port)
         .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
     // The log names settings without effect only if the user gave them.
     let given = |name: &String| arguments.overrides.iter().any(|(given, _)| given == name);
@@ -178,10 +187,10 @@ fn settings(
 fn show(settings: &Settings, ephemeral: bool, secure: Option<&Secure>) {
     let Some(endpoint) = settings.listeners.advertised.first() else { return };
     let (host, port, dirs) = (&*endpoint.host, endpoint.port, &*settings.log.dirs);
-    let registry = &registry::url(settings).unwrap_or_default();
+    let urls = &urls([settings]);
     let text = match secure {
-        Some(secure) => announce(secure, &[format!("{host}:{port}")], registry, ephemeral),
-        None => Banner { program: &program(), host, port, registry, dirs, ephemeral }.text(),
+        Some(secure) => announce(secure, &[format!("{host}:{port}")], urls, ephemeral),
+        None => Banner { program: &program(), host, port, urls, dirs, ephemeral }.text(),
     };
     // With JSON log lines, standard output has nothing else.
     if !logging::is_json() {
@@ -190,12 +199,19 @@ fn show(settings: &Settings, ephemeral: bool, secure: Option<&Secure>) {
     }
 }
 
+fn urls<'a>(nodes: impl IntoIterator<Item = &'a Settings> + Clone) -> Urls {
+    Urls {
+        consoles: nodes.clone().into_iter().filter_map(console::url).collect(),
+        registries: nodes.into_iter().filter_map(registry::url).collect(),
+    }
+}
+
 /// Writes the addresses into the files of the clients, and returns the text that names these files.
-fn announce(secure: &Secure, addresses: &[String], registry: &str, ephemeral: bool) -> String {
+fn announce(secure: &Secure, addresses: &[String], urls: &Urls, ephemeral: bool) -> String {
     if let Err(fault) = secure.write_client_files(Some(&addresses.join(","))) {
         print_error(format_args!("klamm: {fault}\n"));
     }
-    SecureBanner { program: &program(), addresses, registry, dir: secure.dir(), ephemeral }.text()
+    SecureBanner { program: &program(), addresses, urls, dir: secure.dir(), ephemeral }.text()
 }
 
 /// The command that runs this program: a path if it is not on the search path.

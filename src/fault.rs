@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use klamm_server::listener::BindFault;
 use klamm_server::{
-    ConfigFault, EnvironmentFault, MalformedEscape, RealDisk, RegistrySettings, ServerFault, Settings,
-    StartFault,
+    ConfigFault, ConsoleSettings, EnvironmentFault, MalformedEscape, RealDisk, RegistrySettings, ServerFault,
+    Settings, StartFault,
 };
 use klamm_tools::commands::storage::directories::cluster_id;
 use klamm_tools::commands::storage::fault::{FlagFault, IdentityFault, StorageFault};
@@ -186,15 +186,16 @@ fn other_port(taken: u16) -> u16 {
 
 /// The remedy if a node does not start.
 fn way_out(fault: &ServerFault, started_as: &StartedAs, settings: &Settings) -> Option<String> {
-    let is_of_registry =
-        matches!(fault, ServerFault::Listener { name, .. } if name == RegistrySettings::LISTENERS);
+    let services =
+        [(RegistrySettings::LISTENERS, "--registry-port"), (ConsoleSettings::LISTENER, "--console-port")];
+    let is_of = |setting: &str| matches!(fault, ServerFault::Listener { name, .. } if name == setting);
+    if let Some((setting, option)) = services.into_iter().find(|(setting, _)| is_of(setting)) {
+        return Some(match started_as {
+            StartedAs::Dev => format!("choose another port with {option} PORT, or off"),
+            StartedAs::Serve(origin) => format!("change {}", origin.setting(setting)),
+        });
+    }
     Some(match (fault, started_as) {
-        (_, StartedAs::Dev) if is_of_registry => {
-            "choose another port with --registry-port PORT, or off".to_owned()
-        }
-        (_, StartedAs::Serve(origin)) if is_of_registry => {
-            format!("change {}", origin.setting(RegistrySettings::LISTENERS))
-        }
         (ServerFault::Listener { fault: BindFault::PortTaken { address }, .. }, StartedAs::Dev) => {
             format!("stop that program, or use another port: klamm dev --port {}", other_port(address.port()))
         }

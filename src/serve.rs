@@ -29,6 +29,7 @@ use klamm_tools::commands::storage::fault::StorageFault;
 use klamm_tools::commands::storage::fresh::{format_first_start, format_fresh};
 
 use crate::arguments::ServeArguments;
+use crate::dev::DEV_NODE_VARIABLE;
 use crate::fault::{CommandFault, Origin, StartedAs};
 
 /// The cluster id of containers without `CLUSTER_ID`, as in Kafka's image.
@@ -56,7 +57,9 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
         true => text_variables(std::env::vars_os()),
         false => BTreeMap::new(),
     };
-    let (settings, origin) = read(arguments, &variables)?;
+    let (mut settings, origin) = read(arguments, &variables)?;
+    settings.console.is_for_development =
+        !arguments.variables && std::env::var_os(DEV_NODE_VARIABLE).is_some();
     logging::init(Levels::of_variables(|name| variables.get(name).map(String::as_str)));
     logging::adopt(&settings.observing);
     for option in ignored_options(&text_variables(std::env::vars_os()), settings.observing.http.is_some()) {
@@ -119,6 +122,7 @@ pub fn check_files(settings: &Settings) -> Vec<String> {
     klamm_server::check_security(settings)
         .into_iter()
         .chain(klamm_server::check_validation(settings))
+        .chain(klamm_server::check_console(settings))
         .collect()
 }
 

@@ -23,6 +23,8 @@ const DEV: &str = "\
 dev
   --dir DIR                        data directory (default: ~/.local/share/klamm)
   --port PORT                      port for clients (default: 9092); 0 chooses a free port
+  --console-port PORT              port of the web console (default: 8080, or a free port if that is taken
+                                   or --port is 0); off starts none. Further nodes use free ports
   --registry-port PORT             port of the Schema Registry (default: 8081, or a free port if that is taken
                                    or --port is 0); off starts none
   --nodes N                        number of nodes, on consecutive ports (default: 1); several nodes have

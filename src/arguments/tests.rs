@@ -17,7 +17,7 @@ fn options_may_be_joined_with_their_values() {
     let expected = || DevArguments {
         dir: Some("/data".into()),
         port: 1234,
-        registry: RegistryPort::Usual,
+        registry: ServicePort::Usual,
         nodes: 3,
         secure: false,
         ephemeral: false,
@@ -149,9 +149,12 @@ fn java_classes_are_mapped_to_tools() {
 #[test]
 fn the_registry_has_a_port_and_two_names() {
     let dev = |registry| Ok(Command::Dev(DevArguments { registry, ..DevArguments::default() }));
-    assert_eq!(parsed("klamm dev --registry-port off"), dev(RegistryPort::Off));
-    assert_eq!(parsed("klamm dev --registry-port=1"), dev(RegistryPort::Given(1)));
-    assert_eq!(parsed("klamm dev --registry-port no"), Err(UsageFault::BadRegistryPort("no".into())));
+    assert_eq!(parsed("klamm dev --registry-port off"), dev(ServicePort::Off));
+    assert_eq!(parsed("klamm dev --registry-port=1"), dev(ServicePort::Given(1)));
+    assert_eq!(
+        parsed("klamm dev --registry-port no"),
+        Err(UsageFault::BadServicePort("--registry-port", "no".into()))
+    );
     for line in ["klamm schema-registry a", "klamm schema-registry-start a", "/bin/schema-registry-start a"] {
         let arguments = RegistryArguments { file: Some("a".into()), overrides: Vec::new() };
         assert_eq!(parsed(line), Ok(Command::Registry(arguments)), "{line}");

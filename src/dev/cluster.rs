@@ -22,10 +22,10 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use klamm_server::listener::bind;
+use klamm_server::listener::{Bound, bind};
 use klamm_server::{
-    INPUT_END_VARIABLE, Properties, RealDisk, RegistrySettings, ServerFault, Settings, StartFault,
-    dev_properties, forward_signals,
+    ConsoleSettings, INPUT_END_VARIABLE, Properties, RealDisk, RegistrySettings, ServerFault, Settings,
+    StartFault, dev_properties, forward_signals,
 };
 use klamm_tools::command_line::print_stream::print_error;
 use klamm_tools::commands::storage::directories::cluster_id;
@@ -33,6 +33,7 @@ use klamm_tools::commands::storage::directories::cluster_id;
 use crate::arguments::DevArguments;
 use crate::banner::ClusterBanner;
 use crate::dev;
+use crate::dev::console::{self, DEV_NODE_VARIABLE};
 use crate::dev::files::{at, properties_text, write_private};
 use crate::dev::registry;
 use crate::dev::secure::Secure;
@@ -53,16 +54,14 @@ const VOTERS: &str = "controller.quorum.voters";
 /// Port of each controller, by id.
 type Controllers = BTreeMap<u16, u16>;
 
-/// Ports of a node for clients, and of its Schema Registry.
-type Ports = (u16, Option<u16>);
+/// Ports of a node for clients, of its Schema Registry, and of its console.
+type Ports = (u16, Option<u16>, Option<u16>);
 
 /// A running node.
 struct Node {
     id: u16,
     port: u16,
-    is_controller: bool,
-    /// URL of its Schema Registry.
-    registry: Option<String>,
+    settings: Settings,
     process: Child,
     log: PathBuf,
     has_ended: bool,
@@ -126,14 +125,14 @@ fn start(
     let controllers = controllers(arguments.nodes, fs::read(properties_file(dir, 1)).ok().as_deref());
     let (controllers, ports) = free_ports(arguments, dir, controllers)?;
     let mut cluster = None;
-    for (id, (port, registry_port)) in (1..).zip(ports) {
+    for (id, (port, registry_port, console_port)) in (1..).zip(ports) {
         let mut properties = properties(arguments, dir, (id, port), &controllers, secure);
         registry::apply(&mut properties, arguments, registry_port);
-        let settings = Settings::from_properties(&properties, &[])
+        let settings = console::settings(&properties, arguments, console_port)
             .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
         dev::format(&settings, cluster.as_deref(), secure)?;
         cluster = cluster.or_else(|| cluster_id(RealDisk::shared().as_ref(), &settings));
-        nodes.push(Node { registry: registry::url(&settings), ..start_node(dir, (id, port), &properties)? });
+        nodes.push(start_node(dir, (id, port), &properties, settings)?);
     }
     Ok(())
 }
@@ -170,15 +169,16 @@ fn free_ports(
     let bound = bound.map_err(|fault| {
         refused(arguments, dir, ServerFault::Listener { name: "PLAINTEXT".to_owned(), fault })
     })?;
-    let for_registry = |node| registry::port(arguments, node).map(|port| bind("localhost", port)).transpose();
-    let for_registries: Result<Vec<_>, _> = (0..arguments.nodes).map(for_registry).collect();
-    let for_registries = for_registries.map_err(|fault| {
-        refused(arguments, dir, ServerFault::Listener { name: RegistrySettings::LISTENERS.to_owned(), fault })
-    })?;
-    let ports = bound
-        .iter()
-        .zip(&for_registries)
-        .map(|(bound, registry)| (bound.port, registry.as_ref().map(|it| it.port)));
+    let for_service = |name: &str, port: fn(&DevArguments, u16) -> Option<u16>| {
+        let of_node = |node| port(arguments, node).map(|port| bind("localhost", port)).transpose();
+        let bound: Result<Vec<_>, _> = (0..arguments.nodes).map(of_node).collect();
+        bound.map_err(|fault| refused(arguments, dir, ServerFault::Listener { name: name.to_owned(), fault }))
+    };
+    let for_registries = for_service(RegistrySettings::LISTENERS, registry::port)?;
+    let for_consoles = for_service(ConsoleSettings::LISTENER, console::port)?;
+    let port_of = |bound: &Option<Bound>| bound.as_ref().map(|bound| bound.port);
+    let ports =
+        (0..bound.len()).map(|at| (bound[at].port, port_of(&for_registries[at]), port_of(&for_consoles[at])));
     let controllers = controllers.into_iter().zip(for_controllers.iter().map(|bound| bound.port));
     Ok((controllers.collect(), ports.collect()))
 }
@@ -217,7 +217,12 @@ fn properties(
     properties
 }
 
-fn start_node(dir: &Path, (id, port): (u16, u16), properties: &Properties) -> Result<Node, CommandFault> {
+fn start_node(
+    dir: &Path,
+    (id, port): (u16, u16),
+    properties: &Properties,
+    settings: Settings,
+) -> Result<Node, CommandFault> {
     let file = properties_file(dir, id);
     write_private(&file, &properties_text(properties))?;
     let log = dir.join(format!("{id}.log"));
@@ -226,10 +231,13 @@ fn start_node(dir: &Path, (id, port): (u16, u16), properties: &Properties) -> Re
     let mut command = Command::new(std::env::current_exe().map_err(CommandFault::System)?);
     command.arg(SERVER_START).arg(&file).process_group(0);
     command.env_remove("LOG_DIR").env(INPUT_END_VARIABLE, "1");
+    command.envs(settings.console.is_for_development.then_some((DEV_NODE_VARIABLE, "1")));
+    // Not in the file, with which users may start the node themselves: that console would need a listener with SASL.
+    command
+        .args(console::url(&settings).map(|url| format!("--override={}={url}", ConsoleSettings::LISTENER)));
     let process = command.stdin(Stdio::piped()).stdout(output).stderr(errors).spawn();
     let process = process.map_err(CommandFault::System)?;
-    let is_controller = properties.get("process.roles").is_some_and(|roles| roles.contains("controller"));
-    Ok(Node { id, port, is_controller, registry: None, process, log, has_ended: false })
+    Ok(Node { id, port, settings, process, log, has_ended: false })
 }
 
 /// Shows the addresses when all nodes accept connections, then waits for a signal or the end of all nodes.
@@ -269,13 +277,13 @@ fn supervise(
 }
 
 fn banner(ephemeral: bool, dir: &Path, secure: Option<&Secure>, nodes: &[Node]) -> String {
-    let registry = &Vec::from_iter(nodes.iter().filter_map(|node| node.registry.as_deref())).join(",");
+    let urls = &dev::urls(nodes.iter().map(|node| &node.settings));
     if let Some(secure) = secure {
         let addresses: Vec<_> = nodes.iter().map(|node| format!("localhost:{}", node.port)).collect();
-        return dev::announce(secure, &addresses, registry, ephemeral);
+        return dev::announce(secure, &addresses, urls, ephemeral);
     }
-    let shown: Vec<_> = nodes.iter().map(|node| (node.port, node.is_controller)).collect();
-    ClusterBanner { program: &dev::program(), nodes: &shown, registry, dir, ephemeral }.text()
+    let shown: Vec<_> = nodes.iter().map(|node| (node.port, node.settings.identity.is_controller)).collect();
+    ClusterBanner { program: &dev::program(), nodes: &shown, urls, dir, ephemeral }.text()
 }
 
 /// Stops all nodes. Another signal kills those that are still stopping.

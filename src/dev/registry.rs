@@ -3,7 +3,7 @@
 use klamm_server::listener::{BindFault, bind};
 use klamm_server::{Properties, RegistrySettings, Settings};
 
-use crate::arguments::{DevArguments, RegistryPort};
+use crate::arguments::{DevArguments, ServicePort};
 
 /// The port that clients of a registry use by default.
 const USUAL_PORT: u16 = 8081;
@@ -12,11 +12,11 @@ const USUAL_PORT: u16 = 8081;
 pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
     let is_free = |port| !matches!(bind("localhost", port), Err(BindFault::PortTaken { .. }));
     match arguments.registry {
-        RegistryPort::Off => None,
-        RegistryPort::Given(0) => Some(0),
-        RegistryPort::Given(port) => Some(port.saturating_add(index)),
-        RegistryPort::Usual if arguments.port != 0 && is_free(USUAL_PORT + index) => Some(USUAL_PORT + index),
-        RegistryPort::Usual => Some(0),
+        ServicePort::Off => None,
+        ServicePort::Given(0) => Some(0),
+        ServicePort::Given(port) => Some(port.saturating_add(index)),
+        ServicePort::Usual if arguments.port != 0 && is_free(USUAL_PORT + index) => Some(USUAL_PORT + index),
+        ServicePort::Usual => Some(0),
     }
 }
 

@@ -11,6 +11,7 @@ pub enum Method {
     Head,
     Post,
     Put,
+    Patch,
     Delete,
 }
 
@@ -21,6 +22,7 @@ impl Method {
             Method::Head => "HEAD",
             Method::Post => "POST",
             Method::Put => "PUT",
+            Method::Patch => "PATCH",
             Method::Delete => "DELETE",
         }
     }
@@ -43,6 +45,8 @@ pub struct Head {
     pub is_chunked: bool,
     /// Whether the client allows another request on this connection.
     pub keeps_alive: bool,
+    /// Whether the response may be sent in chunks.
+    pub knows_chunks: bool,
     /// Size of the head.
     pub len: usize,
 }
@@ -82,6 +86,7 @@ impl Head {
             body_bytes: 0,
             is_chunked: false,
             keeps_alive: request.version == Some(1),
+            knows_chunks: request.version == Some(1),
             len,
         };
         let mut has_size = false;

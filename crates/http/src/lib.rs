@@ -1,23 +1,28 @@
-//! An HTTP/1.1 server for small pages and JSON APIs. A handler maps a [`Request`] to a [`Response`]; this crate does the
-//! rest, within the limits of its [`Options`].
+//! An HTTP/1.1 server for small pages and JSON APIs. A handler maps a [`Request`] to a [`Response`], or to a [`Reply`] that
+//! is sent in parts; this crate does the rest, within the limits of its [`Options`].
 //!
 //! * [`server`] – connections, TLS, timeouts, keep-alive; [`options`] – its limits
 //! * [`head`] – parses method, target and header fields
 //! * [`message`] – requests and responses; `status` – their codes
-//! * [`host`] – protects listeners on loopback from web pages
+//! * `host`, `origin` – protect listeners from the pages of other sites
+//! * `dormant` – waits for the first connection
 //! * [`client`] – a client for small documents, also over TLS
 //!
 //! Not supported by the server: HTTP/2, compression.
 
 pub mod client;
+mod dormant;
 pub mod head;
 mod host;
 pub mod message;
 pub mod options;
+mod origin;
 pub mod server;
 mod status;
 
+pub use dormant::Dormant;
 pub use head::{Head, Method};
-pub use message::{Peer, Request, Response, Status};
+pub use message::{Part, Peer, Reply, Request, Response, Status};
 pub use options::Options;
+pub use origin::{is_cross_site, is_cross_site_change};
 pub use server::serve;

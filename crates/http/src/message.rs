@@ -3,6 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use bytes::Bytes;
+use tokio::sync::mpsc;
 
 use crate::head::Head;
 pub use crate::status::Status;
@@ -42,6 +43,27 @@ pub struct Response {
     pub body: Bytes,
 }
 
+/// What a handler returns.
+#[derive(Debug)]
+pub enum Reply {
+    Whole(Response),
+    /// The body consists of the parts. The receiver is dropped when the client has left. If the sender is dropped before
+    /// [`Part::End`], the client learns that the body is incomplete.
+    Streamed(Response, mpsc::Receiver<Part>),
+}
+
+#[derive(Debug)]
+pub enum Part {
+    Data(Bytes),
+    End,
+}
+
+impl From<Response> for Reply {
+    fn from(response: Response) -> Reply {
+        Reply::Whole(response)
+    }
+}
+
 impl Response {
     pub fn new(status: Status, content_type: &'static str, body: impl Into<Bytes>) -> Response {
         Response { status, content_type, fields: Vec::new(), body: body.into() }
@@ -59,24 +81,32 @@ impl Response {
 
     /// The bytes on the connection. The response to HEAD has the fields of the response to GET, and no body.
     pub(crate) fn encode(&self, is_head: bool, keeps_alive: bool) -> Vec<u8> {
+        let has_body = !matches!(self.status, Status::NoContent | Status::NotModified);
+        let size = has_body.then(|| format!("content-length: {}\r\n", self.body.len()));
+        let mut bytes = self.encode_head(size.as_deref(), keeps_alive);
+        if has_body && !is_head {
+            bytes.extend_from_slice(&self.body);
+        }
+        bytes
+    }
+
+    /// `framing` has the field that says where the body ends; `None` without a body.
+    pub(crate) fn encode_head(&self, framing: Option<&str>, keeps_alive: bool) -> Vec<u8> {
         let mut text = format!("HTTP/1.1 {}\r\n", self.status.line());
-        let has_body = self.status != Status::NoContent;
-        if has_body {
-            text +=
-                &format!("content-type: {}\r\ncontent-length: {}\r\n", self.content_type, self.body.len());
+        if let Some(framing) = framing {
+            text.extend(["content-type: ", self.content_type, "\r\n", framing]);
         }
         for (name, value) in &self.fields {
             // A line feed would begin another field.
             let value = value.replace(char::is_control, " ");
             text.extend([name, ": ", &value, "\r\n"]);
         }
-        text += "cache-control: no-store\r\nx-content-type-options: nosniff\r\n";
-        text += if keeps_alive { "\r\n" } else { "connection: close\r\n\r\n" };
-        let mut bytes = text.into_bytes();
-        if has_body && !is_head {
-            bytes.extend_from_slice(&self.body);
+        if self.fields.iter().all(|(name, _)| *name != "cache-control") {
+            text += "cache-control: no-store\r\n";
         }
-        bytes
+        text += "x-content-type-options: nosniff\r\n";
+        text += if keeps_alive { "\r\n" } else { "connection: close\r\n\r\n" };
+        text.into_bytes()
     }
 }
 

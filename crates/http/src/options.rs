@@ -11,13 +11,16 @@ use crate::message::{Response, Status};
 pub struct Options {
     /// Configured host name or address of the listener.
     pub host: String,
+    /// Names under which the listener may be reached, besides `host`, `localhost` and IP addresses. `None`: no others on
+    /// loopback, and all elsewhere.
+    pub host_names: Option<Vec<String>>,
     /// With an acceptor, the listener speaks `https`.
     pub tls: Option<TlsAcceptor>,
     /// Makes the response to a request that does not reach the handler, from its status and the reason.
     pub refusal: fn(Status, &str) -> Response,
     /// Supported methods. The response to others is 405.
     pub methods: &'static [Method],
-    /// Maximum number of connections. Another one closes the oldest, idle ones first.
+    /// Maximum number of connections. Another one closes the oldest: idle ones first, those with a stream last.
     pub connections_max: usize,
     /// Maximum size of a request's head.
     pub head_bytes_max: usize,
@@ -30,7 +33,7 @@ pub struct Options {
     pub memory_bytes_max: usize,
     /// Maximum time until the body is complete.
     pub body_time_max: Duration,
-    /// Maximum time for sending a response.
+    /// Maximum time for sending a response, or one part of it.
     pub send_time_max: Duration,
     /// Maximum time between two requests of a connection. `None`: each connection serves one request.
     pub idle_time_max: Option<Duration>,
@@ -41,6 +44,7 @@ impl Options {
     pub fn new(host: impl Into<String>) -> Options {
         Options {
             host: host.into(),
+            host_names: None,
             tls: None,
             refusal: |status, reason| Response::text(status, reason),
             methods: &[Method::Get, Method::Head],

@@ -30,6 +30,7 @@ macro_rules! statuses {
 statuses! {
     Ok 200 "OK",
     NoContent 204 "No Content",
+    NotModified 304 "Not Modified",
     BadRequest 400 "Bad Request",
     Unauthorized 401 "Unauthorized",
     Forbidden 403 "Forbidden",
@@ -46,6 +47,7 @@ statuses! {
     TooManyRequests 429 "Too Many Requests",
     HeadTooLarge 431 "Request Header Fields Too Large",
     InternalServerError 500 "Internal Server Error",
+    NotImplemented 501 "Not Implemented",
     ServiceUnavailable 503 "Service Unavailable",
 }
 

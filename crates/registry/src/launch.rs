@@ -2,12 +2,11 @@
 
 use std::future::poll_fn;
 use std::io;
-use std::os::fd::OwnedFd;
 use std::task::Poll;
 use std::time::Duration;
 
-use klamm_config::settings::RegistryListener;
-use tokio::net::TcpStream;
+use klamm_config::settings::HttpListener;
+use klamm_http::Dormant;
 use tokio::sync::{mpsc, oneshot};
 use tracing::error;
 
@@ -19,8 +18,7 @@ use crate::trouble::Trouble;
 /// Pause after the system has given no thread or descriptor.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Listening sockets as streams: tokio's listeners cannot wait for a connection without accepting it.
-type Sockets = Vec<(RegistryListener, TcpStream)>;
+type Sockets = Vec<(HttpListener, Dormant)>;
 
 /// A registry. Dropping it stops the registry without waiting.
 pub struct Registry {
@@ -36,10 +34,8 @@ impl Registry {
     /// # Errors
     /// The runtime cannot watch the sockets.
     pub fn start(mut options: Options) -> io::Result<Registry> {
-        let sockets = std::mem::take(&mut options.sockets).into_iter().map(|(listener, socket)| {
-            socket.set_nonblocking(true)?;
-            Ok((listener, TcpStream::from_std(OwnedFd::from(socket).into())?))
-        });
+        let sockets = std::mem::take(&mut options.sockets).into_iter();
+        let sockets = sockets.map(|(listener, socket)| Ok((listener, Dormant::new(socket)?)));
         let sockets = sockets.collect::<io::Result<Sockets>>()?;
         let ((handle, questions), (stop, stopped)) = (Handle::new(), oneshot::channel());
         let (alive, end) = mpsc::channel(1);
@@ -72,7 +68,7 @@ async fn launch(mut job: Job, sockets: Sockets) {
     }
     for (listener, socket) in sockets {
         match socket.into_std() {
-            Ok(socket) => job.options.sockets.push((listener, OwnedFd::from(socket).into())),
+            Ok(socket) => job.options.sockets.push((listener, socket)),
             Err(error) => error!("cannot serve {listener}: {error}"),
         }
     }
@@ -90,7 +86,7 @@ async fn launch(mut job: Job, sockets: Sockets) {
 
 /// Waits for a connection or a question.
 async fn first_use(sockets: &Sockets, questions: &mut mpsc::Receiver<Question>) -> Option<Question> {
-    poll_fn(|cx| match sockets.iter().any(|(_, socket)| socket.poll_read_ready(cx).is_ready()) {
+    poll_fn(|cx| match sockets.iter().any(|(_, socket)| socket.poll_connection(cx).is_ready()) {
         true => Poll::Ready(None),
         false => questions.poll_recv(cx),
     })

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 
 use klamm_client_core::{Cluster, ClusterOptions, Security};
-use klamm_config::settings::{RegistryListener, RegistrySettings};
+use klamm_config::settings::{HttpListener, RegistrySettings};
 use klamm_transport::{TlsAcceptor, TlsConnector};
 
 use crate::access::AccessOptions;
@@ -11,7 +11,7 @@ use crate::access::AccessOptions;
 pub struct Options {
     pub settings: RegistrySettings,
     /// The listening sockets, with the port in use.
-    pub sockets: Vec<(RegistryListener, TcpListener)>,
+    pub sockets: Vec<(HttpListener, TcpListener)>,
     /// Maximum number of connections of each socket.
     pub connections_max: usize,
     /// The name under which other nodes reach this one.

@@ -4,7 +4,7 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
-use klamm_config::settings::{RegistryListener, RegistrySettings};
+use klamm_config::settings::{HttpListener, RegistrySettings};
 use klamm_http::{Method, Request};
 use klamm_transport::TlsAcceptor;
 use tokio::net::TcpListener;
@@ -117,7 +117,7 @@ fn body_bytes_max(settings: &RegistrySettings) -> usize {
 }
 
 fn http_options(
-    listener: &RegistryListener,
+    listener: &HttpListener,
     settings: &RegistrySettings,
     tls: Option<&TlsAcceptor>,
 ) -> klamm_http::Options {

@@ -26,6 +26,7 @@ use tracing::{error, info, warn};
 use crate::admission::Admission;
 use crate::clock::Clock;
 use crate::connection::ConnectionLimits;
+use crate::console::BoundConsole;
 use crate::controlled_shutdown::{LIFECYCLE_LOGGER, WAITING_LOG_DELAY, leave_cluster};
 use crate::descriptors::raise_limit;
 use crate::fault::ServerFault;
@@ -40,11 +41,11 @@ use crate::registry::{Embedded, Lookups};
 use crate::scheduling::BySender;
 use crate::scheduling::pool::Pools;
 use crate::scheduling::request_threads::RequestThreads;
+use crate::scheduling::start_threads::StartThreads;
 use crate::security::NodeSecurity;
 use crate::service::NodeService;
 use crate::shard::Shard;
 use crate::signals::{StopSignals, StoppedBy};
-use crate::start_threads::StartThreads;
 use crate::thread_dump::{self, ThreadDumps};
 use crate::work::Work;
 use crate::{logging, node_events, peers};
@@ -88,6 +89,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let listeners = bind_listeners(&mut settings)?;
     let http = BoundHttp::bind(settings.observing.http.as_mut())?;
     let mut registry = Embedded::bind(&mut settings)?;
+    let console = BoundConsole::bind(&mut settings)?;
     let lookups = Lookups::prepare(&settings).map_err(ServerFault::Security)?;
     make_absolute(&mut settings)?;
     name_ignored_settings(&settings);
@@ -138,7 +140,9 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let started = started.and_then(|()| security.adopt(&work.node).map_err(Some));
     let started =
         started.and_then(|()| registry.start(&settings, &security, (&work.node, clock)).map_err(Some));
-    if started.is_ok() {
+    let mut started =
+        started.and_then(|()| console.start(&settings, &security, (&work.node, clock)).map_err(Some));
+    if let Ok(console) = &mut started {
         lookups.serve(registry.handle(), &mut open_listeners.tasks, &work.node, clock);
         open_listeners.open(broker_listeners, &settings, &security)?;
         open_listeners.tasks.spawn_local(security.follow_changes(&work.node));
@@ -147,6 +151,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         logging::bound(&settings.observing);
         ready(&settings);
         run_until_stopped(&mut signals, &mut open_listeners.tasks, &work, registry, &settings).await;
+        drop(console.take());
     }
     http_tasks.shutdown().await;
     let shards = open_listeners.close().await;
@@ -155,7 +160,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let stopped = signals.or_exit_on_signal(stopped).await;
     match started {
         Err(Some(fault)) => Err(fault),
-        Ok(()) | Err(None) => stopped.map(|()| signals.stopped_by()),
+        Ok(_) | Err(None) => stopped.map(|()| signals.stopped_by()),
     }
 }
 

@@ -16,7 +16,7 @@
 //!   process
 //! * `counting` – counters and histograms; [`metrics`] – metrics with the names that dashboards use; `http` – serves
 //!   them, and health checks
-//! * `registry` – runs the Schema Registry, beside a broker or alone
+//! * `registry` – runs the Schema Registry, beside a broker or alone; `console` – runs the web console
 //! * `node_events` – log lines about events in the node; `thread_dump` – threads and requests in progress, at SIGQUIT;
 //!   `activity` – where threads record them
 //! * `clock`, `random`, `signals`, `descriptors` – time, random numbers, signals and the limit of open files
@@ -26,6 +26,7 @@ pub mod admission;
 pub mod boot;
 mod clock;
 pub mod connection;
+mod console;
 mod controlled_shutdown;
 mod counting;
 mod descriptors;
@@ -47,12 +48,12 @@ mod security;
 mod service;
 pub mod shard;
 mod signals;
-mod start_threads;
 mod thread_dump;
 mod work;
 
 pub use boot::serve;
 pub use clock::Clock;
+pub use console::check_console;
 pub use fault::ServerFault;
 pub use random::OsRng;
 pub use registry::{check_validation, registry_properties, serve_registry};
@@ -64,7 +65,7 @@ pub use klamm_base::rng::Rng;
 pub use klamm_config::environment::{EnvironmentFault, text_variables};
 pub use klamm_config::jvm::ignored_options;
 pub use klamm_config::properties::MalformedEscape;
-pub use klamm_config::settings::{RegistrySettings, dev_properties};
+pub use klamm_config::settings::{ConsoleSettings, RegistrySettings, dev_properties};
 pub use klamm_config::{ConfigFault, Properties, Settings, SettingsFindings, nearest, parse_properties};
 pub use klamm_log::disk::real::RealDisk;
 pub use klamm_node::StartFault;

@@ -31,6 +31,17 @@ impl Registry {
         Ok(Registry { rest: Arc::new(Rest::new(&settings)?), normalizes })
     }
 
+    /// A client without retries, for a server that acts for a user. `authorization` is the value of that header field.
+    #[doc(hidden)]
+    pub fn on_behalf(
+        url: String,
+        authorization: Option<String>,
+        tls: Option<crate::security::TlsConnector>,
+        timeout: std::time::Duration,
+    ) -> Registry {
+        Registry { rest: Arc::new(Rest::direct(url, authorization, tls, timeout)), normalizes: false }
+    }
+
     pub async fn subjects(&self) -> Result<Vec<String>> {
         self.call("/subjects", None, texts).await.map_err(|fault| fault.context("cannot list the subjects"))
     }

@@ -62,6 +62,26 @@ impl Rest {
         })
     }
 
+    /// One attempt at one URL, with credentials and certificates that no properties name.
+    pub fn direct(
+        base: String,
+        authorization: Option<String>,
+        tls: Option<TlsConnector>,
+        timeout: Duration,
+    ) -> Rest {
+        let mut fields = vec![("Accept", CONTENT_TYPE.to_owned())];
+        fields.extend(authorization.map(|value| ("Authorization", value)));
+        Rest {
+            nodes: vec![(base, fields)],
+            current: AtomicUsize::new(0),
+            tls,
+            connect_timeout: timeout,
+            read_timeout: timeout,
+            retries: 0,
+            backoff: Backoff::new(Duration::ZERO, Duration::ZERO),
+        }
+    }
+
     /// A DELETE is sent once, because the registry refuses a repeated one. Other requests must be idempotent.
     pub async fn request(&self, request: Request<'_>) -> Result<Value, RegistryFault> {
         if request.method == Method::Delete {

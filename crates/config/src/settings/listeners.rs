@@ -79,6 +79,15 @@ pub struct ListenerSettings {
 struct ProtocolMap(BTreeMap<String, SecurityProtocol>);
 
 impl ListenerSettings {
+    /// The broker's listener whose users log in by HTTP: the one with SASL and this name. Without a name it is the first
+    /// with SASL, that for brokers last.
+    pub fn for_logins(&self, name: &str) -> Option<&Endpoint> {
+        let with_sasl = self.broker.iter().filter(|it| it.protocol.uses_sasl());
+        with_sasl
+            .filter(|it| name.is_empty() || it.name == name)
+            .min_by_key(|it| it.name == self.inter_broker)
+    }
+
     pub(super) fn from_values(
         values: &Values,
         quorum: &QuorumSettings,

@@ -4,6 +4,7 @@
 //! `Arc` at each decision, so that no change needs a restart.
 
 mod client_metrics;
+mod console;
 mod consumer_groups;
 mod describe;
 mod dynamic;
@@ -41,8 +42,9 @@ use std::sync::Arc;
 use topic::{TopicConfig, TopicValues};
 use values::Values;
 
-pub use crate::addresses::Voter;
+pub use crate::addresses::{HttpListener, Voter};
 pub use client_metrics::check_client_metrics;
+pub use console::ConsoleSettings;
 pub use consumer_groups::{
     BoundedSetting, ConsumerGroupOverrides, ConsumerGroupSettings, MigrationPolicy, ServerAssignor,
 };
@@ -56,7 +58,7 @@ pub use limits::LimitSettings;
 pub use listeners::{Endpoint, ListenerSettings, SecurityProtocol};
 pub use observing::{HttpAddress, ObservingSettings};
 pub use quorum::QuorumSettings;
-pub use registry::{RegistryListener, RegistrySettings};
+pub use registry::RegistrySettings;
 pub use sockets::{ConnectionSettings, ListenerLimits, SocketSettings};
 pub use synonyms::is_secret;
 pub use views::{
@@ -85,6 +87,7 @@ pub struct Settings {
     pub limits: LimitSettings,
     pub observing: ObservingSettings,
     pub registry: RegistrySettings,
+    pub console: ConsoleSettings,
     pub security: SecuritySettings,
     /// The config of a topic that sets nothing: defaults and broker-level synonyms.
     pub topic_defaults: TopicConfig,
@@ -146,9 +149,24 @@ impl Settings {
             }
         }
         match Settings::resolve(layers.merged(), layers) {
-            Ok(settings) => Settings { listeners: self.listeners.clone(), ..settings },
+            Ok(settings) => self.with_listeners_for(settings),
             Err(_) => self.clone(),
         }
+    }
+
+    /// Records the port that the system chose for the console, so that DescribeConfigs shows it.
+    pub fn set_console_port(&mut self, port: u16) {
+        let Some(listener) = self.console.listener.as_mut().filter(|it| it.port != port) else { return };
+        listener.port = port;
+        self.layers.file.insert(ConsoleSettings::LISTENER.to_owned(), listener.to_string());
+        if let Ok(values) = Values::resolve(self.layers.merged(), &self.layers.machine) {
+            self.values = Arc::new(values);
+        }
+    }
+
+    /// `changed` with the listeners of these settings.
+    fn with_listeners_for(&self, changed: Settings) -> Settings {
+        Settings { listeners: self.listeners.clone(), console: self.console.clone(), ..changed }
     }
 
     fn from_layers(layers: Layers) -> Result<Settings, ConfigFault> {
@@ -186,6 +204,7 @@ impl Settings {
             limits: LimitSettings::from_values(&values),
             observing: ObservingSettings::from_values(&values)?,
             registry: RegistrySettings::of_broker(values.originals())?,
+            console: ConsoleSettings::from_values(&values)?,
             security: SecuritySettings::from_values(&values)?,
             topic_defaults: TopicConfig::from_values(&TopicValues::of_broker(&values)),
             unknown: unknown_names(&layers.file),
@@ -220,7 +239,7 @@ impl Settings {
         let mut originals = layers.merged();
         group_rules::clamp(&mut originals);
         match Settings::resolve(originals, layers.clone()) {
-            Ok(settings) => (Settings { listeners: self.listeners.clone(), ..settings }, faults),
+            Ok(settings) => (self.with_listeners_for(settings), faults),
             Err(fault) => {
                 faults.push(fault);
                 (Settings { layers, ..self.clone() }, faults)

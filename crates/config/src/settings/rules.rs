@@ -178,6 +178,7 @@ pub(super) fn refused_listeners(settings: &Settings) -> Vec<ConfigFault> {
             .check(settings.identity.is_broker, &settings.listeners, &settings.security.tls)
             .err(),
     );
+    faults.extend(settings.console.check(settings.identity.is_broker, &settings.security.tls).err());
     faults
 }
 

@@ -10,6 +10,7 @@
 
 mod authorization;
 mod client_metrics;
+mod console;
 mod group;
 mod groups;
 mod limits;
@@ -55,6 +56,7 @@ static BROKER: LazyLock<Table> = LazyLock::new(|| {
         transactions::ROWS,
         quotas::ROWS,
         registry::ROWS,
+        console::ROWS,
         remote::ROWS,
         authorization::ROWS,
         sasl::ROWS,

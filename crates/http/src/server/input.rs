@@ -45,10 +45,17 @@ impl Input<'_> {
         if self.buffer.is_empty() { self.read().await } else { Ok(()) }
     }
 
+    /// Completes when the client has closed the connection. What it sends meanwhile is discarded.
+    pub async fn closed(&mut self) {
+        while self.read().await.is_ok() {
+            self.buffer.clear();
+        }
+    }
+
     pub async fn receive(&mut self, share: &mut Share<'_>) -> Result<(Head, Bytes), Fault> {
         let head = timeout(self.options.head_time_max, self.head()).await;
         let head = head.unwrap_or_else(|_| self.refuse(Status::RequestTimeout, "too slow"))?;
-        if !is_own_host(head.host.as_deref(), &self.options.host) {
+        if !is_own_host(head.host.as_deref(), &self.options.host, self.options.host_names.as_deref()) {
             return self
                 .refuse(Status::MisdirectedRequest, "unknown host name: use localhost or an IP address");
         }

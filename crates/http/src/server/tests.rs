@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Instant;
 
 use super::*;
+use crate::message::{Part, Response};
 
 /// Responds with the request.
 async fn echo(request: Request) -> Response {
@@ -23,6 +24,14 @@ fn with_bodies() -> Options {
 }
 
 fn with_server(options: Options, clients: impl FnOnce(SocketAddr) + Send + 'static) {
+    with_handler(options, echo, clients);
+}
+
+fn with_handler<R: Into<Reply> + 'static>(
+    options: Options,
+    handler: impl AsyncFn(Request) -> R + 'static,
+    clients: impl FnOnce(SocketAddr) + Send + 'static,
+) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     tokio::task::LocalSet::new().block_on(&runtime, async {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
@@ -33,7 +42,7 @@ fn with_server(options: Options, clients: impl FnOnce(SocketAddr) + Send + 'stat
             let _ = done.send(());
         });
         tokio::select! {
-            () = serve(listener, Rc::new(options), Rc::new(echo)) => {}
+            () = serve(listener, Rc::new(options), Rc::new(handler)) => {}
             _ = ended => {}
         }
         thread.join().expect("the clients are content");
@@ -202,5 +211,59 @@ fn idle_connections_are_closed_before_busy_ones() {
         assert!(matches!(idle.read(&mut [0]), Ok(0) | Err(_)), "closed");
         busy.write_all(b"x").expect("open");
         response(&mut busy, "POST /busy x");
+    });
+}
+
+/// Runs clients that also decide the parts of each response.
+fn with_streams(
+    options: Options,
+    clients: impl FnOnce(SocketAddr, std::sync::mpsc::Receiver<tokio::sync::mpsc::Sender<Part>>) + Send + 'static,
+) {
+    let (give, senders) = std::sync::mpsc::channel();
+    let handler = async move |_: Request| {
+        let (sender, parts) = tokio::sync::mpsc::channel(1);
+        give.send(sender).expect("the clients run");
+        Reply::Streamed(Response::new(Status::Ok, "text/plain", ""), parts)
+    };
+    with_handler(options, handler, |address| clients(address, senders));
+}
+
+#[test]
+fn parts_arrive_one_by_one_and_only_a_complete_body_has_an_end() {
+    with_streams(with_bodies(), |address, senders| {
+        for (version, is_complete, first, end) in [
+            ("1.1", true, "3\r\nabc\r\n", "0\r\n\r\n"),
+            ("1.1", false, "3\r\nabc\r\n", ""),
+            ("1.0", true, "\r\nabc", ""),
+        ] {
+            let mut stream = connect(address);
+            write!(stream, "GET / HTTP/{version}\r\n\r\n").expect("sent");
+            let sender = senders.recv().expect("a request");
+            ["", "abc"]
+                .into_iter()
+                .for_each(|data| sender.blocking_send(Part::Data(data.into())).expect("open"));
+            assert_eq!(response(&mut stream, first).contains("chunked"), version == "1.1");
+            if is_complete {
+                sender.blocking_send(Part::End).expect("open");
+            }
+            drop(sender);
+            assert_eq!(std::io::read_to_string(stream).expect("the end"), end);
+        }
+    });
+}
+
+#[test]
+fn a_quiet_stream_outlasts_other_connections_and_ends_with_its_client() {
+    with_streams(Options { connections_max: 2, ..with_bodies() }, |address, senders| {
+        let mut stream = connect(address);
+        stream.write_all(b"GET / HTTP/1.1\r\n\r\n").expect("sent");
+        response(&mut stream, "\r\n\r\n");
+        let (mut second, _third) = (connect(address), connect(address));
+        assert_eq!(second.read(&mut [0]).expect("closed"), 0);
+        let sender = senders.recv().expect("a request");
+        assert!(!sender.is_closed());
+        drop(stream);
+        let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
+        runtime.block_on(sender.closed());
     });
 }

@@ -1,8 +1,10 @@
 //! What a node shares with other services of its process, such as the Schema Registry.
 
+use std::ops::Deref;
 use std::sync::Arc;
 
 use klamm_base::Now;
+use klamm_metadata::MetadataImage;
 use klamm_security::sasl::{AuthenticationFailure, Progress, Session, Surroundings};
 
 use super::Node;
@@ -22,6 +24,15 @@ impl<'a> Services<'a> {
     /// What the node asks a Schema Registry, for topics with validation.
     pub fn schema_lookups(self) -> &'a Arc<SchemaLookups> {
         &self.0.broker.common.host.schema_lookups
+    }
+
+    pub fn cluster_id(self) -> &'a str {
+        &self.0.broker.common.cluster_id
+    }
+
+    /// The metadata that the broker has applied.
+    pub fn image(self) -> impl Deref<Target = MetadataImage> {
+        self.0.broker.common.image.get()
     }
 
     /// Totals of all topics since the start, including deleted topics.

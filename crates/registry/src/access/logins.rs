@@ -5,10 +5,9 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use klamm_client_core::{AuthenticationFault, Cluster};
-use klamm_security::sasl::{BearerToken, Identity, Login};
+use klamm_security::sasl::{BearerToken, Credentials, Identity, Login};
 use tokio::sync::Semaphore;
 
-use super::credentials::Credentials;
 use super::options::{AccessOptions, Authority};
 use crate::clock;
 

@@ -1,14 +1,11 @@
 //! Finds out who sends a request, and what they may do.
 //!
-//! - `options`: who decides; `origin`: requests of other sites' pages
-//! - `credentials`: passwords and tokens; `logins`: checks them
+//! - `options`: who decides; `logins`: checks passwords and tokens
 //! - `rights`: from subjects to ACLs; `acls`: the ACLs of another process
 
 mod acls;
-mod credentials;
 mod logins;
 mod options;
-mod origin;
 mod rights;
 
 use std::convert::Infallible;
@@ -16,12 +13,11 @@ use std::time::Duration;
 
 use klamm_client_core::Cluster;
 use klamm_http::{Request, Response};
-use klamm_security::sasl::Mechanism;
+use klamm_security::sasl::{Credentials, Mechanism};
 use tracing::warn;
 
 use crate::api::Fault;
 use acls::Acls;
-use credentials::Credentials;
 use logins::{LoginFault, Logins};
 pub use options::{AccessOptions, Authority, Broker, UserOfCertificate};
 pub use rights::Rights;
@@ -49,7 +45,7 @@ impl Access {
 
     /// The rights of a request's sender, or the response that refuses it.
     pub async fn rights(&self, request: &Request, limit: Duration) -> Result<Rights, Response> {
-        if origin::is_cross_site_change(&request.head) {
+        if klamm_http::is_cross_site_change(&request.head) {
             return Err(Fault::forbidden("Pages of other origins cannot send this request").response());
         }
         let user = self.user(request).await?;

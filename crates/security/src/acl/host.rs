@@ -10,7 +10,7 @@ use super::binding::WILDCARD;
 
 /// The addresses that the host of an ACL stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Hosts {
+pub enum Hosts {
     All,
     One(IpAddr),
     Network(Network),
@@ -19,7 +19,7 @@ pub(super) enum Hosts {
 }
 
 impl Hosts {
-    pub(super) fn of(host: &str) -> Hosts {
+    pub fn of(host: &str) -> Hosts {
         if host == WILDCARD {
             return Hosts::All;
         }
@@ -30,7 +30,7 @@ impl Hosts {
         address.map_or(Hosts::None, Hosts::One)
     }
 
-    pub(super) fn contain(self, address: IpAddr) -> bool {
+    pub fn contain(self, address: IpAddr) -> bool {
         match self {
             Hosts::All => true,
             Hosts::One(one) => one == address.to_canonical(),

@@ -18,6 +18,6 @@ mod tests;
 pub use binding::{Acl, CLUSTER_NAME, ResourcePattern, WILDCARD};
 pub use codes::{Operation, PatternType, Permission, ResourceType};
 pub use filter::{AclFilter, PatternFilter};
-pub use host::{Network, NetworkFault, host_address};
+pub use host::{Hosts, Network, NetworkFault, host_address};
 pub use index::AclIndex;
 pub use policy::{Policy, Requester, Rule};

@@ -6,13 +6,14 @@
 //! * `session` – the order of handshake, tokens and re-authentication on a connection
 //! * `listener`, `login` – from settings to mechanisms; `classes` – Kafka's Java classes that settings may name
 //! * `plain`, [`scram`], [`oauth`], [`kerberos`] – the mechanisms
-//! * [`jaas`] – entries with users and passwords
+//! * [`jaas`] – entries with users and passwords; `credentials` – passwords and tokens of HTTP
 //! * `client`, `server` – what the mechanisms of each side have in common
 //! * `mechanism` – their names; `hash` – keys of SCRAM; `gs2` – the header of SCRAM and OAUTHBEARER
 //! * `fault` – why settings cannot be used
 
 mod classes;
 mod client;
+mod credentials;
 mod fault;
 mod gs2;
 mod hash;
@@ -32,6 +33,7 @@ mod testing;
 mod tests;
 
 pub use client::{ClientExchange, ClientFault, ClientStep};
+pub use credentials::Credentials;
 pub use fault::SetupFault;
 pub use jaas::LoginFile;
 pub use listener::{Provided, SaslListener};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_client_core::{Security, properties};
 use klamm_config::settings::security::tls::{ClientAuth, TlsOptions};
-use klamm_config::settings::{RegistryListener, RegistrySettings};
+use klamm_config::settings::{HttpListener, RegistrySettings};
 use klamm_config::{ConfigFault, Properties, nearest};
 use klamm_registry::{AccessOptions, Authority, ClusterAccess};
 use klamm_security::acl::Policy;
@@ -76,7 +76,7 @@ impl File<'_> {
         let mut settings = RegistrySettings::of_process(self.0).map_err(with_advice)?;
         if settings.listeners.is_empty() {
             let host = if settings.host_name.is_empty() { "localhost" } else { "" };
-            settings.listeners.push(RegistryListener { is_https: false, host: host.to_owned(), port: 8081 });
+            settings.listeners.push(HttpListener { is_https: false, host: host.to_owned(), port: 8081 });
         }
         Ok(settings)
     }

@@ -12,7 +12,9 @@ mod lookups;
 mod process;
 mod sockets;
 
+pub use broker::LocalBroker;
 pub use embedded::Embedded;
 pub use file::registry_properties;
 pub use lookups::{Lookups, check_validation};
 pub use process::serve_registry;
+pub use sockets::{BACKLOG, connections_max};

@@ -4,19 +4,19 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 use klamm_client_core::ClusterOptions;
-use klamm_config::settings::{RegistryListener, RegistrySettings};
+use klamm_config::settings::{HttpListener, RegistrySettings};
 
 use crate::descriptors::raise_limit;
 use crate::fault::ServerFault;
 use crate::listener::bind;
 
 /// Maximum number of connections that wait to be accepted.
-const BACKLOG: i32 = 256;
+pub const BACKLOG: i32 = 256;
 
 /// Maximum number of connections of a socket.
 const CONNECTIONS_MAX: u64 = 1024;
 
-pub type Sockets = Vec<(RegistryListener, TcpListener)>;
+pub type Sockets = Vec<(HttpListener, TcpListener)>;
 
 /// Listens at once, since two processes can bind the same port until one of them listens. Sets the ports that the system
 /// chose. `name` is that of the setting.

@@ -36,6 +36,7 @@ pub mod pool;
 pub mod priority;
 pub mod request_threads;
 pub mod run_queue;
+pub(crate) mod start_threads;
 
 /// What connections of clients share with each other, and the same for connections of other nodes.
 #[derive(Clone)]

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use klamm_base::lock::Mutex;
 use klamm_config::Settings;
 use klamm_config::settings::security::tls::ListenerTls;
-use klamm_config::settings::{RegistrySettings, SecurityProtocol};
+use klamm_config::settings::{ConsoleSettings, RegistrySettings, SecurityProtocol};
 use klamm_transport::tls::{Credentials, PrincipalRules, check_handshake, check_replacement};
 use klamm_transport::{TlsAcceptor, TlsConnector, TlsSetupFault};
 
@@ -54,6 +54,7 @@ impl Certificates {
         if !names.contains(&to_controllers.as_str()) {
             names.push(&to_controllers);
         }
+        let of_console = settings.console.client_listener(listeners).ok().flatten();
         let usages = names.into_iter().filter_map(|name| {
             Some(Usage {
                 name: name.to_owned(),
@@ -61,17 +62,20 @@ impl Certificates {
                 is_bound: listeners.bound().any(|endpoint| endpoint.name == name),
                 is_inter_broker: settings.identity.is_broker && name == listeners.inter_broker,
                 connects: name == to_controllers
+                    || of_console.is_some_and(|endpoint| endpoint.name == name)
                     || (settings.identity.is_broker && name == listeners.inter_broker),
             })
         });
-        let registry = settings.registry.uses_tls().then(|| Usage {
-            name: RegistrySettings::LISTENER_NAME.to_owned(),
-            protocol: settings.registry.protocol(listeners),
-            is_bound: true,
-            is_inter_broker: false,
-            connects: true,
-        });
-        usages.chain(registry).map(|usage| Certificates::new(usage, settings)).collect()
+        let (registry, console) = (&settings.registry, &settings.console);
+        let of_https = [
+            registry
+                .uses_tls()
+                .then(|| Usage::of_https(RegistrySettings::LISTENER_NAME, registry.protocol(listeners))),
+            console
+                .uses_tls()
+                .then(|| Usage::of_https(ConsoleSettings::LISTENER_NAME, ConsoleSettings::PROTOCOL)),
+        ];
+        usages.chain(of_https.into_iter().flatten()).map(|usage| Certificates::new(usage, settings)).collect()
     }
 
     fn new(usage: Usage, settings: &Settings) -> Result<Certificates, String> {
@@ -155,6 +159,10 @@ impl Certificates {
 }
 
 impl Usage {
+    fn of_https(name: &str, protocol: SecurityProtocol) -> Usage {
+        Usage { name: name.to_owned(), protocol, is_bound: true, is_inter_broker: false, connects: true }
+    }
+
     fn settings(&self, settings: &Settings) -> Result<ListenerTls, String> {
         settings.security.tls.of_listener(&self.name, self.protocol).map_err(|fault| match fault.advice {
             Some(advice) => format!("{fault}; {advice}"),

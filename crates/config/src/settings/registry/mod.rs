@@ -2,10 +2,9 @@
 
 mod names;
 
-use std::fmt;
 use std::time::Duration;
 
-use crate::addresses::{host_and_port, is_host_char};
+use crate::addresses::{HttpListener, is_host_char};
 use crate::definition::Refusal;
 use crate::fault::ConfigFault;
 use crate::properties::Properties;
@@ -42,7 +41,7 @@ const NO_TOPIC: Refusal = Refusal {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistrySettings {
     /// Empty if there is no registry.
-    pub listeners: Vec<RegistryListener>,
+    pub listeners: Vec<HttpListener>,
     /// The name at which other nodes reach this one; may be empty.
     pub host_name: String,
     pub topic: String,
@@ -62,15 +61,6 @@ pub struct RegistrySettings {
     pub sasl_listener: String,
     pub allows_anonymous: bool,
     pub applies_acls: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RegistryListener {
-    pub is_https: bool,
-    /// Empty = all interfaces.
-    pub host: String,
-    /// 0 = any free port.
-    pub port: u16,
 }
 
 impl RegistrySettings {
@@ -128,7 +118,7 @@ impl RegistrySettings {
     }
 
     /// The listener to which other nodes forward: the first with TLS, or the first.
-    pub fn advertised(&self) -> Option<&RegistryListener> {
+    pub fn advertised(&self) -> Option<&HttpListener> {
         self.listeners.iter().find(|listener| listener.is_https).or(self.listeners.first())
     }
 
@@ -140,10 +130,7 @@ impl RegistrySettings {
 
     /// The name of the broker's listener whose users log in to the registry.
     pub fn login_listener<'a>(&self, listeners: &'a ListenerSettings) -> Option<&'a str> {
-        let with_sasl =
-            listeners.broker.iter().filter(|it| it.protocol.uses_sasl()).map(|it| it.name.as_str());
-        let allowed = with_sasl.filter(|name| self.sasl_listener.is_empty() || *name == self.sasl_listener);
-        allowed.min_by_key(|name| *name == listeners.inter_broker)
+        listeners.for_logins(&self.sasl_listener).map(|endpoint| endpoint.name.as_str())
     }
 
     /// The protocol of a broker's listener that `https` corresponds to.
@@ -176,32 +163,14 @@ impl RegistrySettings {
     }
 }
 
-impl fmt::Display for RegistryListener {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let scheme = if self.is_https { "https" } else { "http" };
-        match self.host.as_str() {
-            "" => write!(f, "{scheme}://0.0.0.0:{}", self.port),
-            host if host.contains(':') => write!(f, "{scheme}://[{host}]:{}", self.port),
-            host => write!(f, "{scheme}://{host}:{}", self.port),
-        }
-    }
-}
-
 fn host_name(text: &str) -> Option<String> {
     let host = text.trim_matches(['[', ']']);
     let has_port = host.contains(':') && host.parse::<std::net::Ipv6Addr>().is_err();
     (host.chars().all(is_host_char) && !has_port).then(|| host.to_owned())
 }
 
-fn listeners(text: &str) -> Option<Vec<RegistryListener>> {
-    let listener = |entry: &str| {
-        let (scheme, address) = entry.trim_end_matches('/').split_once("://")?;
-        let is_https = scheme.eq_ignore_ascii_case("https");
-        let (host, port) =
-            host_and_port(address).filter(|_| is_https || scheme.eq_ignore_ascii_case("http"))?;
-        Some(RegistryListener { is_https, host, port: port.parse().ok()? })
-    };
-    text.split(',').map(str::trim).filter(|entry| !entry.is_empty()).map(listener).collect()
+fn listeners(text: &str) -> Option<Vec<HttpListener>> {
+    text.split(',').map(str::trim).filter(|entry| !entry.is_empty()).map(HttpListener::parse).collect()
 }
 
 #[cfg(test)]

@@ -1,18 +1,19 @@
-//! Keeps pages of other sites from changing the registry through the browser of a user who can reach it.
+//! Keeps pages of other sites from using a server through the browser of a user who can reach it.
 
-use klamm_http::{Head, Method};
+use crate::head::{Head, Method};
 
 /// Whether a browser says that a page of another origin has sent the request. Other clients send neither field.
-pub fn is_cross_site_change(head: &Head) -> bool {
+pub fn is_cross_site(head: &Head) -> bool {
     let (site, origin) = (head.field("sec-fetch-site"), head.field("origin"));
-    if matches!(head.method, Method::Get | Method::Head) {
-        false
-    } else if !site.is_empty() {
-        !matches!(site.as_str(), "same-origin" | "none")
-    } else {
-        !origin.is_empty()
-            && origin.split_once("://").is_none_or(|(_, host)| Some(host) != head.host.as_deref())
+    if !site.is_empty() {
+        return !matches!(site.as_str(), "same-origin" | "none");
     }
+    !origin.is_empty() && origin.split_once("://").is_none_or(|(_, host)| Some(host) != head.host.as_deref())
+}
+
+/// As [`is_cross_site`], but never for GET and HEAD.
+pub fn is_cross_site_change(head: &Head) -> bool {
+    !matches!(head.method, Method::Get | Method::Head) && is_cross_site(head)
 }
 
 #[cfg(test)]

@@ -1,7 +1,10 @@
-//! The credentials in the header field `Authorization`: Basic (RFC 7617) or Bearer (RFC 6750).
+//! The credentials of HTTP, in the header field `Authorization`: Basic (RFC 7617) or Bearer (RFC 6750).
 
 use klamm_base::base64;
-use klamm_security::sasl::{Login, Mechanism};
+use sha2::{Digest, Sha256};
+
+use super::login::Login;
+use super::mechanism::Mechanism;
 
 /// Not `Debug`: it contains a secret.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -16,15 +19,40 @@ impl Credentials {
         let (scheme, text) = field.trim().split_once(' ')?;
         let text = text.trim();
         if scheme.eq_ignore_ascii_case("bearer") {
-            return text
-                .bytes()
-                .all(|byte| byte.is_ascii_graphic())
-                .then(|| Credentials::Bearer(text.to_owned()));
+            return Some(Credentials::Bearer(text.to_owned())).filter(Credentials::is_well_formed);
         }
         let pair = String::from_utf8(base64::decode(text)?).ok()?;
-        let (user, password) = pair.split_once(':')?;
-        let is_valid = scheme.eq_ignore_ascii_case("basic") && !user.is_empty() && !pair.contains('\0');
-        is_valid.then(|| Credentials::Basic { user: user.to_owned(), password: password.to_owned() })
+        let (user, password) = pair.split_once(':').filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
+        Some(Credentials::Basic { user: user.to_owned(), password: password.to_owned() })
+            .filter(Credentials::is_well_formed)
+    }
+
+    /// The value of the header field.
+    pub fn field(&self) -> String {
+        match self {
+            Credentials::Basic { user, password } => {
+                format!("Basic {}", base64::encode(format!("{user}:{password}").as_bytes()))
+            }
+            Credentials::Bearer(token) => format!("Bearer {token}"),
+        }
+    }
+
+    /// A key for tables: the time for comparing digests says nothing about a secret.
+    pub fn digest(&self) -> [u8; 32] {
+        match self {
+            Credentials::Basic { user, password } => Sha256::digest(format!("{user}\0{password}")).into(),
+            Credentials::Bearer(token) => Sha256::digest(token).into(),
+        }
+    }
+
+    /// Whether they have no characters that separate the fields of SASL messages.
+    pub fn is_well_formed(&self) -> bool {
+        match self {
+            Credentials::Basic { user, password } => {
+                !user.is_empty() && !user.contains('\0') && !password.contains('\0')
+            }
+            Credentials::Bearer(token) => token.bytes().all(|byte| byte.is_ascii_graphic()),
+        }
     }
 
     /// `None` if the mechanism takes other credentials.

@@ -1,0 +1,139 @@
+//! Settings of the web console.
+
+use std::time::Duration;
+
+use super::listeners::{Endpoint, ListenerSettings, SecurityProtocol};
+use super::security::tls::TlsSettings;
+use super::values::Values;
+use crate::addresses::{HttpListener, host_and_port, is_host_char};
+use crate::definition::Refusal;
+use crate::fault::ConfigFault;
+
+const SASL_LISTENER: &str = "klamm.console.sasl.listener";
+const HOST_NAMES: &str = "klamm.console.host.names";
+
+const NO_ADDRESS: Refusal = Refusal {
+    reason: "an address is http://host:port or https://host:port",
+    advice: "write it as http://localhost:8080, or as https://0.0.0.0:8080 for all interfaces",
+};
+const NO_HOST: Refusal =
+    Refusal { reason: "it is not a list of host names", advice: "write it as kafka.example.com,kafka" };
+const NO_BROKER: Refusal = Refusal { reason: "this node is not a broker", advice: "set it on the brokers" };
+const NO_USERS: Refusal = Refusal {
+    reason: "users log in to the console with SASL, and no listener of the broker has it",
+    advice: "add a listener with SASL_SSL or SASL_PLAINTEXT; only klamm dev needs no login, and only on loopback",
+};
+const NO_SASL: Refusal = Refusal {
+    reason: "the broker has no listener of this name with SASL",
+    advice: "name one with SASL_SSL or SASL_PLAINTEXT, or remove the line",
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConsoleSettings {
+    /// `None` if there is no console. The host is never empty.
+    pub listener: Option<HttpListener>,
+    pub is_read_only: bool,
+    /// The broker's listener whose users log in; may be empty.
+    pub sasl_listener: String,
+    /// Without scheme and port.
+    pub host_names: Vec<String>,
+    pub session_lifetime: Duration,
+    /// Set by `klamm dev`, and by no property.
+    pub is_for_development: bool,
+}
+
+impl ConsoleSettings {
+    /// The setting that starts a console.
+    pub const LISTENER: &str = "klamm.console.listener";
+    /// The name by which `listener.name.` gives the console its own `ssl.*` settings.
+    pub const LISTENER_NAME: &str = "KLAMM_CONSOLE";
+    /// The protocol of a broker's listener that `https` corresponds to.
+    pub const PROTOCOL: SecurityProtocol = SecurityProtocol::SaslSsl;
+
+    pub(super) fn from_values(values: &Values) -> Result<ConsoleSettings, ConfigFault> {
+        let text = |name| values.text(name).unwrap_or_default().trim();
+        let names = values.list(HOST_NAMES).iter().filter(|name| !name.is_empty());
+        let host_names: Option<_> = names.map(|name| host_name(name)).collect();
+        let lifetime_ms = values.int("klamm.console.session.lifetime.ms");
+        Ok(ConsoleSettings {
+            listener: listener(text(ConsoleSettings::LISTENER))?,
+            is_read_only: values.boolean("klamm.console.read.only"),
+            sasl_listener: text(SASL_LISTENER).to_uppercase(),
+            host_names: host_names.ok_or(ConfigFault::Refused { name: HOST_NAMES, refusal: NO_HOST })?,
+            session_lifetime: Duration::from_millis(lifetime_ms.unsigned_abs().into()),
+            is_for_development: false,
+        })
+    }
+
+    pub fn uses_tls(&self) -> bool {
+        self.listener.as_ref().is_some_and(|listener| listener.is_https)
+    }
+
+    /// The broker's listener to which the console connects; `None` without a console. Users log in if it has SASL.
+    ///
+    /// # Errors
+    /// The broker has no such listener.
+    pub fn client_listener<'a>(
+        &self,
+        listeners: &'a ListenerSettings,
+    ) -> Result<Option<&'a Endpoint>, ConfigFault> {
+        let Some(own) = &self.listener else { return Ok(None) };
+        let needs_no_login = self.is_for_development && own.is_loopback() && self.sasl_listener.is_empty();
+        let open = listeners.broker.iter().find(|it| it.protocol == SecurityProtocol::Plaintext);
+        let found = open.filter(|_| needs_no_login).or_else(|| listeners.for_logins(&self.sasl_listener));
+        found.map(Some).ok_or(match self.sasl_listener.is_empty() {
+            true => ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_USERS },
+            false => ConfigFault::Refused { name: SASL_LISTENER, refusal: NO_SASL },
+        })
+    }
+
+    /// Whether the console can listen in this node.
+    pub(super) fn check(&self, is_broker: bool, tls: &TlsSettings) -> Result<(), ConfigFault> {
+        if self.listener.is_some() && !is_broker {
+            Err(ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_BROKER })
+        } else if self.uses_tls() {
+            Ok(tls.check_bound(ConsoleSettings::LISTENER_NAME, ConsoleSettings::PROTOCOL)?)
+        } else {
+            Ok(())
+        }
+    }
+}
+
+fn listener(text: &str) -> Result<Option<HttpListener>, ConfigFault> {
+    match HttpListener::parse(text) {
+        Some(it) if it.host.is_empty() => Ok(Some(HttpListener { host: "localhost".to_owned(), ..it })),
+        None if !text.is_empty() => {
+            Err(ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_ADDRESS })
+        }
+        listener => Ok(listener),
+    }
+}
+
+/// Also accepts a name with scheme and port, as a browser shows it.
+fn host_name(text: &str) -> Option<String> {
+    let address = text.split_once("://").map_or(text, |(_, rest)| rest).trim_end_matches('/');
+    let host = host_and_port(address).map_or_else(|| address.to_owned(), |(host, _)| host);
+    (!host.is_empty() && host.chars().all(is_host_char)).then_some(host)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_listener_without_a_host_is_on_loopback() {
+        let shown = |text| listener(text).map(|found| found.map(|found| found.to_string()));
+        assert_eq!(shown(""), Ok(None));
+        assert_eq!(shown("http://:8080"), Ok(Some("http://localhost:8080".to_owned())));
+        assert_eq!(shown("HTTPS://[::]:1/"), Ok(Some("https://[::]:1".to_owned())));
+        assert!([":8080", "http://localhost", "ftp://a:1"].into_iter().all(|text| shown(text).is_err()));
+    }
+
+    #[test]
+    fn host_names_may_be_copied_from_a_browser() {
+        for text in ["kafka.example", "kafka.example:443", "https://kafka.example/"] {
+            assert_eq!(host_name(text).as_deref(), Some("kafka.example"));
+        }
+        assert_eq!((host_name("*.example"), host_name("https://a/b")), (None, None));
+    }
+}

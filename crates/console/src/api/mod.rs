@@ -1,0 +1,11 @@
+//! The routes under `/api/v1`, one file for each subject. Their logic is in `klamm_operations`.
+
+mod session;
+
+use crate::routing::Routes;
+
+pub fn routes() -> Routes {
+    let mut api = Routes::default();
+    session::routes(&mut api);
+    api
+}

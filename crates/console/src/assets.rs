@@ -1,0 +1,73 @@
+//! The files of the pages, which are part of the program.
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+use klamm_http::server::method_not_allowed;
+use klamm_http::{Head, Method, Response, Status};
+
+#[derive(rust_embed::Embed)]
+#[folder = "web"]
+struct Files;
+
+/// The file for the URLs of all pages.
+const INDEX: &str = "index.html";
+/// The first segments of pages whose URLs contain names, and so may end like the name of a file.
+const PAGES_WITH_NAMES: [&str; 5] = ["topics", "groups", "schemas", "access", "transactions"];
+
+pub fn respond(head: &Head) -> Response {
+    if !matches!(head.method, Method::Get | Method::Head) {
+        return method_not_allowed(&[Method::Get, Method::Head]);
+    }
+    let Some((name, file)) = file_name(&head.path).and_then(|name| Some((name, Files::get(name)?))) else {
+        return Response::text(Status::NotFound, "no such file");
+    };
+    let hash: String = file.metadata.sha256_hash()[..12].iter().map(|byte| format!("{byte:02x}")).collect();
+    let tag = format!("\"{hash}\"");
+    // Proxies that compress a file mark its tag as weak.
+    let status = if head.field("if-none-match").contains(&tag) { Status::NotModified } else { Status::Ok };
+    let body = match file.data {
+        Cow::Borrowed(data) => Bytes::from_static(data),
+        Cow::Owned(data) => data.into(),
+    };
+    Response::new(status, content_type(name), body)
+        .with_field("etag", tag)
+        .with_field("cache-control", "no-cache")
+}
+
+fn file_name(path: &str) -> Option<&str> {
+    let path = path.strip_prefix('/')?;
+    let first = path.split('/').next()?;
+    if PAGES_WITH_NAMES.contains(&first) || !path.contains('.') {
+        return Some(INDEX);
+    }
+    // Debug builds read from the disk.
+    path.split('/').all(|segment| !segment.is_empty() && !segment.starts_with('.')).then_some(path)
+}
+
+fn content_type(name: &str) -> &'static str {
+    match name.rsplit('.').next().unwrap_or_default() {
+        "html" => "text/html; charset=utf-8",
+        "js" => "text/javascript; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "json" => "application/json",
+        "svg" => "image/svg+xml",
+        _ => "application/octet-stream",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pages_are_told_from_files() {
+        for page in ["/", "/nodes/1", "/topics/orders.js", "/groups/~..", "/unknown"] {
+            assert_eq!(file_name(page), Some(INDEX), "{page}");
+        }
+        assert_eq!(file_name("/pages/topics/list.js"), Some("pages/topics/list.js"));
+        for outside in ["/../Cargo.toml", "/kit/../../Cargo.toml", "//etc/a.conf", "a.js"] {
+            assert_eq!(file_name(outside), None, "{outside}");
+        }
+    }
+}

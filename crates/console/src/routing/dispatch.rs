@@ -1,0 +1,122 @@
+//! Finds the route of a request, checks that its sender may use it, and runs its handler.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use klamm_http::{Head, Method, Reply, Request, Response, Status};
+use klamm_operations::{Fault, FaultKind, Mode, Result};
+use tokio::task::spawn_local;
+use tokio::time::timeout;
+use tracing::info;
+
+use super::call::Call;
+use super::route::{Handle, Kind, PREFIX, Pending, Route};
+use super::{path, responses};
+use crate::access::Sender;
+use crate::context::Context;
+
+/// Maximum time until a response begins.
+const HANDLER_TIME_MAX: Duration = Duration::from_secs(60);
+/// Maximum size of a body from a client that is not logged in.
+const PUBLIC_BYTES_MAX: usize = 64 << 10;
+
+type Parameters = Vec<(String, String)>;
+
+pub enum Handler {
+    Public(Handle<(Rc<Context>, Sender)>),
+    OfUser(Handle<Call>),
+}
+
+pub async fn respond(routes: &[Route<Handler>], context: &Rc<Context>, request: Request) -> Result<Reply> {
+    let (route, mut parameters) = match find(routes, &request.head) {
+        Ok(found) => found,
+        Err(refusal) => return Ok(refusal.into()),
+    };
+    let mut query: Parameters = serde_urlencoded::from_str(&request.head.query).map_err(Fault::invalid)?;
+    let mode = if route.kind == Kind::Change { take_mode(&mut query)? } else { Mode::DryRun };
+    parameters.append(&mut query);
+    let (context, sender) = (context.clone(), Sender::of(&request));
+    match &route.handler {
+        Handler::Public(_) if request.body.len() > PUBLIC_BYTES_MAX => {
+            Err(Fault::invalid("the body is too large"))
+        }
+        Handler::Public(handle) => {
+            handle((context, sender), route.input.read(parameters, &request.body)?, mode).await
+        }
+        Handler::OfUser(handle) => {
+            let call = Call { user: context.access.user(&sender).await?, context, sender: Rc::new(sender) };
+            check_mode(&call, mode)?;
+            let pending = handle(call.clone(), route.input.read(parameters, &request.body)?, mode);
+            run(call, pending, (mode == Mode::Apply).then_some(request.head)).await
+        }
+    }
+}
+
+fn find<'a, H>(
+    routes: &'a [Route<H>],
+    head: &Head,
+) -> std::result::Result<(&'a Route<H>, Parameters), Response> {
+    let path = head.path.strip_prefix(PREFIX).unwrap_or_default();
+    let matching = || routes.iter().filter_map(|route| Some((route, path::matches(route.path, path)?)));
+    let method = if head.method == Method::Head { Method::Get } else { head.method };
+    let found = matching().filter(|(route, _)| route.method == method);
+    found.min_by_key(|(route, _)| path::rank(route.path)).ok_or_else(|| {
+        let allowed = Vec::from_iter(matching().map(|(route, _)| route.method.name())).join(", ");
+        let fault = Fault::not_found(format_args!("the API has no {} {}", method.name(), head.path));
+        let response = responses::of_fault(&fault.with_remedy(format_args!("see {PREFIX}/openapi.json")));
+        match allowed.is_empty() {
+            true => response,
+            false => Response { status: Status::MethodNotAllowed, ..response }.with_field("allow", allowed),
+        }
+    })
+}
+
+/// Refuses whatever is not clear, because the sender may have meant a dry run.
+fn take_mode(query: &mut Parameters) -> Result<Mode> {
+    let given: Vec<_> = query.extract_if(.., |(name, _)| name == "dry_run").map(|(_, value)| value).collect();
+    match given.join(",").as_str() {
+        _ if given.is_empty() => Ok(Mode::Apply),
+        "false" => Ok(Mode::Apply),
+        "true" | "" => Ok(Mode::DryRun),
+        other => Err(Fault::invalid(format_args!("dry_run must be true or false, not {other:?}"))),
+    }
+}
+
+fn check_mode(call: &Call, mode: Mode) -> Result<()> {
+    match mode == Mode::Apply && call.context.options.settings.is_read_only {
+        true => Err(Fault::new(FaultKind::Forbidden, "this console is read-only")
+            .with_remedy("use the command line, or a console without klamm.console.read.only")),
+        false => Ok(()),
+    }
+}
+
+/// The handler has its own task, so that a closed connection does not interrupt a change, and a panic gets a response.
+async fn run(call: Call, pending: Pending, change: Option<Head>) -> Result<Reply> {
+    let permit = call.context.requests.clone().acquire_owned().await;
+    let task = spawn_local(async move {
+        let result =
+            timeout(HANDLER_TIME_MAX, pending).await.unwrap_or_else(|_| Err(too_slow(change.is_some())));
+        change.inspect(|head| after_change(&call, head, result.is_ok()));
+        drop(permit);
+        result
+    });
+    task.await.unwrap_or_else(|_| {
+        let response = responses::of_fault(&responses::internal_fault());
+        Ok(Response { status: Status::InternalServerError, ..response }.into())
+    })
+}
+
+fn too_slow(is_change: bool) -> Fault {
+    let remedy = if is_change { "check whether the change has been made" } else { "try again" };
+    Fault::new(FaultKind::Unavailable, format_args!("no result within {HANDLER_TIME_MAX:?}"))
+        .with_remedy(remedy)
+}
+
+/// Brokers cannot log who has made a change from where, because they see only the console's address.
+fn after_change(call: &Call, head: &Head, is_done: bool) {
+    // A change that has failed may have been made in part.
+    call.context.access.users.clear_caches();
+    let (user, address) = (call.user().unwrap_or("ANONYMOUS"), call.sender.address);
+    let result = if is_done { "done" } else { "failed" };
+    info!(target: "klamm_console", "{} {} by {user} from {address}: {result}", head.method.name(), head.path);
+}

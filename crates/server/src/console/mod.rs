@@ -1,0 +1,156 @@
+//! Runs the web console of `klamm_console` in the process of a broker.
+//!
+//! * `accounts` – the users and ACLs of the node, for logins
+
+mod accounts;
+
+use std::net::TcpListener;
+use std::sync::Arc;
+
+use klamm_client_core::Address;
+use klamm_config::Settings;
+use klamm_config::settings::security::tls::ClientAuth;
+use klamm_config::settings::{ConsoleSettings, Endpoint, HttpListener, RegistrySettings, SecurityProtocol};
+use klamm_console::{ClusterAccess, Console, Logins, Options, RegistryAccess};
+use klamm_node::{Node, Services};
+use klamm_security::sasl::Mechanism;
+use tracing::{info, warn};
+
+use crate::clock::Clock;
+use crate::fault::ServerFault;
+use crate::listener::{bind, machine_name};
+use crate::random::OsRng;
+use crate::registry::{BACKLOG, LocalBroker, connections_max};
+use crate::security::NodeSecurity;
+use accounts::NodeAccounts;
+
+const LOGGER: &str = "klamm_console";
+
+/// The sockets of a node's console, and the broker's listener to which it connects; empty without a console.
+pub struct BoundConsole(Option<(Vec<TcpListener>, Endpoint)>);
+
+impl BoundConsole {
+    /// Listens, and sets the port that the system chose. Clients wait until the start.
+    ///
+    /// # Errors
+    /// The address cannot be bound, or users could not log in.
+    pub fn bind(settings: &mut Settings) -> Result<BoundConsole, ServerFault> {
+        let client_listener = client_listener(settings).map_err(ServerFault::Security)?;
+        let Some((own, client_listener)) = settings.console.listener.as_ref().zip(client_listener) else {
+            return Ok(BoundConsole(None));
+        };
+        let failed = |fault| ServerFault::Listener { name: ConsoleSettings::LISTENER.to_owned(), fault };
+        let bound = bind(&own.host, own.port).map_err(failed)?;
+        settings.set_console_port(bound.port);
+        Ok(BoundConsole(Some((bound.listen(BACKLOG).map_err(failed)?, client_listener))))
+    }
+
+    /// # Errors
+    /// The sockets cannot be watched, or no mechanism of the listener takes a password or a token.
+    pub fn start(
+        self,
+        settings: &Settings,
+        security: &NodeSecurity,
+        (node, clock): (&Arc<Node>, Clock),
+    ) -> Result<Option<Console>, ServerFault> {
+        let Some(((sockets, endpoint), listener)) = self.0.zip(settings.console.listener.clone()) else {
+            return Ok(None);
+        };
+        let name = ConsoleSettings::LISTENER_NAME;
+        let options = Options {
+            settings: ConsoleSettings { host_names: host_names(settings), ..settings.console.clone() },
+            listener,
+            tls: security.tls_of(name).map(|tls| tls.acceptor()).zip(security.connector_of(name)),
+            connections_max: connections_max(),
+            node_id: settings.identity.node_id,
+            cluster_id: Services(node).cluster_id().to_owned(),
+            cluster: ClusterAccess {
+                address: Address::new(&*endpoint.host, endpoint.port),
+                tls: security.connector_of(&endpoint.name),
+            },
+            registry: registry(settings, security, &endpoint),
+            logins: logins(&endpoint, security, (node, clock))?,
+            rng: || Box::new(OsRng),
+        };
+        announce(&options);
+        let console = Console::start(options, sockets);
+        console.map(Some).map_err(|source| ServerFault::System { what: "event queue", source })
+    }
+}
+
+/// Why the settings of the console would prevent a start.
+pub fn check_console(settings: &Settings) -> Option<String> {
+    client_listener(settings).err()
+}
+
+/// The advertised address of the listener to which the console connects.
+fn client_listener(settings: &Settings) -> Result<Option<Endpoint>, String> {
+    let found = settings.console.client_listener(&settings.listeners);
+    let found = found.map_err(|fault| format!("{fault}; {}", fault.advice().unwrap_or_default()))?;
+    let Some(Endpoint { name, protocol, .. }) = found else { return Ok(None) };
+    let needs_certificates = |name: &str, protocol: SecurityProtocol| {
+        let tls = settings.security.tls.of_listener(name, protocol);
+        protocol.uses_tls() && tls.is_ok_and(|tls| tls.options.client_auth == ClientAuth::Required)
+    };
+    // The console presents the node's certificate, so a password alone would be enough.
+    let own = ConsoleSettings::LISTENER_NAME;
+    if needs_certificates(name, *protocol)
+        && !(settings.console.uses_tls() && needs_certificates(own, ConsoleSettings::PROTOCOL))
+    {
+        return Err(format!(
+            "listener {name} requires certificates of its clients, but the console does not; use https with \
+             listener.name.klamm_console.ssl.client.auth=required, or {OTHER_LISTENER}"
+        ));
+    }
+    let advertised = settings.listeners.advertised.iter().find(|endpoint| endpoint.name == *name).cloned();
+    advertised.map(Some).ok_or_else(|| {
+        format!("the console uses listener {name}, which is not in advertised.listeners; add it, or {OTHER_LISTENER}")
+    })
+}
+
+const OTHER_LISTENER: &str = "name another listener in klamm.console.sasl.listener";
+
+fn host_names(settings: &Settings) -> Vec<String> {
+    let advertised = settings.listeners.advertised.iter().map(|endpoint| endpoint.host.clone());
+    settings.console.host_names.iter().cloned().chain(advertised).chain([machine_name()]).collect()
+}
+
+fn registry(settings: &Settings, security: &NodeSecurity, broker: &Endpoint) -> Option<RegistryAccess> {
+    let listener = settings.registry.advertised()?;
+    // Only with TLS must the name be that of the certificate. Passwords stay on this machine otherwise.
+    let host = match listener.is_https {
+        true => settings.registry.advertised_host().unwrap_or(&broker.host),
+        false if listener.is_on_all_interfaces() => "localhost",
+        false => &listener.host,
+    };
+    let url = HttpListener { host: host.to_owned(), ..listener.clone() }.to_string();
+    Some(RegistryAccess { url, tls: security.connector_of(RegistrySettings::LISTENER_NAME) })
+}
+
+fn logins(
+    Endpoint { name, protocol, .. }: &Endpoint,
+    security: &NodeSecurity,
+    (node, clock): (&Arc<Node>, Clock),
+) -> Result<Option<Logins>, ServerFault> {
+    if !protocol.uses_sasl() {
+        return Ok(None);
+    }
+    let sasl = security.sasl().listener(name);
+    let names = sasl.iter().flat_map(|sasl| sasl.mechanism_names());
+    let mechanisms: Vec<_> = names.filter_map(|name| Mechanism::from_name(&name)).collect();
+    if mechanisms.iter().all(|mechanism| *mechanism == Mechanism::Gssapi) {
+        return Err(ServerFault::Security(format!(
+            "users log in to the console with SCRAM, PLAIN or OAUTHBEARER, and listener {name} has none of these; \
+             enable one, or {OTHER_LISTENER}"
+        )));
+    }
+    let broker = LocalBroker { node: node.clone(), clock, listener_name: name.as_str().into(), sasl };
+    Ok(Some(Logins { mechanisms, accounts: Arc::new(NodeAccounts(broker)) }))
+}
+
+fn announce(Options { listener, .. }: &Options) {
+    info!(target: LOGGER, "the console is at {listener}");
+    if !listener.is_https && !listener.is_loopback() {
+        warn!(target: LOGGER, "passwords, tokens and records pass to and from the console unencrypted; use https");
+    }
+}

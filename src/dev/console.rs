@@ -1,0 +1,74 @@
+//! The web console of `klamm dev`. It starts at its first request, so it costs nothing where it is not used.
+
+use klamm_server::listener::{BindFault, bind};
+use klamm_server::{ConfigFault, ConsoleSettings, Properties, Settings, check_console};
+
+use crate::arguments::{DevArguments, ServicePort};
+
+const USUAL_PORT: u16 = 8080;
+
+/// Set for the nodes of a cluster, whose consoles need no login either.
+pub const DEV_NODE_VARIABLE: &str = "KLAMM_DEV_NODE";
+
+/// The port to try for the node with this index; 0 = any, `None` = no console. The ports after the usual one are those
+/// of the Schema Registries.
+pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
+    let is_free = || !matches!(bind("localhost", USUAL_PORT), Err(BindFault::PortTaken { .. }));
+    match (arguments.console, index) {
+        (ServicePort::Off, _) => None,
+        (ServicePort::Given(port), 0) => Some(port),
+        (ServicePort::Usual, 0) if arguments.port != 0 && !uses_usual_port(arguments) && is_free() => {
+            Some(USUAL_PORT)
+        }
+        _ => Some(0),
+    }
+}
+
+/// Whether the user may have given the usual port to another listener.
+fn uses_usual_port(arguments: &DevArguments) -> bool {
+    let is_reached_from = |first: u16| (first..first.saturating_add(arguments.nodes)).contains(&USUAL_PORT);
+    is_reached_from(arguments.port)
+        || matches!(arguments.registry, ServicePort::Given(first) if is_reached_from(first))
+        || arguments.overrides.iter().any(|(_, value)| value.contains(&format!(":{USUAL_PORT}")))
+}
+
+/// The settings of a node, with a console at `port`. If the user's listeners allow no console, there is none unless the
+/// user has asked for it.
+pub fn settings(
+    properties: &Properties,
+    arguments: &DevArguments,
+    port: Option<u16>,
+) -> Result<Settings, ConfigFault> {
+    let scheme = if arguments.secure { "https" } else { "http" };
+    let own = port.map(|port| (ConsoleSettings::LISTENER.to_owned(), format!("{scheme}://localhost:{port}")));
+    let overrides: Vec<_> = own.into_iter().chain(arguments.overrides.iter().cloned()).collect();
+    let mut settings = Settings::from_properties(properties, &overrides)?;
+    settings.console.is_for_development = !arguments.secure;
+    match port.is_some() && arguments.console == ServicePort::Usual && check_console(&settings).is_some() {
+        true => self::settings(properties, arguments, None),
+        false => Ok(settings),
+    }
+}
+
+pub fn url(settings: &Settings) -> Option<String> {
+    settings.console.listener.as_ref().map(ToString::to_string)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_usual_port_is_left_to_the_users_listeners() {
+        let overrides = vec![("klamm.http.listener".to_owned(), ":8080".to_owned())];
+        for arguments in [
+            DevArguments { overrides, ..DevArguments::default() },
+            DevArguments { port: 8078, nodes: 3, ..DevArguments::default() },
+            DevArguments { registry: ServicePort::Given(8080), ..DevArguments::default() },
+        ] {
+            assert_eq!(port(&arguments, 0), Some(0), "{arguments:?}");
+        }
+        let given = DevArguments { console: ServicePort::Given(1234), ..DevArguments::default() };
+        assert_eq!((port(&given, 0), port(&given, 1)), (Some(1234), Some(0)));
+    }
+}

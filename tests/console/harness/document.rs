@@ -1,0 +1,77 @@
+//! The OpenAPI document, against which every JSON response of the tests is checked.
+
+use serde_json::{Value, json};
+
+pub struct Document(pub Value);
+
+/// A method and a path of the document.
+pub struct Operation<'a> {
+    /// In capitals.
+    pub method: String,
+    pub path: &'a str,
+    pub description: &'a Value,
+}
+
+impl Operation<'_> {
+    /// The path with `1` for each parameter, which is both a name and a number.
+    pub fn target(&self) -> String {
+        Vec::from_iter(self.path.split('/').map(|segment| if is_parameter(segment) { "1" } else { segment }))
+            .join("/")
+    }
+
+    pub fn is_public(&self) -> bool {
+        self.description["security"] == json!([])
+    }
+
+    pub fn parameters(&self) -> &[Value] {
+        self.description["parameters"].as_array().expect("parameters")
+    }
+
+    pub fn is_change(&self) -> bool {
+        self.parameters().iter().any(|parameter| parameter["name"] == "dry_run")
+    }
+
+    fn matches(&self, method: &str, target: &str) -> bool {
+        let path = target.split('?').next().unwrap_or_default();
+        let mut pairs = self.path.split('/').zip(path.split('/'));
+        self.method == method
+            && self.path.split('/').count() == path.split('/').count()
+            && pairs.all(|(expected, segment)| is_parameter(expected) || expected == segment)
+    }
+}
+
+impl Document {
+    pub fn operations(&self) -> impl Iterator<Item = Operation<'_>> {
+        self.0["paths"].as_object().expect("paths").iter().flat_map(|(path, methods)| {
+            let methods = methods.as_object().expect("methods").iter();
+            methods.map(|(method, description)| Operation {
+                method: method.to_uppercase(),
+                path,
+                description,
+            })
+        })
+    }
+
+    /// Panics unless `value` fits what the document says about a successful response.
+    #[track_caller]
+    pub fn check(&self, method: &str, target: &str, content_type: &str, value: &Value) {
+        let matching = self.operations().filter(|operation| operation.matches(method, target));
+        let operation = matching.min_by_key(|it| Vec::from_iter(it.path.split('/').map(is_parameter)));
+        let operation = operation.unwrap_or_else(|| panic!("the document lacks {method} {target}"));
+        let schema = &operation.description["responses"]["200"]["content"][content_type]["schema"];
+        // A download may have any content.
+        if let Some(Err(error)) = (!schema.is_null()).then(|| self.validator(schema).validate(value)) {
+            panic!("{method} {target} differs from the document at {}: {error}", error.instance_path());
+        }
+    }
+
+    /// Panics if the schema is invalid or refers to one that the document lacks.
+    pub fn validator(&self, schema: &Value) -> jsonschema::Validator {
+        let whole = json!({"allOf": [schema], "components": self.0["components"]});
+        jsonschema::draft202012::new(&whole).unwrap_or_else(|error| panic!("{schema}: {error}"))
+    }
+}
+
+fn is_parameter(segment: &str) -> bool {
+    segment.starts_with('{')
+}

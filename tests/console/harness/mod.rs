@@ -1,0 +1,110 @@
+//! Runs `klamm dev`, and sends requests to its console.
+//!
+//! ```ignore
+//! let dev = Dev::start(&[]); // or with "--secure", "--nodes", "--override"
+//! let api = dev.api(); // with --secure as the super user; `dev.api_of("app")` has no rights
+//! api.post("/topics", json!({"name": "orders"})).ok();
+//! eventually("the topic is listed", || api.get("/topics").ok()["total"] == 1);
+//! assert_eq!(api.get("/topics/other").fault(404)["kind"], "not_found");
+//! ```
+
+mod api;
+mod document;
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use klamm_client_core::{Address, Cluster, ClusterOptions, Security, properties};
+use tempfile::TempDir;
+
+use crate::process::{Node, PATIENCE, klamm};
+pub use api::Api;
+
+/// A running `klamm dev` with one node or several.
+pub struct Dev {
+    pub node: Node,
+    /// The URL of each node's console.
+    pub consoles: Vec<String>,
+    /// The addresses of the brokers, separated by commas.
+    pub bootstrap: String,
+    dir: TempDir,
+}
+
+impl Dev {
+    /// `arguments` are further options of `klamm dev`.
+    pub fn start(arguments: &[&str]) -> Dev {
+        let dir = tempfile::tempdir().expect("a directory");
+        let mut node =
+            Node::spawn(klamm().args(["dev", "--port", "0", "--dir"]).arg(dir.path()).args(arguments));
+        let bootstrap = node.line_with("Kafka on ").rsplit(' ').next().expect("addresses").to_owned();
+        let line = node.line_with("  console    ");
+        let consoles = line.split(' ').filter(|word| word.starts_with("http")).map(str::to_owned).collect();
+        Dev { node, consoles, bootstrap, dir }
+    }
+
+    /// A file in the data directory, such as `client.properties`.
+    pub fn file(&self, name: &str) -> PathBuf {
+        self.dir.path().join(name)
+    }
+
+    /// The first node's API, with all rights.
+    pub fn api(&self) -> Api {
+        if self.is_secure() { self.api_of("admin") } else { self.anonymous() }
+    }
+
+    /// With `--secure`: the API as `admin` or `app`.
+    pub fn api_of(&self, user: &str) -> Api {
+        self.anonymous().with_password(user, &self.password(user))
+    }
+
+    pub fn anonymous(&self) -> Api {
+        Api::new(&self.consoles[0], self.is_secure().then(|| self.file("ca.pem")))
+    }
+
+    pub fn password(&self, user: &str) -> String {
+        self.properties("klamm-secrets.properties")[&format!("{user}.password")].clone()
+    }
+
+    /// A client with all rights. It must be used on one runtime.
+    pub fn cluster(&self) -> Cluster {
+        let address = |text: &str| {
+            let (host, port) = text.rsplit_once(':').expect("host:port");
+            Address::new(host, port.parse().expect("a port"))
+        };
+        let security = self.is_secure().then(|| Security::take(&mut self.properties("client.properties")));
+        let options = ClusterOptions::new(self.bootstrap.split(',').map(address).collect());
+        Cluster::with_security(options, security.transpose().expect("valid settings").unwrap_or_default())
+    }
+
+    /// Runs a tool such as `kafka-acls` with all rights, and returns its output. `input` is its standard input.
+    pub fn tool(&self, arguments: &[&str], input: &str) -> String {
+        let mut command = klamm();
+        command.args(arguments).args(["--bootstrap-server", &self.bootstrap]);
+        if self.is_secure() {
+            command.arg("--command-config").arg(self.file("client.properties"));
+        }
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        std::fs::write(&file, input).expect("the input is written");
+        let output = command.stdin(file.reopen().expect("the input")).output().expect("the program runs");
+        assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8_lossy(&output.stdout).into_owned()
+    }
+
+    fn is_secure(&self) -> bool {
+        self.file("ca.pem").exists()
+    }
+
+    fn properties(&self, name: &str) -> std::collections::BTreeMap<String, String> {
+        properties::parse_properties(&std::fs::read(self.file(name)).expect(name)).expect("properties")
+    }
+}
+
+/// Waits until a condition holds.
+#[track_caller]
+pub fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
+    let end = Instant::now() + PATIENCE;
+    while !condition() {
+        assert!(Instant::now() < end, "still not so after {PATIENCE:?}: {what}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}

@@ -1,0 +1,49 @@
+//! Where a console listens, and when a node refuses to start with one.
+
+use std::net::TcpListener;
+
+use crate::harness::Dev;
+use crate::process::{Node, klamm, refusal, refusal_of};
+
+const DEV: [&str; 4] = ["dev", "--ephemeral", "--port", "0"];
+
+#[test]
+fn each_node_has_a_console_and_describes_its_port() {
+    for (nodes, count) in [("1", 1), ("3", 3)] {
+        let dev = Dev::start(&["--nodes", nodes]);
+        assert_eq!(dev.consoles.len(), count);
+        for (id, url) in (1..).zip(&dev.consoles) {
+            let session = dev.api().at(url).get("/session").ok();
+            assert!(session["node_id"] == id && session["logged_in"] == true, "{session}");
+            let settings =
+                dev.tool(&["kafka-configs", "--describe", "--all", "--broker", &id.to_string()], "");
+            assert!(settings.contains(&format!("klamm.console.listener={url} ")), "{settings}");
+        }
+    }
+}
+
+#[test]
+fn a_taken_port_is_refused_and_off_starts_no_console() {
+    let taken = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let port = taken.local_addr().expect("bound").port().to_string();
+    let line = refusal(&[&DEV[..], &["--console-port", &port]].concat());
+    assert!(line.contains(&format!("port {port} is taken")) && line.contains("--console-port"), "{line}");
+    let lines = Node::start(klamm().args(DEV).args(["--console-port", "off"])).stop_and_read();
+    assert!(
+        lines.iter().all(|line| !line.contains("console    ") && !line.contains("console is at")),
+        "{lines:?}"
+    );
+}
+
+#[test]
+fn only_development_on_loopback_needs_no_sasl() {
+    let line = refusal(&[&DEV[..], &["--override", "klamm.console.listener=http://0.0.0.0:0"]].concat());
+    assert!(line.contains("add a listener with SASL"), "{line}");
+    let dir = tempfile::tempdir().expect("a directory");
+    let mut serve = klamm();
+    serve.args(["serve", "--override", "klamm.console.listener=http://:0", "--override"]);
+    serve.arg(format!("log.dirs={}", dir.path().display()));
+    serve.args(["--override", "listeners=PLAINTEXT://localhost:0,CONTROLLER://localhost:0"]);
+    let line = refusal_of(serve.env("KLAMM_DEV_NODE", "1"));
+    assert!(line.contains("add a listener with SASL"), "{line}");
+}

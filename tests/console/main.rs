@@ -1,0 +1,12 @@
+//! Tests of the console's API against the program. `harness` starts nodes and sends requests.
+
+// Not every test uses every part.
+#[allow(dead_code)]
+mod harness;
+#[allow(dead_code)]
+#[path = "../it/process.rs"]
+mod process;
+
+mod guards;
+mod listener;
+mod session;

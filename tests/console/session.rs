@@ -1,0 +1,115 @@
+//! Logins and sessions.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use serde_json::json;
+
+use crate::harness::{Api, Dev, eventually};
+
+/// A client with the cookie of a new session.
+fn log_in(dev: &Dev, user: &str, password: &str) -> Api {
+    let login = dev.anonymous().post("/session", json!({"user": user, "password": password}));
+    assert_eq!(login.ok()["user"], user);
+    dev.anonymous()
+        .with("cookie", login.field("set-cookie").and_then(|it| it.split(';').next()).expect("a cookie"))
+}
+
+fn is_logged_in(api: &Api) -> bool {
+    api.get("/session").ok()["logged_in"] == true
+}
+
+#[test]
+fn development_needs_no_login() {
+    let dev = Dev::start(&[]);
+    let session = dev.api().get("/session").ok();
+    for (name, value) in [("logged_in", true), ("login_required", false), ("has_registry", true)] {
+        assert_eq!(session[name], value, "{name}");
+    }
+    assert_eq!((&session["user"], &session["node_id"]), (&json!(null), &json!(1)));
+}
+
+#[test]
+fn a_session_lasts_from_the_login_to_the_logout() {
+    let dev = Dev::start(&["--secure"]);
+    let api = dev.anonymous();
+    assert_eq!(api.get("/session").ok()["methods"], json!(["password"]));
+    api.post("/session", json!({"user": "app", "password": "wrong"})).fault(401);
+    let login = api.post("/session", json!({"user": "app", "password": dev.password("app")}));
+    assert_eq!(login.ok()["user"], "app");
+    let (cookie, attributes) =
+        login.field("set-cookie").expect("a cookie").split_once(';').expect("attributes");
+    assert!(attributes.ends_with("HttpOnly; SameSite=Strict; Secure"), "{attributes}");
+    let browser = api.with("cookie", cookie);
+    assert_eq!(browser.get("/session").ok()["user"], "app");
+    browser.delete("/session").ok();
+    assert_eq!(browser.get("/session").ok()["logged_in"], false);
+    assert_eq!(dev.api().get("/session").ok()["user"], "admin");
+}
+
+#[test]
+fn a_session_ends_with_its_password() {
+    let dev = Dev::start(&["--secure"]);
+    let set_password = |password: &str| {
+        let config = format!("SCRAM-SHA-256=[password={password}]");
+        dev.tool(&["kafka-configs", "--alter", "--user", "ann:b", "--add-config", &config], "");
+    };
+    let is_valid = |password| {
+        dev.anonymous().post("/session", json!({"user": "ann:b", "password": password})).status == 200
+    };
+    set_password("first");
+    eventually("the user exists", || is_valid("first"));
+    let browser = log_in(&dev, "ann:b", "first");
+    set_password("second");
+    eventually("the session has ended", || !is_logged_in(&browser));
+    assert!(!is_valid("first"));
+    set_password("first");
+    eventually("the password is valid again", || is_valid("first"));
+    assert!(!is_logged_in(&browser));
+}
+
+/// All addresses of 127.0.0.0/8 are loopback only on Linux.
+#[cfg(target_os = "linux")]
+#[test]
+fn the_console_does_not_lend_its_address_to_a_user() {
+    let dev = Dev::start(&["--secure"]);
+    let password = dev.password("app");
+    let login = |api: &Api| api.post("/session", json!({"user": "app", "password": password}));
+    let elsewhere = dev.anonymous().sent_from([127, 0, 0, 2].into());
+    login(&elsewhere).ok();
+    let acl = ["kafka-acls", "--add", "--allow-principal", "User:app", "--operation", "Read", "--topic", "a"];
+    dev.tool(&[&acl[..], &["--allow-host", "127.0.0.1"]].concat(), "");
+    eventually("the login is refused", || login(&elsewhere).status == 403);
+    assert!(login(&elsewhere).text().contains("127.0.0.2"));
+    login(&dev.anonymous().sent_from([127, 0, 0, 1].into())).ok();
+}
+
+#[test]
+fn tokens_and_plain_passwords_log_in() {
+    let module = "org.apache.kafka.common.security";
+    let overrides = [
+        "listeners=PLAINTEXT://localhost:0,USERS://localhost:0,CONTROLLER://localhost:0".to_owned(),
+        "advertised.listeners=PLAINTEXT://localhost:0,USERS://localhost:0".to_owned(),
+        "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT"
+            .to_owned(),
+        "sasl.enabled.mechanisms=OAUTHBEARER,PLAIN".to_owned(),
+        format!(
+            "listener.name.users.plain.sasl.jaas.config={module}.plain.PlainLoginModule required user_bob=\"b\";"
+        ),
+        format!(
+            "listener.name.users.oauthbearer.sasl.jaas.config={module}.oauthbearer.OAuthBearerLoginModule required \
+             unsecuredLoginStringClaim_sub=\"node\";"
+        ),
+        "klamm.console.sasl.listener=users".to_owned(),
+    ];
+    let dev = Dev::start(&Vec::from_iter(overrides.iter().flat_map(|it| ["--override", it])));
+    let api = dev.anonymous();
+    assert_eq!(api.get("/session").ok()["methods"], json!(["password", "token"]));
+    assert!(is_logged_in(&log_in(&dev, "bob", "b")));
+    let token = |expires: u64| {
+        let parts = [json!({"alg": "none"}), json!({"sub": "ann", "exp": expires})];
+        parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string()) + ".").concat()
+    };
+    assert_eq!(api.post("/session", json!({"token": token(1 << 33)})).ok()["user"], "ann");
+    assert!(is_logged_in(&api.with("authorization", &format!("Bearer {}", token(1 << 33)))));
+    api.post("/session", json!({"token": token(1)})).fault(401);
+}
