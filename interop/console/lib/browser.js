@@ -21,8 +21,9 @@ export function launch() {
  * A page with its own cookies. `problems` collects script errors, violations of the content security policy, alerts,
  * missing files and requests to other origins. Errors of the API are not among them: pages show those.
  */
-export async function newPage(browser, baseURL, options = {}) {
-  const page = await browser.newPage({ baseURL, viewport: { width: 1400, height: 900 }, ignoreHTTPSErrors: true, ...options });
+export async function newPage(browser, baseURL) {
+  const context = await browser.newContext({ baseURL, viewport: { width: 1400, height: 900 }, ignoreHTTPSErrors: true });
+  const page = await context.newPage();
   const problems = [];
   page.setDefaultTimeout(PATIENCE_MS);
   page.on('pageerror', (error) => problems.push(error.stack ?? error.message));

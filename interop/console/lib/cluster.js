@@ -9,6 +9,9 @@ import { until } from './wait.js';
 
 const KLAMM = process.env.KLAMM_BIN;
 
+/** Settings for ACLs in a cluster without login. */
+export const WITH_ACLS = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users': 'User:ANONYMOUS' };
+
 class Cluster {
   /** The console of each node, by id - 1. */
   urls = [];
@@ -36,6 +39,7 @@ class Cluster {
     this.urls = this.#output.match(/^ {2}console .*/gm)?.join(' ').match(/https?:\/\/[\w.]+:\d+/g);
     if (!this.urls) throw new Error(`klamm dev has no console:\n${this.#output}`);
     this.bootstrap = /Kafka on ([\w.:,]+\d)/.exec(this.#output)[1];
+    this.registry = /^ {2}schemas .*?(http[\w.:/]+\d)/m.exec(this.#output)?.[1];
     return this;
   }
 
@@ -89,6 +93,14 @@ class Cluster {
     const text = await response.text();
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
     return text ? JSON.parse(text) : null;
+  }
+
+  /** Registers a schema in a cluster without login. */
+  async register(subject, schema, schemaType = 'AVRO') {
+    const body = JSON.stringify({ schemaType, schema: typeof schema === 'string' ? schema : JSON.stringify(schema) });
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    const response = await fetch(`${this.registry}/subjects/${encodeURIComponent(subject)}/versions`, request);
+    if (!response.ok) throw new Error(`cannot register ${subject}: ${await response.text()}`);
   }
 
   /** Of `admin` or `app` in a secure cluster. */

@@ -54,7 +54,7 @@ export function suite(options = {}) {
       await explainFailure(t, page, problems);
       throw error;
     } finally {
-      await page.close();
+      await page.context().close();
     }
   });
 }

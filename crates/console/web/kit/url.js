@@ -44,6 +44,7 @@ export function setParams(changes) {
 
 /** Opens a page. @param {string} address @param {{ replace?: boolean }} [options] */
 export function navigate(address, { replace = false } = {}) {
+  history.replaceState({ scrollY }, '');
   if (replace) history.replaceState(null, '', address);
   else history.pushState(null, '', address);
   dispatchEvent(new PopStateEvent('popstate'));

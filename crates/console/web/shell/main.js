@@ -56,7 +56,15 @@ async function navigated() {
   if (!(await showPage(main))) return;
   const tab = wasOnTab && main.querySelector('.tabs [aria-current]');
   (tab instanceof HTMLElement ? tab : main).focus({ preventScroll: true });
-  scrollTo(0, 0);
+  restoreScroll(main.firstElementChild);
+}
+
+/** The position that a page had when it was left exists only after its data has arrived. @param {Element | null} page */
+function restoreScroll(page) {
+  if (!page?.isConnected) return;
+  const position = history.state?.scrollY ?? 0;
+  if (position && page.querySelector('.loading')) requestAnimationFrame(() => restoreScroll(page));
+  else scrollTo(0, position);
 }
 
 function focusSearch() {
@@ -81,7 +89,10 @@ let isChecking = false;
 async function checkSession() {
   if (isChecking || !shown) return;
   isChecking = true;
-  Object.assign(session, await sessionOnceReachable());
+  const found = await sessionOnceReachable();
+  // Modules of two versions must not be mixed.
+  if (found.version !== session.version) location.reload();
+  Object.assign(session, found);
   isChecking = false;
   if (needsLogin()) start();
   else if (banner.firstChild) refresh();
