@@ -9,17 +9,22 @@
 //! - [`change`]: changes and dry runs; [`command_line`]: their commands; [`fault`]: errors; [`units`]: durations and sizes
 //! - [`page`]: long lists; [`brokers`]: partial results when brokers are down, the layout of topics, offsets
 //! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions
+//! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
 
 pub mod brokers;
 pub mod change;
+mod clock;
 pub mod command_line;
 pub mod configs;
 pub mod fault;
+pub mod groups;
 pub mod page;
 pub mod reassignments;
 pub mod topics;
+pub mod transactions;
 pub mod units;
 
 pub use change::{Change, Changed, Mode};
+pub use clock::now_ms;
 pub use command_line::CommandLine;
 pub use fault::{Fault, FaultKind, Result};

@@ -3,8 +3,10 @@
 //! - [`ask`]: time limits and partial results; [`permission`]: what the user may do
 //! - [`layout`]: brokers, topics and replicas; [`moving`]: reassignments
 //! - [`offsets`]: where partitions begin and end; [`sizes`]: their sizes
+//! - [`coordinators`]: requests about groups and transactions
 
 pub mod ask;
+pub mod coordinators;
 pub mod layout;
 pub mod moving;
 pub mod offsets;

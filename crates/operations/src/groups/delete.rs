@@ -1,0 +1,140 @@
+//! Deletes a group, or its offsets of a topic.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_client_core::admin::groups::{delete_groups, delete_offsets};
+use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::group::{Group, GroupTopic, Member, Permission};
+use super::read;
+use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+
+/// Deletes a group without members, and its offsets.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteGroup {
+    pub group: String,
+}
+
+/// Deletes the offsets of a topic that no member reads.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteOffsets {
+    pub group: String,
+    pub topic: String,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct DeletedOffsets {
+    pub group: String,
+    /// The positions before the change.
+    pub topics: Vec<GroupTopic>,
+}
+
+impl Change for DeleteGroup {
+    type Outcome = DeletedOffsets;
+
+    fn command(&self) -> CommandLine {
+        CommandLine::new("group delete").operand(&self.group)
+    }
+
+    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedOffsets> {
+        let group = read::one(cluster, &self.group).await?;
+        group.check_permission(Permission::Delete)?;
+        group.check_empty()?;
+        if mode == Mode::Apply {
+            for (id, result) in delete_groups(cluster, std::slice::from_ref(&self.group)).await {
+                result.map_err(|fault| Fault::from(fault).context(format!("cannot delete group {id}")))?;
+            }
+        }
+        Ok(DeletedOffsets { group: group.id, topics: group.topics })
+    }
+}
+
+impl Change for DeleteOffsets {
+    type Outcome = DeletedOffsets;
+
+    fn command(&self) -> CommandLine {
+        CommandLine::new("group delete-offsets").operand(&self.group).option("topic", [&self.topic])
+    }
+
+    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedOffsets> {
+        let group = read::one(cluster, &self.group).await?;
+        group.check_permission(Permission::Delete)?;
+        let topic = self.unread_topic(&group)?;
+        if mode == Mode::Apply {
+            let ids =
+                topic.partitions.iter().map(|at| TopicPartition::new(self.topic.as_str(), at.partition));
+            let ids = BTreeSet::from_iter(ids);
+            check_each("delete", &ids, delete_offsets(cluster, &self.group, &ids).await)?;
+        }
+        Ok(DeletedOffsets { group: self.group.clone(), topics: vec![topic.clone()] })
+    }
+}
+
+impl DeleteOffsets {
+    fn unread_topic<'a>(&self, group: &'a Group) -> Result<&'a GroupTopic> {
+        let DeleteOffsets { group: id, topic } = self;
+        let reads = |member: &Member| {
+            member.subscription.contains(topic) || member.assignment.iter().any(|own| own.topic == *topic)
+        };
+        if group.members().iter().any(reads) {
+            let fault = Fault::new(FaultKind::Conflict, format!("members of group {id} read topic {topic}"));
+            return Err(fault.with_remedy("Stop them first, or remove the topic from their subscription."));
+        }
+        group
+            .topic(topic)
+            .ok_or_else(|| Fault::not_found(format!("group {id} has no offsets of topic {topic}")))
+    }
+}
+
+/// Fails unless the coordinator has confirmed each partition. `verb` is what was done to their offsets.
+pub(super) fn check_each(
+    verb: &str,
+    ids: &BTreeSet<TopicPartition>,
+    response: std::result::Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault>,
+) -> Result<()> {
+    let codes = response.map_err(|fault| Fault::from(fault).context(format!("cannot {verb} the offsets")))?;
+    let code = |id| codes.get(id).copied().unwrap_or(ErrorCode::UnknownServerError);
+    let failed = Vec::from_iter(ids.iter().filter(|id| !code(id).is_none()));
+    let Some(first) = failed.first() else { return Ok(()) };
+    let fault = Fault::from(ClientFault::refused(code(first)));
+    let fault = match code(first) {
+        ErrorCode::UnknownMemberId => fault.with_remedy("A member has joined the group. Stop it first."),
+        ErrorCode::TopicAuthorizationFailed => {
+            fault.with_remedy("The user needs the permission Read on the topic.")
+        }
+        ErrorCode::GroupAuthorizationFailed => {
+            fault.with_remedy("The user needs the permission Read on the group.")
+        }
+        _ => fault,
+    };
+    let others = if failed.len() > 1 { format!(" and {} more", failed.len() - 1) } else { String::new() };
+    let changed = match ids.len() - failed.len() {
+        0 => String::new(),
+        count => format!(" ({count} of {} partitions have changed)", ids.len()),
+    };
+    Err(fault.context(format!("cannot {verb} the offset of {first}{others}{changed}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_partial_failure_says_what_has_changed() {
+        let id = |topic: &str, partition| TopicPartition::new(topic, partition);
+        let ids = BTreeSet::from([id("a", 0), id("b", 0), id("b", 1)]);
+        let codes = BTreeMap::from([
+            (id("a", 0), ErrorCode::None),
+            (id("b", 0), ErrorCode::TopicAuthorizationFailed),
+        ]);
+        assert_eq!(
+            check_each("reset", &ids, Ok(codes.clone())).unwrap_err().message,
+            "cannot reset the offset of b-0 and 1 more (1 of 3 partitions have changed): topic authorization failed"
+        );
+        assert_eq!(check_each("reset", &BTreeSet::from([id("a", 0)]), Ok(codes)), Ok(()));
+    }
+}

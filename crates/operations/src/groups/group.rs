@@ -1,0 +1,185 @@
+//! A group with its members and offsets.
+
+use std::collections::BTreeSet;
+
+use klamm_client_core::TopicPartition;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::brokers::ask::Missing;
+use crate::{Fault, FaultKind, Result};
+
+/// A group of any kind.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+pub struct Group {
+    pub id: String,
+    pub kind: GroupKind,
+    /// What the members are: `consumer`, `connect`, `sr`, ...
+    pub protocol_type: String,
+    /// Kafka's name, such as `Stable`, `Empty` or `PreparingRebalance`.
+    pub state: String,
+    /// The id of the broker.
+    pub coordinator: i32,
+    pub assignor: Option<String>,
+    /// Only in groups of the kind `consumer`.
+    pub epoch: Option<i32>,
+    /// Null if unknown, as for share and streams groups.
+    pub members: Option<Vec<Member>>,
+    /// The sum over all partitions whose lag is known.
+    pub lag: Option<i64>,
+    /// The topics that have offsets or that members read.
+    pub topics: Vec<GroupTopic>,
+    pub missing: Vec<Missing>,
+    /// A bit for each operation that the user may do (KIP-430), if the coordinator was asked.
+    #[serde(skip)]
+    pub(super) operations: Option<i32>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum GroupKind {
+    /// One member assigns the partitions.
+    #[default]
+    Classic,
+    /// The coordinator assigns the partitions (KIP-848).
+    Consumer,
+    /// Its clients commit offsets without joining.
+    OffsetsOnly,
+    Share,
+    Streams,
+}
+
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+pub struct Member {
+    pub member_id: String,
+    /// `group.instance.id` of a static member.
+    pub instance_id: Option<String>,
+    pub client_id: String,
+    pub host: String,
+    /// The topics that the member has named.
+    pub subscription: Vec<String>,
+    pub assignment: Vec<TopicPartitions>,
+    /// The assignment after the rebalance. Only in groups of the kind `consumer`.
+    pub target_assignment: Option<Vec<TopicPartitions>>,
+    /// The sum over its partitions.
+    pub lag: Option<i64>,
+}
+
+/// Some partitions of a topic.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TopicPartitions {
+    pub topic: String,
+    #[serde(default)]
+    pub partitions: Vec<i32>,
+}
+
+/// The position of a group in a topic.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct GroupTopic {
+    pub name: String,
+    pub lag: Option<i64>,
+    /// Those that have an offset or a member.
+    pub partitions: Vec<GroupPartition>,
+}
+
+/// The position of a group in a partition.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct GroupPartition {
+    pub partition: i32,
+    /// The committed offset, which is that of the next record to read.
+    pub offset: Option<i64>,
+    pub start_offset: Option<i64>,
+    pub end_offset: Option<i64>,
+    /// Number of offsets in the log from `offset` on. Null without a committed offset, or without a leader.
+    pub lag: Option<i64>,
+    /// Set if the committed offset is not in the log. Consumers then follow `auto.offset.reset`.
+    pub outside: Option<Outside>,
+    /// The member to which the partition is assigned.
+    pub member_id: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Outside {
+    /// Records were deleted before the group has read them.
+    BeforeStart,
+    /// The log was truncated, or a client has committed a wrong offset.
+    AfterEnd,
+}
+
+/// Operations of ACLs, with Kafka's codes.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Permission {
+    Read = 3,
+    Delete = 6,
+}
+
+impl Group {
+    pub fn members(&self) -> &[Member] {
+        self.members.as_deref().unwrap_or_default()
+    }
+
+    pub fn topic(&self, name: &str) -> Option<&GroupTopic> {
+        self.topics.iter().find(|topic| topic.name == name)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.state == "Empty"
+    }
+
+    /// Refuses a change that only a group without members allows.
+    pub(super) fn check_empty(&self) -> Result<()> {
+        let message = match self.members().len() {
+            _ if self.is_empty() => return Ok(()),
+            0 => format!("group {} is in the state {}", self.id, self.state),
+            1 => format!("group {} has 1 member", self.id),
+            count => format!("group {} has {count} members", self.id),
+        };
+        let remedy = match self.members().iter().any(|member| member.instance_id.is_some()) {
+            true => {
+                "Stop its clients first. Static members stay until their session ends or they are removed."
+            }
+            false => "Stop its clients first.",
+        };
+        Err(Fault::new(FaultKind::Conflict, message).with_remedy(remedy))
+    }
+
+    /// Lets a dry run fail for a user whose change would be refused.
+    pub(super) fn check_permission(&self, permission: Permission) -> Result<()> {
+        if self.operations.is_none_or(|bits| bits & (1 << permission as i32) != 0) {
+            return Ok(());
+        }
+        let fault = Fault::new(FaultKind::Forbidden, format!("not allowed to change group {}", self.id));
+        Err(fault.with_remedy(format!("The user needs the permission {permission:?} on the group.")))
+    }
+}
+
+impl TopicPartitions {
+    pub(crate) fn of(ids: &BTreeSet<TopicPartition>) -> Vec<TopicPartitions> {
+        let ids = Vec::from_iter(ids);
+        let topic = |ids: &[&TopicPartition]| TopicPartitions {
+            topic: ids[0].topic.to_string(),
+            partitions: ids.iter().map(|id| id.partition).collect(),
+        };
+        ids.chunk_by(|a, b| a.topic == b.topic).map(topic).collect()
+    }
+
+    pub(crate) fn ids(&self) -> impl Iterator<Item = TopicPartition> {
+        self.partitions.iter().map(|partition| TopicPartition::new(self.topic.as_str(), *partition))
+    }
+}
+
+/// `orders`, or `orders:0,2`.
+impl std::fmt::Display for TopicPartitions {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.topic)?;
+        let mut partitions = self.partitions.iter().enumerate();
+        partitions.try_for_each(|(place, index)| write!(f, "{}{index}", if place == 0 { ':' } else { ',' }))
+    }
+}
+
+/// The sum of the known values, if there is one.
+pub(super) fn known_sum(values: impl IntoIterator<Item = Option<i64>>) -> Option<i64> {
+    values.into_iter().flatten().reduce(i64::saturating_add)
+}

@@ -1,0 +1,108 @@
+//! Calculates the lag of a group from its offsets and those of the logs.
+
+use std::collections::BTreeMap;
+
+use klamm_client_core::TopicPartition;
+
+use super::offsets::Commits;
+use crate::brokers::offsets::{ByPartition, OffsetRange, missing};
+use crate::groups::group::{Group, GroupPartition, GroupTopic, Member, Outside, TopicPartitions, known_sum};
+
+/// Adds topics, partitions and all sums to a group.
+pub fn add(mut group: Group, commits: &Commits, ranges: &ByPartition<OffsetRange>) -> Group {
+    let at = |id: &TopicPartition| {
+        position(id.partition, commits.get(id).copied(), ranges.get(id).and_then(|range| range.as_ref().ok()))
+    };
+    let mut positions: BTreeMap<_, _> = commits.keys().map(|id| (id.clone(), at(id))).collect();
+    for member in group.members.iter_mut().flatten() {
+        let owned = member.assignment.iter().flat_map(TopicPartitions::ids).map(|id| {
+            let position = positions.entry(id).or_insert_with_key(at);
+            position.member_id = Some(member.member_id.clone());
+            position.lag
+        });
+        member.lag = known_sum(owned);
+    }
+    let failed = positions.keys().filter_map(|id| Some((id.clone(), Err(ranges.get(id)?.clone().err()?))));
+    group.missing.extend(missing::<()>(&failed.collect()));
+    group.topics = by_topic(positions, group.members());
+    group.lag = known_sum(group.topics.iter().map(|topic| topic.lag));
+    group.members.iter_mut().for_each(|members| members.sort_by(by_name));
+    group
+}
+
+fn position(partition: i32, offset: Option<i64>, range: Option<&OffsetRange>) -> GroupPartition {
+    let both = offset.zip(range);
+    let outside = both.and_then(|(offset, range)| match offset {
+        _ if offset < range.start => Some(Outside::BeforeStart),
+        _ if offset > range.end => Some(Outside::AfterEnd),
+        _ => None,
+    });
+    GroupPartition {
+        partition,
+        offset,
+        start_offset: range.map(|range| range.start),
+        end_offset: range.map(|range| range.end),
+        lag: both.map(|(offset, range)| range.end - offset.clamp(range.start, range.end)),
+        outside,
+        member_id: None,
+    }
+}
+
+fn by_topic(positions: BTreeMap<TopicPartition, GroupPartition>, members: &[Member]) -> Vec<GroupTopic> {
+    let subscribed = members.iter().flat_map(|member| &member.subscription);
+    let mut topics: BTreeMap<std::sync::Arc<str>, Vec<GroupPartition>> =
+        subscribed.map(|name| (name.as_str().into(), Vec::new())).collect();
+    for (id, position) in positions {
+        topics.entry(id.topic).or_default().push(position);
+    }
+    let topic = |(name, partitions): (std::sync::Arc<str>, Vec<GroupPartition>)| GroupTopic {
+        name: name.to_string(),
+        lag: known_sum(partitions.iter().map(|partition| partition.lag)),
+        partitions,
+    };
+    topics.into_iter().map(topic).collect()
+}
+
+fn by_name(a: &Member, b: &Member) -> std::cmp::Ordering {
+    crate::page::natural(&a.client_id, &b.client_id).then_with(|| a.member_id.cmp(&b.member_id))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Fault, FaultKind};
+
+    #[test]
+    fn lag_counts_only_offsets_in_the_log() {
+        let at = |offset| {
+            let found = position(0, offset, Some(&OffsetRange { start: 10, end: 30 }));
+            (found.lag, found.outside)
+        };
+        assert_eq!([at(Some(10)), at(Some(30)), at(None)], [(Some(20), None), (Some(0), None), (None, None)]);
+        assert_eq!(at(Some(9)), (Some(20), Some(Outside::BeforeStart)));
+        assert_eq!(at(Some(i64::MAX)), (Some(0), Some(Outside::AfterEnd)));
+    }
+
+    #[test]
+    fn sums_leave_out_what_is_unknown() {
+        let id = |partition| TopicPartition::new("t", partition);
+        let member = Member {
+            member_id: "m".to_owned(),
+            subscription: vec!["t".to_owned(), "unassigned".to_owned()],
+            assignment: vec![TopicPartitions { topic: "t".to_owned(), partitions: vec![1, 2] }],
+            ..Member::default()
+        };
+        let mut ranges: ByPartition<_> =
+            (0..3).map(|n| (id(n), Ok(OffsetRange { start: 0, end: 10 }))).collect();
+        ranges.extend([3, 4].map(|n| (id(n), Err(Fault::new(FaultKind::Unavailable, "no leader")))));
+        let commits = Commits::from([(id(0), 1), (id(1), 6), (id(3), 0)]);
+        let group = add(Group { members: Some(vec![member]), ..Group::default() }, &commits, &ranges);
+        let partitions = group.topics[0].partitions.iter().map(|at| (at.lag, at.member_id.as_deref()));
+        assert_eq!(
+            Vec::from_iter(partitions),
+            [(Some(9), None), (Some(4), Some("m")), (None, Some("m")), (None, None)]
+        );
+        assert_eq!((group.lag, group.members()[0].lag, group.topics[1].lag), (Some(13), Some(4), None));
+        assert_eq!(Vec::from_iter(group.missing.iter().map(|missing| &missing.what)), ["offsets of t-3"]);
+    }
+}

@@ -1,0 +1,114 @@
+//! Asks the cluster about groups.
+//!
+//! The number of requests grows with the brokers, and by three for every [`BATCH`] groups. The client's own functions
+//! look up the coordinator of each group, and do not describe groups such as those of Kafka Connect.
+//!
+//! - [`members`], [`offsets`]: requests to a coordinator; [`lag`]: the calculation
+
+mod lag;
+mod members;
+mod offsets;
+
+use klamm_client_core::concurrent::join_all;
+use klamm_client_core::{Cluster, CoordinatorType, TopicPartition};
+
+use super::group::Group;
+use crate::brokers::ask::{self, Missing};
+use crate::brokers::coordinators;
+use crate::brokers::layout::Layout;
+use crate::brokers::offsets::{ByPartition, OffsetRange, missing, ranges};
+use crate::{Fault, FaultKind, Result, page};
+use offsets::Commits;
+
+/// Maximum number of groups in a request.
+const BATCH: usize = 500;
+
+/// All groups that the user may describe, sorted by id, and the reasons why others may be absent.
+///
+/// # Errors
+/// No broker responds.
+pub async fn all(cluster: &Cluster) -> Result<(Vec<Group>, Vec<Missing>)> {
+    let list = |broker| members::list(cluster, broker);
+    let (listed, mut absent) = coordinators::list(cluster, CoordinatorType::Group, list).await?;
+    let read = listed.into_iter().map(|(broker, groups)| of_coordinator(cluster, broker, groups));
+    let mut groups: Vec<_> = join_all(read.collect()).await.into_iter().flatten().collect();
+    groups.sort_by(|a, b| page::natural(&a.0.id, &b.0.id));
+    // A group that moves may be listed by both coordinators.
+    groups.dedup_by(|a, b| a.0.id == b.0.id);
+    let ranges = ranges_of(cluster, &groups).await?;
+    absent.extend(missing(&ranges));
+    Ok((groups.into_iter().map(|(group, commits)| lag::add(group, &commits, &ranges)).collect(), absent))
+}
+
+/// # Errors
+/// The group does not exist, the user may not describe it, or its coordinator does not respond.
+pub async fn one(cluster: &Cluster, id: &str) -> Result<Group> {
+    let ask = |broker| async move {
+        let group = members::find(cluster, broker, id).await?;
+        let commits = offsets::fetch(cluster, broker, &[id]).await?.remove(id).transpose()?;
+        Ok((group, commits.unwrap_or_default()))
+    };
+    let found = coordinators::ask(cluster, CoordinatorType::Group, id, ask).await;
+    let found = [found.map_err(|fault| explain(id, fault))?];
+    let ranges = ranges_of(cluster, &found).await?;
+    let [(group, commits)] = found;
+    Ok(lag::add(group, &commits, &ranges))
+}
+
+fn explain(id: &str, fault: Fault) -> Fault {
+    let remedy = match fault.kind {
+        FaultKind::NotFound => return fault,
+        FaultKind::Forbidden => "The user needs the permission Describe on the group.",
+        _ => "Check that the brokers with the partitions of __consumer_offsets are running.",
+    };
+    fault.context(format!("cannot describe group {id}")).with_remedy(remedy)
+}
+
+/// Adds members and offsets to the groups that a broker has listed.
+async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) -> Vec<(Group, Commits)> {
+    let mut commits = Vec::with_capacity(groups.len());
+    for batch in groups.chunks_mut(BATCH) {
+        let ids: Vec<&str> = batch.iter().map(|group| group.id.as_str()).collect();
+        let (mut described, mut fetched) = tokio::join!(
+            ask::within(ask::TIME_LIMIT, members::describe_listed(cluster, broker, batch)),
+            ask::within(ask::TIME_LIMIT, offsets::fetch(cluster, broker, &ids)),
+        );
+        for group in batch {
+            if group.members.is_none() && members::can_describe(group.kind) {
+                match take(&mut described, &group.id) {
+                    Some(Ok(described)) => *group = described,
+                    Some(Err(fault)) => group.missing.push(Missing::new("members", fault)),
+                    None => {}
+                }
+            }
+            let found = take(&mut fetched, &group.id);
+            commits.push(found.and_then(|found| ask::optional(found, "offsets", &mut group.missing)));
+        }
+    }
+    groups.into_iter().zip(commits.into_iter().map(Option::unwrap_or_default)).collect()
+}
+
+/// The part of a response that is about one group.
+fn take<T>(response: &mut Result<members::ByGroup<T>>, id: &str) -> Option<Result<T>> {
+    response.as_mut().map_or_else(|fault| Some(Err(fault.clone())), |parts| parts.remove(id))
+}
+
+/// Asked after the commits, so that a group that keeps up is not found to be after the end.
+async fn ranges_of(cluster: &Cluster, groups: &[(Group, Commits)]) -> Result<ByPartition<OffsetRange>> {
+    let mut ids = std::collections::BTreeSet::<TopicPartition>::new();
+    for (group, commits) in groups {
+        ids.extend(commits.keys().cloned());
+        ids.extend(
+            group.members().iter().flat_map(|member| &member.assignment).flat_map(|topic| topic.ids()),
+        );
+    }
+    if ids.is_empty() {
+        return Ok(ByPartition::new());
+    }
+    let ids = Vec::from_iter(ids);
+    let topics = ids.chunk_by(|a, b| a.topic == b.topic).map(|ids| &ids[0].topic);
+    let mut found = ranges(cluster, &Layout::of(cluster, topics).await?, &ids).await;
+    // The offsets of a deleted topic go a moment later, and members may name any topic.
+    found.retain(|_, range| !range.as_ref().is_err_and(|fault| fault.kind == FaultKind::NotFound));
+    Ok(found)
+}

@@ -1,0 +1,184 @@
+//! Sets the offsets of a group. [`plan`] has the calculation.
+
+pub mod plan;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_client_core::admin::groups::alter_offsets;
+use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
+use klamm_client_core::{Cluster, TopicPartition};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::delete::check_each;
+use super::group::{Group, GroupKind, Permission, TopicPartitions};
+use super::read;
+use crate::brokers::layout::Layout;
+use crate::brokers::offsets;
+use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use plan::{OffsetMove, PartitionReset, Position, ResetTarget};
+
+/// Sets the offsets of a group without members.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ResetOffsets {
+    pub group: String,
+    pub to: ResetTarget,
+    /// A topic without partitions stands for all of them. Default: the partitions that the group has.
+    #[serde(default)]
+    pub topics: Vec<TopicPartitions>,
+    /// The result of a dry run. If given, these offsets are set, although the logs may have grown since.
+    #[serde(default)]
+    pub previewed: Vec<OffsetMove>,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct OffsetsReset {
+    pub group: String,
+    /// The group did not exist before.
+    pub is_new_group: bool,
+    /// Number of records that the group has read, and will read again.
+    pub read_again: i64,
+    /// Number of records that the group has not read, and will not read.
+    pub skipped: i64,
+    /// The lag of these partitions after the change.
+    pub lag: i64,
+    pub partitions: Vec<PartitionReset>,
+    /// Only in a dry run: why the change would be refused now.
+    pub obstacle: Option<Fault>,
+}
+
+impl Change for ResetOffsets {
+    type Outcome = OffsetsReset;
+
+    fn command(&self) -> CommandLine {
+        let command = CommandLine::new("group reset").operand(&self.group).option("topic", &self.topics);
+        match self.to {
+            ResetTarget::Earliest => command.option("to", ["earliest"]),
+            ResetTarget::Latest => command.option("to", ["latest"]),
+            ResetTarget::TimeMs(ms) => command.option("to-time", [time_text(ms)]),
+            ResetTarget::Offset(offset) => command.option("to-offset", [offset]),
+            ResetTarget::Shift(by) => command.option("shift", [by]),
+        }
+    }
+
+    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<OffsetsReset> {
+        if matches!(self.to, ResetTarget::TimeMs(..0) | ResetTarget::Offset(..0)) {
+            return Err(Fault::invalid("an offset cannot be negative, and a time cannot be before 1970"));
+        }
+        let group = match read::one(cluster, &self.group).await {
+            Err(fault) if fault.kind == FaultKind::NotFound && !self.topics.is_empty() => None,
+            found => Some(found?),
+        };
+        let obstacle = group.as_ref().and_then(|group| check(group).err());
+        if let (Some(obstacle), Mode::Apply) = (&obstacle, mode) {
+            return Err(obstacle.clone());
+        }
+        let partitions = self.plan(cluster, &group.as_ref().map(committed).unwrap_or_default()).await?;
+        if mode == Mode::Apply {
+            let offsets: BTreeMap<_, _> =
+                partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect();
+            let response = alter_offsets(cluster, &self.group, &offsets).await;
+            check_each("reset", &offsets.into_keys().collect(), response)?;
+        }
+        let sum = |part: fn(&PartitionReset) -> i64| partitions.iter().map(part).fold(0, i64::saturating_add);
+        let (read_again, skipped, lag) = (sum(|at| at.read_again), sum(|at| at.skipped), sum(|at| at.lag));
+        let (is_new_group, group) = (group.is_none(), self.group.clone());
+        Ok(OffsetsReset { group, is_new_group, read_again, skipped, lag, partitions, obstacle })
+    }
+}
+
+type Committed = BTreeMap<TopicPartition, Option<i64>>;
+
+impl ResetOffsets {
+    async fn plan(&self, cluster: &Cluster, committed: &Committed) -> Result<Vec<PartitionReset>> {
+        let (layout, ids) = self.partitions(cluster, committed).await?;
+        let previewed: BTreeMap<_, _> = self.previewed.iter().map(|change| (id_of(change), change)).collect();
+        let mut at_time = match self.to {
+            ResetTarget::TimeMs(ms) if previewed.is_empty() => {
+                offsets::find(
+                    cluster,
+                    &layout,
+                    &ids,
+                    OffsetSpec::Timestamp(ms),
+                    IsolationLevel::ReadUncommitted,
+                )
+                .await
+            }
+            _ => BTreeMap::new(),
+        };
+        let reset = |(id, range): (TopicPartition, Result<_>)| {
+            let unread = |fault: Fault| fault.context(format!("cannot read the offsets of {id}"));
+            let at_time = at_time.remove(&id).transpose().map_err(unread)?.filter(|offset| *offset >= 0);
+            let range = range.map_err(unread)?;
+            let position = Position { committed: committed.get(&id).copied().flatten(), range, id };
+            match previewed.get(&position.id) {
+                Some(previewed) => position.as_previewed(previewed),
+                None => position.toward(self.to, at_time),
+            }
+        };
+        offsets::ranges(cluster, &layout, &ids).await.into_iter().map(reset).collect()
+    }
+
+    /// The partitions to change, all of which exist.
+    async fn partitions(
+        &self,
+        cluster: &Cluster,
+        committed: &Committed,
+    ) -> Result<(Layout, Vec<TopicPartition>)> {
+        let can_move = |offset: &Option<i64>| offset.is_some() || !matches!(self.to, ResetTarget::Shift(_));
+        let chosen = match (&self.previewed[..], &self.topics[..]) {
+            ([], []) => {
+                let own = committed.iter().filter(|(_, offset)| can_move(offset));
+                TopicPartitions::of(&own.map(|(id, _)| id.clone()).collect())
+            }
+            ([], topics) => topics.to_vec(),
+            (previewed, _) => TopicPartitions::of(&previewed.iter().map(id_of).collect()),
+        };
+        if chosen.is_empty() {
+            let fault = Fault::invalid(format!("group {} has no offsets", self.group));
+            return Err(fault.with_remedy("Name the topics in which it is to get some."));
+        }
+        let layout =
+            Layout::of(cluster, BTreeSet::from_iter(chosen.iter().map(|topic| &topic.topic))).await?;
+        let ids = existing(&layout, &chosen)?;
+        Ok((layout, ids))
+    }
+}
+
+fn existing(layout: &Layout, chosen: &[TopicPartitions]) -> Result<Vec<TopicPartition>> {
+    let mut ids = BTreeSet::new();
+    for wanted in chosen {
+        let topic = layout.topic(&wanted.topic)?;
+        match wanted.partitions.is_empty() {
+            true => ids.extend(topic.partitions.iter().map(|partition| topic.id_of(partition))),
+            false => ids.extend(wanted.ids()),
+        }
+    }
+    ids.into_iter().map(|id| layout.partition(&id).map(|_| id)).collect()
+}
+
+fn check(group: &Group) -> Result<()> {
+    if group.kind == GroupKind::Share {
+        return Err(Fault::new(FaultKind::Unsupported, "the offsets of share groups cannot be reset here")
+            .with_remedy("Use kafka-share-groups.sh of Apache Kafka."));
+    }
+    group.check_permission(Permission::Read)?;
+    group.check_empty()
+}
+
+fn committed(group: &Group) -> Committed {
+    let partitions = group.topics.iter().flat_map(|topic| {
+        topic.partitions.iter().map(|at| (TopicPartition::new(topic.name.as_str(), at.partition), at.offset))
+    });
+    partitions.collect()
+}
+
+fn id_of(change: &OffsetMove) -> TopicPartition {
+    TopicPartition::new(change.topic.as_str(), change.partition)
+}
+
+fn time_text(ms: i64) -> String {
+    let time = chrono::DateTime::from_timestamp_millis(ms);
+    time.map_or_else(|| ms.to_string(), |time| time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true))
+}
