@@ -10,7 +10,9 @@
 //! - [`page`]: long lists; [`brokers`]: partial results when brokers are down, the layout of topics, offsets
 //! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions
 //! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
+//! - [`access`]: ACLs, users and quotas; [`schemas`]: the Schema Registry; [`words`]: enums that people type
 
+pub mod access;
 pub mod brokers;
 pub mod change;
 mod clock;
@@ -20,9 +22,11 @@ pub mod fault;
 pub mod groups;
 pub mod page;
 pub mod reassignments;
+pub mod schemas;
 pub mod topics;
 pub mod transactions;
 pub mod units;
+pub mod words;
 
 pub use change::{Change, Changed, Mode};
 pub use clock::now_ms;

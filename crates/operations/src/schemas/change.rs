@@ -1,0 +1,31 @@
+//! Changes of a registry.
+
+use klamm_client_core::registry::Registry;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::{Changed, CommandLine, Mode, Result};
+
+/// Like [`Change`](crate::Change), for a registry. A registry has no dry runs, so these do not check the caller's rights.
+pub trait SchemaChange {
+    type Outcome: Serialize + JsonSchema;
+
+    fn command(&self) -> CommandLine;
+
+    /// # Errors
+    /// The change is invalid, or the registry refuses it or cannot be reached.
+    fn run(&self, registry: &Registry, mode: Mode) -> impl Future<Output = Result<Self::Outcome>>;
+}
+
+/// Runs a change, and adds its command to the outcome.
+///
+/// # Errors
+/// Those of [`SchemaChange::run`].
+pub async fn perform<C: SchemaChange>(
+    change: &C,
+    registry: &Registry,
+    mode: Mode,
+) -> Result<Changed<C::Outcome>> {
+    let outcome = change.run(registry, mode).await?;
+    Ok(Changed { dry_run: mode.is_dry_run(), command: change.command().to_string(), outcome })
+}
