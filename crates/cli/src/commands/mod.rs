@@ -42,7 +42,7 @@ pub enum Noun {
     // Cluster
 
     // .
-    /// Read and change the settings of topics, brokers and groups; check a server.properties
+    /// Read and change settings, or check a server.properties
     #[command(subcommand)]
     Config(config::Verb),
 

@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::io;
 
 use clap::ValueEnum;
+use klamm_operations::brokers::ask::Missing;
 
 use super::cell::Cell;
 use super::table::{self, Column, Table};
@@ -121,6 +122,13 @@ impl Page {
     /// A warning on standard error in all formats, such as that the result is partial.
     pub fn warn(&mut self, text: impl Display) -> &mut Page {
         self.notice(Tone::Warning, "warning", text)
+    }
+
+    /// A warning for each part of the result that could not be read.
+    pub fn missing(&mut self, parts: &[Missing]) -> &mut Page {
+        parts
+            .iter()
+            .fold(self, |page, part| page.warn(format_args!("cannot read {}: {}", part.what, part.fault)))
     }
 
     /// An error on standard error in all formats. The page is printed, and the exit status is 1.
