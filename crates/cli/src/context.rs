@@ -8,10 +8,10 @@ use klamm_client_core::registry::Registry;
 use klamm_operations::{Fault, Result};
 use serde::Serialize;
 
+use crate::client::{Target, TargetFlags};
 use crate::exit::{Done, Exit};
 use crate::output::{self, Format, Page};
 use crate::program::Program;
-use crate::target::{Target, TargetFlags};
 
 pub struct Context {
     pub flags: TargetFlags,

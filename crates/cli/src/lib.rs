@@ -12,10 +12,11 @@
 //! Not in this crate: Kafka's tools, and the commands that start a node.
 //!
 //! - [`commands`]: one module for each noun; `tree`: the whole command line; `manual`: completions and man pages
-//! - [`context`]: what a command works with; [`target`]: which cluster it uses; [`change`]: dry runs and confirmations
+//! - [`context`]: what a command works with; [`client`]: which cluster it uses; [`change`]: dry runs and confirmations
 //! - [`output`]: tables and formats; [`input`]: files and prompts; [`parse`]: values of flags; [`exit`]: errors
 
 pub mod change;
+pub mod client;
 pub mod commands;
 pub mod context;
 pub mod exit;
@@ -24,7 +25,6 @@ mod manual;
 pub mod output;
 pub mod parse;
 mod program;
-pub mod target;
 #[cfg(test)]
 pub mod testing;
 mod tree;

@@ -5,13 +5,13 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
 
+use crate::client::TargetFlags;
 use crate::commands::{self, Noun};
 use crate::context::Context;
 use crate::exit::Done;
 use crate::manual::{self, Manual};
 use crate::output::Format;
 use crate::program::Program;
-use crate::target::TargetFlags;
 
 /// The global flags, which may also precede the noun.
 const SHORT_FLAGS: [&str; 3] = ["-b", "-X", "-o"];

@@ -9,9 +9,9 @@ use klamm_client_core::admin::groups::{GroupFilter, list_groups};
 use klamm_wire::MetadataRequest;
 
 use super::position::{self, Position};
+use crate::client::profiles::Profiles;
+use crate::client::{Target, TargetFlags};
 use crate::output::escaped;
-use crate::target::profiles::Profiles;
-use crate::target::{Target, TargetFlags};
 
 /// Maximum time for which the shell waits for names from the cluster.
 const CLUSTER_TIMEOUT: Duration = Duration::from_secs(2);

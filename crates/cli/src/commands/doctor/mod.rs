@@ -19,11 +19,11 @@ use klamm_client_core::concurrent::join_all;
 use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 
+use crate::client::{BOOTSTRAP, Target};
 use crate::context::Context;
 use crate::exit::Done;
 use crate::output::units::count;
 use crate::output::{Cell, Page};
-use crate::target::{BOOTSTRAP, Target};
 use check::{Check, Verdict};
 use visit::{Client, Entrance};
 

@@ -12,7 +12,7 @@ use klamm_wire::{ApiKey, MetadataResponse};
 use super::check::Check;
 use super::greeting::{Greeting, Probe};
 use super::{network, requests};
-use crate::target::Target;
+use crate::client::Target;
 
 pub const PROTOCOL: &str = "protocol";
 const TLS: &str = "TLS";

@@ -6,11 +6,11 @@ use serde::Serialize;
 
 use super::view::Profile;
 use crate::change::{self, ChangeFlags};
+use crate::client::profiles::Profiles;
+use crate::client::{BOOTSTRAP, Target};
 use crate::context::Context;
 use crate::exit::{Done, Exit};
 use crate::output::Page;
-use crate::target::profiles::Profiles;
-use crate::target::{BOOTSTRAP, Target};
 
 #[derive(Serialize)]
 struct Edited {

@@ -4,11 +4,11 @@ use klamm_config::Properties;
 use klamm_operations::{Fault, Result};
 use serde::Serialize;
 
+use crate::client::profiles::Profiles;
+use crate::client::{BOOTSTRAP, REGISTRY};
 use crate::context::Context;
 use crate::exit::Done;
 use crate::output::without_login;
-use crate::target::profiles::Profiles;
-use crate::target::{BOOTSTRAP, REGISTRY};
 
 const HIDDEN: &str = "[hidden]";
 

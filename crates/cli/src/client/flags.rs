@@ -1,0 +1,61 @@
+//! The flags that select a cluster.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, ValueHint};
+use klamm_config::{Properties, parse_properties};
+use klamm_operations::{Fault, Result};
+
+use crate::{input, parse};
+
+pub const BOOTSTRAP: &str = "bootstrap.servers";
+pub const REGISTRY: &str = "schema.registry.url";
+
+#[derive(Args, Clone, Debug, Default)]
+#[command(next_help_heading = "Global options", next_display_order = 200)]
+pub struct TargetFlags {
+    /// Brokers, separated by commas [default: KLAMM_BOOTSTRAP, the profile, localhost:9092]
+    #[arg(short, long, global = true, value_name = "HOST:PORT")]
+    pub bootstrap_server: Option<String>,
+    /// Profile with the cluster's settings [default: KLAMM_PROFILE, the current profile]
+    #[arg(long, global = true, value_name = "PROFILE")]
+    pub profile: Option<String>,
+    /// Properties file of a Kafka client, such as for TLS and SASL
+    #[arg(long, global = true, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub command_config: Option<PathBuf>,
+    /// Property of a Kafka client; may be repeated
+    #[arg(short = 'X', long, global = true, value_name = "NAME=VALUE", value_parser = parse::pair)]
+    pub client_property: Vec<(String, String)>,
+    /// Address of the Schema Registry [default: KLAMM_REGISTRY, the profile]
+    #[arg(long, global = true, value_name = "URL")]
+    pub registry: Option<String>,
+    /// Maximum time for a request with its retries [default: 15s]
+    #[arg(long, global = true, value_name = "DURATION", value_parser = parse::duration)]
+    pub timeout: Option<Duration>,
+}
+
+impl TargetFlags {
+    /// The properties of the file, overridden by `-X`, overridden by the other flags.
+    pub fn properties(&self) -> Result<Properties> {
+        let mut properties = self.file()?;
+        properties.extend(self.client_property.iter().cloned());
+        let timeout = self.timeout.map(|timeout| timeout.as_millis().min(i32::MAX as u128).to_string());
+        let flags = [
+            (BOOTSTRAP, &self.bootstrap_server),
+            (REGISTRY, &self.registry),
+            ("default.api.timeout.ms", &timeout),
+            ("request.timeout.ms", &timeout),
+            ("socket.connection.setup.timeout.ms", &timeout),
+        ];
+        properties
+            .extend(flags.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value.clone()?))));
+        Ok(properties)
+    }
+
+    fn file(&self) -> Result<Properties> {
+        let Some(path) = &self.command_config else { return Ok(Properties::new()) };
+        let malformed = |fault| Fault::invalid(fault).context(path.display());
+        parse_properties(&input::bytes(path)?).map_err(malformed)
+    }
+}

@@ -1,0 +1,97 @@
+//! The properties of the client: flags override variables, which override the profile.
+//!
+//! `--profile` is a flag, so its profile overrides variables. The current profile is not used if the brokers are given in
+//! another way: its credentials are meant for its own cluster.
+
+use klamm_config::Properties;
+use klamm_operations::Result;
+
+use super::flags::{BOOTSTRAP, REGISTRY, TargetFlags};
+use super::profiles::Profiles;
+
+const DEFAULT_PORT: u16 = 9092;
+/// The addresses of `klamm dev`, if no brokers are given.
+const LOCAL: [(&str, &str); 2] = [(BOOTSTRAP, "localhost:9092"), (REGISTRY, "http://localhost:8081")];
+/// A person waits less long than Kafka's clients.
+const DEFAULTS: [(&str, &str); 4] = [
+    ("client.id", "klamm"),
+    ("default.api.timeout.ms", "15000"),
+    ("request.timeout.ms", "15000"),
+    ("socket.connection.setup.timeout.ms", "5000"),
+];
+
+/// A cluster and the settings of its client.
+#[derive(Clone)]
+pub struct Target {
+    /// With secrets. Producers and consumers take their settings from here.
+    pub properties: Properties,
+    /// Name of the profile that is used.
+    pub profile: Option<String>,
+    /// Whether no brokers are given, so that those of `klamm dev` are used.
+    pub is_default: bool,
+}
+
+impl Target {
+    pub fn of(flags: &TargetFlags) -> Result<Target> {
+        let (given, variables) = (flags.properties()?, variables());
+        let named = flags.profile.clone().or_else(|| variable("KLAMM_PROFILE"));
+        let has_brokers = given.contains_key(BOOTSTRAP) || variables.contains_key(BOOTSTRAP);
+        let (profile, stored) =
+            if named.is_none() && has_brokers { Default::default() } else { profile(named)? };
+        let layers =
+            if flags.profile.is_some() { [variables, stored, given] } else { [stored, variables, given] };
+        Ok(Target::new(layers.into_iter().flatten().collect(), profile))
+    }
+
+    /// Adds the defaults.
+    pub fn new(mut properties: Properties, profile: Option<String>) -> Target {
+        let is_default = !properties.contains_key(BOOTSTRAP);
+        for (name, value) in DEFAULTS.into_iter().chain(LOCAL.into_iter().filter(|_| is_default)) {
+            properties.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+        }
+        properties.entry(BOOTSTRAP.to_owned()).and_modify(|servers| *servers = with_ports(servers));
+        Target { properties, profile, is_default }
+    }
+
+    pub fn property(&self, name: &str) -> &str {
+        self.properties.get(name).map_or("", |value| value.trim())
+    }
+}
+
+/// The named profile, or else the current one, with its properties.
+fn profile(name: Option<String>) -> Result<(Option<String>, Properties)> {
+    let profiles = Profiles::load()?;
+    let name = name.or_else(|| profiles.current().map(str::to_owned));
+    let properties = name.as_deref().map(|name| profiles.get(name)).transpose()?;
+    Ok((name, properties.unwrap_or_default()))
+}
+
+fn variables() -> Properties {
+    let names = [(BOOTSTRAP, "KLAMM_BOOTSTRAP"), (REGISTRY, "KLAMM_REGISTRY")];
+    names.into_iter().filter_map(|(property, name)| Some((property.to_owned(), variable(name)?))).collect()
+}
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.trim().is_empty())
+}
+
+fn with_ports(servers: &str) -> String {
+    let with_port = |server: &str| match server.contains(':') && !server.ends_with(']') {
+        true => server.to_owned(),
+        false => format!("{server}:{DEFAULT_PORT}"),
+    };
+    servers.split([',', ' ']).filter(|server| !server.is_empty()).map(with_port).collect::<Vec<_>>().join(",")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_local_registry_belongs_to_the_local_broker() {
+        let local = Target::new(Properties::new(), None);
+        assert_eq!([BOOTSTRAP, REGISTRY].map(|name| local.property(name)), LOCAL.map(|(_, value)| value));
+        let remote = Target::new([(BOOTSTRAP.into(), "a, b:1,[::1],".into())].into(), None);
+        assert_eq!([BOOTSTRAP, REGISTRY].map(|name| remote.property(name)), ["a:9092,b:1,[::1]:9092", ""]);
+    }
+}
