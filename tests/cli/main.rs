@@ -4,5 +4,6 @@
 #[path = "../it/process.rs"]
 mod process;
 
+mod cluster;
 mod harness;
 mod profile;

@@ -7,6 +7,7 @@ mod harness;
 #[path = "../it/process.rs"]
 mod process;
 
+mod cluster;
 mod guards;
 mod listener;
 mod session;

@@ -4,6 +4,7 @@
 //!
 //! - `options`: what it needs; `launch`: starts its thread at the first connection
 //! - `service`: answers a request; `assets`: with a file of the pages; `api`: with JSON
+//! - `node`: what it reads from its own node
 //! - `routing`: what handlers of the API are written with
 //! - `access`: logins and sessions; `user`: the connections and cache of each user; `context`: all of these
 
@@ -12,6 +13,7 @@ mod api;
 mod assets;
 mod context;
 mod launch;
+pub mod node;
 mod options;
 pub mod routing;
 mod service;

@@ -9,6 +9,8 @@ use klamm_config::settings::{ConsoleSettings, HttpListener};
 use klamm_security::sasl::{Identity, Login, Mechanism};
 use klamm_transport::{TlsAcceptor, TlsConnector};
 
+use crate::node::LocalNode;
+
 pub struct Options {
     /// `host_names` includes the advertised names of the node.
     pub settings: ConsoleSettings,
@@ -18,6 +20,7 @@ pub struct Options {
     /// Maximum number of connections of a socket.
     pub connections_max: usize,
     pub node_id: i32,
+    pub node: Arc<dyn LocalNode>,
     pub cluster_id: String,
     pub cluster: ClusterAccess,
     pub registry: Option<RegistryAccess>,

@@ -7,6 +7,7 @@
 //! Not in this crate: HTTP, terminals, parts of a broker.
 //!
 //! - [`change`]: changes and dry runs; [`command_line`]: their commands; [`fault`]: errors; [`units`]: durations and sizes
+//! - [`cluster`]: nodes, disks, problems and history
 //! - [`page`]: long lists; [`brokers`]: partial results when brokers are down, the layout of topics, offsets
 //! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions
 //! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
@@ -16,6 +17,7 @@ pub mod access;
 pub mod brokers;
 pub mod change;
 mod clock;
+pub mod cluster;
 pub mod command_line;
 pub mod configs;
 pub mod fault;

@@ -126,7 +126,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         Observed::new(work.clone(), requests, open_listeners.admissions.clone().into(), pools.clients);
     let observed = Arc::new(observed);
     let _ = dumped.set(Arc::downgrade(&observed));
-    *subject.borrow_mut() = Some(observed);
+    *subject.borrow_mut() = Some(observed.clone());
     // Opened before this node's broker has started, because brokers of other nodes need the controller.
     open_listeners.open(controller_listeners, &settings, &security)?;
     start_tasks(&mut open_listeners.tasks, &work, &security);
@@ -140,8 +140,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let started = started.and_then(|()| security.adopt(&work.node).map_err(Some));
     let started =
         started.and_then(|()| registry.start(&settings, &security, (&work.node, clock)).map_err(Some));
-    let mut started =
-        started.and_then(|()| console.start(&settings, &security, (&work.node, clock)).map_err(Some));
+    let mut started = started.and_then(|()| console.start(&settings, &security, observed).map_err(Some));
     if let Ok(console) = &mut started {
         lookups.serve(registry.handle(), &mut open_listeners.tasks, &work.node, clock);
         open_listeners.open(broker_listeners, &settings, &security)?;

@@ -3,7 +3,7 @@
 //! | Thread | Does |
 //! |---|---|
 //! | a shard | writes appended records to the page cache, its own and those appended meanwhile |
-//! | `klamm-writer-N` | syncs of one log directory, and its writes after a shard has written for [`WRITING_MAX`] |
+//! | `klamm-writer-N` | syncs of one log directory, and its writes after a shard has written for [`WRITING_MAX`]; measures its space for the console |
 //! | `klamm-background` | flushes of rolled segments, checkpoints, retention, removal, coordinators being loaded |
 //! | `klamm-cleaner` | compaction: one log may take minutes (Kafka: `log.cleaner.threads`) |
 //! | `klamm-slow-work` | parts of requests that would block a shard for too long |
@@ -19,6 +19,7 @@ use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle, Thread};
 use std::time::{Duration, Instant};
 
+use klamm_base::lock::Mutex;
 use klamm_log::Writes;
 use klamm_node::{Node, PeerResponse, Phase, Recipient, StartFault, Traffic};
 use tokio::sync::Notify;
@@ -54,7 +55,11 @@ pub struct Work {
     phase: Notify,
     /// Duration of syncs in microseconds, by log directory.
     pub flushes: Vec<Histogram>,
+    /// By log directory; see [`Work::on_writer`].
+    errands: Vec<Mutex<Option<Errand>>>,
 }
+
+type Errand = Box<dyn FnOnce() + Send>;
 
 /// The threads of the table above that are not shards.
 struct Threads {
@@ -70,6 +75,7 @@ impl Work {
     /// stop.
     pub fn start(node: Arc<Node>, clock: Clock) -> io::Result<(Arc<Work>, Vec<JoinHandle<()>>)> {
         let flushes = (0..node.directories()).map(|_| Histogram::default()).collect();
+        let errands = (0..node.directories()).map(|_| Mutex::default()).collect();
         let work = Arc::new(Work {
             node,
             clock,
@@ -82,6 +88,7 @@ impl Work {
             requests: Default::default(),
             phase: Notify::new(),
             flushes,
+            errands,
         });
         let mut joins = Vec::with_capacity(work.node.directories() + 2);
         for dir in 0..work.node.directories() {
@@ -117,6 +124,13 @@ impl Work {
             threads.cleaner.unpark();
             threads.slow_work.unpark();
         }
+    }
+
+    /// Runs a short call to a disk on the writer thread of its log directory, which also waits if that disk hangs.
+    /// Replaces an earlier errand that has not begun.
+    pub fn on_writer(&self, dir: usize, errand: impl FnOnce() + Send + 'static) {
+        *self.errands[dir].lock() = Some(Box::new(errand));
+        self.wake(|threads| &threads.writers[dir]);
     }
 
     /// Called after a request of a client or another node, and after a copy of new records.
@@ -304,6 +318,10 @@ impl Work {
     }
 
     fn writer_turn(&self, dir: usize) -> bool {
+        let errand = self.errands[dir].lock().take();
+        if let Some(errand) = errand {
+            errand();
+        }
         self.write(dir, Writes::Urgent) | self.sync_turn(dir)
     }
 

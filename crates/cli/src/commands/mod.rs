@@ -10,7 +10,7 @@
 
 // mod acl; mod quota; mod schema; mod user;
 
-// mod cluster;
+mod cluster;
 
 mod config;
 mod doctor;
@@ -39,7 +39,9 @@ pub enum Noun {
     // Group
 
     // .
-    // Cluster
+    /// Show the nodes, the quorum and the disks, and check the health of the cluster
+    #[command(subcommand)]
+    Cluster(cluster::Verb),
 
     // .
     /// Read and change settings, or check a server.properties
@@ -69,7 +71,7 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         // .
         // Group, Transaction
         // .
-        // Cluster
+        Noun::Cluster(verb) => cluster::run(verb, context).await,
         // .
         // Acl, User, Quota, Schema
         // .

@@ -1,5 +1,6 @@
 //! The routes under `/api/v1`, one file for each subject. Their logic is in `klamm_operations`.
 
+mod cluster;
 mod session;
 
 use crate::routing::Routes;
@@ -7,5 +8,6 @@ use crate::routing::Routes;
 pub fn routes() -> Routes {
     let mut api = Routes::default();
     session::routes(&mut api);
+    cluster::routes(&mut api);
     api
 }

@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use super::peer;
 use crate::access::{RECHECK_INTERVAL, Sender};
 use crate::context::Context;
+use crate::node::LocalNode;
 use crate::user::User;
 
 /// A request of a user who is logged in, or of any client of a console without logins.
@@ -39,6 +40,11 @@ impl Call {
 
     pub fn node_id(&self) -> i32 {
         self.context.options.node_id
+    }
+
+    /// No broker checks the user's permissions for it, so the handler must.
+    pub fn node(&self) -> &dyn LocalNode {
+        &*self.context.options.node
     }
 
     /// The user's value of this type. It is dropped some minutes after their last request.

@@ -7,9 +7,9 @@
 
 /** @type {{ path: string, module: string, css?: string[] }[]} */
 export const ROUTES = [
-  { path: '/', module: 'overview/overview.js' },
-  { path: '/nodes/:id', module: 'overview/node.js' },
-  { path: '/logs', module: 'overview/logs.js' },
+  { path: '/', module: 'overview/overview.js', css: ['overview/overview.css'] },
+  { path: '/nodes/:id/:tab?', module: 'overview/node.js', css: ['overview/overview.css'] },
+  { path: '/logs', module: 'overview/logs.js', css: ['overview/overview.css'] },
 
   { path: '/topics', module: 'topics/list.js' },
   { path: '/topics/:name/:tab?', module: 'topics/topic.js' },

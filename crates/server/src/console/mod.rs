@@ -1,8 +1,10 @@
 //! Runs the web console of `klamm_console` in the process of a broker.
 //!
 //! * `accounts` – the users and ACLs of the node, for logins
+//! * `node` – its history, activity and log
 
 mod accounts;
+mod node;
 
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -19,10 +21,13 @@ use tracing::{info, warn};
 use crate::clock::Clock;
 use crate::fault::ServerFault;
 use crate::listener::{bind, machine_name};
+use crate::logging;
+use crate::metrics::Observed;
 use crate::random::OsRng;
 use crate::registry::{BACKLOG, LocalBroker, connections_max};
 use crate::security::NodeSecurity;
 use accounts::NodeAccounts;
+use node::LocalView;
 
 const LOGGER: &str = "klamm_console";
 
@@ -39,6 +44,7 @@ impl BoundConsole {
         let Some((own, client_listener)) = settings.console.listener.as_ref().zip(client_listener) else {
             return Ok(BoundConsole(None));
         };
+        logging::keep_recent();
         let failed = |fault| ServerFault::Listener { name: ConsoleSettings::LISTENER.to_owned(), fault };
         let bound = bind(&own.host, own.port).map_err(failed)?;
         settings.set_console_port(bound.port);
@@ -51,18 +57,19 @@ impl BoundConsole {
         self,
         settings: &Settings,
         security: &NodeSecurity,
-        (node, clock): (&Arc<Node>, Clock),
+        observed: Arc<Observed>,
     ) -> Result<Option<Console>, ServerFault> {
         let Some(((sockets, endpoint), listener)) = self.0.zip(settings.console.listener.clone()) else {
             return Ok(None);
         };
-        let name = ConsoleSettings::LISTENER_NAME;
+        let (name, node, clock) = (ConsoleSettings::LISTENER_NAME, &observed.work.node, observed.work.clock);
         let options = Options {
             settings: ConsoleSettings { host_names: host_names(settings), ..settings.console.clone() },
             listener,
             tls: security.tls_of(name).map(|tls| tls.acceptor()).zip(security.connector_of(name)),
             connections_max: connections_max(),
             node_id: settings.identity.node_id,
+            node: LocalView::start(observed.clone()),
             cluster_id: Services(node).cluster_id().to_owned(),
             cluster: ClusterAccess {
                 address: Address::new(&*endpoint.host, endpoint.port),

@@ -46,6 +46,13 @@ impl Entry {
         self.metadata
     }
 
+    /// The message and the fields, as a line of text has them.
+    pub fn message(&self) -> String {
+        let mut message = String::new();
+        push_message(&mut message, &self.parts);
+        message
+    }
+
     /// The line, with its newline.
     pub fn line(&self, now_ms: u64, format: Format) -> String {
         match format {
@@ -57,14 +64,16 @@ impl Entry {
 
 /// A line with the number of suppressed lines.
 pub fn about(suppressed: &Suppressed, now_ms: u64, format: Format) -> String {
-    let Suppressed { logger, count, at: (file, line) } = suppressed;
-    let message =
-        format!("dropped {count} lines from {file}:{line}, which exceeded klamm.log.lines.per.second");
-    let parts = Parts { message, ..Parts::default() };
+    let (parts, logger) = (Parts { message: dropped(suppressed), ..Parts::default() }, &suppressed.logger);
     match format {
         Format::Text => text(now_ms, Level::WARN, &parts, logger),
         Format::Json => json(now_ms, Level::WARN, &parts, logger),
     }
+}
+
+/// The message of such a line.
+pub fn dropped(Suppressed { count, at: (file, line), .. }: &Suppressed) -> String {
+    format!("dropped {count} lines from {file}:{line}, which exceeded klamm.log.lines.per.second")
 }
 
 /// A line of standard output that is no event, as JSON.
@@ -79,17 +88,21 @@ fn text(now_ms: u64, level: Level, parts: &Parts, logger: &str) -> String {
     line.push_str("] ");
     line.push_str(level.as_str());
     line.push(' ');
-    push_escaped(&mut line, &parts.message);
-    for Part { name, value, .. } in &parts.fields {
-        line.push(' ');
-        line.push_str(name);
-        line.push('=');
-        push_escaped(&mut line, value);
-    }
+    push_message(&mut line, parts);
     line.push_str(" (");
     line.push_str(logger);
     line.push_str(")\n");
     line
+}
+
+fn push_message(line: &mut String, parts: &Parts) {
+    push_escaped(line, &parts.message);
+    for Part { name, value, .. } in &parts.fields {
+        line.push(' ');
+        line.push_str(name);
+        line.push('=');
+        push_escaped(line, value);
+    }
 }
 
 fn json(now_ms: u64, level: Level, parts: &Parts, logger: &str) -> String {

@@ -11,6 +11,7 @@ mod hourly_file;
 mod levels;
 mod line;
 mod rate_limit;
+mod recent;
 mod site_limits;
 mod timestamp;
 
@@ -23,6 +24,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_base::lock::Mutex;
 use klamm_config::settings::ObservingSettings;
+use klamm_console::node::LogLine;
 use klamm_node::{LogLevel, Loggers};
 use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
@@ -30,7 +32,8 @@ use tracing::{Event, Metadata, Subscriber};
 
 use hourly_file::HourlyFile;
 use line::Format;
-use site_limits::SiteLimits;
+use recent::Recent;
+use site_limits::{SiteLimits, Suppressed};
 
 pub use levels::Levels;
 pub use rate_limit::RateLimit;
@@ -79,6 +82,16 @@ pub fn init(levels: Levels) {
 pub fn also_to(dir: &Path) -> io::Result<()> {
     *LOG.file.lock() = Some(HourlyFile::open(dir, now_ms())?);
     Ok(())
+}
+
+/// Keeps the most recent lines in memory from now on.
+pub fn keep_recent() {
+    LOG.recent.get_or_init(Mutex::default);
+}
+
+/// The kept lines with an id above `after`.
+pub fn recent_lines(after: u64) -> Vec<LogLine> {
+    LOG.recent.get().map(|recent| recent.lock().after(after)).unwrap_or_default()
 }
 
 /// Sets the format that the settings name, unless the variable is set.
@@ -179,6 +192,7 @@ struct KafkaLog {
     of_node: OnceLock<Arc<Loggers>>,
     is_json: AtomicBool,
     file: Mutex<Option<HourlyFile>>,
+    recent: OnceLock<Mutex<Recent>>,
     limits: SiteLimits,
 }
 
@@ -189,6 +203,7 @@ impl KafkaLog {
             of_node: OnceLock::new(),
             is_json: AtomicBool::new(false),
             file: Mutex::new(None),
+            recent: OnceLock::new(),
             limits: SiteLimits::new(),
         }
     }
@@ -198,6 +213,17 @@ impl KafkaLog {
             (Some(loggers), _) => filter(loggers.level(logger)),
             (None, Some(levels)) => levels.of(logger),
             (None, None) => Level::OFF,
+        }
+    }
+
+    fn keep(&self, now_ms: u64, suppressed: &[Suppressed], entry: Option<&line::Entry>) {
+        let Some(recent) = self.recent.get() else { return };
+        for lines in suppressed {
+            recent.lock().push(now_ms, tracing::Level::WARN, &lines.logger, line::dropped(lines));
+        }
+        if let Some(entry) = entry {
+            let message = entry.message();
+            recent.lock().push(now_ms, entry.level(), entry.logger(), message);
         }
     }
 }
@@ -220,15 +246,11 @@ impl Subscriber for &'static KafkaLog {
         let now_ms = now_ms();
         let format = if self.is_json.load(Ordering::Relaxed) { Format::Json } else { Format::Text };
         let second = now_ms / 1_000;
-        let mut lines: String = self
-            .limits
-            .take_suppressed(second)
-            .iter()
-            .map(|suppressed| line::about(suppressed, now_ms, format))
-            .collect();
-        if self.limits.admit(entry.metadata(), entry.logger(), second) {
-            lines += &entry.line(now_ms, format);
-        }
+        let suppressed = self.limits.take_suppressed(second);
+        let admitted = self.limits.admit(entry.metadata(), entry.logger(), second).then_some(&entry);
+        let mut lines: String = suppressed.iter().map(|lines| line::about(lines, now_ms, format)).collect();
+        lines.extend(admitted.map(|entry| entry.line(now_ms, format)));
+        self.keep(now_ms, &suppressed, admitted);
         // The node continues when the log cannot be written.
         let _ = io::stdout().lock().write_all(lines.as_bytes());
         if let Some(file) = &mut *self.file.lock() {

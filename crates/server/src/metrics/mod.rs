@@ -17,7 +17,7 @@ mod groups;
 mod meters;
 mod network;
 mod partitions;
-mod process;
+pub(crate) mod process;
 mod quotas;
 mod rates;
 pub mod requests;

@@ -36,11 +36,11 @@ pub struct Look {
     pub start_seconds: Option<f64>,
     /// Parts of the time between two looks, by shard.
     pub shards_idle: Vec<f64>,
-    cpu_seconds: Option<f64>,
-    resident_bytes: Option<u64>,
+    pub cpu_seconds: Option<f64>,
+    pub resident_bytes: Option<u64>,
     virtual_bytes: Option<u64>,
-    open_fds: Option<usize>,
-    max_fds: Option<u64>,
+    pub open_fds: Option<usize>,
+    pub max_fds: Option<u64>,
     /// What /proc calls them, and how much.
     disk: Vec<(&'static str, u64)>,
 }

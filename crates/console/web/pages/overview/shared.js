@@ -1,0 +1,106 @@
+// Parts of both the overview and the page of a node.
+
+import { api } from '../../kit/api.js';
+import { timeChart } from '../../kit/chart.js';
+import { command } from '../../kit/code.js';
+import { h } from '../../kit/dom.js';
+import { MISSING, byteRate, bytes, clock, duration, percent, rate, sentence, visibleText } from '../../kit/format.js';
+import { icon } from '../../kit/icons.js';
+import { live } from '../../kit/live.js';
+import { badge, card, columns, meter, pageHeader, status } from '../../kit/parts.js';
+
+/** @import { Content } from '../../kit/dom.js' */
+/** @import { Directory, Forecast, History, Node, Overview, Problem } from './types.js' */
+
+export const POLL_MS = 5000;
+const HOUR_MS = 3_600_000;
+
+/**
+ * Shows the summary, for which no other node is asked, and then the whole overview.
+ * @param {string} title @param {(overview: Overview) => Content} render
+ */
+export function liveOverview(title, render) {
+  /** @type {(() => void) | undefined} */ let reload;
+  let hasSummary = false;
+  /** @param {AbortSignal} signal */
+  async function load(signal) {
+    if (hasSummary) return api.get('/cluster', {}, signal);
+    const summary = await api.get('/cluster/summary', {}, signal);
+    hasSummary = true;
+    setTimeout(() => reload?.());
+    return summary;
+  }
+  const pending = () => pageHeader({ title });
+  return live({ load, render, pending, every: POLL_MS, started: (view) => (reload = view.reload) });
+}
+
+const TONES = /** @type {const} */ ({ notice: 'info', warning: 'warning', critical: 'danger' });
+
+/** @param {Problem[]} problems */
+export function problemList(problems) {
+  return h('ul', { class: 'card problems', 'aria-label': 'Problems' }, problems.map((each) => {
+    const tone = TONES[each.severity];
+    const hasLink = each.link && each.link !== location.pathname;
+    return h('li', { key: `${each.code} ${each.link}` },
+      h('span', { class: `tone-${tone}` }, icon(tone), h('span', { class: 'visually-hidden' }, each.severity)),
+      h('div', null, h('h2', null, hasLink ? h('a', { href: each.link }, each.title) : each.title),
+        h('p', { class: 'muted' }, visibleText(each.evidence))),
+      h('div', { class: 'remedy' }, h('p', null, each.action), each.command && command(each.command)));
+  }));
+}
+
+/** @param {Node} node */
+export function nodeState({ state }) {
+  return state === 'running' ? status('Running', 'good') : status(state === 'fenced' ? 'Down (fenced)' : 'Unreachable', 'danger');
+}
+
+/** @param {Node} node @param {Overview} overview */
+export function roles({ id, is_broker, is_controller }, { quorum }) {
+  const controller = quorum?.leader === id ? badge('Active controller', 'info') : badge('Controller');
+  return h('span', { class: 'row roles' }, is_broker && badge('Broker'), is_controller && controller);
+}
+
+/** @param {Directory} directory */
+export function diskMeter({ path, space, is_offline }) {
+  if (!space) return is_offline ? badge('Offline', 'danger') : MISSING;
+  const used = 1 - space.free_bytes / space.total_bytes;
+  const tone = used >= 0.97 ? 'danger' : used >= 0.9 ? 'warning' : 'info';
+  return meter(used, { label: `Used space of ${path}`, text: percent(used), tone });
+}
+
+/** @param {Forecast | null | undefined} forecast */
+export function forecastText(forecast) {
+  if (!forecast) return MISSING;
+  const { trend, observed_ms, bytes_per_hour, full_in_ms } = forecast;
+  if (trend === 'unknown') return h('span', { class: 'muted' }, `Ready in ${Math.ceil(30 - observed_ms / 60_000)} min`);
+  if (trend === 'steady') return 'Not growing';
+  const growth = `+${bytes(bytes_per_hour)}/h`;
+  if (full_in_ms === null) return growth;
+  const left = duration(full_in_ms).split(' ', 2).join(' ');
+  return h('span', { class: full_in_ms <= 48 * HOUR_MS && 'tone-warning' }, `${growth}, full in ${left}`);
+}
+
+/** The charts of a young cluster span only its lifetime. @param {History} history */
+export function throughput({ throughput: rates, nodes, missing }) {
+  const { times_ms: times } = rates;
+  const to = times.at(-1) ?? Date.now();
+  const from = Math.min(times[0], to - 120_000);
+  const span = () => h('span', { class: 'muted small' }, to - from > HOUR_MS - 60_000 ? 'Last hour' : `Since ${clock(times[0]).slice(0, 5)}`);
+  /** @param {string} name @param {number[]} values @returns {{ name: string, points: [number, number][] }} */
+  const series = (name, values) => ({ name, points: nodes.length ? values.map((value, at) => [times[at], value]) : [] });
+  const late = nodes.filter(({ since_ms }) => since_ms > times[0] + 60_000);
+  return [
+    columns(
+      card({ title: 'Throughput', actions: span() }, timeChart({
+        label: 'Throughput', format: byteRate, from, to, height: 150, whole: true,
+        series: [series('Produced', rates.bytes_in), series('Consumed', rates.bytes_out)],
+      })),
+      card({ title: 'Records', actions: span() }, timeChart({
+        label: 'Records per second', format: rate, from, to, height: 150, series: [series('Produced', rates.records_in)],
+      }))),
+    missing.map(({ what, fault }) =>
+      h('p', { class: 'muted small' }, `The charts do not include ${what}. `, visibleText([fault.message, fault.remedy ?? ''].map(sentence).join(' ')))),
+    late.length > 0 && h('p', { class: 'muted small' },
+      `The charts include ${late.map(({ id, since_ms }) => `broker ${id} only since ${clock(since_ms)}`).join(', ')}.`),
+  ];
+}

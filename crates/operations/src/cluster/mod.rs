@@ -1,0 +1,22 @@
+//! The cluster as a whole: its nodes, their disks, and what is wrong with them.
+//!
+//! - [`state`]: what the brokers and the controller report, made of [`nodes`], [`partitions`], [`quorum`] and
+//!   [`directories`]; [`survey`]: asks for it
+//! - [`problems`]: judges it
+//! - [`details`]: more about one broker
+//! - [`history`]: throughput from samples of counters; [`forecast`]: when a disk will be full
+//! - [`permissions`]: what the user may see; [`settings`]: one setting of many resources; `words`: figures in sentences
+
+pub mod details;
+pub mod directories;
+pub mod forecast;
+pub mod history;
+pub mod nodes;
+pub mod partitions;
+pub mod permissions;
+pub mod problems;
+pub mod quorum;
+pub mod settings;
+pub mod state;
+pub mod survey;
+mod words;

@@ -1,0 +1,44 @@
+//! The user's permissions on the cluster, for data that does not come from a broker's response.
+
+use klamm_client_core::{ClientFault, Cluster};
+use klamm_wire::DescribeClusterRequest;
+
+use crate::brokers::ask;
+use crate::{Fault, FaultKind, Result};
+
+/// With the codes of Kafka's `AclOperation`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Permission {
+    Describe = 8,
+    DescribeConfigs = 10,
+}
+
+/// A bit for each operation. Brokers report none to a user who lacks Describe.
+#[derive(Clone, Copy, Debug)]
+pub struct Permissions(i32);
+
+impl Permissions {
+    /// # Errors
+    /// No broker responds.
+    pub async fn of(cluster: &Cluster) -> Result<Permissions> {
+        let request =
+            DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
+        let response = ask::any(cluster, || cluster.ask_any(&request)).await?;
+        ClientFault::check(response.error_code, response.error_message)?;
+        Ok(Permissions(response.cluster_authorized_operations))
+    }
+
+    /// # Errors
+    /// The user lacks the permission.
+    pub fn check(self, permission: Permission, subject: &str) -> Result<()> {
+        if self.0 & (1 << permission as i32) != 0 {
+            return Ok(());
+        }
+        let needed = match permission {
+            Permission::Describe => "the permission Describe",
+            Permission::DescribeConfigs => "the permissions Describe and DescribeConfigs",
+        };
+        let fault = Fault::new(FaultKind::Forbidden, format!("the user may not see {subject}"));
+        Err(fault.with_remedy(format!("The user needs {needed} on the cluster.")))
+    }
+}

@@ -1,0 +1,98 @@
+//! Problems of nodes and of the quorum.
+
+use super::problem::Problem;
+use super::problem::Severity::{Critical, Notice, Warning};
+use crate::CommandLine;
+use crate::cluster::nodes::{Node, NodeState};
+use crate::cluster::quorum::{Quorum, QuorumReplica, QuorumReplicaState};
+use crate::cluster::state::ClusterState;
+use crate::cluster::words::{counted, duration, listed};
+
+pub fn find(state: &ClusterState) -> Vec<Problem> {
+    let mut problems = Vec::from_iter((state.has_controller == Some(false)).then(no_controller));
+    problems.extend(state.nodes.iter().filter_map(down));
+    if let Some(quorum) = &state.quorum {
+        let is_running = |id| state.nodes.iter().any(|it| it.id == id && it.state == NodeState::Running);
+        problems.extend(no_spare_voter(quorum, state.nodes.len()));
+        problems.extend(quorum.voters.iter().filter(|voter| is_running(voter.id)).filter_map(behind));
+    }
+    problems
+}
+
+fn no_controller() -> Problem {
+    let evidence = "The quorum has no leader, or the broker cannot reach it. Topics cannot be changed, and the \
+        partitions of a failed broker get no new leaders. The states shown here may be out of date.";
+    let action =
+        "Start the controllers that are down: a majority of the voters must run and reach each other.";
+    Critical.problem("no_controller", "No controller responds".to_owned(), evidence.to_owned(), action)
+}
+
+fn down(node: &Node) -> Option<Problem> {
+    let id = node.id;
+    let problem = match node.state {
+        NodeState::Running => return None,
+        NodeState::Fenced => fenced(node),
+        NodeState::Unreachable if node.is_broker => unreachable(node),
+        NodeState::Unreachable => {
+            let evidence = "It does not fetch the metadata log from the active controller.".to_owned();
+            let action =
+                "Start it. If it runs, read its log and check its connection to the other controllers.";
+            Warning.problem("node_down", format!("Controller {id} is down"), evidence, action)
+        }
+    };
+    Some(problem.with_link(format!("/nodes/{id}")))
+}
+
+fn fenced(node: &Node) -> Problem {
+    let title = format!("Broker {} is down", node.id);
+    let evidence = format!("The controller has fenced it. It has {}.", counted(node.replicas, "replica"));
+    let action = "Start it, or read its log if it runs. If it is gone for good, move its replicas to other brokers \
+        and remove it with kafka-cluster unregister.";
+    Warning.problem("node_down", title, evidence, action)
+}
+
+fn unreachable(node: &Node) -> Problem {
+    let title = format!("Broker {} does not respond", node.id);
+    let (address, led) =
+        (node.address.as_deref().unwrap_or("its address"), counted(node.leaders, "partition"));
+    let evidence = format!("There is no response at {address}. It is not fenced, and leads {led}.");
+    let action = "Start it. If it runs, check its load, its advertised.listeners and the network.";
+    Warning.problem("node_unreachable", title, evidence, action).with_command(CommandLine::new("doctor"))
+}
+
+fn no_spare_voter(quorum: &Quorum, nodes: usize) -> Option<Problem> {
+    let silent = quorum.voters.iter().filter(|voter| voter.state == QuorumReplicaState::Silent);
+    let silent: Vec<i32> = silent.map(|voter| voter.id).collect();
+    let (voters, majority) = (quorum.voters.len(), quorum.voters.len() / 2 + 1);
+    if voters - silent.len() > majority || nodes == 1 {
+        return None;
+    }
+    let problem = if silent.is_empty() {
+        let title = format!("The quorum has only {}", counted(voters, "voter"));
+        let evidence =
+            "If a controller fails, topics cannot be changed and no leaders are elected.".to_owned();
+        Notice.problem("few_voters", title, evidence, "Run three controllers, of which one may fail.")
+    } else {
+        let (running, silent) = (voters - silent.len(), listed(silent));
+        let evidence =
+            format!("{running} of {voters} voters take part, and {majority} are needed. Absent: {silent}.");
+        let action = "Start the absent controllers before you stop or restart another one.";
+        Warning.problem("no_spare_voter", "The quorum cannot lose another voter".to_owned(), evidence, action)
+    };
+    Some(problem.with_command(CommandLine::new("cluster quorum")))
+}
+
+fn behind(voter: &QuorumReplica) -> Option<Problem> {
+    let evidence = match (voter.state, voter.last_fetch_age_ms) {
+        (QuorumReplicaState::Leader | QuorumReplicaState::InSync, _) => return None,
+        (QuorumReplicaState::Lagging, _) => {
+            format!("It lacks {} of the metadata log.", counted(voter.lag.unwrap_or(0) as usize, "record"))
+        }
+        (QuorumReplicaState::Silent, Some(age_ms)) => format!("Its last fetch was {} ago.", duration(age_ms)),
+        (QuorumReplicaState::Silent, None) => "It has not fetched from the active controller yet.".to_owned(),
+    };
+    let action = "If this lasts, check its disk and its connection to the active controller.";
+    let problem =
+        Warning.problem("voter_behind", format!("Controller {} is behind", voter.id), evidence, action);
+    Some(problem.with_command(CommandLine::new("cluster quorum")))
+}

@@ -1,0 +1,119 @@
+//! Each rule, on a healthy cluster with one thing changed.
+
+use super::Severity::{Critical, Notice, Warning};
+use super::{Overview, Severity, Verdict};
+use crate::cluster::directories::{Directory, Space};
+use crate::cluster::forecast::{Forecast, Trend};
+use crate::cluster::nodes::{Node, NodeState};
+use crate::cluster::partitions::{Affected, PartitionCounts};
+use crate::cluster::quorum::{Quorum, QuorumReplica, QuorumReplicaState};
+use crate::cluster::state::ClusterState;
+
+const GB: u64 = 1_000_000_000;
+const HOUR_MS: i64 = 3_600_000;
+
+fn healthy(nodes: i32) -> ClusterState {
+    let node = |id| Node { id, is_broker: true, is_controller: true, ..Node::default() };
+    let voters = (1..=nodes).map(|id| QuorumReplica { id, ..QuorumReplica::default() }).collect();
+    ClusterState {
+        nodes: (1..=nodes).map(node).collect(),
+        partitions: PartitionCounts { total: 100, ..PartitionCounts::default() },
+        has_controller: Some(true),
+        quorum: Some(Quorum { voters, ..Quorum::default() }),
+        ..ClusterState::default()
+    }
+}
+
+fn found(nodes: i32, change: impl FnOnce(&mut ClusterState)) -> Vec<(&'static str, Severity)> {
+    let mut state = healthy(nodes);
+    change(&mut state);
+    Overview::of(state).problems.iter().map(|problem| (problem.code, problem.severity)).collect()
+}
+
+fn affected(count: usize) -> Affected {
+    Affected { count, topics: 7, first_topics: vec!["__x".into(), "orders".into()], brokers: [3].into() }
+}
+
+fn set_voter(state: &mut ClusterState, at: usize, to: QuorumReplicaState) {
+    state.quorum.as_mut().expect("a quorum").voters[at].state = to;
+}
+
+#[test]
+fn a_single_node_with_single_replicas_is_healthy() {
+    assert_eq!(found(1, |state| state.partitions.single_replica = affected(100)), []);
+    assert_eq!(found(3, |state| state.partitions.single_replica = affected(1)), [("single_replica", Notice)]);
+    assert_eq!(found(2, |_| ()), [("few_voters", Notice)]);
+    assert_eq!(Overview::of(healthy(2)).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn a_dead_voter_is_one_problem_and_endangers_only_a_small_quorum() {
+    let kill = |state: &mut ClusterState| {
+        state.nodes[2].state = NodeState::Fenced;
+        set_voter(state, 2, QuorumReplicaState::Silent);
+    };
+    assert_eq!(found(3, kill), [("node_down", Warning), ("no_spare_voter", Warning)]);
+    assert_eq!(found(5, kill), [("node_down", Warning)]);
+    assert_eq!(
+        found(3, |state| set_voter(state, 1, QuorumReplicaState::Lagging)),
+        [("voter_behind", Warning)]
+    );
+}
+
+#[test]
+fn only_a_controller_that_was_asked_can_be_absent() {
+    assert_eq!(found(3, |state| (state.has_controller, state.quorum) = (None, None)), []);
+    let lose_majority = |state: &mut ClusterState| {
+        (state.has_controller, state.quorum) = (Some(false), None);
+        state.nodes[0].state = NodeState::Unreachable;
+    };
+    assert_eq!(found(3, lose_majority), [("no_controller", Critical), ("node_unreachable", Warning)]);
+}
+
+#[test]
+fn problems_of_partitions_name_brokers_and_topics() {
+    let mut state = healthy(3);
+    (state.partitions.reassigning, state.partitions.under_replicated) = (affected(1), affected(12));
+    assert_eq!(Overview::of(state.clone()).verdict, Verdict::Degraded);
+    (state.partitions.offline, state.partitions.under_min_isr) = (affected(1), affected(2));
+    let Overview { verdict, problems, .. } = Overview::of(state);
+    let titles: Vec<_> = problems.iter().map(|problem| problem.title.as_str()).collect();
+    let expected = [
+        "1 partition is offline",
+        "2 partitions are below min.insync.replicas",
+        "12 partitions are under-replicated",
+        "1 partition is being reassigned",
+    ];
+    assert_eq!((verdict, titles), (Verdict::Critical, expected.to_vec()));
+    assert_eq!(problems[2].evidence, "Replicas on broker 3 are not in sync. Topics: __x, orders and 5 more.");
+    assert_eq!(problems[2].command.as_deref(), Some("klamm topic describe orders"));
+}
+
+#[test]
+fn a_few_displaced_leaders_are_no_imbalance() {
+    assert_eq!(found(3, |state| state.partitions.not_preferred = affected(10)), []);
+    assert_eq!(
+        found(3, |state| state.partitions.not_preferred = affected(11)),
+        [("leader_imbalance", Notice)]
+    );
+}
+
+#[test]
+fn a_disk_has_its_most_severe_problem() {
+    let disk = |free_gb: u64, own_gb: u64, full_in_hours: Option<i64>| {
+        let full_in_ms = full_in_hours.map(|hours| hours * HOUR_MS);
+        let forecast =
+            Some(Forecast { trend: Trend::Growing, observed_ms: 0, bytes_per_hour: GB, full_in_ms });
+        let space = Some(Space { total_bytes: 1_000 * GB, free_bytes: free_gb * GB });
+        let directory = Directory { size_bytes: own_gb * GB, space, forecast, ..Directory::default() };
+        found(1, |state| state.directories.push(directory))
+    };
+    assert_eq!(disk(110, 800, Some(49)), []);
+    assert_eq!(disk(20, 1, None), [], "other programs fill the disk, and there is room");
+    assert_eq!(disk(100, 800, None), [("disk_nearly_full", Warning)]);
+    assert_eq!(disk(9, 1, Some(9)), [("disk_nearly_full", Critical)]);
+    assert_eq!(disk(500, 1, Some(48)), [("disk_full_soon", Warning)]);
+    assert_eq!(disk(100, 800, Some(1)), [("disk_full_soon", Critical)]);
+    let failed = Directory { is_offline: true, ..Directory::default() };
+    assert_eq!(found(1, |state| state.directories.push(failed)), [("directory_offline", Critical)]);
+}

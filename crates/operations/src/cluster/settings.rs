@@ -1,0 +1,39 @@
+//! One setting of brokers or topics. The client's `describe_configs` returns all settings, with their synonyms.
+
+use std::collections::BTreeMap;
+
+use klamm_client_core::admin::configs::ResourceType;
+use klamm_client_core::{ClientFault, Cluster};
+use klamm_wire::describe_configs::DescribeConfigsResource;
+use klamm_wire::{DescribeConfigsRequest, DescribeConfigsResponse};
+
+use crate::{Fault, Result};
+
+/// `None` if the setting has no value, or the broker does not know it.
+///
+/// # Errors
+/// The broker cannot be reached, or the user may not read its settings.
+pub async fn of_broker(cluster: &Cluster, id: i32, setting: &str) -> Result<Option<String>> {
+    let request = request(ResourceType::Broker, vec![id.to_string()], setting);
+    let response = cluster.node(id).await?.call(&request).await?;
+    values(response).into_values().next().unwrap_or(Ok(None))
+}
+
+pub(super) fn request(kind: ResourceType, names: Vec<String>, setting: &str) -> DescribeConfigsRequest {
+    let resources = names.into_iter().map(|resource_name| DescribeConfigsResource {
+        resource_type: kind as i8,
+        resource_name,
+        configuration_keys: Some(vec![setting.to_owned()]),
+    });
+    DescribeConfigsRequest { resources: resources.collect(), ..DescribeConfigsRequest::default() }
+}
+
+/// By the name of the resource.
+pub(super) fn values(response: DescribeConfigsResponse) -> BTreeMap<String, Result<Option<String>>> {
+    let values = response.results.into_iter().map(|result| {
+        let checked = ClientFault::check(result.error_code, result.error_message).map_err(Fault::from);
+        let value = result.configs.into_iter().next().and_then(|setting| setting.value);
+        (result.resource_name, checked.map(|()| value))
+    });
+    values.collect()
+}

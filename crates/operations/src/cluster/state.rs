@@ -1,0 +1,89 @@
+//! What the brokers and the controller report about the cluster.
+
+use klamm_client_core::admin::log_dirs::LogDirDescription;
+use klamm_client_core::admin::nodes::ClusterDescription;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::directories::Directory;
+use super::history::NodeHistory;
+use super::nodes::{self, Node, NodeState};
+use super::partitions::{Circumstances, PartitionCounts};
+use super::quorum::{Quorum, QuorumReplicaState};
+use crate::brokers::ask::Missing;
+use crate::brokers::layout::Layout;
+use crate::{FaultKind, Result};
+
+/// The nodes, partitions and disks of a cluster.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+pub struct ClusterState {
+    pub cluster_id: Option<String>,
+    /// By id.
+    pub nodes: Vec<Node>,
+    /// Number of topics that the user may describe, without internal ones.
+    pub topics: usize,
+    pub partitions: PartitionCounts,
+    /// Whether a controller has responded; null if none was asked.
+    pub has_controller: Option<bool>,
+    pub quorum: Option<Quorum>,
+    pub directories: Vec<Directory>,
+    /// What could not be read.
+    pub missing: Vec<Missing>,
+}
+
+impl ClusterState {
+    pub(super) fn new(described: ClusterDescription, layout: &Layout, known: &Circumstances) -> ClusterState {
+        ClusterState {
+            cluster_id: described.cluster_id,
+            nodes: nodes::brokers(described.nodes, layout),
+            topics: layout.topics.values().filter(|topic| !topic.is_internal).count(),
+            partitions: PartitionCounts::of(layout, known),
+            ..ClusterState::default()
+        }
+    }
+
+    /// A refusal shows that there is a controller, since brokers forward the request.
+    pub(super) fn add_quorum(&mut self, described: Result<Quorum>) {
+        self.has_controller = Some(!matches!(&described, Err(fault) if fault.kind == FaultKind::Unavailable));
+        let quorum = match described {
+            Ok(quorum) => self.quorum.insert(quorum),
+            Err(fault) => return self.missing.push(Missing::new("the quorum", fault)),
+        };
+        for voter in &quorum.voters {
+            let is_silent = voter.state == QuorumReplicaState::Silent;
+            let state = if is_silent { NodeState::Unreachable } else { NodeState::Running };
+            let (id, address) = (voter.id, voter.address.clone());
+            match self.nodes.binary_search_by_key(&id, |node| node.id) {
+                Ok(at) => self.nodes[at].is_controller = true,
+                Err(at) => {
+                    self.nodes.insert(at, Node { id, is_controller: true, address, state, ..Node::default() })
+                }
+            }
+        }
+    }
+
+    /// The response shows also whether the broker can be reached.
+    pub(super) fn add_directories(&mut self, id: i32, described: Result<Vec<LogDirDescription>>) {
+        let Some(node) = self.nodes.iter_mut().find(|node| node.id == id) else { return };
+        match described {
+            Ok(described) => {
+                let found: Vec<_> = described.iter().map(|directory| Directory::of(id, directory)).collect();
+                node.size_bytes = Some(found.iter().map(|directory| directory.size_bytes).sum());
+                self.directories.extend(found);
+            }
+            Err(fault) if fault.kind == FaultKind::Unavailable => {
+                node.state = NodeState::Unreachable;
+                self.missing.push(Missing::new(format!("the log directories of broker {id}"), fault));
+            }
+            Err(fault) if self.missing.last() == Some(&Missing::new("log directories", fault.clone())) => {}
+            Err(fault) => self.missing.push(Missing::new("log directories", fault)),
+        }
+    }
+
+    pub fn add_forecasts(&mut self, history: &NodeHistory) {
+        for directory in self.directories.iter_mut().filter(|it| it.node_id == history.node_id) {
+            let disk = history.disks.iter().find(|disk| disk.path == directory.path);
+            directory.forecast = disk.filter(|_| !directory.is_offline).map(|disk| disk.forecast);
+        }
+    }
+}

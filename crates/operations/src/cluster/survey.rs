@@ -1,0 +1,87 @@
+//! Asks the brokers and the controller for the state of the cluster.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+
+use klamm_client_core::admin::configs::ResourceType;
+use klamm_client_core::admin::reassignments::{Reassignment, list_reassignments};
+use klamm_client_core::{Cluster, TopicPartition};
+
+use super::partitions::{Circumstances, lacks_replicas};
+use super::quorum::{self, Quorum};
+use super::state::ClusterState;
+use super::{directories, nodes, settings};
+use crate::Result;
+use crate::brokers::ask::{self, Missing};
+use crate::brokers::layout::Layout;
+
+type Reassignments = BTreeMap<TopicPartition, Reassignment>;
+
+/// The part of the state that one broker knows: no quorum, directories, unreachable nodes, reassignments or minimum
+/// ISRs. It does not wait for other nodes.
+///
+/// # Errors
+/// No broker responds.
+pub async fn summary(cluster: &Cluster) -> Result<ClusterState> {
+    let (described, layout) = tokio::try_join!(nodes::registered(cluster), Layout::all(cluster))?;
+    Ok(ClusterState::new(described, &layout, &Circumstances::default()))
+}
+
+/// Keeps connections between surveys.
+#[derive(Default)]
+pub struct Surveyor {
+    /// Separate connections for the controller: without a quorum, a broker keeps a request for half a minute, and
+    /// answers no later one on its connection.
+    to_controller: Cell<Option<Cluster>>,
+}
+
+impl Surveyor {
+    /// The whole state. Takes a few seconds if nodes do not respond.
+    ///
+    /// # Errors
+    /// No broker responds.
+    pub async fn survey(&self, cluster: &Cluster) -> Result<ClusterState> {
+        let (described, layout) = tokio::try_join!(nodes::registered(cluster), Layout::all(cluster))?;
+        let unfenced = described.nodes.iter().filter(|node| !node.is_fenced).map(|node| node.id);
+        let ((quorum, reassignments), directories, (min_isr, unread)) = tokio::join!(
+            self.ask_controller(cluster),
+            ask::each(unfenced, |id| directories::describe(cluster, id)),
+            min_isr(cluster, &layout)
+        );
+        let mut missing = Vec::from_iter(unread);
+        let reassignments = ask::optional(reassignments, "reassignments", &mut missing).unwrap_or_default();
+        let known = Circumstances { min_isr, reassignments };
+        let mut state = ClusterState { missing, ..ClusterState::new(described, &layout, &known) };
+        state.add_quorum(quorum);
+        directories.into_iter().for_each(|(id, described)| state.add_directories(id, described));
+        Ok(state)
+    }
+
+    async fn ask_controller(&self, cluster: &Cluster) -> (Result<Quorum>, Result<Reassignments>) {
+        let own = self.to_controller.take().unwrap_or_else(|| cluster.with_own_connections());
+        let found =
+            tokio::join!(quorum::describe(&own), ask::within(quorum::TIME_LIMIT, list_reassignments(&own)));
+        // Only a fault with a code is a response; after others the connection may be blocked.
+        let mut faults = found.0.as_ref().err().into_iter().chain(found.1.as_ref().err());
+        self.to_controller.set(faults.all(|fault| fault.code.is_some()).then_some(own));
+        found
+    }
+}
+
+/// `min.insync.replicas` of the topics that lack replicas; no others can be below it.
+async fn min_isr(cluster: &Cluster, layout: &Layout) -> (BTreeMap<String, usize>, Option<Missing>) {
+    const NAME: &str = "min.insync.replicas";
+    let lacking = layout.topics.values().filter(|topic| topic.partitions.iter().any(lacks_replicas));
+    let names: Vec<_> = lacking.map(|topic| topic.name.to_string()).collect();
+    if names.is_empty() {
+        return Default::default();
+    }
+    let request = settings::request(ResourceType::Topic, names, NAME);
+    let values = match ask::any(cluster, || cluster.ask_any(&request)).await {
+        Ok(response) => settings::values(response),
+        Err(fault) => return (BTreeMap::new(), Some(Missing::new(NAME, fault))),
+    };
+    let fault = values.values().find_map(|value| value.clone().err());
+    let numbers = values.into_iter().filter_map(|(topic, value)| Some((topic, value.ok()??.parse().ok()?)));
+    (numbers.collect(), fault.map(|fault| Missing::new(format!("{NAME} of some topics"), fault)))
+}

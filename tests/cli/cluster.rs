@@ -1,0 +1,38 @@
+//! `klamm cluster`
+
+use crate::harness::Dev;
+
+#[test]
+fn a_cluster_is_described_and_its_problems_decide_the_status() {
+    let dev = Dev::with("--nodes 3");
+    dev.ok("topic create orders --partitions 3 --replication-factor 1");
+    dev.ok("cluster health --wait --fail-on critical");
+    let described =
+        dev.until("cluster describe", |text| text.matches("running  broker,controller").count() == 3);
+    assert!(described.contains("Partitions  3\n"), "{described}");
+    assert_eq!(dev.ok("cluster describe -o name"), "1\n2\n3\n");
+    dev.until("cluster quorum", |text| text.matches("in_sync").count() == 2 && text.contains("leader"));
+    assert_eq!(dev.json("cluster disks")["directories"].as_array().unwrap().len(), 3);
+    dev.until("cluster disks 2", |text| text.contains("Largest topics") && text.contains("orders"));
+    assert!(dev.fails("cluster disks 9").contains("there is no broker 9"));
+
+    let ran = dev.run("cluster health --fail-on notice --wait 1s");
+    assert_eq!(ran.status, 1, "{ran:?}");
+    assert!(ran.stdout.contains("notice: 1 topic with replication factor 1"), "{ran:?}");
+    let remedy = ran.stdout.lines().find_map(|line| line.strip_prefix("$ klamm reassignment")).unwrap();
+    dev.ok(&format!("reassignment{remedy} --yes"));
+    dev.until("cluster health --fail-on critical -o name", |codes| !codes.contains("single_replica"));
+}
+
+#[test]
+fn a_user_without_rights_gets_the_nodes_and_warnings() {
+    let dev = Dev::with("--secure");
+    let ran = dev.app().run("cluster describe");
+    assert!(
+        ran.status == 0 && ran.stdout.contains("running") && ran.stderr.contains("the quorum"),
+        "{ran:?}"
+    );
+    for line in ["cluster quorum", "cluster disks", "cluster disks 1"] {
+        assert!(dev.app().fails(line).contains("cluster authorization failed"), "{line}");
+    }
+}
