@@ -1,6 +1,6 @@
 // Starts `klamm dev` on free ports with a temporary folder, and runs commands against it.
 
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -109,22 +109,21 @@ class Cluster {
     return /password="([^"]+)"/.exec(readFileSync(file, 'utf8'))[1];
   }
 
-  /** Sends a signal to one of several nodes, which are the children of `klamm dev`. */
+  /** The process ids of the nodes that `klamm dev --nodes` has started and that still run. */
+  #processes(node) {
+    const { stdout } = spawnSync('pgrep', ['-P', `${this.dev.pid}`, '-f', `${this.dir}/${node}\\.properties$`], { encoding: 'utf8' });
+    return stdout.split('\n').filter(Boolean).map(Number);
+  }
+
+  /** Sends a signal to one of several nodes. */
   kill(node, signal = 'SIGKILL') {
-    const pid = execFileSync('pgrep', ['-P', `${this.dev.pid}`, '-f', `/${node}\\.properties$`], { encoding: 'utf8' });
-    process.kill(Number.parseInt(pid, 10), signal);
+    process.kill(this.#processes(node)[0], signal);
   }
 
   /** A clean stop of several nodes is slow and not needed, so all processes are killed. */
   async stop() {
     const isRunning = (child) => child.exitCode === null && child.signalCode === null;
-    for (let node = 1; this.urls?.length > 1 && node <= this.urls.length; node++) {
-      try {
-        this.kill(node);
-      } catch {
-        // The test has killed this node.
-      }
-    }
+    for (const pid of this.#processes('[0-9]+')) process.kill(pid, 'SIGKILL');
     await Promise.all(this.#children.filter(isRunning).map((child) => child.kill('SIGKILL') && once(child, 'exit')));
     rmSync(this.dir, { recursive: true, force: true, maxRetries: 5 });
   }
