@@ -111,7 +111,7 @@ class Cluster {
 
   /** The process ids of the nodes that `klamm dev --nodes` has started and that still run. */
   #processes(node) {
-    const { stdout } = spawnSync('pgrep', ['-P', `${this.dev.pid}`, '-f', `${this.dir}/${node}\\.properties$`], { encoding: 'utf8' });
+    const { stdout } = spawnSync('pgrep', ['-P', `${this.dev.pid}`, '-f', `${this.dir}/${node}\\.properties`], { encoding: 'utf8' });
     return stdout.split('\n').filter(Boolean).map(Number);
   }
 
