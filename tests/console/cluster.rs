@@ -23,7 +23,7 @@ fn overview_with(api: &Api, codes: &[&str]) -> Value {
 }
 
 fn kill(dev: &Dev, id: i32) {
-    let child = ["-P", &dev.node.process.id().to_string(), "-f", &format!(r"/{id}\.properties$")];
+    let child = ["-P", &dev.node.process.id().to_string(), "-f", &format!(r"/{id}\.properties")];
     let pid = String::from_utf8(Command::new("pgrep").args(child).output().unwrap().stdout).unwrap();
     assert!(Command::new("kill").args(["-KILL", pid.trim()]).status().unwrap().success());
 }
@@ -108,7 +108,7 @@ fn the_views_of_the_node_need_permissions_on_the_cluster() {
         app.get(target).fault(403);
     }
     let overview = app.get("/cluster").ok();
-    assert_eq!(each(&overview["missing"], "what"), json!(["reassignments", "the quorum", "log directories"]));
+    assert_eq!(each(&overview["missing"], "what"), json!(["the quorum", "log directories"]));
     assert_eq!((&overview["verdict"], &overview["directories"]), (&json!("healthy"), &json!([])));
 
     let allow = |operation| {

@@ -49,6 +49,8 @@ impl Surveyor {
             min_isr(cluster, &layout)
         );
         let mut missing = Vec::from_iter(unread);
+        // The fault of the quorum has the same cause.
+        let reassignments = if quorum.is_ok() { reassignments } else { Ok(Reassignments::new()) };
         let reassignments = ask::optional(reassignments, "reassignments", &mut missing).unwrap_or_default();
         let known = Circumstances { min_isr, reassignments };
         let mut state = ClusterState { missing, ..ClusterState::new(described, &layout, &known) };

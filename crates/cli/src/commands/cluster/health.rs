@@ -88,7 +88,7 @@ fn explain(page: &mut Page, problem: &Problem) {
         Severity::Critical => Tone::Bad,
     };
     page.gap().toned_line(tone, format_args!("{}: {}", Cell::variant(problem.severity), problem.title));
-    page.paragraph(&problem.evidence).paragraph(problem.action);
+    page.paragraph(&problem.evidence).paragraph(&format!("Action: {}", problem.action));
     if let Some(command) = &problem.command {
         page.toned_line(Tone::Dim, format_args!("$ {command}"));
     }

@@ -29,7 +29,8 @@ function row({ id, time_ms, level, logger, message }) {
 /** @param {Line[]} lines @param {boolean} isFiltered */
 function list(lines, isFiltered) {
   if (lines.length) return h('ol', { class: 'card log mono', 'aria-label': 'Log lines, newest first' }, lines.map(row));
-  return h('div', { class: 'card' }, empty({ icon: 'log', title: isFiltered ? 'No recent line matches' : 'Nothing has been logged' }));
+  const title = isFiltered ? 'No recent line matches' : 'Nothing has been logged';
+  return h('div', { class: 'card' }, empty({ icon: 'log', title, text: 'The log levels of the node decide which lines are written.' }));
 }
 
 /** Each load adds the new lines at the top. @param {{ level: string, search: string }} filter @param {() => boolean} isPaused */

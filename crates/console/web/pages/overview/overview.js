@@ -45,7 +45,7 @@ function firstSteps(nodes) {
   const flag = address === 'localhost:9092' ? '' : ` -b ${address}`;
   return card({
     title: 'There are no topics yet',
-    description: ['Kafka clients connect to ', h('code', null, address), '. To try it from a terminal:'],
+    description: ['Kafka clients connect to ', h('code', null, address), '. Create a topic and write a record to try it.'],
     actions: !session.read_only && button('Go to topics', null, { kind: 'primary', href: '/topics' }),
   }, command(`klamm topic create orders${flag} && klamm record produce orders hello${flag}`));
 }
@@ -59,9 +59,9 @@ function nodeTable(overview) {
     label: 'Nodes', rows: nodes, key: (node) => node.id,
     columns: [
       { title: 'Node', cell: (node) => nodeLink(node.id) },
-      { title: 'State', wide: true, cell: nodeState },
+      { title: 'State', cell: nodeState },
+      { title: 'Address', cell: (node) => h('span', { class: 'address' }, node.address ? name(node.address) : MISSING) },
       { title: 'Roles', wide: true, cell: (node) => roles(node, overview) },
-      { title: 'Address', wide: true, cell: (node) => (node.address ? name(node.address) : MISSING) },
       nodes.some((node) => node.rack) && { title: 'Rack', cell: (node) => (node.rack ? name(node.rack) : MISSING) },
       { title: 'Leaders', number: true, cell: ofBroker('leaders') },
       { title: 'Replicas', number: true, cell: ofBroker('replicas') },

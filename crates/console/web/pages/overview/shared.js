@@ -84,7 +84,7 @@ export function forecastText(forecast) {
 export function throughput({ throughput: rates, nodes, missing }) {
   const { times_ms: times } = rates;
   const to = times.at(-1) ?? Date.now();
-  const from = Math.min(times[0], to - 120_000);
+  const from = Math.min(times[0], to - 60_000);
   const span = () => h('span', { class: 'muted small' }, to - from > HOUR_MS - 60_000 ? 'Last hour' : `Since ${clock(times[0]).slice(0, 5)}`);
   /** @param {string} name @param {number[]} values @returns {{ name: string, points: [number, number][] }} */
   const series = (name, values) => ({ name, points: nodes.length ? values.map((value, at) => [times[at], value]) : [] });

@@ -31,8 +31,9 @@ pub fn find(state: &ClusterState) -> Vec<Problem> {
 
 fn offline(affected: &Affected) -> Problem {
     let (topics, brokers) = (topics(affected), brokers(affected));
-    let evidence = format!("They cannot be read or written. Their replicas are on {brokers}. {topics}");
-    let action = "Start these brokers, or repair their log directories. An unclean leader election is the last \
+    let evidence =
+        format!("Without a leader, clients cannot read or write. The replicas are on {brokers}. {topics}");
+    let action = "Start the brokers or repair their log directories. An unclean leader election is the last \
         resort, because it loses records.";
     with_topic(Critical.problem("offline_partitions", title(affected, "offline"), evidence, action), affected)
 }
@@ -41,22 +42,21 @@ fn under_min_isr(affected: &Affected) -> Problem {
     let (topics, brokers) = (topics(affected), brokers(affected));
     let evidence =
         format!("Producers with acks=all are refused. Replicas on {brokers} are not in sync. {topics}");
-    let action =
-        "Start these brokers. Lower min.insync.replicas only if writing matters more than durability.";
+    let action = "Start the brokers that are down. Lower min.insync.replicas only if writing matters more than durability.";
     let title = title(affected, "below min.insync.replicas");
     with_topic(Critical.problem("under_min_isr", title, evidence, action), affected)
 }
 
 fn under_replicated(affected: &Affected) -> Problem {
     let evidence = format!("Replicas on {} are not in sync. {}", brokers(affected), topics(affected));
-    let action = "Start these brokers, or wait until they have caught up; if they do not, check their disks and \
+    let action = "Start the brokers that are down. If a running one does not catch up, check its disks and \
         network. Do not stop another broker meanwhile.";
     let title = title(affected, "under-replicated");
     with_topic(Warning.problem("under_replicated", title, evidence, action), affected)
 }
 
 fn reassigning(affected: &Affected) -> Problem {
-    let evidence = format!("Copying them adds load to disks and network. {}", topics(affected));
+    let evidence = format!("Copying replicas adds load to disks and network. {}", topics(affected));
     let action = "Wait until the new replicas are in sync. If clients slow down, throttle the reassignment.";
     let problem = Notice.problem("reassigning", title(affected, "being reassigned"), evidence, action);
     problem.with_command(CommandLine::new("reassignment list")).with_link("/reassignments")
