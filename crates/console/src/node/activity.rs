@@ -10,8 +10,8 @@ pub struct Activity {
     /// The version of Klamm.
     pub version: String,
     pub uptime_ms: i64,
-    /// Time that rates and latencies cover: 30 to 60 seconds while this is requested regularly, otherwise the time
-    /// since an earlier request or since the start.
+    /// Time that rates and latencies cover: 30 to 60 seconds while this is requested regularly. The first request
+    /// after a pause covers the whole pause.
     pub window_ms: i64,
     /// The APIs with requests in the window or waiting ones, the most frequent first.
     pub requests: Vec<ApiActivity>,

@@ -80,15 +80,24 @@ export function forecastText(forecast) {
   return h('span', { class: full_in_ms <= 48 * HOUR_MS && 'tone-warning' }, `${growth}, full in ${left}`);
 }
 
+/** Names the brokers that the charts lack, with one line for each cause. @param {History} history */
+function gaps({ throughput: rates, nodes, missing }) {
+  const causes = Map.groupBy(missing, ({ fault }) => [fault.message, fault.remedy ?? ''].map(sentence).join(' '));
+  const lines = [...causes].map(([cause, parts]) => `The charts do not include ${parts.map(({ what }) => what).join(', ')}. ${cause}`);
+  const late = nodes.filter(({ since_ms }) => since_ms > rates.times_ms[0] + 60_000);
+  if (late.length) lines.push(`The charts include ${late.map(({ id, since_ms }) => `broker ${id} only since ${clock(since_ms)}`).join(', ')}.`);
+  return lines.length > 0 && h('div', { class: 'muted small' }, lines.map((line) => h('p', null, visibleText(line))));
+}
+
 /** The charts of a young cluster span only its lifetime. @param {History} history */
-export function throughput({ throughput: rates, nodes, missing }) {
+export function throughput(history) {
+  const { throughput: rates, nodes } = history;
   const { times_ms: times } = rates;
   const to = times.at(-1) ?? Date.now();
   const from = Math.min(times[0], to - 60_000);
   const span = () => h('span', { class: 'muted small' }, to - from > HOUR_MS - 60_000 ? 'Last hour' : `Since ${clock(times[0]).slice(0, 5)}`);
   /** @param {string} name @param {number[]} values @returns {{ name: string, points: [number, number][] }} */
   const series = (name, values) => ({ name, points: nodes.length ? values.map((value, at) => [times[at], value]) : [] });
-  const late = nodes.filter(({ since_ms }) => since_ms > times[0] + 60_000);
   return [
     columns(
       card({ title: 'Throughput', actions: span() }, timeChart({
@@ -98,9 +107,6 @@ export function throughput({ throughput: rates, nodes, missing }) {
       card({ title: 'Records', actions: span() }, timeChart({
         label: 'Records per second', format: rate, from, to, height: 150, series: [series('Produced', rates.records_in)],
       }))),
-    missing.map(({ what, fault }) =>
-      h('p', { class: 'muted small' }, `The charts do not include ${what}. `, visibleText([fault.message, fault.remedy ?? ''].map(sentence).join(' ')))),
-    late.length > 0 && h('p', { class: 'muted small' },
-      `The charts include ${late.map(({ id, since_ms }) => `broker ${id} only since ${clock(since_ms)}`).join(', ')}.`),
+    gaps(history),
   ];
 }

@@ -15,6 +15,9 @@ use crate::metrics::process::Process;
 
 /// Minimum time between the two readings that are kept.
 const APART_MS: i64 = 30_000;
+/// After a pause, a window that is longer than the maximum is replaced as soon as one of the minimum exists.
+const WINDOW_MAX_MS: i64 = 120_000;
+const WINDOW_MIN_MS: i64 = 1_000;
 
 /// The older and the newer of the kept readings. At first both are the start, when all counters were 0.
 #[derive(Default)]
@@ -67,7 +70,9 @@ impl Readings {
         if now.at.ms_since(newer.at) >= APART_MS {
             *older = std::mem::replace(newer, now.clone());
         }
-        older.clone()
+        let is_outdated =
+            now.at.ms_since(older.at) > WINDOW_MAX_MS && now.at.ms_since(newer.at) >= WINDOW_MIN_MS;
+        if is_outdated { newer.clone() } else { older.clone() }
     }
 }
 
@@ -138,11 +143,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_window_is_at_least_half_a_minute_long() {
+    fn a_window_is_recent_from_the_second_request_on() {
         let readings = Readings::default();
         let begin = |seconds: u64| {
             readings.before(&Reading { at: Mono(seconds * 1_000_000), ..Reading::default() }).at.0 / 1_000_000
         };
-        assert_eq!([5, 31, 60, 61, 90, 1_000, 1_010, 1_030].map(begin), [0, 0, 0, 31, 31, 61, 61, 1_000]);
+        assert_eq!([5, 31, 60, 61, 90, 1_000, 1_010, 1_030].map(begin), [0, 0, 0, 31, 31, 61, 1_000, 1_000]);
     }
 }
