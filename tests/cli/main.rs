@@ -5,5 +5,7 @@
 mod process;
 
 mod cluster;
+mod group;
 mod harness;
 mod profile;
+mod transaction;

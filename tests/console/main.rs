@@ -8,6 +8,7 @@ mod harness;
 mod process;
 
 mod cluster;
+mod groups;
 mod guards;
 mod listener;
 mod session;

@@ -15,7 +15,8 @@ mod cluster;
 mod config;
 mod doctor;
 
-// mod group; mod transaction;
+mod group;
+mod transaction;
 
 mod profile;
 
@@ -36,7 +37,9 @@ pub enum Noun {
     // Record
 
     // .
-    // Group
+    /// Show groups and their lag; reset or delete their offsets
+    #[command(subcommand)]
+    Group(group::Verb),
 
     // .
     /// Show the nodes, the quorum and the disks, and check the health of the cluster
@@ -52,7 +55,9 @@ pub enum Noun {
     // Acl, User, Quota, Schema
 
     // .
-    // Transaction
+    /// Show transactions and producers; end transactions that are stuck
+    #[command(subcommand)]
+    Transaction(transaction::Verb),
 
     // .
     // Reassignment
@@ -69,7 +74,8 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         // .
         // Record
         // .
-        // Group, Transaction
+        Noun::Group(verb) => group::run(verb, context).await,
+        Noun::Transaction(verb) => transaction::run(verb, context).await,
         // .
         Noun::Cluster(verb) => cluster::run(verb, context).await,
         // .

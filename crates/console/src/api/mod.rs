@@ -1,7 +1,9 @@
 //! The routes under `/api/v1`, one file for each subject. Their logic is in `klamm_operations`.
 
 mod cluster;
+mod groups;
 mod session;
+mod transactions;
 
 use crate::routing::Routes;
 
@@ -9,5 +11,7 @@ pub fn routes() -> Routes {
     let mut api = Routes::default();
     session::routes(&mut api);
     cluster::routes(&mut api);
+    groups::routes(&mut api);
+    transactions::routes(&mut api);
     api
 }

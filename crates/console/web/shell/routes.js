@@ -17,9 +17,10 @@ export const ROUTES = [
   { path: '/reassignments', module: 'reassignments/list.js' },
 
   { path: '/groups', module: 'groups/list.js' },
-  { path: '/groups/:id', module: 'groups/group.js' },
+  { path: '/groups/:id/:tab?', module: 'groups/group.js' },
 
   { path: '/transactions', module: 'transactions/list.js' },
+  { path: '/transactions/:id', module: 'transactions/transaction.js' },
 
   { path: '/schemas', module: 'schemas/list.js' },
   { path: '/schemas/:subject', module: 'schemas/subject.js' },

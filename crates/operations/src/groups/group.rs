@@ -27,6 +27,8 @@ pub struct Group {
     pub members: Option<Vec<Member>>,
     /// The sum over all partitions whose lag is known.
     pub lag: Option<i64>,
+    /// The lag lacks partitions that `missing` names.
+    pub is_lag_partial: bool,
     /// The topics that have offsets or that members read.
     pub topics: Vec<GroupTopic>,
     pub missing: Vec<Missing>,

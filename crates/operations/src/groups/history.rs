@@ -79,7 +79,7 @@ impl History {
 
     /// A lag of which a part is unknown is left out, because the chart would show it as progress.
     fn add(&mut self, group: &Group, now_ms: i64) {
-        if group.lag.is_none() || !group.missing.iter().all(|missing| missing.what == "members") {
+        if group.lag.is_none() || group.is_lag_partial {
             return;
         }
         let points = self.groups.entry(group.id.clone()).or_default();
@@ -201,8 +201,6 @@ fn largest_topics(points: &[Point]) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Fault;
-    use crate::brokers::ask::Missing;
 
     fn group(id: impl ToString, lags: &[i64]) -> Group {
         let topic = |(n, lag): (usize, &i64)| GroupTopic {
@@ -219,8 +217,7 @@ mod tests {
         let mut history = History::default();
         history.record_viewed(&group("g", &[1]), 0);
         history.record_viewed(&group("g", &[2, 10]), 30_000);
-        let missing = vec![Missing::new("offsets of t1-0", Fault::invalid("no leader"))];
-        history.record_viewed(&Group { missing, ..group("g", &[2]) }, 60_000);
+        history.record_viewed(&Group { is_lag_partial: true, ..group("g", &[2]) }, 60_000);
         history.record_viewed(&group("g", &[3, 20]), 90_000);
         let found = history.of_group("g", 90_000);
         assert_eq!(found.times_ms, [0, 30_000, 60_000, 90_000]);

@@ -53,6 +53,8 @@ pub struct GroupSummary {
     pub topics: Vec<TopicLag>,
     /// The sum over `topics`.
     pub lag: Option<i64>,
+    /// The lag lacks partitions that `missing` names.
+    pub is_lag_partial: bool,
     /// Only in the console, once it has two samples.
     pub trend: Option<Trend>,
     pub missing: Vec<Missing>,
@@ -108,6 +110,7 @@ impl From<Group> for GroupSummary {
             members: group.members.map(|members| members.len()),
             topics: group.topics.into_iter().map(topic).collect(),
             lag: group.lag,
+            is_lag_partial: group.is_lag_partial,
             trend: None,
             missing: group.missing,
         }

@@ -12,6 +12,7 @@ use super::list::Transactions;
 use super::producers::{self, PartitionProducer, Producers};
 use super::transaction::Transaction;
 use crate::brokers::layout::Layout;
+use crate::brokers::permission::{may_alter_cluster, refusal};
 use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
 
 /// The default of `transaction.max.timeout.ms`.
@@ -108,9 +109,11 @@ impl Change for AbortHanging {
         }
         // It may have ended meanwhile, and the marker would abort the producer's next one.
         let open = self.open(cluster, &layout).await?;
-        if mode == Mode::Apply {
-            abort_transaction(cluster, &marker(&open)?).await.map_err(|fault| explain(fault.into()))?;
-        }
+        let aborted = match mode {
+            Mode::DryRun => may_alter_cluster(cluster).await,
+            Mode::Apply => abort_transaction(cluster, &marker(&open)?).await.map_err(Fault::from),
+        };
+        aborted.map_err(|fault| refusal(fault, "cannot abort the transaction", "Alter on the cluster"))?;
         Ok(open)
     }
 }
@@ -138,14 +141,6 @@ fn marker(open: &PartitionProducer) -> Result<OpenTransaction> {
         // A producer whose first transaction hangs has no epoch of a coordinator yet.
         coordinator_epoch: open.coordinator_epoch.unwrap_or(0),
     })
-}
-
-fn explain(fault: Fault) -> Fault {
-    let fault = fault.context("cannot abort the transaction");
-    match fault.kind {
-        FaultKind::Forbidden => fault.with_remedy("The user needs the permission Alter on the cluster."),
-        _ => fault,
-    }
 }
 
 #[cfg(test)]

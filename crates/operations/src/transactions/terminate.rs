@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::transaction::{Transaction, describe};
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::brokers::permission::refusal;
+use crate::{Change, CommandLine, Mode, Result};
 
 /// Aborts the open transaction of a transactional id, and fences its producer. A commit that has begun is completed.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -28,18 +29,10 @@ impl Change for TerminateTransaction {
         // The request would create an id that does not exist.
         let before = describe(cluster, id).await?;
         if mode == Mode::Apply {
-            let ended = terminate_transaction(cluster, id).await.map_err(Fault::from);
-            ended.map_err(explain).map_err(|fault| fault.context(format!("cannot terminate {id}")))?;
+            let refused =
+                |fault| refusal(fault, format!("cannot terminate {id}"), "Write on the transactional id");
+            terminate_transaction(cluster, id).await.map_err(refused)?;
         }
         Ok(before)
-    }
-}
-
-fn explain(fault: Fault) -> Fault {
-    match fault.kind {
-        FaultKind::Forbidden => {
-            fault.with_remedy("The user needs the permission Write on the transactional id.")
-        }
-        _ => fault,
     }
 }

@@ -23,7 +23,9 @@ pub fn add(mut group: Group, commits: &Commits, ranges: &ByPartition<OffsetRange
         member.lag = known_sum(owned);
     }
     let failed = positions.keys().filter_map(|id| Some((id.clone(), Err(ranges.get(id)?.clone().err()?))));
-    group.missing.extend(missing::<()>(&failed.collect()));
+    let failed = missing::<()>(&failed.collect());
+    group.is_lag_partial = !failed.is_empty();
+    group.missing.extend(failed);
     group.topics = by_topic(positions, group.members());
     group.lag = known_sum(group.topics.iter().map(|topic| topic.lag));
     group.members.iter_mut().for_each(|members| members.sort_by(by_name));
@@ -102,6 +104,7 @@ mod tests {
             Vec::from_iter(partitions),
             [(Some(9), None), (Some(4), Some("m")), (None, Some("m")), (None, None)]
         );
+        assert!(group.is_lag_partial);
         assert_eq!((group.lag, group.members()[0].lag, group.topics[1].lag), (Some(13), Some(4), None));
         assert_eq!(Vec::from_iter(group.missing.iter().map(|missing| &missing.what)), ["offsets of t-3"]);
     }

@@ -1,0 +1,140 @@
+//! `klamm group`
+
+mod describe;
+mod list;
+mod reset;
+
+use clap::Subcommand;
+use klamm_operations::groups::delete::{DeleteGroup, DeleteOffsets, DeletedOffsets};
+use klamm_operations::groups::remove_member::RemoveMember;
+
+use crate::change::ChangeFlags;
+use crate::context::Context;
+use crate::exit::Done;
+use crate::output::Page;
+
+#[derive(Subcommand)]
+pub enum Verb {
+    /// List groups of all kinds with their lag
+    #[command(visible_alias = "ls")]
+    List(list::Flags),
+    /// Show the members of a group, and its offsets and lag by partition
+    Describe {
+        /// Id of the group
+        group: String,
+    },
+    /// Set the offsets of a group without members
+    ///
+    /// Shows how many records the group will read again or skip, and asks before it changes anything. An offset outside
+    /// the log is replaced by its start or end.
+    #[command(after_help = reset::EXAMPLES)]
+    Reset(reset::Flags),
+    /// Delete a group without members, and its offsets
+    Delete {
+        /// Id of the group
+        group: String,
+        #[command(flatten)]
+        flags: ChangeFlags,
+    },
+    /// Delete the offsets of a topic that the group no longer reads
+    DeleteOffsets {
+        /// Id of the group
+        group: String,
+        /// Name of the topic
+        #[arg(short, long)]
+        topic: String,
+        #[command(flatten)]
+        flags: ChangeFlags,
+    },
+    /// Remove a static member, so that others get its partitions before its session ends
+    RemoveMember {
+        /// Id of the group
+        group: String,
+        /// The member's group.instance.id
+        instance_id: String,
+        #[command(flatten)]
+        flags: ChangeFlags,
+    },
+}
+
+pub async fn run(verb: Verb, context: &Context) -> Done {
+    match verb {
+        Verb::List(flags) => list::run(flags, context).await,
+        Verb::Describe { group } => describe::run(&group, context).await,
+        Verb::Reset(flags) => reset::run(flags, context).await,
+        Verb::Delete { group, flags } => {
+            let describe = |page: &mut Page, deleted: &DeletedOffsets| show_deleted(page, "group", deleted);
+            context.destructive_change(&DeleteGroup { group }, flags, "Delete the group?", describe).await
+        }
+        Verb::DeleteOffsets { group, topic, flags } => {
+            let describe =
+                |page: &mut Page, deleted: &DeletedOffsets| show_deleted(page, "offsets of group", deleted);
+            context
+                .destructive_change(&DeleteOffsets { group, topic }, flags, "Delete the offsets?", describe)
+                .await
+        }
+        Verb::RemoveMember { group, instance_id, flags } => {
+            remove_member(&RemoveMember { group, instance_id }, flags, context).await
+        }
+    }
+}
+
+fn show_deleted(page: &mut Page, what: &str, deleted: &DeletedOffsets) {
+    let verb = page.tense("Deleted", "Would delete");
+    page.line(format!("{verb} {what} {}", deleted.group)).names([&deleted.group]);
+    page.table(&deleted.topics)
+        .column("TOPIC", |topic| &topic.name)
+        .column("PARTITIONS", |topic| topic.partitions.len())
+        .column("LAG", |topic| topic.lag);
+}
+
+async fn remove_member(change: &RemoveMember, flags: ChangeFlags, context: &Context) -> Done {
+    let RemoveMember { group, instance_id } = change;
+    let removed = context.change(change, flags, |page, member| {
+        let verb = page.tense("Removed", "Would remove");
+        page.line(format!("{verb} member {instance_id} from group {group}")).names([instance_id]);
+        page.field("Host", &member.host).field("Partitions", describe::assignment(&member.assignment));
+    });
+    removed.await
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_operations::Change;
+    use klamm_operations::groups::group::TopicPartitions;
+    use klamm_operations::groups::reset::ResetOffsets;
+    use klamm_operations::groups::reset::plan::ResetTarget::*;
+
+    use super::*;
+    use crate::testing::parsed;
+
+    const IDS: [&str; 4] = ["billing", "", "--yes", "a b/c,d"];
+
+    #[test]
+    fn commands_make_the_same_change() {
+        for id in IDS.map(str::to_owned) {
+            let delete = DeleteGroup { group: id.clone() }.command();
+            assert!(matches!(parsed(&delete), Verb::Delete { group, .. } if group == id));
+            let offsets = DeleteOffsets { group: id.clone(), topic: "-t".to_owned() }.command();
+            assert!(
+                matches!(parsed(&offsets), Verb::DeleteOffsets { group, topic, .. } if group == id && topic == "-t")
+            );
+            let remove = RemoveMember { group: "g".to_owned(), instance_id: id.clone() }.command();
+            assert!(matches!(parsed(&remove), Verb::RemoveMember { instance_id, .. } if instance_id == id));
+        }
+    }
+
+    #[test]
+    fn commands_make_the_same_reset() {
+        let topic = |topic: &str, partitions| TopicPartitions { topic: topic.to_owned(), partitions };
+        let targets = [Earliest, Latest, TimeMs(1_772_375_400_123), TimeMs(i64::MAX), Offset(7), Shift(-5)];
+        for (group, to) in IDS.into_iter().cycle().zip(targets) {
+            let topics = vec![topic("-a", vec![]), topic("b", vec![0, 2])];
+            let change = ResetOffsets { group: group.to_owned(), to, topics, previewed: Vec::new() };
+            assert!(
+                matches!(parsed(&change.command()), Verb::Reset(flags) if flags.change() == change),
+                "{change:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,61 @@
+// Dialogs that delete a group, its offsets or a member.
+
+import { changeDialog } from '../../kit/change.js';
+import { count, name } from '../../kit/format.js';
+import { facts } from '../../kit/parts.js';
+import { toast } from '../../kit/states.js';
+import { table } from '../../kit/table.js';
+import { navigate, path } from '../../kit/url.js';
+import { partitionList } from './cells.js';
+
+const WITHOUT_OFFSETS = 'Consumers that return begin where their auto.offset.reset says.';
+
+/** @param {{ topics: any[] }} outcome */
+function deletedOffsets({ topics }) {
+  if (!topics.length) return 'The group has no offsets.';
+  return table({
+    label: 'Offsets to delete',
+    rows: topics,
+    columns: [
+      { title: 'Topic', cell: (topic) => name(topic.name) },
+      { title: 'Partitions', number: true, cell: (topic) => count(topic.partitions.length) },
+      { title: 'Lag', number: true, cell: (topic) => count(topic.lag) },
+    ],
+  });
+}
+
+/** @param {string} group */
+export function deleteDialog(group) {
+  changeDialog({
+    title: 'Delete group', submit: 'Delete', danger: true,
+    description: ['This deletes ', name(group), ' with all its offsets. ', WITHOUT_OFFSETS],
+    request: () => ({ method: 'DELETE', path: path`/groups/${group}` }),
+    preview: deletedOffsets,
+    done: () => {
+      toast('Group deleted');
+      navigate('/groups');
+    },
+  });
+}
+
+/** @param {string} group @param {string} topic */
+export function deleteOffsetsDialog(group, topic) {
+  changeDialog({
+    title: 'Delete offsets', submit: 'Delete', danger: true,
+    description: WITHOUT_OFFSETS,
+    request: () => ({ method: 'DELETE', path: path`/groups/${group}/offsets/${topic}` }),
+    preview: deletedOffsets,
+    done: () => toast('Offsets deleted'),
+  });
+}
+
+/** @param {string} group @param {string} instance */
+export function removeMemberDialog(group, instance) {
+  changeDialog({
+    title: 'Remove static member', submit: 'Remove', danger: true,
+    description: 'The other members get its partitions at once. If its client is still running, it joins again.',
+    request: () => ({ method: 'DELETE', path: path`/groups/${group}/members/${instance}` }),
+    preview: (member) => facts([['Instance id', name(instance)], ['Host', name(member.host)], ['Partitions', partitionList(member.assignment)]]),
+    done: () => toast('Member removed'),
+  });
+}
