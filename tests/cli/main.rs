@@ -9,3 +9,7 @@ mod group;
 mod harness;
 mod profile;
 mod transaction;
+mod access;
+mod harness;
+mod profile;
+mod schema;

@@ -8,7 +8,10 @@
 //! | `set NAME ...` | changes what is given, and keeps the rest |
 //! | `delete NAME...` | asks first |
 
-// mod acl; mod quota; mod schema; mod user;
+mod acl;
+mod quota;
+mod schema;
+mod user;
 
 mod cluster;
 
@@ -52,7 +55,18 @@ pub enum Noun {
     Config(config::Verb),
 
     // .
-    // Acl, User, Quota, Schema
+    /// List, create, delete and check ACLs
+    #[command(subcommand)]
+    Acl(acl::Verb),
+    /// Manage users with SCRAM credentials
+    #[command(subcommand)]
+    User(user::Verb),
+    /// Limit what users, client ids and addresses may use
+    #[command(subcommand)]
+    Quota(quota::Verb),
+    /// Manage the subjects of a Schema Registry
+    #[command(subcommand)]
+    Schema(schema::Verb),
 
     // .
     /// Show transactions and producers; end transactions that are stuck
@@ -79,7 +93,10 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         // .
         Noun::Cluster(verb) => cluster::run(verb, context).await,
         // .
-        // Acl, User, Quota, Schema
+        Noun::Acl(verb) => acl::run(verb, context).await,
+        Noun::User(verb) => user::run(verb, context).await,
+        Noun::Quota(verb) => quota::run(verb, context).await,
+        Noun::Schema(verb) => schema::run(verb, context).await,
         // .
         Noun::Profile(verb) => profile::run(verb, context),
         Noun::Config(verb) => config::run(verb, context).await,
