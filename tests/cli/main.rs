@@ -4,12 +4,10 @@
 #[path = "../it/process.rs"]
 mod process;
 
+mod access;
 mod cluster;
 mod group;
 mod harness;
 mod profile;
-mod transaction;
-mod access;
-mod harness;
-mod profile;
 mod schema;
+mod transaction;

@@ -7,8 +7,10 @@ mod harness;
 #[path = "../it/process.rs"]
 mod process;
 
+mod access;
 mod cluster;
 mod groups;
 mod guards;
 mod listener;
+mod schemas;
 mod session;

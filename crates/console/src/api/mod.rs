@@ -1,7 +1,9 @@
 //! The routes under `/api/v1`, one file for each subject. Their logic is in `klamm_operations`.
 
+mod access;
 mod cluster;
 mod groups;
+mod schemas;
 mod session;
 mod transactions;
 
@@ -9,6 +11,8 @@ use crate::routing::Routes;
 
 pub fn routes() -> Routes {
     let mut api = Routes::default();
+    access::routes(&mut api);
+    schemas::routes(&mut api);
     session::routes(&mut api);
     cluster::routes(&mut api);
     groups::routes(&mut api);

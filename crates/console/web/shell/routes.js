@@ -22,8 +22,8 @@ export const ROUTES = [
   { path: '/transactions', module: 'transactions/list.js' },
   { path: '/transactions/:id', module: 'transactions/transaction.js' },
 
-  { path: '/schemas', module: 'schemas/list.js' },
-  { path: '/schemas/:subject', module: 'schemas/subject.js' },
+  { path: '/schemas', module: 'schemas/list.js', css: ['schemas/schemas.css'] },
+  { path: '/schemas/:subject', module: 'schemas/subject.js', css: ['schemas/schemas.css'] },
 
   { path: '/access/:tab?', module: 'access/access.js' },
 ];
