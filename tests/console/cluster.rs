@@ -23,8 +23,9 @@ fn overview_with(api: &Api, codes: &[&str]) -> Value {
 }
 
 fn kill(dev: &Dev, id: i32) {
-    let child = ["-P", &dev.node.process.id().to_string(), "-f", &format!(r"/{id}\.properties")];
-    let pid = String::from_utf8(Command::new("pgrep").args(child).output().unwrap().stdout).unwrap();
+    let mut find = Command::new("pgrep");
+    find.arg("-f").arg(dev.file(&format!("{id}.properties")));
+    let pid = String::from_utf8(find.output().unwrap().stdout).unwrap();
     assert!(Command::new("kill").args(["-KILL", pid.trim()]).status().unwrap().success());
 }
 

@@ -85,7 +85,7 @@ const TABS = {
   '': ['Status', statusView],
   activity: ['Activity', ({ id }) => activityView(id)],
   settings: ['Settings', ({ id }) => configView({ kind: 'broker', name: `${id}` })],
-  defaults: ['Settings of all brokers', () => configView({ kind: 'broker', name: 'default' })],
+  defaults: ['All brokers', () => configView({ kind: 'broker', name: 'default' })],
   loggers: ['Log levels', ({ id }) => configView({ kind: 'logger', name: `${id}` })],
 };
 
