@@ -12,6 +12,7 @@
 //! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions
 //! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
 //! - [`access`]: ACLs, users and quotas; [`schemas`]: the Schema Registry; [`words`]: enums that people type
+//! - [`records`]: reads, searches and writes records
 
 pub mod access;
 pub mod brokers;
@@ -24,6 +25,7 @@ pub mod fault;
 pub mod groups;
 pub mod page;
 pub mod reassignments;
+pub mod records;
 pub mod schemas;
 pub mod topics;
 pub mod transactions;

@@ -25,7 +25,7 @@ mod profile;
 
 // mod reassignment; mod topic;
 
-// mod record;
+mod record;
 
 use clap::Subcommand;
 
@@ -37,7 +37,9 @@ pub enum Noun {
     // Topic
 
     // .
-    // Record
+    /// Read, search and write records
+    #[command(subcommand)]
+    Record(record::Verb),
 
     // .
     /// Show groups and their lag; reset or delete their offsets
@@ -86,7 +88,7 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
     match noun {
         // Topic, Reassignment, Config
         // .
-        // Record
+        Noun::Record(verb) => record::run(verb, context).await,
         // .
         Noun::Group(verb) => group::run(verb, context).await,
         Noun::Transaction(verb) => transaction::run(verb, context).await,

@@ -4,6 +4,7 @@ mod access;
 mod cluster;
 mod groups;
 mod schemas;
+mod records;
 mod session;
 mod transactions;
 
@@ -17,5 +18,6 @@ pub fn routes() -> Routes {
     cluster::routes(&mut api);
     groups::routes(&mut api);
     transactions::routes(&mut api);
+    records::routes(&mut api);
     api
 }

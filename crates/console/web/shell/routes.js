@@ -12,7 +12,7 @@ export const ROUTES = [
   { path: '/logs', module: 'overview/logs.js', css: ['overview/overview.css'] },
 
   { path: '/topics', module: 'topics/list.js' },
-  { path: '/topics/:name/:tab?', module: 'topics/topic.js' },
+  { path: '/topics/:name/:tab?', module: 'topics/topic.js', css: ['records/records.css'] },
 
   { path: '/reassignments', module: 'reassignments/list.js' },
 

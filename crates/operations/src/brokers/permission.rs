@@ -10,6 +10,7 @@ use super::ask;
 use crate::{Fault, FaultKind, Result};
 
 /// Bits of authorized operations (Kafka: `AclOperation`).
+const WRITE: i32 = 1 << 4;
 const DELETE: i32 = 1 << 6;
 const ALTER: i32 = 1 << 7;
 /// The broker has not reported the operations.
@@ -27,6 +28,16 @@ pub fn refusal(fault: impl Into<Fault>, failure: impl Display, permission: &str)
 /// # Errors
 /// The user lacks Delete on the topic.
 pub async fn may_delete(cluster: &Cluster, topic: &str) -> Result<()> {
+    may_use(cluster, topic, DELETE).await
+}
+
+/// # Errors
+/// The user lacks Write on the topic.
+pub async fn may_write(cluster: &Cluster, topic: &str) -> Result<()> {
+    may_use(cluster, topic, WRITE).await
+}
+
+async fn may_use(cluster: &Cluster, topic: &str, needed: i32) -> Result<()> {
     let request = MetadataRequest {
         topics: Some(vec![MetadataRequestTopic { name: Some(topic.to_owned()), ..Default::default() }]),
         allow_auto_topic_creation: false,
@@ -35,7 +46,7 @@ pub async fn may_delete(cluster: &Cluster, topic: &str) -> Result<()> {
     };
     let response = ask::any(cluster, || cluster.metadata(&request)).await?;
     let operations = response.topics.first().map_or(UNKNOWN, |topic| topic.topic_authorized_operations);
-    check(operations, DELETE, ErrorCode::TopicAuthorizationFailed)
+    check(operations, needed, ErrorCode::TopicAuthorizationFailed)
 }
 
 /// # Errors

@@ -1,0 +1,206 @@
+//! The flags of `klamm record`.
+
+use std::path::PathBuf;
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{Args, ValueEnum};
+use klamm_client_core::CompressionType;
+use klamm_operations::records::content::decode::FormatChoice;
+use klamm_operations::records::write::encode::{Encoding, Input};
+use klamm_operations::records::write::produce::{NewHeader, NewRecord};
+
+use super::template::Template;
+use crate::change::ChangeFlags;
+use crate::parse;
+
+pub const CONSUME_HELP: &str = r#"Filter:
+  word "a phrase"       in key, value or headers, in upper or lower case
+  key:a value:b         in one part; also header:c and header.NAME:d
+  key=a value=null      exactly
+  value.items.price>9   a field of JSON, Avro or Protobuf, with : = != < <= > >=
+  -term, a OR b         not, or
+
+Format:
+  %t topic   %p partition   %o offset   %T timestamp in ms   %d local time
+  %k key     %v value       %h headers  %K %V their sizes, -1 for null   %% \n \t \0
+
+Examples:
+  klamm record consume orders --from -10 --follow
+  klamm record consume orders --from 2h --filter 'value.total>100'
+  klamm record consume orders -o json | klamm record produce copy"#;
+
+pub const PRODUCE_HELP: &str = r#"Examples:
+  klamm record produce orders '{"id":7}' --key 7 --header source=shop
+  klamm record produce orders '{"id":7}' --subject orders-value
+  klamm record produce orders --key 7 --tombstone
+  klamm record produce orders --file orders.jsonl --ignore partition,timestamp"#;
+
+#[derive(Args)]
+pub struct Consume {
+    /// The topic to read
+    pub topic: String,
+    /// start, end, an offset, -N for the last N records, or a time such as 2h (ago) or 2026-03-01T14:30
+    #[arg(long, value_name = "START", default_value = "start", value_parser = start, allow_hyphen_values = true)]
+    pub from: Start,
+    /// Only these partitions, such as 0,2,5-7
+    #[arg(long, value_name = "LIST")]
+    pub partition: Vec<String>,
+    /// Only records with exactly this key
+    #[arg(short, long)]
+    pub key: Option<String>,
+    /// How the text of --key becomes bytes
+    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = encodings())]
+    pub key_encoding: Encoding,
+    /// Only records that match; see below
+    #[arg(long, allow_hyphen_values = true)]
+    pub filter: Option<String>,
+    /// Hide aborted and open transactions
+    #[arg(long)]
+    pub committed: bool,
+    /// Maximum number of records
+    #[arg(short = 'n', long, value_name = "COUNT")]
+    pub limit: Option<usize>,
+    /// Wait for new records instead of ending at the end of the topic
+    #[arg(short, long)]
+    pub follow: bool,
+    /// Print each record like this, such as '%k %v\n'; see below
+    #[arg(long, value_parser = Template::parse, allow_hyphen_values = true)]
+    pub format: Option<Template>,
+    /// How keys are shown [default: auto; with --format and without a terminal, their bytes]
+    #[arg(long, value_name = "FORMAT", value_parser = formats())]
+    pub key_format: Option<FormatChoice>,
+    /// How values are shown [default: as for keys]
+    #[arg(long, value_name = "FORMAT", value_parser = formats())]
+    pub value_format: Option<FormatChoice>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Start {
+    Offset(i64),
+    Time(i64),
+    Last(usize),
+}
+
+fn start(text: &str) -> Result<Start, String> {
+    match (text, text.parse::<i64>()) {
+        ("start" | "beginning" | "earliest" | "oldest", _) => Ok(Start::Offset(0)),
+        ("end" | "latest" | "newest", _) => Ok(Start::Last(0)),
+        (_, Ok(count)) if text.starts_with('-') => Ok(Start::Last(count.unsigned_abs() as usize)),
+        (_, Ok(offset)) => Ok(Start::Offset(offset)),
+        _ => parse::time(text).map(Start::Time).map_err(|_| {
+            "expected start, end, an offset, -N, or a time such as 2h (ago) or 2026-03-01T14:30".to_owned()
+        }),
+    }
+}
+
+#[derive(Args)]
+pub struct Produce {
+    /// The topic, which must exist
+    pub topic: String,
+    /// The value of one record; without it, records are read from --file
+    #[arg(conflicts_with_all = ["tombstone", "file", "input", "key_separator"])]
+    pub value: Option<String>,
+    /// Write one record whose value is null
+    #[arg(long, conflicts_with_all = ["file", "input", "key_separator"])]
+    pub tombstone: bool,
+    /// The key of all records that have none in the input
+    #[arg(short, long)]
+    pub key: Option<String>,
+    /// A header; NAME alone has a null value
+    #[arg(short = 'H', long, value_name = "NAME=VALUE")]
+    pub header: Vec<String>,
+    /// The partition [default: that of a JSON line, or by the key]
+    #[arg(long)]
+    pub partition: Option<i32>,
+    /// Read this file [default: standard input]
+    #[arg(short, long)]
+    pub file: Option<PathBuf>,
+    /// What the input is [default: json if it comes from `consume -o json` or the console, otherwise lines]
+    #[arg(long, value_name = "KIND")]
+    pub input: Option<InputKind>,
+    /// Each line has a key before this text
+    #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub key_separator: Option<String>,
+    /// Fields of JSON lines that are not kept
+    #[arg(long, value_name = "FIELDS", value_delimiter = ',')]
+    pub ignore: Vec<Ignored>,
+    /// How the text of a value becomes bytes
+    #[arg(long, default_value = "text", value_parser = encodings(), conflicts_with = "subject")]
+    pub encoding: Encoding,
+    /// Values are JSON; encode them with the latest schema of this subject
+    #[arg(long)]
+    pub subject: Option<String>,
+    /// The Protobuf message of --subject [default: the first]
+    #[arg(long, value_name = "NAME", requires = "subject")]
+    pub message: Option<String>,
+    /// As --encoding, for keys
+    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = encodings())]
+    pub key_encoding: Encoding,
+    /// As --subject, for keys
+    #[arg(long, value_name = "SUBJECT", conflicts_with = "key_encoding")]
+    pub key_subject: Option<String>,
+    /// As --message, for keys
+    #[arg(long, value_name = "NAME", requires = "key_subject")]
+    pub key_message: Option<String>,
+    /// As --encoding, for the values of --header
+    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = encodings())]
+    pub header_encoding: Encoding,
+    /// The codec for records from the input
+    #[arg(long, value_name = "CODEC", default_value = "none", value_parser = codecs())]
+    pub compression: CompressionType,
+    #[command(flatten)]
+    pub change: ChangeFlags,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum InputKind {
+    /// Each line that is not empty is a value
+    Lines,
+    /// Each line is like {"key":"k","value":"v","headers":{"h":"1"}}
+    Json,
+    /// All of it is one value
+    Whole,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Ignored {
+    Partition,
+    Timestamp,
+}
+
+impl Produce {
+    pub fn key_input(&self, text: &str) -> Input {
+        let (subject, message) = (self.key_subject.clone(), self.key_message.clone());
+        Input { text: text.to_owned(), encoding: self.key_encoding, subject, message }
+    }
+
+    pub fn value_input(&self, text: &str) -> Input {
+        let (subject, message) = (self.subject.clone(), self.message.clone());
+        Input { text: text.to_owned(), encoding: self.encoding, subject, message }
+    }
+
+    /// What the flags say about the record, or about all records of the input.
+    pub fn record(&self) -> NewRecord {
+        NewRecord {
+            name: self.topic.clone(),
+            partition: self.partition,
+            key: self.key.as_deref().map(|key| self.key_input(key)),
+            value: self.value.as_deref().map(|value| self.value_input(value)),
+            headers: self.header.iter().map(|header| NewHeader::from_argument(header)).collect(),
+            header_encoding: self.header_encoding,
+        }
+    }
+}
+
+fn encodings() -> impl TypedValueParser<Value = Encoding> {
+    parse::choice(&["text", "json", "hex", "base64", "int32", "int64"])
+}
+
+fn formats() -> impl TypedValueParser<Value = FormatChoice> {
+    parse::choice(&["auto", "text", "hex", "base64", "integer"])
+}
+
+fn codecs() -> impl TypedValueParser<Value = CompressionType> {
+    let names = PossibleValuesParser::new(["none", "gzip", "snappy", "lz4", "zstd"]);
+    names.try_map(|name| CompressionType::from_name(&name).ok_or("unknown codec"))
+}

@@ -1,0 +1,169 @@
+//! Detects the format of a key or value, and converts it to text.
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+use klamm_client_core::consumer::ConsumedRecord;
+use klamm_client_core::registry::{self, Framed, SchemaId, header_name};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::binary::{as_text, to_base64, to_hex};
+use super::schemas::Schemas;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "RecordPart")]
+pub enum Part {
+    Key,
+    Value,
+}
+
+impl Part {
+    pub fn of(self, record: &ConsumedRecord) -> Option<&Bytes> {
+        if self == Part::Key { record.key.as_ref() } else { record.value.as_ref() }
+    }
+
+    pub fn name(self) -> &'static str {
+        if self == Part::Key { "key" } else { "value" }
+    }
+}
+
+/// How a key or value is shown.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum FormatChoice {
+    /// By a schema of the registry, or as text, or else in hex.
+    #[default]
+    Auto,
+    /// Bytes that are not UTF-8 are replaced.
+    Text,
+    Hex,
+    Base64,
+    /// Signed and big-endian, as Java's serializers write it.
+    Integer,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Formats {
+    pub key: FormatChoice,
+    pub value: FormatChoice,
+}
+
+/// With a schema the text is JSON.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "ContentFormat")]
+pub enum Format {
+    Text,
+    Json,
+    Avro,
+    Protobuf,
+    JsonSchema,
+    Integer,
+    Hex,
+    Base64,
+}
+
+/// A key or value that is not null.
+pub struct Decoded<'a> {
+    pub bytes: &'a [u8],
+    /// Never [`Format::Json`]: only views tell it from other text.
+    pub format: Format,
+    /// Empty for hex and base64, which are made when they are needed.
+    text: Cow<'a, str>,
+    pub schema_id: Option<SchemaId>,
+    /// Why a schema or the chosen format was not applied.
+    pub note: Option<String>,
+}
+
+impl<'a> Decoded<'a> {
+    fn new(bytes: &'a [u8], format: Format, text: impl Into<Cow<'a, str>>) -> Decoded<'a> {
+        Decoded { bytes, format, text: text.into(), schema_id: None, note: None }
+    }
+
+    pub fn without_schema(bytes: &'a [u8], choice: FormatChoice) -> Decoded<'a> {
+        let hex = Decoded::new(bytes, Format::Hex, "");
+        match choice {
+            FormatChoice::Auto => as_text(bytes).map_or(hex, |text| Decoded::new(bytes, Format::Text, text)),
+            FormatChoice::Text => Decoded::new(bytes, Format::Text, String::from_utf8_lossy(bytes)),
+            FormatChoice::Hex => hex,
+            FormatChoice::Base64 => Decoded::new(bytes, Format::Base64, ""),
+            FormatChoice::Integer => match integer(bytes) {
+                Some(number) => Decoded::new(bytes, Format::Integer, number.to_string()),
+                None => Decoded { note: Some("an integer has 1, 2, 4 or 8 bytes".into()), ..hex },
+            },
+        }
+    }
+
+    pub fn is_binary(&self) -> bool {
+        matches!(self.format, Format::Hex | Format::Base64)
+    }
+
+    pub fn text(&self) -> Cow<'_, str> {
+        self.excerpt(usize::MAX).0
+    }
+
+    /// The text of at most `length` bytes, and whether there are more.
+    pub fn excerpt(&self, length: usize) -> (Cow<'_, str>, bool) {
+        let start = &self.bytes[..self.bytes.len().min(length)];
+        match self.format {
+            Format::Hex => (to_hex(start).into(), self.bytes.len() > length),
+            Format::Base64 => (to_base64(start).into(), self.bytes.len() > length),
+            _ => (self.text[..self.text.floor_char_boundary(length)].into(), self.text.len() > length),
+        }
+    }
+}
+
+fn integer(bytes: &[u8]) -> Option<i64> {
+    let (first, rest) = bytes.split_first().filter(|_| matches!(bytes.len(), 1 | 2 | 4 | 8))?;
+    Some(rest.iter().fold(first.cast_signed().into(), |number: i64, byte| (number << 8) | i64::from(*byte)))
+}
+
+#[derive(Clone, Default)]
+pub struct Decoder {
+    pub schemas: Schemas,
+    pub formats: Formats,
+}
+
+impl Decoder {
+    /// `None` for null.
+    pub async fn decode<'a>(&self, record: &'a ConsumedRecord, part: Part) -> Option<Decoded<'a>> {
+        let bytes = part.of(record)?;
+        let choice = if part == Part::Key { self.formats.key } else { self.formats.value };
+        let plain = || Decoded::without_schema(bytes, choice);
+        let Some(framed) = frame(record, part).filter(|_| choice == FormatChoice::Auto) else {
+            return Some(plain());
+        };
+        Some(match self.schemas.get(framed.id).await {
+            None => plain(),
+            Some(Err(cause)) => Decoded { note: Some(cause.to_string()), ..plain() },
+            Some(Ok(schema)) => match schema.decode(&framed.payload) {
+                Ok(json) => {
+                    let format = format_of(schema.format());
+                    Decoded { schema_id: Some(framed.id), ..Decoded::new(bytes, format, json) }
+                }
+                Err(cause) => Decoded { note: Some(framed.mismatch(cause).to_string()), ..plain() },
+            },
+        })
+    }
+}
+
+/// The id and payload, if the bytes or a header may have the registry's wire format.
+fn frame(record: &ConsumedRecord, part: Part) -> Option<Framed<'_>> {
+    let (bytes, name) = (part.of(record)?, header_name(part == Part::Key));
+    let header = record.headers.iter().rfind(|(key, _)| key == name).and_then(|(_, value)| value.as_deref());
+    // Most records fail this test, which is cheaper than the message of a fault.
+    if header.is_none() && !matches!(bytes.first(), Some(0 | 1)) {
+        return None;
+    }
+    Framed::read(bytes, header).ok().filter(|framed| !matches!(framed.id, SchemaId::Number(..=0)))
+}
+
+fn format_of(format: registry::Format) -> Format {
+    match format {
+        registry::Format::Avro => Format::Avro,
+        registry::Format::Json => Format::JsonSchema,
+        registry::Format::Protobuf => Format::Protobuf,
+    }
+}

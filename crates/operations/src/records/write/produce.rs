@@ -1,0 +1,164 @@
+//! Produces one record.
+
+use std::time::Duration;
+
+use klamm_client_core::partitioner::partition_for_key;
+use klamm_client_core::registry::Registry;
+use klamm_client_core::{Cluster, Compression};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::encode::{Encoder, Encoding, Input};
+use super::writer::{Draft, Writer};
+use crate::{Change, CommandLine, Mode, Result};
+
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum length of a value in a command. A longer one is read from a file.
+const OPERAND_LENGTH_MAX: usize = 16 << 10;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewRecord {
+    /// The topic.
+    pub name: String,
+    /// Default: by the hash of the key, as in Java's producer.
+    pub partition: Option<i32>,
+    pub key: Option<Input>,
+    /// Null for a tombstone.
+    pub value: Option<Input>,
+    #[serde(default)]
+    pub headers: Vec<NewHeader>,
+    /// Applies to the values of all headers.
+    #[serde(default)]
+    pub header_encoding: Encoding,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewHeader {
+    pub name: String,
+    pub value: Option<String>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Produced {
+    /// In a dry run, null unless the partition or the key is set.
+    pub partition: Option<i32>,
+    /// Null in a dry run.
+    pub offset: Option<i64>,
+    /// Number of bytes; null without a key.
+    pub key_size: Option<usize>,
+    /// Number of bytes; null for a tombstone.
+    pub value_size: Option<usize>,
+}
+
+pub struct Produce {
+    pub record: NewRecord,
+    /// Needed if the record names a subject.
+    pub registry: Option<Registry>,
+}
+
+impl Change for Produce {
+    type Outcome = Produced;
+
+    fn command(&self) -> CommandLine {
+        let NewRecord { name, partition, key, value, headers, header_encoding } = &self.record;
+        let mut command = CommandLine::new("record produce").operand(name).option("partition", partition);
+        if let Some(key) = key {
+            command = with_encoding(
+                command.option("key", [&key.text]),
+                key,
+                ["key-encoding", "key-subject", "key-message"],
+            );
+        }
+        if let Some(value) = value {
+            command = match value.text.len() > OPERAND_LENGTH_MAX || value.text.contains('\0') {
+                true => command.option("input", ["whole"]).option("file", ["FILE"]),
+                false => command.operand(&value.text),
+            };
+            command = with_encoding(command, value, ["encoding", "subject", "message"]);
+        }
+        command
+            .flag("tombstone", value.is_none())
+            .option("header", headers.iter().map(NewHeader::to_argument))
+            .option("header-encoding", unless_text(*header_encoding))
+    }
+
+    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Produced> {
+        let draft = self.draft().await?;
+        let writer = Writer::open(cluster, &self.record.name, Compression::NONE, TIMEOUT).await?;
+        writer.check(&draft)?;
+        let (key_size, value_size) = (draft.key.as_ref().map(Vec::len), draft.value.as_ref().map(Vec::len));
+        if mode.is_dry_run() {
+            let by_key = draft.key.map(|key| partition_for_key(&key, writer.partition_count));
+            return Ok(Produced {
+                partition: draft.partition.or(by_key),
+                offset: None,
+                key_size,
+                value_size,
+            });
+        }
+        let delivered = writer.send(&draft).await?.await?;
+        Ok(Produced {
+            partition: Some(delivered.partition),
+            offset: Some(delivered.offset),
+            key_size,
+            value_size,
+        })
+    }
+}
+
+impl Produce {
+    /// # Errors
+    /// A text does not fit its encoding or schema.
+    pub async fn draft(&self) -> Result<Draft> {
+        let NewRecord { partition, key, value, headers, header_encoding, .. } = &self.record;
+        let header = |NewHeader { name, value }: &NewHeader| -> Result<_> {
+            let value = value.as_ref().map(|text| header_encoding.encode(text)).transpose();
+            Ok((name.clone().into(), value.map_err(|fault| fault.context(format!("invalid header {name}")))?))
+        };
+        Ok(Draft {
+            partition: *partition,
+            timestamp: None,
+            key: self.encode(key.as_ref(), "invalid key").await?,
+            value: self.encode(value.as_ref(), "invalid value").await?,
+            headers: headers.iter().map(header).collect::<Result<_>>()?,
+        })
+    }
+
+    async fn encode(&self, input: Option<&Input>, failure: &str) -> Result<Option<Vec<u8>>> {
+        let Some(input) = input else { return Ok(None) };
+        let encoder = Encoder::new(input, self.registry.as_ref()).await?;
+        encoder.encode(&input.text).map(Some).map_err(|fault| fault.context(failure))
+    }
+}
+
+fn with_encoding(command: CommandLine, input: &Input, options: [&'static str; 3]) -> CommandLine {
+    let [encoding, subject, message] = options;
+    let plain = unless_text(input.encoding).filter(|_| input.subject.is_none());
+    command.option(encoding, plain).option(subject, &input.subject).option(message, &input.message)
+}
+
+fn unless_text(encoding: Encoding) -> Option<&'static str> {
+    (encoding != Encoding::Text).then(|| encoding.name())
+}
+
+impl NewHeader {
+    /// Reads `NAME=VALUE`, or `NAME` for a null value. In the name, `\` escapes the next character.
+    pub fn from_argument(text: &str) -> NewHeader {
+        let (mut characters, mut name) = (text.chars(), String::new());
+        while let Some(character) = characters.next() {
+            match character {
+                '=' => return NewHeader { name, value: Some(characters.as_str().to_owned()) },
+                '\\' => name.extend(characters.next()),
+                character => name.push(character),
+            }
+        }
+        NewHeader { name, value: None }
+    }
+
+    fn to_argument(&self) -> String {
+        let name = self.name.replace('\\', r"\\").replace('=', r"\=");
+        self.value.as_ref().map_or_else(|| name.clone(), |value| format!("{name}={value}"))
+    }
+}

@@ -1,0 +1,115 @@
+//! Sends records to one topic that exists.
+
+use std::time::Duration;
+
+use klamm_client_core::producer::{Delivery, ProduceFault, RecordRef};
+use klamm_client_core::{Cluster, Compression, ErrorCode, Producer, ProducerOptions};
+use klamm_records::Header;
+
+use crate::brokers::layout::Layout;
+use crate::brokers::permission::{may_write, refusal};
+use crate::{Fault, FaultKind, Result};
+
+/// Maximum size of a record; that of a request to a broker by default. The topic's limit is usually lower.
+const RECORD_BYTES_MAX: usize = 100 << 20;
+
+/// A record that is not sent yet.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Draft {
+    pub partition: Option<i32>,
+    pub timestamp: Option<i64>,
+    pub key: Option<Vec<u8>>,
+    pub value: Option<Vec<u8>>,
+    pub headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+}
+
+pub struct Writer {
+    topic: String,
+    pub partition_count: i32,
+    producer: Producer,
+}
+
+impl Writer {
+    /// `timeout` is the maximum time from sending a record to its result.
+    ///
+    /// # Errors
+    /// The topic does not exist, or the user may not write to it.
+    pub async fn open(
+        cluster: &Cluster,
+        topic: &str,
+        compression: Compression,
+        timeout: Duration,
+    ) -> Result<Writer> {
+        let partition_count = Layout::of(cluster, [topic]).await?.topic(topic)?.partitions.len() as i32;
+        let refused = |fault| refusal(fault, format!("cannot write to topic {topic}"), "Write on the topic");
+        may_write(cluster, topic).await.map_err(refused)?;
+        // The producer takes leaders and the number of partitions from the cache.
+        cluster.forget_topic(topic);
+        cluster.topic(topic, false).await?;
+        let options = ProducerOptions {
+            compression,
+            batch_size: 128 << 10,
+            buffer_memory: RECORD_BYTES_MAX,
+            request_size_max: RECORD_BYTES_MAX,
+            delivery_timeout: timeout,
+            block_timeout: timeout,
+            create_topics: false,
+            ..ProducerOptions::default()
+        };
+        Ok(Writer {
+            topic: topic.to_owned(),
+            partition_count,
+            producer: Producer::start(cluster.clone(), options),
+        })
+    }
+
+    /// # Errors
+    /// The topic does not have the record's partition.
+    pub fn check(&self, draft: &Draft) -> Result<()> {
+        match draft.partition.filter(|partition| !(0..self.partition_count).contains(partition)) {
+            Some(partition) => {
+                Err(Fault::not_found(format!("topic {} has no partition {partition}", self.topic))
+                    .with_remedy(format!("Its partitions are 0 to {}.", self.partition_count - 1)))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Adds the record to a batch. Waits only while too many records have no result.
+    ///
+    /// # Errors
+    /// The record cannot be sent.
+    pub async fn send(&self, draft: &Draft) -> Result<Delivery> {
+        self.check(draft)?;
+        let headers = draft.headers.iter().map(|(key, value)| Header { key, value: value.as_deref() });
+        let record = RecordRef {
+            partition: draft.partition,
+            key: draft.key.as_deref(),
+            value: draft.value.as_deref(),
+            headers: &headers.collect::<Vec<_>>(),
+            timestamp_ms: draft.timestamp,
+        };
+        Ok(self.producer.send_one(&self.topic, record, |_| None).await?)
+    }
+}
+
+impl From<ProduceFault> for Fault {
+    fn from(fault: ProduceFault) -> Fault {
+        match fault {
+            ProduceFault::Client(fault) if fault.error_code() == Some(ErrorCode::MessageTooLarge) => {
+                Fault::from(fault).with_remedy("Raise max.message.bytes of the topic.")
+            }
+            ProduceFault::Client(fault) => fault.into(),
+            ProduceFault::TooLarge { size, max } | ProduceFault::LargerThanMemory { size, max } => {
+                Fault::invalid(format!("the record has {size} bytes, and the maximum is {max}"))
+            }
+            ProduceFault::Expired { partition, age, .. } => {
+                let message = format!("{partition} has not confirmed the record within {} s", age.as_secs());
+                Fault::new(FaultKind::Unavailable, message).with_remedy(
+                    "Check its leader and in-sync replicas. The record may be stored nevertheless.",
+                )
+            }
+            fault => Fault::new(FaultKind::Unavailable, fault),
+        }
+    }
+}
