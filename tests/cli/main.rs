@@ -10,4 +10,5 @@ mod group;
 mod harness;
 mod profile;
 mod schema;
+mod topic;
 mod transaction;

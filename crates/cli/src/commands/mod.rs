@@ -23,7 +23,8 @@ mod transaction;
 
 mod profile;
 
-// mod reassignment; mod topic;
+mod reassignment;
+mod topic;
 
 mod record;
 
@@ -34,7 +35,9 @@ use crate::exit::Done;
 
 #[derive(Subcommand)]
 pub enum Noun {
-    // Topic
+    /// List, create, change and delete topics
+    #[command(subcommand)]
+    Topic(topic::Verb),
 
     // .
     /// Read, search and write records
@@ -76,7 +79,9 @@ pub enum Noun {
     Transaction(transaction::Verb),
 
     // .
-    // Reassignment
+    /// Move partitions between brokers
+    #[command(subcommand)]
+    Reassignment(reassignment::Verb),
     /// Save the addresses and credentials of clusters under names
     #[command(subcommand)]
     Profile(profile::Verb),
@@ -86,7 +91,8 @@ pub enum Noun {
 
 pub async fn run(noun: Noun, context: &Context) -> Done {
     match noun {
-        // Topic, Reassignment, Config
+        Noun::Topic(verb) => topic::run(verb, context).await,
+        Noun::Reassignment(verb) => reassignment::run(verb, context).await,
         // .
         Noun::Record(verb) => record::run(verb, context).await,
         // .

@@ -137,6 +137,10 @@ impl Page {
         self.notice(Tone::Bad, "error", text)
     }
 
+    pub fn warn_all(&mut self, texts: impl IntoIterator<Item: Display>) -> &mut Page {
+        texts.into_iter().fold(self, Page::warn)
+    }
+
     fn notice(&mut self, tone: Tone, label: &'static str, text: impl Display) -> &mut Page {
         self.notices.push((tone, label, text.to_string()));
         self
