@@ -14,3 +14,4 @@ mod guards;
 mod listener;
 mod schemas;
 mod session;
+mod topics;

@@ -2,10 +2,13 @@
 
 mod access;
 mod cluster;
+mod configs;
 mod groups;
-mod schemas;
+mod reassignments;
 mod records;
+mod schemas;
 mod session;
+mod topics;
 mod transactions;
 
 use crate::routing::Routes;
@@ -19,5 +22,8 @@ pub fn routes() -> Routes {
     groups::routes(&mut api);
     transactions::routes(&mut api);
     records::routes(&mut api);
+    topics::routes(&mut api);
+    configs::routes(&mut api);
+    reassignments::routes(&mut api);
     api
 }

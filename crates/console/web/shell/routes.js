@@ -12,9 +12,9 @@ export const ROUTES = [
   { path: '/logs', module: 'overview/logs.js', css: ['overview/overview.css'] },
 
   { path: '/topics', module: 'topics/list.js' },
-  { path: '/topics/:name/:tab?', module: 'topics/topic.js', css: ['records/records.css'] },
+  { path: '/topics/:name/:tab?', module: 'topics/topic.js', css: ['topics/topics.css', 'records/records.css'] },
 
-  { path: '/reassignments', module: 'reassignments/list.js' },
+  { path: '/reassignments', module: 'reassignments/list.js', css: ['topics/topics.css'] },
 
   { path: '/groups', module: 'groups/list.js' },
   { path: '/groups/:id/:tab?', module: 'groups/group.js' },

@@ -1,7 +1,5 @@
 //! Effects of a change of settings that the user may not expect.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 
@@ -10,6 +8,7 @@ use super::outcome::ChangedSetting;
 use super::resource::ConfigKind;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets;
+use crate::clock::now_ms;
 
 const SMALLER: &str = "The oldest records of partitions above the new size will be deleted.";
 const SHORTER: &str = "Records that are older than the new retention will be deleted.";
@@ -76,8 +75,7 @@ async fn expiring(cluster: &Cluster, topic: &str, age_ms: u64) -> Option<String>
 }
 
 async fn count_older(cluster: &Cluster, topic: &str, age_ms: u64) -> Option<i64> {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?.as_millis();
-    let spec = OffsetSpec::Timestamp(now.saturating_sub(age_ms.into()).try_into().ok()?);
+    let spec = OffsetSpec::Timestamp(now_ms().saturating_sub_unsigned(age_ms).max(0));
     let layout = Layout::of(cluster, [topic]).await.ok()?;
     let ids: Vec<_> = layout.partition_ids().collect();
     let (ranges, kept) = tokio::join!(
