@@ -9,6 +9,7 @@
 // list.js adds search, sorting and pages.
 
 import { h } from './dom.js';
+import { MISSING } from './format.js';
 import { icon } from './icons.js';
 import { empty as emptyState } from './states.js';
 
@@ -53,7 +54,8 @@ function classes({ number, actions, optional, wide }) {
 
 /** @template T @param {Column<T>} column @param {T} row */
 function cell(column, row) {
-  return h('td', { class: classes(column), 'data-label': column.title }, column.cell(row));
+  const content = column.cell(row);
+  return h('td', { class: [...classes(column), content === MISSING && 'missing'], 'data-label': column.title }, content);
 }
 
 /** @param {Column<any>} column @param {Order} [order] @param {(order: Order) => void} [reorder] */
