@@ -21,7 +21,7 @@ test('a reset skips only the records of its preview', async ({ page, cluster }) 
   const dialog = page.getByRole('dialog');
   await stat(dialog, 'Read again').getByText('10', { exact: true }).waitFor();
 
-  await dialog.getByLabel('Topic', { exact: true }).selectOption('orders');
+  await dialog.getByRole('combobox').selectOption('orders');
   await dialog.getByLabel('Partitions').fill('0 - 1,');
   await dialog.getByText('has no partition 1').waitFor();
   await dialog.getByLabel('Partitions').fill('0');

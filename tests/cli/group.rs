@@ -3,6 +3,9 @@
 use std::time::Duration;
 
 use klamm_client::{Config, KafkaConsumer, KafkaProducer, ProducerRecord};
+use klamm_client_core::{Address, Cluster, ClusterOptions, CoordinatorType};
+use klamm_wire::JoinGroupRequest;
+use klamm_wire::join_group::JoinGroupRequestProtocol;
 use serde_json::json;
 
 use crate::harness::Dev;
@@ -78,7 +81,7 @@ async fn a_member_prevents_changes_until_it_is_removed() {
         let consumer = member(&dev, protocol, protocol).await;
         let described = dev.ok(&format!("group describe {protocol}"));
         assert!(has_row(&described, "worker 127.0.0.1 pod-1 12 orders:0,1"), "{described}");
-        assert!(has_row(&described, "orders 1 0 4 10 6 worker 127.0.0.1"), "{described}");
+        assert!(has_row(&described, "orders 1 0 4 10 6 pod-1 127.0.0.1"), "{described}");
         let listed = dev.json(&format!("group list --kind {protocol} --topic orders"))["items"][0].take();
         assert_eq!((&listed["members"], &listed["lag"]), (&json!(1), &json!(12)));
 
@@ -95,4 +98,27 @@ async fn a_member_prevents_changes_until_it_is_removed() {
         dev.until(&format!("group describe {protocol}"), |text| has_row(text, "State Empty"));
         assert_eq!(run("group reset G --to earliest --yes").status, 0);
     }
+}
+
+#[tokio::test]
+async fn members_that_are_not_consumers_are_shown() {
+    let dev = Dev::with(SETTINGS);
+    let request = JoinGroupRequest {
+        group_id: "workers".to_owned(),
+        session_timeout_ms: 300_000,
+        rebalance_timeout_ms: 300_000,
+        protocol_type: "connect".to_owned(),
+        protocols: vec![JoinGroupRequestProtocol { name: "sessioned".to_owned(), metadata: "opaque".into() }],
+        ..JoinGroupRequest::default()
+    };
+    let cluster = Cluster::new(ClusterOptions::new(vec![Address::new("localhost", dev.node.port)]));
+    // From version 4 on, a member has to join twice.
+    let joined = cluster
+        .ask_coordinator_at_most(CoordinatorType::Group, "workers", &request, 3, |joined| joined.error_code);
+    let member_id = joined.await.unwrap().member_id;
+    assert!(has_row(
+        &dev.ok("group list --state rebalancing"),
+        "workers classic connect CompletingRebalance 1 - -"
+    ));
+    assert_eq!(dev.json("group describe workers")["members"][0]["member_id"], member_id);
 }

@@ -17,8 +17,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::routing::{Call, Method, Routes};
 
-const LIST_AGE_MAX: Duration = Duration::from_secs(4);
-
 pub fn routes(api: &mut Routes) {
     api.get("/groups", "List groups", list);
     api.get("/groups/{group}", "Describe a group", one);
@@ -57,11 +55,17 @@ async fn list(call: Call, query: GroupQuery) -> Result<GroupList> {
         history.borrow_mut().record_all(&groups, now_ms());
         Ok(Summaries::new(groups, missing))
     };
-    let mut list = call.cached("groups", LIST_AGE_MAX, load).await?.list(&query);
+    let max_age = list_age_max(history.borrow().group_count());
+    let mut list = call.cached("groups", max_age, load).await?.list(&query);
     for group in &mut list.page.items {
         group.trend = history.borrow().trend(&group.id, query.topic.as_deref(), now_ms());
     }
     Ok(list)
+}
+
+/// A longer list costs more, so it is read less often: 4 s for a few groups, 14 s for 1,000.
+fn list_age_max(groups: usize) -> Duration {
+    Duration::from_millis(4_000 + 10 * groups.min(2_000) as u64)
 }
 
 async fn one(call: Call, id: GroupId) -> Result<GroupWithHistory> {

@@ -157,6 +157,13 @@ impl Group {
     }
 }
 
+impl Member {
+    /// The instance id, or else the client id.
+    pub fn name(&self) -> &str {
+        self.instance_id.as_ref().unwrap_or(&self.client_id)
+    }
+}
+
 impl TopicPartitions {
     pub(crate) fn of(ids: &BTreeSet<TopicPartition>) -> Vec<TopicPartitions> {
         let ids = Vec::from_iter(ids);

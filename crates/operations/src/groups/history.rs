@@ -54,6 +54,10 @@ impl History {
         self.limit(now_ms);
     }
 
+    pub fn group_count(&self) -> usize {
+        self.groups.len()
+    }
+
     pub fn forget(&mut self, group: &str) {
         self.groups.remove(group);
     }
@@ -194,7 +198,7 @@ fn largest_topics(points: &[Point]) -> impl Iterator<Item = &str> {
         *peak = point.sample.lag.max(*peak);
     }
     let mut peaks = Vec::from_iter(peaks);
-    peaks.sort_by_key(|(_, peak)| -peak);
+    peaks.sort_by_key(|(_, peak)| std::cmp::Reverse(*peak));
     peaks.into_iter().take(TOPICS_MAX).map(|(name, _)| name)
 }
 

@@ -63,7 +63,7 @@ fn offsets(page: &mut Page, group: &Group) {
         .column("OFFSET", |(_, at)| Cell::from(at.offset).tone_if(at.outside.is_some(), Tone::Warning))
         .column("END", |(_, at)| at.end_offset)
         .column("LAG", |(_, at)| at.lag)
-        .column_if(!members.is_empty(), "CLIENT-ID", |(_, at)| owner(at).map(|member| &member.client_id))
+        .column_if(!members.is_empty(), "MEMBER", |(_, at)| owner(at).map(Member::name))
         .column_if(!members.is_empty(), "HOST", |(_, at)| owner(at).map(|member| &member.host))
         .wide("MEMBER-ID", |(_, at)| &at.member_id)
         .column_if(has_outside, "OUTSIDE-LOG", |(_, at)| at.outside.map(outside));

@@ -52,8 +52,9 @@ pub async fn run(flags: Flags, context: &Context) -> Done {
 
 fn table(page: &mut Page, groups: &[GroupSummary]) {
     let shown = if page.is_wide() { usize::MAX } else { TOPICS_SHOWN };
-    page.table(groups)
-        .column("GROUP", |group| &group.id)
+    page.names(groups.iter().map(|group| &group.id))
+        .table(groups)
+        .column("GROUP", |group| if group.id.is_empty() { "''" } else { group.id.as_str() })
         .column("KIND", |group| Cell::variant(group.kind))
         .column("PROTOCOL", |group| Some(&group.protocol_type).filter(|name| !name.is_empty()))
         .column("STATE", |group| state(&group.state))

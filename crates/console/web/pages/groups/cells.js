@@ -22,7 +22,7 @@ export const stateTone = (state) => (state === 'Stable' ? 'good' : state === 'Em
 /** The protocol type is named if the members are not consumers. @param {{ kind: string, protocol_type: string }} group */
 export function kind(group) {
   const isSpecial = group.kind === 'classic' && group.protocol_type !== 'consumer';
-  return [Object.fromEntries(KINDS)[group.kind], isSpecial && [' · ', name(group.protocol_type)]];
+  return [h('span', { class: 'nowrap' }, Object.fromEntries(KINDS)[group.kind]), isSpecial && [' · ', name(group.protocol_type)]];
 }
 
 /** `0–3, 7` for sorted numbers. @param {number[]} numbers */
@@ -31,6 +31,12 @@ export function ranges(numbers) {
   const ends = numbers.filter((number, index) => numbers[index + 1] !== number + 1);
   return starts.map((start, index) => (start === ends[index] ? start : `${start}${ends[index] - start > 1 ? '–' : ', '}${ends[index]}`)).join(', ');
 }
+
+/** An id may have 32,767 bytes. @param {string} id */
+export const shortened = (id) => (id.length > 120 ? `${id.slice(0, 80)}…${id.slice(-39)}` : id);
+
+/** @param {any} row */
+export const partitionName = ({ topic, partition }) => [name(topic), h('span', { class: 'muted' }, ' / '), partition];
 
 /** @param {string} topic */
 export const topicLink = (topic) => nameLink(path`/topics/${topic}`, topic);
@@ -45,7 +51,7 @@ export const lag = (group) => `${group.is_lag_partial && group.lag !== null ? '�
 
 /** @param {Trend} trend */
 export function trendText({ direction, lag_rate: rate }) {
-  return direction === 'steady' ? 'steady' : `${rate > 0 ? '+' : '−'}${compact(Math.abs(rate))}/s`;
+  return direction === 'steady' ? 'Steady' : `${rate > 0 ? '+' : '−'}${compact(Math.abs(rate))}/s`;
 }
 
 /** @param {Trend | null} trend */
@@ -57,14 +63,13 @@ export const catchUp = (trend) => duration(Math.ceil(trend.catch_up_s ?? NaN) * 
 /** @param {{ trend: Trend | null }} group */
 function trendCell({ trend }) {
   if (!trend) return MISSING;
-  return h('span', { class: 'row' }, sparkline(trend.recent), h('span', { class: ['number', `tone-${trendTone(trend)}`] }, trendText(trend)));
+  return h('span', { class: 'nowrap' }, sparkline(trend.recent), ' ', h('span', { class: ['number', `tone-${trendTone(trend)}`] }, trendText(trend)));
 }
 
 /** @param {any} group */
 function nameCell(group) {
   const isOutside = group.topics.some((/** @type {any} */ topic) => topic.outside > 0);
-  const shown = group.id.length > 200 ? `${group.id.slice(0, 200)}…` : group.id;
-  return [nameLink(path`/groups/${group.id}`, shown), isOutside && [' ', badge('Offset outside the log', 'warning')]];
+  return [nameLink(path`/groups/${group.id}`, shortened(group.id)), isOutside && [' ', badge('Offset outside the log', 'warning')]];
 }
 
 /** The columns of a list of groups. @type {Record<string, Column<any>>} */

@@ -6,7 +6,7 @@ import { facts } from '../../kit/parts.js';
 import { toast } from '../../kit/states.js';
 import { table } from '../../kit/table.js';
 import { navigate, path } from '../../kit/url.js';
-import { partitionList } from './cells.js';
+import { partitionList, shortened } from './cells.js';
 
 const WITHOUT_OFFSETS = 'Consumers that return begin where their auto.offset.reset says.';
 
@@ -28,7 +28,7 @@ function deletedOffsets({ topics }) {
 export function deleteDialog(group) {
   changeDialog({
     title: 'Delete group', submit: 'Delete', danger: true,
-    description: ['This deletes ', name(group), ' with all its offsets. ', WITHOUT_OFFSETS],
+    description: ['This deletes ', name(shortened(group)), ' with all its offsets. ', WITHOUT_OFFSETS],
     request: () => ({ method: 'DELETE', path: path`/groups/${group}` }),
     preview: deletedOffsets,
     done: () => {

@@ -7,7 +7,7 @@ import { live } from '../../kit/live.js';
 import { badge, changeButton, pageHeader, tabs } from '../../kit/parts.js';
 import { missingNotice, notice } from '../../kit/states.js';
 import { path } from '../../kit/url.js';
-import { inWords, kind, stateTone } from './cells.js';
+import { inWords, kind, shortened, stateTone } from './cells.js';
 import { deleteDialog } from './dialogs.js';
 import { lagChart, lagStats } from './lag.js';
 import { resetDialog } from './reset.js';
@@ -36,7 +36,7 @@ function outsideNotice(group) {
   const outside = group.topics.flatMap((/** @type {any} */ topic) => topic.partitions).filter((/** @type {any} */ at) => at.outside);
   const lost = outside.reduce((/** @type {number} */ sum, /** @type {any} */ at) => sum + Math.max(0, at.start_offset - at.offset), 0);
   return outside.length > 0 && notice('warning', `The offset is outside the log in ${plural(outside.length, 'partition')}.`,
-    lost > 0 && `Up to ${plural(lost, 'record')} had not been read before deletion. `,
+    lost > 0 && `Up to ${plural(lost, 'record')} had been deleted before the group could read them. `,
     'Consumers continue as their auto.offset.reset says, unless you reset the offsets.');
 }
 
@@ -62,7 +62,7 @@ function content(group, chosen, redraw) {
 export default function groupPage({ params: { id, tab } }) {
   /** @type {[string, string][]} */
   const parents = [['Groups', '/groups']];
-  const title = id.length > 200 ? `${id.slice(0, 200)}…` : id;
+  const title = shortened(id);
   return live({
     every: 2000,
     load: (signal) => api.get(path`/groups/${id}`, {}, signal),

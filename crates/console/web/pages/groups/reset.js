@@ -8,6 +8,7 @@ import { badge, stat, stats } from '../../kit/parts.js';
 import { faultNotice, toast } from '../../kit/states.js';
 import { table } from '../../kit/table.js';
 import { path } from '../../kit/url.js';
+import { partitionName, shortened } from './cells.js';
 
 /** @import { Choice, Values } from '../../kit/form.js' */
 
@@ -66,13 +67,13 @@ function partitionTable(partitions) {
     label: 'New offsets',
     rows: partitions.slice(0, ROWS_MAX),
     columns: [
-      { title: 'Partition', cell: (row) => [name(row.topic), h('span', { class: 'muted' }, ' / '), row.partition] },
+      { title: 'Partition', cell: partitionName },
       { title: 'From', number: true, cell: (row) => count(row.from) },
       { title: 'To', number: true, cell: (row) => [row.is_limited && [badge(row.lag ? 'Start of the log' : 'End of the log'), ' '], count(row.to)] },
       { title: 'Effect', number: true, cell: effect },
     ],
   });
-  frame.style.maxHeight = '250px';
+  frame.style.maxHeight = '232px';
   return frame;
 }
 
@@ -98,7 +99,7 @@ export function resetDialog(group, topic) {
   const first = topic ?? (topics.length ? ALL : OTHER);
   const anHourAgo = time(Date.now() - 3_600_000).replace(' ', 'T');
   changeDialog({
-    title: 'Reset offsets', submit: 'Reset', wide: true,
+    title: ['Reset offsets of ', name(shortened(group.id))], submit: 'Reset', wide: true,
     fields: (values) => [
       radios('Continue at', { name: 'target', value: 'earliest' }, TARGETS),
       targetField(values.target, anHourAgo),

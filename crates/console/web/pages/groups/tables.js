@@ -6,7 +6,7 @@ import { localList } from '../../kit/list.js';
 import { badge, card, changeButton } from '../../kit/parts.js';
 import { empty } from '../../kit/states.js';
 import { path, withQuery } from '../../kit/url.js';
-import { partitionList, topicLink } from './cells.js';
+import { partitionList, partitionName, topicLink } from './cells.js';
 import { deleteOffsetsDialog, removeMemberDialog } from './dialogs.js';
 import { resetDialog } from './reset.js';
 
@@ -24,8 +24,8 @@ const memberName = (member) => member.instance_id ?? member.client_id;
 /** @param {any} group @param {string} topic */
 function topicActions(group, topic) {
   return [
-    changeButton('Reset', () => resetDialog(group, topic), { small: true, 'aria-label': `Reset offsets of ${plainName(topic)}` }),
-    changeButton('Delete', () => deleteOffsetsDialog(group.id, topic), { small: true, 'aria-label': `Delete offsets of ${plainName(topic)}` }),
+    changeButton('Reset offsets', () => resetDialog(group, topic), { small: true, 'aria-label': `Reset offsets of ${plainName(topic)}` }),
+    changeButton('Delete offsets', () => deleteOffsetsDialog(group.id, topic), { small: true, 'aria-label': `Delete offsets of ${plainName(topic)}` }),
   ];
 }
 
@@ -58,7 +58,7 @@ function partitionTable(group) {
   const owner = (/** @type {any} */ row) => row.member && `${memberName(row.member)} ${row.member.host}`;
   /** @type {(Column<any> | false)[]} */
   const columns = [
-    { title: 'Partition', sort: 'topic', cell: (row) => [name(row.topic), h('span', { class: 'muted' }, ' / '), row.partition] },
+    { title: 'Partition', sort: 'topic', cell: partitionName },
     { ...numberColumn('Start', 'start_offset'), optional: true },
     { ...numberColumn('Committed', 'offset'), cell: offsetCell },
     numberColumn('End', 'end_offset'),

@@ -1,8 +1,8 @@
 // What the pages of transactions share.
 
-import { h } from '../../kit/dom.js';
-import { count, duration, name, time } from '../../kit/format.js';
+import { count, duration, time } from '../../kit/format.js';
 import { badge } from '../../kit/parts.js';
+import { partitionName } from '../groups/cells.js';
 
 /** @import { Column } from '../../kit/table.js' */
 
@@ -19,7 +19,7 @@ export const producerKey = ({ topic, partition, producer_id: id }) => `${topic} 
 
 /** @type {Column<any>[]} */
 export const PRODUCER_COLUMNS = [
-  { title: 'Partition', sort: 'topic', cell: (row) => [name(row.topic), h('span', { class: 'muted' }, ' / '), row.partition] },
+  { title: 'Partition', sort: 'topic', cell: partitionName },
   { title: 'Producer id', sort: 'producer_id', number: true, cell: (row) => row.producer_id },
   { title: 'Epoch', number: true, cell: (row) => row.producer_epoch },
   { title: 'Last sequence', number: true, optional: true, cell: (row) => count(row.last_sequence) },

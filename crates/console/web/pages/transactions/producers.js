@@ -4,12 +4,13 @@ import { api } from '../../kit/api.js';
 import { changeDialog } from '../../kit/change.js';
 import { h, patch } from '../../kit/dom.js';
 import { input, readForm, select } from '../../kit/form.js';
-import { count, name, time } from '../../kit/format.js';
+import { count, time } from '../../kit/format.js';
 import { localList } from '../../kit/list.js';
 import { live } from '../../kit/live.js';
 import { button, changeButton, facts } from '../../kit/parts.js';
 import { empty, missingNotice, toast } from '../../kit/states.js';
 import { param, path, setParams } from '../../kit/url.js';
+import { partitionName } from '../groups/cells.js';
 import { PRODUCER_COLUMNS, producerKey } from './cells.js';
 
 /** @import { Content } from '../../kit/dom.js' */
@@ -52,7 +53,7 @@ function abortDialog({ topic, partition, transaction_start_offset: offset }) {
     description: 'Consumers with read_committed will skip its records in this partition and continue. This cannot be undone.',
     request: () => ({ path: '/hanging-transactions/abort', body: { topic, partition, start_offset: offset } }),
     preview: (open) => facts([
-      ['Partition', [name(topic), ` / ${partition}`]], ['Producer id', open.producer_id], ['First offset', count(offset)], ['Last write', time(open.last_timestamp_ms)],
+      ['Partition', partitionName(open)], ['Producer id', open.producer_id], ['First offset', count(offset)], ['Last write', time(open.last_timestamp_ms)],
     ]),
     done: () => toast('Transaction aborted'),
   });

@@ -66,7 +66,7 @@ fn by_topic(positions: BTreeMap<TopicPartition, GroupPartition>, members: &[Memb
 }
 
 fn by_name(a: &Member, b: &Member) -> std::cmp::Ordering {
-    crate::page::natural(&a.client_id, &b.client_id).then_with(|| a.member_id.cmp(&b.member_id))
+    crate::page::natural(a.name(), b.name()).then_with(|| a.member_id.cmp(&b.member_id))
 }
 
 #[cfg(test)]
