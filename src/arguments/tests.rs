@@ -18,6 +18,7 @@ fn options_may_be_joined_with_their_values() {
         dir: Some("/data".into()),
         port: 1234,
         registry: ServicePort::Usual,
+        console: ServicePort::Usual,
         nodes: 3,
         secure: false,
         ephemeral: false,

@@ -6,8 +6,11 @@ mod process;
 
 mod access;
 mod cluster;
+mod config_check;
+mod doctor;
 mod group;
 mod harness;
+mod manual;
 mod profile;
 mod schema;
 mod topic;

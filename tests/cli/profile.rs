@@ -2,7 +2,9 @@
 
 use std::os::unix::fs::PermissionsExt;
 
-use crate::harness::{Dev, Shell};
+use serde_json::Value;
+
+use crate::harness::{Dev, Ran, Shell};
 
 #[test]
 fn a_profile_keeps_its_secrets() {
@@ -25,4 +27,48 @@ fn a_profile_keeps_its_secrets() {
     assert!(shell.fails("profile delete secure").contains("--yes"));
     shell.ok("profile delete secure --yes");
     assert_eq!(shell.ok("profile list -o name"), "");
+}
+
+#[test]
+fn flags_override_variables_and_those_override_the_current_profile() {
+    let (a, b, shell) = (Dev::start(), Dev::start(), Shell::new());
+    shell.ok(&format!("profile create a -b {}", a.address));
+    shell.ok(&format!("profile create b -b {}", b.address));
+    let settings = |options: &str, variables: &[(&str, &str)]| {
+        let ran =
+            Ran::of(shell.command(&format!("doctor -o json {options}")).envs(variables.iter().copied()), b"");
+        serde_json::from_str::<Value>(&ran.stdout).unwrap()["checks"][0]["evidence"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+    let to = |dev: &Dev, profile: &str| format!("PLAINTEXT to {}{profile}", dev.address);
+    assert_eq!(settings("", &[]), to(&a, " (profile a)"));
+    assert_eq!(settings("", &[("KLAMM_PROFILE", "b")]), to(&b, " (profile b)"));
+    assert_eq!(settings("", &[("KLAMM_BOOTSTRAP", &b.address)]), to(&b, ""));
+    assert_eq!(settings("--profile a", &[("KLAMM_BOOTSTRAP", &b.address)]), to(&a, " (profile a)"));
+    assert_eq!(settings(&format!("-b {}", a.address), &[("KLAMM_BOOTSTRAP", &b.address)]), to(&a, ""));
+    shell.ok("profile use b");
+    shell.ok(&format!("profile set b bootstrap.servers={}", a.address));
+    assert_eq!(settings("", &[]), to(&a, " (profile b)"));
+}
+
+#[test]
+fn an_unreachable_cluster_is_not_retried() {
+    let (shell, closed) = (Shell::new(), tokio::net::TcpSocket::new_v4().unwrap());
+    closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    shell.ok(&format!("profile create gone -b {} --timeout 1d", closed.local_addr().unwrap()));
+    let error = shell.fails("cluster describe");
+    assert!(
+        error.contains("refused") && error.contains("profile gone") && error.contains("klamm doctor"),
+        "{error}"
+    );
+}
+
+#[test]
+fn a_closed_pipe_ends_a_command_quietly() {
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let output = Shell::new().command("profile list -o json").stdout(writer).output().unwrap();
+    assert_eq!((output.status.code(), output.stderr), (Some(0), Vec::new()));
 }

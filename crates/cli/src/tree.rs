@@ -26,9 +26,9 @@ struct Arguments {
     command: Command,
     #[command(flatten)]
     target: TargetFlags,
-    /// Format: tables, tables with more columns, JSON, or only names
+    /// table, wide (more columns), json, or name (only names)
     #[arg(short, long, global = true, value_enum, default_value_t, value_name = "FORMAT")]
-    #[arg(help_heading = "Global options", display_order = 210)]
+    #[arg(help_heading = "Global options", display_order = 210, hide_possible_values = true)]
     output: Format,
 }
 
@@ -59,13 +59,32 @@ pub fn nouns() -> Vec<(String, String)> {
 
 /// Runs the command with these words after the program's name.
 pub fn run(words: &[OsString], program: Program) -> ExitCode {
-    let arguments = Arguments::parse_from([OsString::from("klamm")].iter().chain(words));
+    let arguments =
+        Arguments::parse_from([OsString::from("klamm")].into_iter().chain(with_properties_together(words)));
     let context = Context::new(arguments.target, arguments.output, program);
     let done = match arguments.command {
         Command::Noun(noun) => block_on(commands::run(*noun, &context)),
         Command::Manual(manual) => block_on(manual::run(manual, Arguments::command(), &context)),
     };
     done.map_or_else(|exit| exit.report(context.format), |()| ExitCode::SUCCESS)
+}
+
+/// Moves each `-X` from before the noun to the flags after the verb. The parser would keep only one of the two lists.
+fn with_properties_together(mut words: &[OsString]) -> Vec<OsString> {
+    let is_flag = |word: &OsString| word.as_encoded_bytes().starts_with(b"-");
+    let (mut kept, mut moved) = (Vec::new(), Vec::new());
+    while let [flag, _, ..] = words
+        && is_flag(flag)
+    {
+        let flag = flag.to_string_lossy();
+        let has_value = if flag.starts_with("--") { flag.contains('=') } else { flag.len() > 2 };
+        let (option, rest) = words.split_at(if has_value { 1 } else { 2 });
+        let is_property = flag.starts_with("-X") || flag.starts_with("--client-property");
+        if is_property { &mut moved } else { &mut kept }.extend_from_slice(option);
+        words = rest;
+    }
+    let (command, flags) = words.split_at(words.iter().position(is_flag).unwrap_or(words.len()));
+    [&kept, command, &moved, flags].concat()
 }
 
 fn block_on(command: impl Future<Output = Done>) -> Done {
@@ -83,6 +102,15 @@ mod tests {
     #[test]
     fn the_definition_is_consistent() {
         Arguments::command().debug_assert();
+    }
+
+    #[test]
+    fn properties_may_be_on_both_sides_of_the_command() {
+        let words: Vec<_> =
+            "-X a=1 -ojson --client-property=b=2 profile list -Xc=3".split(' ').map(OsString::from).collect();
+        let arguments =
+            Arguments::parse_from(["klamm".into()].into_iter().chain(with_properties_together(&words)));
+        assert_eq!(Vec::from_iter(arguments.target.properties().unwrap().into_keys()), ["a", "b", "c"]);
     }
 
     #[test]

@@ -41,7 +41,10 @@ fn write_tree(command: &Command, words: &str, dir: &Path, files: &mut Vec<String
     let man = Man::new(page).title(name.to_uppercase()).source(concat!("Klamm ", env!("CARGO_PKG_VERSION")));
     man.render(&mut text)?;
     files.push(format!("{name}.1"));
-    fs::write(dir.join(format!("{name}.1")), text)?;
+    fs::write(
+        dir.join(format!("{name}.1")),
+        String::from_utf8_lossy(&text).replace(".SH EXTRA", ".SH NOTES"),
+    )?;
     let mut below =
         command.get_subcommands().filter(|below| !below.is_hide_set() && below.get_name() != "help");
     below.try_for_each(|below| write_tree(below, &format!("{words} {}", below.get_name()), dir, files))

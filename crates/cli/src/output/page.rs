@@ -83,7 +83,8 @@ impl Page {
     pub fn paragraph(&mut self, text: &str) -> &mut Page {
         let mut line = String::new();
         for word in text.split_whitespace() {
-            if !line.is_empty() && line.len() + word.len() > PARAGRAPH_WIDTH {
+            let is_in_command = line.matches('`').count() % 2 == 1;
+            if !line.is_empty() && !is_in_command && line.len() + word.len() > PARAGRAPH_WIDTH {
                 self.line(std::mem::take(&mut line).trim_end());
             }
             line.extend([word, " "]);

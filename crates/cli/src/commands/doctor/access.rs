@@ -1,6 +1,5 @@
 //! Whether this user can use a topic and a group.
 
-use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::concurrent::join_all;
 use klamm_client_core::{Connection, ErrorCode};
 use klamm_wire::DescribeGroupsRequest;
@@ -8,9 +7,8 @@ use klamm_wire::metadata::MetadataResponseTopic;
 
 use super::brokers::Broker;
 use super::check::Check;
-use super::cluster::{is_missing, leaderless};
+use super::cluster::{is_missing, unavailable};
 use super::requests;
-use crate::output::units::count;
 
 const TOPIC: &str = "topic";
 const TOPIC_ACLS: &str = "topic ACLs";
@@ -46,31 +44,11 @@ pub async fn topic(connection: &Connection, name: &str) -> Vec<Check> {
 }
 
 async fn partitions(connection: &Connection, name: &str, topic: &MetadataResponseTopic) -> Check {
-    const MINIMUM: &str = "min.insync.replicas";
-    if let Some(evidence) = leaderless(topic) {
-        return Check::failed(
-            TOPIC,
-            format_args!("{name}: {evidence}"),
-            "Start the brokers that have their replicas.",
-        );
-    }
-    let configs = requests::configs(connection, ResourceType::Topic, name.to_owned(), &[MINIMUM]).await;
-    let minimum = configs.ok().and_then(|configs| configs.get(MINIMUM)?.parse().ok()).unwrap_or(1_usize);
-    // Brokers lower the minimum to the number of replicas.
-    let short =
-        topic.partitions.iter().filter(|one| one.isr_nodes.len() < minimum.min(one.replica_nodes.len()));
-    match short.count() {
-        0 => Check::ok(TOPIC, format_args!("each partition of {name} has a leader")),
-        short => Check::failed(
-            TOPIC,
-            format_args!(
-                "{name}: fewer than {minimum} replicas are in sync in {}",
-                count(short, "partition")
-            ),
-            format_args!(
-                "Producers with acks=all are refused. Start the missing brokers, or lower {MINIMUM}."
-            ),
-        ),
+    let remedy =
+        "Start the brokers that have the replicas. Producers with acks=all need min.insync.replicas of them.";
+    match unavailable(connection, name, topic).await {
+        Some(evidence) => Check::failed(TOPIC, evidence, remedy),
+        None => Check::ok(TOPIC, format_args!("each partition of {name} has a leader")),
     }
 }
 

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::concurrent::join_all;
-use klamm_client_core::{Address, Connection, ErrorCode};
+use klamm_client_core::{Address, Connection};
 use klamm_wire::metadata::MetadataResponseBroker;
 
 use super::check::{Check, Verdict};
@@ -74,7 +74,7 @@ async fn other_broker(
     // A broker describes only its own settings.
     let id = broker.node_id.to_string();
     let fault = requests::configs(&there.connection, ResourceType::Broker, id, &["broker.id"]).await.err()?;
-    (fault.error_code() == Some(ErrorCode::InvalidRequest)).then(|| "another broker is there".to_owned())
+    fault.to_string().contains("Unexpected broker id").then(|| "another broker is there".to_owned())
 }
 
 fn reached(visit: &Visit, there: &Entrance) -> Check {

@@ -76,10 +76,11 @@ fn clock(sent_ms: i64, remote_ms: i64, received_ms: i64) -> Check {
 /// Does not send FindCoordinator, which would create the topics of the coordinators.
 pub async fn coordinators(entrance: &Entrance, brokers: &[Broker]) -> Check {
     let offsets = requests::topic(&entrance.connection, OFFSETS_TOPIC).await;
-    if let Some(evidence) = offsets.as_ref().ok().and_then(leaderless) {
-        let remedy = "Groups whose offsets are in these partitions have no coordinator. Start the brokers that have \
-                      their replicas.";
-        return Check::failed(COORDINATORS, format_args!("{OFFSETS_TOPIC}: {evidence}"), remedy);
+    if let Ok(topic) = &offsets
+        && let Some(evidence) = unavailable(&entrance.connection, OFFSETS_TOPIC, topic).await
+    {
+        let remedy = "Groups whose offsets are in these partitions cannot commit. Start the brokers that have the replicas.";
+        return Check::failed(COORDINATORS, evidence, remedy);
     }
     if let Some(evidence) = cannot_be_created(entrance, brokers, OFFSETS_TOPIC, OFFSETS_REPLICAS).await {
         let remedy =
@@ -127,10 +128,27 @@ async fn replicas(brokers: &[Broker], setting: &str) -> Option<usize> {
         .ok()
 }
 
-pub fn leaderless(topic: &MetadataResponseTopic) -> Option<String> {
+/// Evidence that partitions have no leader, or too few replicas in sync.
+pub async fn unavailable(
+    connection: &Connection,
+    name: &str,
+    topic: &MetadataResponseTopic,
+) -> Option<String> {
+    const MINIMUM: &str = "min.insync.replicas";
+    let all = count(topic.partitions.len(), "partition");
     let leaderless = topic.partitions.iter().filter(|partition| partition.leader_id < 0).count();
-    (leaderless > 0)
-        .then(|| format!("no leader for {leaderless} of {}", count(topic.partitions.len(), "partition")))
+    if leaderless > 0 {
+        return Some(format!("{name} has no leader in {leaderless} of {all}"));
+    }
+    let configs = requests::configs(connection, ResourceType::Topic, name.to_owned(), &[MINIMUM]).await;
+    let minimum: usize = configs.ok()?.get(MINIMUM)?.parse().ok()?;
+    // Brokers lower the minimum to the number of replicas.
+    let short = topic
+        .partitions
+        .iter()
+        .filter(|one| one.isr_nodes.len() < minimum.min(one.replica_nodes.len()))
+        .count();
+    (short > 0).then(|| format!("{name} has fewer than {minimum} replicas in sync in {short} of {all}"))
 }
 
 pub fn is_missing(fault: &ClientFault) -> bool {

@@ -2,6 +2,7 @@
 //!
 //! - `check`: results; `visit`: the steps to one address; `network`: names and ports; `greeting`: what listens there
 //! - `brokers`: advertised addresses; `cluster`: controller, clock and coordinators; `access`: a topic and a group
+//! - `requests`: what these send
 
 mod access;
 mod brokers;
