@@ -84,6 +84,7 @@ fn quotas_are_set_and_removed_without_an_authorizer() {
     dev.ok(set);
     dev.ok("quota set --default-ip --connection-creation-rate 500");
     assert!(dev.fails("quota set --ip 10.0.0.1 --producer-byte-rate 1MB").contains("cannot have"));
+    assert!(dev.fails("quota set --user User:ann --producer-byte-rate 1MB").contains("without User:"));
     dev.ok("quota unset --user ann --default-client-id request-percentage");
     let expected =
         ["- - <default> connection_creation_rate 500/s", "ann <default> - producer_byte_rate 1.5MB/s"];

@@ -41,7 +41,7 @@ function fields(start, values) {
       field('Principal', input({ name: 'principal', required: true, value: start.principal }), 'A user, or * for everyone.'),
       field('Hosts', input({ name: 'hosts', placeholder: 'Any' }), 'IP addresses or networks.'),
       field('Permission', select({ name: 'permission' }, choices(['allow', 'deny'])))),
-    radios('Operations of a', { name: 'preset', value: 'consumer' }, [...choices(Object.keys(PRESETS)), ['custom', 'Custom set']]),
+    radios('Preset', { name: 'preset', value: 'consumer' }, [...choices(Object.keys(PRESETS)), ['custom', 'Custom']]),
     isCustom && field('Resource', select({ name: 'type' }, choices(Object.keys(OPERATIONS)))),
     types.filter((type) => type !== 'cluster').map((type) => resourceFields(type, start, values)),
     isCustom && fieldset('Operations', h('div', { class: 'choices' },

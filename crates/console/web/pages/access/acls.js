@@ -53,7 +53,7 @@ export function aclList({ filter, filters: controls, text, topic }) {
     { kind: 'quiet', small: true, icon: 'trash', title: 'Delete', 'aria-label': `Delete ACLs of ${acl.principal} on ${acl.resource.name}` });
   const start = () => ({ principal: param('principal'), topic });
   return remoteList({
-    label: 'ACLs', sort: 'principal', key: aclKey, every: 15_000,
+    label: 'ACLs', sort: 'principal', key: aclKey, every: 60_000,
     columns: [...ACL_COLUMNS, { title: 'Actions', actions: true, cell: remove }],
     load: (query, signal) => api.get('/acls', { ...query, ...filter() }, signal),
     empty: empty({ icon: 'lock', title: 'No ACLs found', text }),

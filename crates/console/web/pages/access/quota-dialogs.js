@@ -4,7 +4,7 @@ import { changeDialog } from '../../kit/change.js';
 import { h } from '../../kit/dom.js';
 import { field, fieldRow, input, radios } from '../../kit/form.js';
 import { name } from '../../kit/format.js';
-import { empty, toast } from '../../kit/states.js';
+import { empty, notice, toast } from '../../kit/states.js';
 import { table } from '../../kit/table.js';
 
 /** @import { Values } from '../../kit/form.js' */
@@ -94,5 +94,10 @@ const CHANGES = [
 
 /** @param {{ entity: Entity, changes: Altered[] }} outcome */
 function preview({ entity, changes }) {
-  return [h('p', null, entityText(entity)), table({ label: 'Changes', columns: CHANGES, rows: changes, empty: empty({ title: 'Nothing changes' }) })];
+  const isForAll = Object.keys(PARTS).every((part) => entity[part] == null);
+  return [
+    h('p', null, entityText(entity)),
+    table({ label: 'Changes', columns: CHANGES, rows: changes, empty: empty({ title: 'Nothing changes' }) }),
+    isForAll && notice('warning', 'This applies to every client without a more specific quota.'),
+  ];
 }

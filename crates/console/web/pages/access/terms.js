@@ -42,8 +42,8 @@ function resourceText({ type, name: text, pattern }) {
 export const ACL_COLUMNS = [
   { title: 'Principal', sort: 'principal', cell: ({ principal }) => [name(principal), principal === 'User:*' && h('span', { class: 'muted' }, ' everyone')] },
   { title: 'Resource', sort: 'resource', wide: true, cell: ({ resource }) => resourceText(resource) },
-  { title: 'Permission', sort: 'permission', cell: ({ permission }) => status(title(permission), permission === 'allow' ? 'good' : 'danger') },
   { title: 'Operations', wide: true, cell: ({ operations }) => h('span', { class: 'row' }, operations.map((word) => badge(title(word)))) },
+  { title: 'Permission', sort: 'permission', cell: ({ permission }) => status(title(permission), permission === 'allow' ? 'good' : 'danger') },
   { title: 'Host', sort: 'host', cell: ({ host }) => (host === '*' ? h('span', { class: 'muted' }, 'Any') : name(host)) },
 ];
 

@@ -20,14 +20,14 @@ const COLUMNS = [
   { title: 'Name', sort: 'name', cell: (user) => name(user.name) },
   { title: 'Mechanisms', wide: true, cell: (user) => credentialList(user.credentials) },
   { title: 'ACLs', sort: 'acl_count', cell: aclLink },
-  { title: 'Quotas', cell: quotaLink },
+  { title: 'Quotas', wide: true, cell: quotaLink },
   { title: 'Actions', actions: true, cell: buttons },
 ];
 
 export function content() {
   const text = 'Users of PLAIN, OAuth, Kerberos and certificates are not stored in the cluster.';
   return remoteList({
-    label: 'Users', columns: COLUMNS, sort: 'name', key: (user) => user.name, every: 15_000,
+    label: 'Users', columns: COLUMNS, sort: 'name', key: (user) => user.name, every: 60_000,
     load: (query, signal) => api.get('/users', query, signal),
     empty: empty({ icon: 'user', title: 'No users with SCRAM credentials', text }),
     filters: () => changeButton('Create user', createDialog, { kind: 'primary', icon: 'plus', class: 'button primary push' }),

@@ -21,7 +21,7 @@ const COLUMNS = [
   { title: 'Format', sort: 'format', cell: ({ format }) => (format ? FORMATS[format] : MISSING) },
   { title: 'Compatibility', cell: ({ compatibility }) => (compatibility ? levelTitle(compatibility) : h('span', { class: 'muted' }, 'Inherited')) },
   { title: 'Latest version', sort: 'latest_version', number: true, cell: (subject) => subject.latest_version ?? MISSING },
-  { title: 'Schema id', sort: 'id', number: true, cell: (subject) => subject.id ?? MISSING },
+  { title: 'Schema id', sort: 'id', number: true, optional: true, cell: (subject) => subject.id ?? MISSING },
 ];
 
 export default function schemas() {

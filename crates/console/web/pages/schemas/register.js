@@ -22,7 +22,7 @@ export function registerDialog(subject) {
       !subject && field('Subject', input({ name: 'subject', required: true }), 'Serializers use TOPIC-value and TOPIC-key.'),
       field('Schema', text),
       fieldRow(
-        field('Format', select({ name: 'format' }, [['', 'Recognise'], ...Object.entries(FORMATS)])),
+        field('Format', select({ name: 'format' }, [['', 'Automatic'], ...Object.entries(FORMATS)])),
         field('Read a file', fileInput(text))),
       h('details', { open: !!pairs?.length }, h('summary', null, 'References to other schemas'),
         pairsEditor({ name: 'references', label: 'Name in the schema, and SUBJECT:VERSION', item: 'reference', pairs })),

@@ -1,6 +1,6 @@
 //! Reads, searches and sorts ACLs.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::{AclBinding, AclFilter, Operation, describe_acls};
@@ -101,8 +101,27 @@ pub async fn matching(cluster: &Cluster, filters: &[AclFilter<'_>]) -> Result<BT
         name: a.name.filter(|_| a.name == b.name),
         ..AclFilter::default()
     });
-    let found = describe(cluster, &common.unwrap_or_default()).await?.into_iter();
-    Ok(found.filter(|acl| filters.iter().any(|filter| filter.matches(&borrowed(acl)))).collect())
+    Ok(select(describe(cluster, &common.unwrap_or_default()).await?, filters))
+}
+
+/// Compares each ACL only with the filters that have its texts: there may be 100,000 ACLs and 10,000 filters. All filters
+/// must have the same fields.
+pub fn select(acls: Vec<AclBinding>, filters: &[AclFilter<'_>]) -> BTreeSet<AclBinding> {
+    let mut by_texts = BTreeMap::<_, Vec<_>>::new();
+    for filter in filters {
+        by_texts.entry([filter.principal, filter.name, filter.host]).or_default().push(filter);
+    }
+    let first = filters.first().copied().unwrap_or_default();
+    let is_selected = |acl: &AclBinding| {
+        let acl = borrowed(acl);
+        let texts = [
+            first.principal.and(Some(acl.principal)),
+            first.name.and(Some(acl.pattern.name)),
+            first.host.and(Some(acl.host)),
+        ];
+        by_texts.get(&texts).is_some_and(|filters| filters.iter().any(|filter| filter.matches(&acl)))
+    };
+    acls.into_iter().filter(is_selected).collect()
 }
 
 pub fn borrowed(acl: &AclBinding) -> Acl<'_> {

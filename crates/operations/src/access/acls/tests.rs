@@ -4,7 +4,7 @@ use klamm_client_core::admin::acls::AclBinding;
 use serde_json::{Value, from_value, json};
 
 use super::create::binding;
-use super::list::borrowed;
+use super::list::select;
 use super::set::grouped;
 use super::*;
 use crate::Result;
@@ -77,8 +77,7 @@ fn a_missing_field_widens_a_deletion_only_on_request() {
         let selection =
             DeleteAcls { acls: from_value(acls.clone()).unwrap(), all_matching, expected_count: None }
                 .checked()?;
-        let filters = selection.filters()?;
-        Ok(example().iter().filter(|acl| filters.iter().any(|filter| filter.matches(&borrowed(acl)))).count())
+        Ok(select(example(), &selection.filters()?).len())
     };
     let (pay, shop) = (resources(&["topic:literal:shop.pay"]), resources(&["topic:prefixed:shop."]));
     for (acls, exactly, widened) in [

@@ -58,6 +58,10 @@ impl Change for AlterQuotas {
 
     async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<AlteredQuotas> {
         self.entity.validate()?;
+        if !self.set.is_empty() && self.entity.user.as_ref().is_some_and(|user| user.starts_with("User:")) {
+            return Err(Fault::invalid("a quota names a user, not a principal")
+                .with_remedy("Give the name without User:."));
+        }
         let wanted = self.wanted()?;
         self.send(cluster, &wanted, Mode::DryRun).await?;
         let changes = self.differences(cluster, &wanted).await?;
