@@ -9,6 +9,11 @@ import { button } from './parts.js';
 /** @import { IconName } from './icons.js' */
 /** @typedef {{ kind?: string, message: string, remedy?: string | null }} FaultLike */
 
+/** A text of the API, which has commands between backticks. @param {string} text */
+function explained(text) {
+  return sentence(text).split(/`([^`]+)`/).map((part, index) => (index % 2 ? h('code', null, visibleText(part)) : visibleText(part)));
+}
+
 /** @param {'info' | 'good' | 'warning' | 'danger'} tone @param {Content} title @param {...Content} details */
 export function notice(tone, title, ...details) {
   return h('div', { class: ['notice', `tone-${tone}`] }, icon(tone),
@@ -17,7 +22,7 @@ export function notice(tone, title, ...details) {
 
 /** A fault next to other content. @param {FaultLike} fault @param {'warning' | 'danger'} [tone] */
 export function faultNotice({ message, remedy }, tone = 'danger') {
-  return notice(tone, visibleText(sentence(message)), remedy && visibleText(sentence(remedy)));
+  return notice(tone, explained(message), remedy && explained(remedy));
 }
 
 /**
@@ -26,7 +31,7 @@ export function faultNotice({ message, remedy }, tone = 'danger') {
  */
 export function missingNotice(missing) {
   const causes = Map.groupBy(missing, ({ fault }) => [fault.message, fault.remedy].flatMap((text) => (text ? sentence(text) : [])).join(' '));
-  const lines = [...causes].map(([cause, parts]) => h('p', null, visibleText(`${sentence(parts.map(({ what }) => what).join(', '))} ${cause}`)));
+  const lines = [...causes].map(([cause, parts]) => h('p', null, explained(`${sentence(parts.map(({ what }) => what).join(', '))} ${cause}`)));
   const tone = missing.every(({ fault }) => fault.kind === 'forbidden') ? 'info' : 'warning';
   return missing.length > 0 && notice(tone, 'Some data is missing', lines);
 }
@@ -34,7 +39,7 @@ export function missingNotice(missing) {
 /** The shell has a banner for a lost connection, and a page for the login. @param {FaultLike} fault */
 export function staleNotice({ kind, message }) {
   if (kind === 'unreachable' || kind === 'unauthenticated') return null;
-  return notice('warning', 'This data is out of date.', visibleText(sentence(message)));
+  return notice('warning', 'This data is out of date.', explained(message));
 }
 
 /** @param {{ title: Content, text?: Content, action?: Content, icon?: IconName }} state */
@@ -59,7 +64,7 @@ const FINAL = {
 /** A fault instead of the content. @param {FaultLike} fault @param {() => void} [retry] */
 export function failure({ kind = '', message, remedy }, retry) {
   const [title, iconName] = FINAL[kind] ?? ['Loading has failed', 'danger'];
-  const text = [message, remedy].map((line) => line && h('p', null, visibleText(sentence(line))));
+  const text = [message, remedy].map((line) => line && h('p', null, explained(line)));
   const action = retry && !FINAL[kind] && button('Try again', retry);
   return h('div', { role: 'alert', key: 'failure' }, empty({ title, text, action, icon: iconName }));
 }
