@@ -124,7 +124,8 @@ fn no_topic(name: &str) -> Fault {
 fn topic_fault(name: &str, fault: ClientFault) -> Fault {
     let fault = Fault::from(fault);
     match fault.kind {
-        FaultKind::NotFound => Fault { code: fault.code, ..no_topic(name) },
+        // No topic has an invalid name.
+        FaultKind::NotFound | FaultKind::Invalid => Fault { code: fault.code, ..no_topic(name) },
         FaultKind::Forbidden => fault
             .context(format!("cannot describe topic {name}"))
             .with_remedy("The user needs the permission Describe on the topic."),

@@ -63,11 +63,21 @@ impl Levels {
         row: Option<&Definition>,
     ) -> (Option<&'a Level>, Vec<&'a Level>) {
         let is_own = |level: &&Level| level.name == entry.name && ConfigOrigin::of(level.source) == self.own;
-        let synonym = row.and_then(|row| row.synonyms.first());
-        let of_broker =
-            synonym.and_then(|synonym| self.of_broker.iter().find(|entry| entry.name == synonym.name));
-        let rest = of_broker.unwrap_or(entry).synonyms.iter().filter(|level| !is_own(level));
-        (entry.synonyms.iter().find(is_own), rest.collect())
+        let mut rest: Vec<_> = row
+            .iter()
+            .flat_map(|row| row.synonyms)
+            .flat_map(|synonym| self.levels_of(synonym.name))
+            .collect();
+        if rest.is_empty() {
+            rest.extend(entry.synonyms.iter().filter(|level| !is_own(level)));
+        }
+        (entry.synonyms.iter().find(is_own), rest)
+    }
+
+    /// The levels at which the broker has a setting of exactly this name.
+    fn levels_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Level> {
+        let entries = self.of_broker.iter().filter(move |entry| entry.name == name);
+        entries.flat_map(|entry| &entry.synonyms).filter(move |level| level.name == name)
     }
 }
 
@@ -123,11 +133,11 @@ mod tests {
     #[test]
     fn a_topic_inherits_hours_from_the_file_of_the_broker() {
         let hours = entry(
-            "log.retention.ms",
-            "",
+            "log.retention.hours",
+            "24",
             &[("log.retention.hours", "24", 4), ("log.retention.hours", "168", 5)],
         );
-        let levels = Levels::new(ConfigKind::Topic, "a", vec![hours]);
+        let levels = Levels::new(ConfigKind::Topic, "a", vec![entry("log.retention.ms", "", &[]), hours]);
         let inherited = levels.setting(entry("retention.ms", "86400000", &[])).unwrap();
         assert_eq!((inherited.origin, inherited.changed), (ConfigOrigin::File, false));
         assert_eq!(inherited.inherited_from.as_deref(), Some("log.retention.hours"));
