@@ -1,5 +1,6 @@
 //! Topics, their partitions and their leaders.
 
+use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -12,10 +13,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::routing::{Call, Method, Routes};
-
-/// Maximum age of the topics, and of the offsets and sizes by which all of them are sorted.
-const CATALOG_AGE: Duration = Duration::from_secs(3);
-const USAGE_AGE: Duration = Duration::from_secs(10);
 
 pub fn routes(api: &mut Routes) {
     api.get("/topics", "List topics", list);
@@ -38,8 +35,18 @@ struct Named {
     name: String,
 }
 
+/// Number of partitions in the user's last catalog. A larger one takes longer to load, and so is kept longer.
+#[derive(Default)]
+struct CatalogSize(Cell<usize>);
+
+fn max_age(call: &Call) -> Duration {
+    Duration::from_secs((call.state::<CatalogSize>().0.get() as u64 / 1000).clamp(3, 30))
+}
+
 async fn catalog(call: &Call) -> Result<Rc<Catalog>> {
-    call.cached("topics", CATALOG_AGE, Catalog::load(call.cluster())).await
+    let catalog = call.cached("topics", max_age(call), Catalog::load(call.cluster())).await?;
+    call.state::<CatalogSize>().0.set(catalog.partition_count());
+    Ok(catalog)
 }
 
 async fn list(call: Call, query: TopicQuery) -> Result<TopicList> {
@@ -47,8 +54,9 @@ async fn list(call: Call, query: TopicQuery) -> Result<TopicList> {
     if !query.sort.needs_usage() {
         return Ok(catalog.list(call.cluster(), &query).await);
     }
-    let usage =
-        call.cached("usage of topics", USAGE_AGE, async { Ok(catalog.usage(call.cluster()).await) }).await?;
+    let usage = call
+        .cached("usage of topics", max_age(&call) * 3, async { Ok(catalog.usage(call.cluster()).await) })
+        .await?;
     Ok(catalog.list_with(&query, &usage))
 }
 

@@ -53,8 +53,17 @@ pub async fn each<T, E: Into<Fault>, F: Future<Output = std::result::Result<T, E
     brokers: impl IntoIterator<Item = i32>,
     ask: impl Fn(i32) -> F,
 ) -> BTreeMap<i32, Result<T>> {
-    let ask = &ask;
-    let asked = brokers.into_iter().map(|id| async move { (id, within(TIME_LIMIT, ask(id)).await) });
+    each_about(0, brokers, ask).await
+}
+
+/// As [`each`], with another second for every 2,000 partitions that the requests are about.
+pub async fn each_about<T, E: Into<Fault>, F: Future<Output = std::result::Result<T, E>>>(
+    partitions: usize,
+    brokers: impl IntoIterator<Item = i32>,
+    ask: impl Fn(i32) -> F,
+) -> BTreeMap<i32, Result<T>> {
+    let (ask, limit) = (&ask, TIME_LIMIT + Duration::from_secs(partitions as u64 / 2000));
+    let asked = brokers.into_iter().map(|id| async move { (id, within(limit, ask(id)).await) });
     join_all(asked.collect()).await.into_iter().collect()
 }
 

@@ -1,5 +1,5 @@
 //! Offsets of many partitions. Unlike the client's `list_offsets`, these functions do not wait for a partition to get
-//! a leader: each partition has its own result after at most [`ask::TIME_LIMIT`].
+//! a leader: each partition has its own result within the limit of [`ask::each_about`].
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -53,7 +53,7 @@ pub async fn find(
         }
     }
     let ask = |leader| ask_leader(cluster, leader, request(&led[&leader], spec, isolation));
-    for (leader, mut response) in ask::each(led.keys().copied(), ask).await {
+    for (leader, mut response) in ask::each_about(partitions.len(), led.keys().copied(), ask).await {
         let mut take = |id: &TopicPartition| match &mut response {
             Ok(offsets) => offsets.remove(id).unwrap_or_else(|| Err(no_leader())),
             Err(fault) => Err(fault.clone().context(format!("broker {leader}"))),

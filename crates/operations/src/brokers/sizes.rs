@@ -8,7 +8,7 @@ use klamm_wire::describe_log_dirs::DescribableLogDirTopic;
 use klamm_wire::{DescribeLogDirsRequest, DescribeLogDirsResponse};
 
 use super::ask::{self, Missing};
-use super::layout::Layout;
+use super::layout::{Layout, PartitionLayout};
 use crate::FaultKind;
 
 #[derive(Default)]
@@ -19,12 +19,14 @@ pub struct Sizes {
 }
 
 impl Sizes {
-    /// Asks the live brokers that have these partitions.
+    /// Asks the live brokers that have these partitions. Those without a leader have no size, because their live
+    /// replicas are incomplete.
     pub async fn load(cluster: &Cluster, layout: &Layout, partitions: &[TopicPartition]) -> Sizes {
         let requests = requests(layout, partitions);
         let mut sizes = Sizes::default();
         for (broker, response) in
-            ask::each(requests.keys().copied(), |id| ask(cluster, id, &requests[&id])).await
+            ask::each_about(partitions.len(), requests.keys().copied(), |id| ask(cluster, id, &requests[&id]))
+                .await
         {
             match response {
                 Ok(response) => sizes.add(broker, response),
@@ -61,8 +63,8 @@ impl Sizes {
 fn requests(layout: &Layout, partitions: &[TopicPartition]) -> BTreeMap<i32, DescribeLogDirsRequest> {
     let mut asked = BTreeMap::<i32, BTreeMap<&str, Vec<i32>>>::new();
     for id in partitions {
-        let replicas = layout.partition(id).into_iter().flat_map(|partition| &partition.replicas);
-        for broker in replicas.filter(|broker| layout.brokers.contains_key(broker)) {
+        let Ok(PartitionLayout { leader: Some(_), replicas, .. }) = layout.partition(id) else { continue };
+        for broker in replicas.iter().filter(|broker| layout.brokers.contains_key(broker)) {
             asked.entry(*broker).or_default().entry(&id.topic).or_default().push(id.partition);
         }
     }

@@ -162,7 +162,7 @@ async fn outcome(cluster: &Cluster, layout: &Layout, moves: Vec<Move>) -> Moves 
     let warnings = [
         (
             moves.iter().any(|change| change.to.len() < change.from.len()),
-            "With fewer replicas, fewer brokers may fail.",
+            "Partitions with fewer replicas survive fewer failures.",
         ),
         (moves.iter().any(is_offline), "Partitions without a leader move only when they have one again."),
     ];

@@ -94,6 +94,10 @@ impl Catalog {
         Ok(Catalog { layout, topics })
     }
 
+    pub fn partition_count(&self) -> usize {
+        self.topics.iter().map(|topic| topic.partitions).sum()
+    }
+
     pub fn brokers(&self) -> TopicBrokers {
         TopicBrokers::of(&self.layout)
     }

@@ -95,7 +95,10 @@ impl Start {
             page.line("No replica has to move.");
             return;
         }
-        let copies = copy_bytes.map(|size| format!(", which copies {}", bytes(size))).unwrap_or_default();
+        let copies = copy_bytes
+            .filter(|size| *size > 0)
+            .map(|size| format!(", which copies {}", bytes(size)))
+            .unwrap_or_default();
         let verb = page.tense("Started to reassign", "Would reassign");
         page.line(format_args!("{verb} {}{copies}.", count(moves.len(), "partition")));
         page.table(moves)

@@ -38,8 +38,14 @@ const SHOWN_LENGTH = 200;
 /** @param {Value | null} value @param {boolean} isHidden */
 export function shownValue(value, isHidden) {
   if (isHidden || !value) return h('span', { class: 'muted' }, isHidden ? 'hidden' : MISSING);
+  if (!value.text) return h('span', { class: 'muted' }, 'empty');
   if (value.readable) return [h('span', { class: 'nowrap' }, value.readable), h('div', { class: 'muted small' }, name(value.text))];
   return [name(value.text.slice(0, SHOWN_LENGTH)), value.text.length > SHOWN_LENGTH && '…'];
+}
+
+/** Descriptions have code between backticks. @param {string} text */
+export function description(text) {
+  return text.split('`').map((part, index) => (index % 2 ? h('code', null, part) : part));
 }
 
 /** @param {Setting} setting */
@@ -64,7 +70,7 @@ function preview(outcome) {
 export function editSetting(resource, setting) {
   changeDialog({
     title: setting ? ['Edit ', name(setting.name)] : 'Add setting',
-    description: resource.kind === 'logger' ? 'The level lasts until the broker is restarted.' : setting?.description,
+    description: resource.kind === 'logger' ? 'The level lasts until the broker is restarted.' : setting?.description && description(setting.description),
     submit: 'Save',
     fields: setting ? valueField(setting) : [
       field('Name', input({ name: 'key', required: true }), 'For settings that are not listed, such as those of one listener.'),

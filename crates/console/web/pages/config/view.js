@@ -11,7 +11,7 @@ import { live } from '../../kit/live.js';
 import { badge, changeButton } from '../../kit/parts.js';
 import { empty } from '../../kit/states.js';
 import { param, path } from '../../kit/url.js';
-import { editSetting, resetSetting, shownValue } from './dialogs.js';
+import { description, editSetting, resetSetting, shownValue } from './dialogs.js';
 
 /** @import { View } from '../../kit/live.js' */
 /** @import { Column } from '../../kit/table.js' */
@@ -26,7 +26,7 @@ function about(setting) {
   const traits = [setting.type, setting.read_only && 'read-only', setting.sensitive && 'sensitive'].filter(Boolean).join(', ');
   return [
     h('code', null, name(setting.name)), traits && h('span', { class: 'muted small' }, ' ', traits),
-    setting.description && h('div', { class: 'muted small' }, setting.description),
+    setting.description && h('div', { class: 'muted small' }, description(setting.description)),
   ];
 }
 

@@ -34,7 +34,7 @@ function moveTable(moves) {
 function plan(outcome) {
   const { moves, copy_bytes: size } = outcome;
   if (!moves.length) return h('p', null, 'No replica has to move.');
-  const text = `Changes ${plural(moves.length, 'partition')}${size === null ? '' : ` and copies ${bytes(size)}`}.`;
+  const text = `Changes ${plural(moves.length, 'partition')}${size ? ` and copies ${bytes(size)}` : ''}.`;
   return [h('p', null, text), warnings(outcome), moveTable(moves)];
 }
 

@@ -19,10 +19,10 @@ import { topicHealth } from './parts.js';
 const COLUMNS = [
   { title: 'Name', sort: 'name', cell: (topic) => [nameLink(path`/topics/${topic.name}`, topic.name), topic.internal && [' ', badge('internal')]] },
   { title: 'Partitions', sort: 'partitions', number: true, cell: (topic) => count(topic.partitions) },
-  { title: 'Replicas', sort: 'replication', number: true, cell: (topic) => count(topic.replication_factor) },
+  { title: 'Replicas', sort: 'replication', number: true, optional: true, cell: (topic) => count(topic.replication_factor) },
   { title: 'Records', sort: 'records', number: true, cell: (topic) => count(topic.records) },
   { title: 'Size', sort: 'size', number: true, cell: (topic) => bytes(topic.size_bytes) },
-  { title: 'Health', sort: 'health', cell: topicHealth },
+  { title: 'Health', sort: 'health', wide: true, cell: topicHealth },
 ];
 
 const isOn = (/** @type {string} */ filter) => param(filter) === 'true';

@@ -58,7 +58,7 @@ function share({ id, rack, alive }, partitions) {
 /** @param {Details} details */
 function layoutActions(details) {
   const { topic, brokers, partitions } = details;
-  const isDisplaced = partitions.some(({ leader, replicas }) => leader !== null && leader !== replicas[0].broker);
+  const isDisplaced = partitions.some(({ replicas }) => replicas[0].state === 'in_sync');
   return [
     topic.health === 'offline' && changeButton('Unclean election', () => electLeaders(topic.name, true), { kind: 'danger', key: 'unclean' }),
     isDisplaced && changeButton('Elect preferred leaders', () => electLeaders(topic.name), { key: 'elect' }),
