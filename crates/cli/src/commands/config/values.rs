@@ -12,6 +12,7 @@ use klamm_operations::{Fault, Result};
 use crate::change::ChangeFlags;
 use crate::context::Context;
 use crate::exit::Done;
+use crate::output::units::count;
 use crate::output::{Cell, Page, Tone};
 use crate::{input, parse};
 
@@ -160,6 +161,8 @@ fn show_fields(page: &mut Page, setting: &Setting) {
 }
 
 fn show_change(page: &mut Page, changed: &ChangedSettings) {
+    let verb = page.tense("Changed", "Would change");
+    page.line(format_args!("{verb} {}.", count(changed.settings.len(), "setting")));
     page.table(&changed.settings)
         .column("KEY", |setting| &setting.name)
         .column("BEFORE", |setting| value(setting.before.as_ref(), setting.sensitive))

@@ -45,7 +45,7 @@ fn show(page: &mut Page, list: &ReassignmentList) {
         .column("TOTAL", |item| item.total_bytes.map(bytes))
         .column_if(is_stalled, "BROKERS-DOWN", |item| Cell::list(&item.waiting_for).tone(Tone::Bad));
     if list.items.is_empty() {
-        page.note("no partition is moving");
+        page.note("no reassignments found");
     }
     if let Some(first) = list.throttles.first() {
         let brokers = Cell::list(list.throttles.iter().map(|throttle| throttle.broker));

@@ -116,7 +116,10 @@ impl Delete {
             let command = self.names.iter().fold(CommandLine::new("topic delete"), CommandLine::operand);
             Ok(Changed { dry_run: mode.is_dry_run(), command: command.to_string(), outcome })
         };
-        let question = format!("Delete {}?", count(self.changes().len(), "topic"));
+        let question = match &self.changes()[..] {
+            [only] => format!("Delete topic {}?", only.name),
+            all => format!("Delete {} topics?", all.len()),
+        };
         context
             .change_with(run, self.flags, Some(&question), |page, deleted| show_deleted(page, deleted))
             .await
