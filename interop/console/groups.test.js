@@ -56,7 +56,7 @@ test('a static member that has failed prevents a reset until it is removed', asy
 test('an open transaction is found in its partition and terminated', async ({ page, cluster }) => {
   await fill(cluster, 'payments', 1);
   cluster.startTool(['kafka-producer-perf-test', '--topic', 'payments', '--num-records', '1000', '--throughput', '5', '--record-size', '1',
-    '--transactional-id', 'checkout', '--transaction-duration-ms', '600000']);
+    '--transactional-id', 'checkout', '--transaction-duration-ms', '600000', '--command-property', 'transaction.timeout.ms=600000']);
   await until('the transaction is open', async () => (await cluster.api('GET', '/transactions/checkout').catch(() => null))?.state === 'Ongoing');
   await page.goto('/transactions');
   await page.getByRole('link', { name: 'checkout' }).click();

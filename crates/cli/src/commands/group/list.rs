@@ -39,13 +39,12 @@ pub async fn run(flags: Flags, context: &Context) -> Done {
     let query =
         GroupQuery { search: search.join(" "), sort, descending, topic, kind, state, ..Default::default() };
     let (groups, missing) = read::all(&context.cluster().await?).await?;
-    let none = if groups.is_empty() { "there are no groups" } else { "no group matches" };
     let list = Summaries::new(groups, missing).list(&query);
     context.show(&list, |page| {
         table(page, &list.page.items);
         page.missing(&list.missing);
         if list.page.items.is_empty() {
-            page.note(none);
+            page.note("no groups found");
         }
     })
 }

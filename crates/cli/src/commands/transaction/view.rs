@@ -22,11 +22,7 @@ pub async fn list(query: &TransactionQuery, context: &Context) -> Done {
             .column("TOPICS", |one| Cell::list(one.topics.iter().map(|topic| &topic.topic)));
         page.missing(&list.missing);
         if list.page.items.is_empty() {
-            page.note(if query.open {
-                "no open transaction was found"
-            } else {
-                "no transactional id was found"
-            });
+            page.note(if query.open { "no open transactions found" } else { "no transactional ids found" });
         }
     })
 }
@@ -74,7 +70,7 @@ pub async fn producers(query: &ProducerQuery, context: &Context) -> Done {
         producer_table(page, &found.items);
         page.missing(&found.missing);
         if found.items.is_empty() {
-            page.note("no idempotent or transactional producer was found");
+            page.note("no idempotent or transactional producers found");
         }
     })
 }
@@ -84,7 +80,7 @@ pub async fn hanging(query: &HangingQuery, context: &Context) -> Done {
     context.show(&found, |page| {
         producer_table(page, &found.items);
         page.missing(&found.missing).note(match found.items.is_empty() {
-            true => "no hanging transaction was found",
+            true => "no hanging transactions found",
             false => {
                 "abort one with `klamm transaction abort --topic TOPIC --partition N --start-offset OFFSET`"
             }
