@@ -4,7 +4,6 @@ import { api, session } from '../../kit/api.js';
 import { changeDialog } from '../../kit/change.js';
 import { checkbox, field, fieldRow, input, pairsEditor, select, textarea } from '../../kit/form.js';
 import { bytes, name } from '../../kit/format.js';
-import { facts } from '../../kit/parts.js';
 import { toast } from '../../kit/states.js';
 import { path } from '../../kit/url.js';
 import { ENCODINGS } from './types.js';
@@ -31,16 +30,19 @@ export function produce(topic, produced, template = { key: BLANK, value: BLANK, 
     title: ['Produce to ', name(topic)], submit: 'Produce', wide: true,
     fields: (values) => fields(topic, template, headers, values),
     request: (values) => ({ path: path`/topics/${topic}/records`, body: body(template, values) }),
-    preview: (outcome) => facts([
-      ['Partition', outcome.partition ?? 'Any'],
-      ['Key', outcome.key_size === null ? 'None' : bytes(outcome.key_size)],
-      ['Value', outcome.value_size === null ? 'Tombstone' : bytes(outcome.value_size)],
-    ]),
+    preview: describe,
     done: ({ partition, offset }) => {
       toast(`Produced to partition ${partition} at offset ${offset}`);
       produced();
     },
   });
+}
+
+/** @param {{ partition: number | null, key_size: number | null, value_size: number | null }} outcome */
+function describe({ partition, key_size: keySize, value_size: valueSize }) {
+  const value = valueSize === null ? 'A tombstone' : `A value of ${bytes(valueSize)}`;
+  const key = keySize === null ? 'without a key' : `with a key of ${bytes(keySize)}`;
+  return `${value} ${key} goes to ${partition === null ? 'any partition' : `partition ${partition}`}.`;
 }
 
 /** @param {string} topic @param {string} address Of the record in the API. @param {() => void} produced */
@@ -89,10 +91,10 @@ function fields(topic, { key, value, isTombstone }, headers, values) {
       field('Key', input({ name: 'key', value: key.text, placeholder: key.placeholder ?? 'None' })),
       encodingFields('key', topic, key, values),
       field('Partition', input({ name: 'partition', type: 'number', min: 0, placeholder: 'By the key' }))),
-    field('Value', textarea({ name: 'value', value: value.text, placeholder: value.placeholder, rows: 7, disabled: !!values.tombstone, autofocus: true })),
-    fieldRow(encodingFields('value', topic, value, values), field('Header format', select({ name: 'header_encoding', value: headers.encoding }, ENCODINGS))),
-    checkbox('Tombstone: the value is null', { name: 'tombstone', checked: isTombstone }),
+    field('Value', textarea({ name: 'value', value: value.text, placeholder: value.placeholder, rows: 6, disabled: !!values.tombstone, autofocus: true })),
+    fieldRow(encodingFields('value', topic, value, values), checkbox('Tombstone (null)', { name: 'tombstone', checked: isTombstone })),
     pairsEditor({ name: 'headers', label: 'Headers', item: 'header', pairs: headers.pairs }),
+    (values.headers ?? headers.pairs).length > 0 && field('Header format', select({ name: 'header_encoding', value: headers.encoding }, ENCODINGS)),
   ];
 }
 

@@ -9,6 +9,12 @@ import { FORMAT_NAMES, placeOf } from './types.js';
 /** @import { Content } from '../../kit/dom.js' */
 /** @import { Data, KafkaRecord } from './types.js' */
 
+/** Maximum width of the column of keys, in characters. */
+const KEY_LENGTH_MAX = 36;
+
+/** Other formats have a label. @param {Data} data */
+const isPlain = ({ format }) => format === 'text' || format === 'json';
+
 /** Matches the texts that a filter searches for. @param {string} filter */
 function searched(filter) {
   const terms = filter.matchAll(/(?<=^|\s)(?!-|OR\s)(?:(?:key|value|header)(?:\.[^\s:=]*)?[:=])?(?:"([^"]+)"(?!\S)|(\S+))/g);
@@ -21,8 +27,7 @@ export function preview(data, absent, marks) {
   if (!data?.text) return h('span', { class: 'record-absent' }, data ? 'empty' : absent);
   const line = data.text.replace(/\s+/g, ' ') + (data.is_truncated ? '…' : '');
   const parts = (marks ? line.split(marks) : [line]).map((part, index) => (index % 2 ? h('mark', null, visibleText(part)) : visibleText(part)));
-  const isPlain = data.format === 'text' || data.format === 'json';
-  return h('span', { class: 'record-text' }, !isPlain && [badge(FORMAT_NAMES[data.format]), ' '], parts);
+  return h('span', { class: 'record-text' }, !isPlain(data) && [badge(FORMAT_NAMES[data.format]), ' '], parts);
 }
 
 /** A click anywhere in a row opens its record, unless it has selected text. @param {any} event */
@@ -38,7 +43,9 @@ export function recordTable({ records, filter, empty, open }) {
     type: 'button', class: 'record-open', onclick: () => open(record),
     'aria-label': `Open offset ${record.offset} of partition ${record.partition}`,
   }, record.offset);
-  return h('div', { class: 'record-table', key: 'table', onclick }, table({
+  const keyLength = Math.max(4, ...records.map(({ key }) => (key?.text.length ?? 0) + (key && !isPlain(key) ? 8 : 0)));
+  const style = { '--key-length': Math.min(KEY_LENGTH_MAX, Math.ceil(keyLength / 4) * 4) };
+  return h('div', { class: 'record-table', key: 'table', style, onclick }, table({
     label: 'Records', rows: records, key: placeOf, empty,
     columns: [
       { title: 'Time', cell: (record) => h('span', { class: 'number muted' }, preciseTime(record.timestamp)) },

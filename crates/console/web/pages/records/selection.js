@@ -54,11 +54,12 @@ function start(change) {
 
 /** @type {[string, string][]} */
 const SYNTAX = [
-  ['timeout "out of stock"', 'All words and phrases, in key, value or headers, in any case'],
+  ['timeout "out of stock"', 'All of these, in key, value or headers'],
   ['key:eu value:paid', 'In one part; also header:text and header.NAME:text'],
-  ['key=42 value=null', 'Exactly this text, or a tombstone'],
+  ['key=42 value=null', 'Exactly this text; null finds tombstones'],
   ['value.items.price>=100', 'A field of JSON, Avro or Protobuf, with : = != < <= > >='],
-  ['-test, paid OR sent', 'Without, or either'],
+  ['-test', 'Records without it'],
+  ['paid OR sent', 'Records with either'],
 ];
 
 /** @param {Change} change */
@@ -83,7 +84,7 @@ export function controls(change, { isOpen, toggle }, actions) {
       typed('key', change, { 'aria-label': 'Exact key', placeholder: 'Exact key' }),
       typed('partitions', change, { 'aria-label': 'Partitions', placeholder: 'Partitions', title: 'Such as 0,2,5-7' }),
       start(change),
-      button(changed ? `Options (${changed})` : 'Options', toggle, { key: 'options', icon: isOpen ? 'up' : 'down', 'aria-expanded': isOpen }),
+      button(changed ? `Options (${changed})` : 'Options', toggle, { key: 'options', 'aria-expanded': isOpen }),
       h('div', { class: 'row push' }, actions)),
     isOpen && options(change),
   ];
