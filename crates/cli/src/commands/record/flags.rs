@@ -23,6 +23,7 @@ pub const CONSUME_HELP: &str = r#"Filter:
 Format:
   %t topic   %p partition   %o offset   %T timestamp in ms   %d local time
   %k key     %v value       %h headers  %K %V their sizes, -1 for null   %% \n \t \0
+  Into a pipe, %k and %v print bytes, unless --key-format or --value-format is given.
 
 Examples:
   klamm record consume orders --from -10 --follow
@@ -39,9 +40,12 @@ pub const PRODUCE_HELP: &str = r#"Examples:
 pub struct Consume {
     /// The topic to read
     pub topic: String,
-    /// start, end, an offset, -N for the last N records, or a time such as 2h (ago) or 2026-03-01T14:30
+    /// start, end, OFFSET, -N (the last N), or a time such as 2h
     #[arg(long, value_name = "START", default_value = "start", value_parser = start, allow_hyphen_values = true)]
     pub from: Start,
+    /// The default, under its name in kafka-console-consumer
+    #[arg(long = "from-beginning", hide = true, conflicts_with = "from")]
+    _from_beginning: bool,
     /// Only these partitions, such as 0,2,5-7
     #[arg(long, value_name = "LIST")]
     pub partition: Vec<String>,
@@ -66,10 +70,10 @@ pub struct Consume {
     /// Print each record like this, such as '%k %v\n'; see below
     #[arg(long, value_parser = Template::parse, allow_hyphen_values = true)]
     pub format: Option<Template>,
-    /// How keys are shown [default: auto; with --format and without a terminal, their bytes]
+    /// How keys are shown
     #[arg(long, value_name = "FORMAT", value_parser = formats())]
     pub key_format: Option<FormatChoice>,
-    /// How values are shown [default: as for keys]
+    /// How values are shown
     #[arg(long, value_name = "FORMAT", value_parser = formats())]
     pub value_format: Option<FormatChoice>,
 }
@@ -115,7 +119,7 @@ pub struct Produce {
     /// Read this file [default: standard input]
     #[arg(short, long)]
     pub file: Option<PathBuf>,
-    /// What the input is [default: json if it comes from `consume -o json` or the console, otherwise lines]
+    /// What the input is [default: lines; json for exported records]
     #[arg(long, value_name = "KIND")]
     pub input: Option<InputKind>,
     /// Each line has a key before this text

@@ -19,6 +19,7 @@ pub struct Printer {
     has_colour: bool,
     /// The parts that a template prints as bytes.
     raw: Vec<Part>,
+    has_warned: bool,
     /// Number of records until the limit.
     pub left: usize,
     pub progress: Progress,
@@ -46,7 +47,15 @@ impl Printer {
         let raw =
             choices.filter(|(_, choice)| choice.is_none() && !is_terminal).map(|(part, _)| part).collect();
         let left = flags.limit.unwrap_or(usize::MAX);
-        Ok(Printer { style, is_terminal, has_colour, raw, left, progress: Progress::start() })
+        Ok(Printer {
+            style,
+            is_terminal,
+            has_colour,
+            raw,
+            has_warned: false,
+            left,
+            progress: Progress::start(),
+        })
     }
 
     /// Prints records up to the limit.
@@ -66,8 +75,25 @@ impl Printer {
         if self.is_terminal && !out.is_empty() {
             self.progress.clear();
         }
+        if let Some(first) = records.first().filter(|_| !self.has_warned) {
+            self.warn_of_format(first, decoder).await;
+        }
         self.left -= records.len();
         Ok(output::print(out)?)
+    }
+
+    /// Says once why data is printed in hex although it may have a schema.
+    async fn warn_of_format(&mut self, record: &ConsumedRecord, decoder: &Decoder) {
+        let is_raw = matches!(self.style, Style::Template(_)) && self.raw.contains(&Part::Value);
+        if !is_raw && let Some(note) = decoder.decode(record, Part::Value).await.and_then(|it| it.note) {
+            self.progress.clear();
+            output::notify(
+                Tone::Dim,
+                "note",
+                &format!("offset {} of {}: {note}", record.offset, record.partition),
+            );
+            self.has_warned = true;
+        }
     }
 
     async fn line(

@@ -135,16 +135,13 @@ impl Decoder {
         let Some(framed) = frame(record, part).filter(|_| choice == FormatChoice::Auto) else {
             return Some(plain());
         };
-        Some(match self.schemas.get(framed.id).await {
-            None => plain(),
-            Some(Err(cause)) => Decoded { note: Some(cause.to_string()), ..plain() },
-            Some(Ok(schema)) => match schema.decode(&framed.payload) {
-                Ok(json) => {
-                    let format = format_of(schema.format());
-                    Decoded { schema_id: Some(framed.id), ..Decoded::new(bytes, format, json) }
-                }
-                Err(cause) => Decoded { note: Some(framed.mismatch(cause).to_string()), ..plain() },
-            },
+        let json = self.schemas.get(framed.id).await.and_then(|schema| {
+            let json = schema.decode(&framed.payload).map_err(|cause| framed.mismatch(cause).to_string())?;
+            Ok(Decoded::new(bytes, format_of(schema.format()), json))
+        });
+        Some(match json {
+            Ok(json) => Decoded { schema_id: Some(framed.id), ..json },
+            Err(cause) => Decoded { note: Some(format!("no schema was applied: {cause}")), ..plain() },
         })
     }
 }

@@ -39,13 +39,12 @@ pub struct Schemas {
 }
 
 impl Schemas {
-    /// `None` without a registry.
-    pub(super) async fn get(&self, id: SchemaId) -> Option<Found> {
-        let registry = self.registry.as_ref()?;
+    pub(super) async fn get(&self, id: SchemaId) -> Found {
+        let registry = self.registry.as_ref().ok_or("no Schema Registry is configured")?;
         let cached = self.cache.0.borrow_mut().get(id, Instant::now());
         match cached {
-            Some(found) => Some(found),
-            None => Some(Box::pin(self.look_up(registry, id)).await),
+            Some(found) => found,
+            None => Box::pin(self.look_up(registry, id)).await,
         }
     }
 
