@@ -12,6 +12,7 @@ mod group;
 mod harness;
 mod manual;
 mod profile;
+mod record;
 mod schema;
 mod topic;
 mod transaction;

@@ -22,7 +22,7 @@ fn overview_with(api: &Api, codes: &[&str]) -> Value {
     overview
 }
 
-fn kill(dev: &Dev, id: i32) {
+pub fn kill(dev: &Dev, id: i32) {
     let mut find = Command::new("pgrep");
     find.arg("-f").arg(dev.file(&format!("{id}.properties")));
     let pid = String::from_utf8(find.output().unwrap().stdout).unwrap();

@@ -12,6 +12,7 @@ mod cluster;
 mod groups;
 mod guards;
 mod listener;
+mod records;
 mod schemas;
 mod session;
 mod topics;
