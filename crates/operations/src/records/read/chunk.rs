@@ -50,7 +50,7 @@ pub struct Sifted {
 
 impl Chunk {
     /// The offsets of the first batch; `None` if the response had no room for a whole one.
-    fn first_batch(&self) -> Option<Range<i64>> {
+    pub fn first_batch(&self) -> Option<Range<i64>> {
         let header = AnyBatch::parse(&self.fetched.bytes).ok()?.header();
         Some(header.base_offset.min(self.offset)..header.last_offset().saturating_add(1))
     }

@@ -188,7 +188,7 @@ impl Scan {
         let mut faults = BTreeMap::new();
         for (partition, chunk) in responses.into_iter().flatten() {
             match chunk {
-                Ok(chunk) if chunk.fetched.bytes.is_empty() && Some(partition) == urgent => {
+                Ok(chunk) if Some(partition) == urgent && chunk.first_batch().is_none() => {
                     faults.insert(partition, no_records(chunk.offset));
                 }
                 Ok(chunk) => self.work.has_advanced |= self.accept(chunk).await && Some(partition) == urgent,
@@ -209,7 +209,10 @@ impl Scan {
                 self.work.cost += sifted.as_ref().map_or(0, |sifted| sifted.cost).max(size);
                 lane.accept(sifted)
             }
-            Err(fault) => self.failed.insert(partition, fault).is_some(),
+            Err(fault) => {
+                self.failed.insert(partition, fault);
+                false
+            }
         }
     }
 
