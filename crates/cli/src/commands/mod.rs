@@ -9,24 +9,18 @@
 //! | `delete NAME...` | asks first |
 
 mod acl;
-mod quota;
-mod schema;
-mod user;
-
 mod cluster;
-
 mod config;
 mod doctor;
-
 mod group;
-mod transaction;
-
 mod profile;
-
+mod quota;
 mod reassignment;
-mod topic;
-
 mod record;
+mod schema;
+mod topic;
+mod transaction;
+mod user;
 
 use clap::Subcommand;
 
@@ -38,28 +32,18 @@ pub enum Noun {
     /// List, create, change and delete topics
     #[command(subcommand)]
     Topic(topic::Verb),
-
-    // .
     /// Read, search and write records
     #[command(subcommand)]
     Record(record::Verb),
-
-    // .
     /// Show groups and their lag; reset or delete their offsets
     #[command(subcommand)]
     Group(group::Verb),
-
-    // .
     /// Show the nodes, the quorum and the disks, and check the health of the cluster
     #[command(subcommand)]
     Cluster(cluster::Verb),
-
-    // .
     /// Read and change settings, or check a server.properties
     #[command(subcommand)]
     Config(config::Verb),
-
-    // .
     /// List, create, delete and check ACLs
     #[command(subcommand)]
     Acl(acl::Verb),
@@ -72,13 +56,9 @@ pub enum Noun {
     /// Manage the subjects of a Schema Registry
     #[command(subcommand)]
     Schema(schema::Verb),
-
-    // .
     /// Show transactions and producers; end transactions that are stuck
     #[command(subcommand)]
     Transaction(transaction::Verb),
-
-    // .
     /// Move partitions between brokers
     #[command(subcommand)]
     Reassignment(reassignment::Verb),
@@ -92,22 +72,17 @@ pub enum Noun {
 pub async fn run(noun: Noun, context: &Context) -> Done {
     match noun {
         Noun::Topic(verb) => topic::run(verb, context).await,
-        Noun::Reassignment(verb) => reassignment::run(verb, context).await,
-        // .
         Noun::Record(verb) => record::run(verb, context).await,
-        // .
         Noun::Group(verb) => group::run(verb, context).await,
-        Noun::Transaction(verb) => transaction::run(verb, context).await,
-        // .
         Noun::Cluster(verb) => cluster::run(verb, context).await,
-        // .
+        Noun::Config(verb) => config::run(verb, context).await,
         Noun::Acl(verb) => acl::run(verb, context).await,
         Noun::User(verb) => user::run(verb, context).await,
         Noun::Quota(verb) => quota::run(verb, context).await,
         Noun::Schema(verb) => schema::run(verb, context).await,
-        // .
+        Noun::Transaction(verb) => transaction::run(verb, context).await,
+        Noun::Reassignment(verb) => reassignment::run(verb, context).await,
         Noun::Profile(verb) => profile::run(verb, context),
-        Noun::Config(verb) => config::run(verb, context).await,
         Noun::Doctor(flags) => doctor::run(flags, context).await,
     }
 }
