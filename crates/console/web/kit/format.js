@@ -91,7 +91,7 @@ function marked(text, hidden) {
 
 /** A name that a user has chosen. Invisible characters are shown, and it cannot reorder the text around it. @param {string} text */
 export function name(text) {
-  return h('bdi', { class: 'name' }, text === '' ? h('span', { class: 'escape' }, 'empty') : marked(text, HIDDEN));
+  return h('bdi', { class: 'name' }, text === '' ? h('i', { class: 'muted' }, 'empty') : marked(text, HIDDEN));
 }
 
 /** The same as a string, for titles, options and labels. @param {string} text */
