@@ -36,9 +36,12 @@ fn a_taken_port_is_refused_and_off_starts_no_console() {
 }
 
 #[test]
-fn only_development_on_loopback_needs_no_sasl() {
+fn a_console_must_not_admit_more_clients_than_the_broker() {
     let line = refusal(&[&DEV[..], &["--override", "klamm.console.listener=http://0.0.0.0:0"]].concat());
     assert!(line.contains("add a listener with SASL"), "{line}");
+    let with_certificates = ["--secure", "--override", "listener.name.sasl_ssl.ssl.client.auth=required"];
+    let line = refusal(&[&DEV[..], &with_certificates, &["--console-port", "0"]].concat());
+    assert!(line.contains("listener SASL_SSL requires certificates"), "{line}");
     let dir = tempfile::tempdir().expect("a directory");
     let mut serve = klamm();
     serve.args(["serve", "--override", "klamm.console.listener=http://:0", "--override"]);

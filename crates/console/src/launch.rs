@@ -17,6 +17,8 @@ use crate::service::Service;
 
 /// Schemas are parsed recursively.
 const STACK_BYTES: usize = 32 << 20;
+/// Maximum number of threads for passwords, host names and other work that blocks.
+const WORKERS_MAX: usize = 16;
 /// Interval at which ended sessions and absent users are forgotten.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -62,7 +64,11 @@ fn spawn(options: Options, sockets: Vec<Dormant>, stopped: oneshot::Receiver<()>
     let sockets = sockets.into_iter().map(Dormant::into_std).collect::<io::Result<Vec<_>>>()?;
     let run = move || {
         let mut builder = tokio::runtime::Builder::new_current_thread();
-        let runtime = builder.enable_all().thread_name("klamm-console-work").build()?;
+        builder
+            .thread_name("klamm-console-work")
+            .thread_stack_size(STACK_BYTES)
+            .max_blocking_threads(WORKERS_MAX);
+        let runtime = builder.enable_all().build()?;
         let served = LocalSet::new().block_on(&runtime, serve(options, sockets, stopped));
         runtime.shutdown_background();
         served

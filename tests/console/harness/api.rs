@@ -140,7 +140,10 @@ impl Api {
         let Some(authority) = &self.authority else { return Box::new(socket) };
         let mut roots = rustls::RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(authority).expect("a certificate")).expect("an authority");
-        let config = rustls::ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let config =
+            rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+        let config = config.expect("versions of TLS").with_root_certificates(roots).with_no_client_auth();
         let tls = rustls::ClientConnection::new(Arc::new(config), "localhost".try_into().expect("a name"));
         Box::new(rustls::StreamOwned::new(tls.expect("a client"), socket))
     }

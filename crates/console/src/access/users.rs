@@ -77,7 +77,6 @@ impl Users {
             all.retain(|_, present| Some(present.last_request) != oldest);
         }
         checks.extend(checked.map(|address| (address, now)));
-        user.cache.expire();
         all.insert(key, Present { user: user.clone(), last_request: now, checks });
         Ok(user)
     }

@@ -11,6 +11,8 @@ use klamm_security::sasl::{Identity, Login};
 
 use crate::registry::LocalBroker;
 
+const LOOPBACK: [IpAddr; 2] = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
+
 pub struct NodeAccounts(pub LocalBroker);
 
 impl Accounts for NodeAccounts {
@@ -33,7 +35,9 @@ impl Accounts for NodeAccounts {
             image.cluster.brokers().filter_map(|broker| broker.listeners.get(&*self.0.listener_name));
         let addresses =
             brokers.flat_map(|endpoint| (&*endpoint.host, endpoint.port).to_socket_addrs()).flatten();
-        favours_console(&acls, client, || addresses.filter_map(own_address_towards).collect())
+        // The Schema Registry applies the same ACLs, and the console may reach it on loopback.
+        let registry = LOOPBACK.into_iter().filter(|_| settings.registry.is_enabled());
+        favours_console(&acls, client, || addresses.filter_map(own_address_towards).chain(registry).collect())
     }
 }
 

@@ -1,9 +1,11 @@
 //! Runs the web console of `klamm_console` in the process of a broker.
 //!
 //! * `accounts` – the users and ACLs of the node, for logins
+//! * `listener` – the broker's listener to which the console connects
 //! * `node` – its history, activity and log
 
 mod accounts;
+mod listener;
 mod node;
 
 use std::net::TcpListener;
@@ -11,8 +13,7 @@ use std::sync::Arc;
 
 use klamm_client_core::Address;
 use klamm_config::Settings;
-use klamm_config::settings::security::tls::ClientAuth;
-use klamm_config::settings::{ConsoleSettings, Endpoint, HttpListener, RegistrySettings, SecurityProtocol};
+use klamm_config::settings::{ConsoleSettings, Endpoint, HttpListener, RegistrySettings};
 use klamm_console::{ClusterAccess, Console, Logins, Options, RegistryAccess};
 use klamm_node::{Node, Services};
 use klamm_security::sasl::Mechanism;
@@ -27,6 +28,8 @@ use crate::random::OsRng;
 use crate::registry::{BACKLOG, LocalBroker, connections_max};
 use crate::security::NodeSecurity;
 use accounts::NodeAccounts;
+pub use listener::check_console;
+use listener::{OTHER_LISTENER, client_listener};
 use node::LocalView;
 
 const LOGGER: &str = "klamm_console";
@@ -64,7 +67,10 @@ impl BoundConsole {
         };
         let (name, node, clock) = (ConsoleSettings::LISTENER_NAME, &observed.work.node, observed.work.clock);
         let options = Options {
-            settings: ConsoleSettings { host_names: host_names(settings), ..settings.console.clone() },
+            settings: ConsoleSettings {
+                host_names: host_names(settings, &endpoint),
+                ..settings.console.clone()
+            },
             listener,
             tls: security.tls_of(name).map(|tls| tls.acceptor()).zip(security.connector_of(name)),
             connections_max: connections_max(),
@@ -85,41 +91,14 @@ impl BoundConsole {
     }
 }
 
-/// Why the settings of the console would prevent a start.
-pub fn check_console(settings: &Settings) -> Option<String> {
-    client_listener(settings).err()
-}
-
-/// The advertised address of the listener to which the console connects.
-fn client_listener(settings: &Settings) -> Result<Option<Endpoint>, String> {
-    let found = settings.console.client_listener(&settings.listeners);
-    let found = found.map_err(|fault| format!("{fault}; {}", fault.advice().unwrap_or_default()))?;
-    let Some(Endpoint { name, protocol, .. }) = found else { return Ok(None) };
-    let needs_certificates = |name: &str, protocol: SecurityProtocol| {
-        let tls = settings.security.tls.of_listener(name, protocol);
-        protocol.uses_tls() && tls.is_ok_and(|tls| tls.options.client_auth == ClientAuth::Required)
-    };
-    // The console presents the node's certificate, so a password alone would be enough.
-    let own = ConsoleSettings::LISTENER_NAME;
-    if needs_certificates(name, *protocol)
-        && !(settings.console.uses_tls() && needs_certificates(own, ConsoleSettings::PROTOCOL))
-    {
-        return Err(format!(
-            "listener {name} requires certificates of its clients, but the console does not; use https with \
-             listener.name.klamm_console.ssl.client.auth=required, or {OTHER_LISTENER}"
-        ));
+/// Without logins only the configured names count: others on the network may be able to answer for the machine's name.
+fn host_names(settings: &Settings, broker: &Endpoint) -> Vec<String> {
+    let mut names = settings.console.host_names.clone();
+    if broker.protocol.uses_sasl() {
+        names.extend(settings.listeners.advertised.iter().map(|endpoint| endpoint.host.clone()));
+        names.push(machine_name());
     }
-    let advertised = settings.listeners.advertised.iter().find(|endpoint| endpoint.name == *name).cloned();
-    advertised.map(Some).ok_or_else(|| {
-        format!("the console uses listener {name}, which is not in advertised.listeners; add it, or {OTHER_LISTENER}")
-    })
-}
-
-const OTHER_LISTENER: &str = "name another listener in klamm.console.sasl.listener";
-
-fn host_names(settings: &Settings) -> Vec<String> {
-    let advertised = settings.listeners.advertised.iter().map(|endpoint| endpoint.host.clone());
-    settings.console.host_names.iter().cloned().chain(advertised).chain([machine_name()]).collect()
+    names
 }
 
 fn registry(settings: &Settings, security: &NodeSecurity, broker: &Endpoint) -> Option<RegistryAccess> {
