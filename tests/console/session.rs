@@ -6,14 +6,6 @@ use serde_json::json;
 
 use crate::harness::{Api, Dev, eventually};
 
-/// A client with the cookie of a new session.
-fn log_in(dev: &Dev, user: &str, password: &str) -> Api {
-    let login = dev.anonymous().post("/session", json!({"user": user, "password": password}));
-    assert_eq!(login.ok()["user"], user);
-    dev.anonymous()
-        .with("cookie", login.field("set-cookie").and_then(|it| it.split(';').next()).expect("a cookie"))
-}
-
 fn is_logged_in(api: &Api) -> bool {
     api.get("/session").ok()["logged_in"] == true
 }
@@ -58,7 +50,7 @@ fn a_session_ends_with_its_password() {
     };
     set_password("first");
     eventually("the user exists", || is_valid("first"));
-    let browser = log_in(&dev, "ann:b", "first");
+    let browser = dev.log_in("ann:b", "first");
     set_password("second");
     eventually("the session has ended", || !is_logged_in(&browser));
     assert!(!is_valid("first"));
@@ -104,7 +96,7 @@ fn tokens_and_plain_passwords_log_in() {
     let dev = Dev::start(&Vec::from_iter(overrides.iter().flat_map(|it| ["--override", it])));
     let api = dev.anonymous();
     assert_eq!(api.get("/session").ok()["methods"], json!(["password", "token"]));
-    assert!(is_logged_in(&log_in(&dev, "bob", "b")));
+    assert!(is_logged_in(&dev.log_in("bob", "b")));
     let token = |expires: u64| {
         let parts = [json!({"alg": "none"}), json!({"sub": "ann", "exp": expires})];
         parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string()) + ".").concat()

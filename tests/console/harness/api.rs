@@ -112,6 +112,12 @@ impl Api {
         })
     }
 
+    /// The status of a GET, and its connection, which stays open until it is dropped.
+    pub fn hold(&self, target: &str) -> (u16, impl Read + use<>) {
+        let (answer, reader) = self.open("GET", &format!("/api/v1{target}"), "");
+        (answer.status, reader)
+    }
+
     /// Uses HTTP/1.0, in which every body ends with its connection.
     fn open(&self, method: &str, path: &str, body: &str) -> (Answer, BufReader<Box<dyn Socket>>) {
         let fields: String = self.fields.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();

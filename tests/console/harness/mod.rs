@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use klamm_client_core::{Address, Cluster, ClusterOptions, Security, properties};
+use serde_json::json;
 use tempfile::TempDir;
 
 use crate::process::{Node, PATIENCE, klamm};
@@ -55,6 +56,14 @@ impl Dev {
     /// With `--secure`: the API as `admin` or `app`.
     pub fn api_of(&self, user: &str) -> Api {
         self.anonymous().with_password(user, &self.password(user))
+    }
+
+    /// A client with the cookie of a new session.
+    pub fn log_in(&self, user: &str, password: &str) -> Api {
+        let login = self.anonymous().post("/session", json!({"user": user, "password": password}));
+        assert_eq!(login.ok()["user"], user);
+        let cookie = login.field("set-cookie").and_then(|field| field.split(';').next());
+        self.anonymous().with("cookie", cookie.expect("a cookie"))
     }
 
     pub fn anonymous(&self) -> Api {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_config::settings::HttpListener;
 use klamm_http::client::{Fetch, Url};
 use klamm_operations::{Fault, FaultKind, Result};
 use serde::de::DeserializeOwned;
@@ -22,11 +23,7 @@ pub async fn ask<T: DeserializeOwned>(
     target: &str,
 ) -> Result<T> {
     let url = Url::parse(&format!("{console}{PREFIX}{target}")).map_err(unavailable)?;
-    // Credentials that have arrived encrypted must not travel on unencrypted.
-    if url.is_https() != options.listener.is_https {
-        let fault = Fault::new(FaultKind::Unsupported, "only one of the two consoles uses https");
-        return Err(fault.with_remedy("use the same scheme in klamm.console.listener of all nodes"));
-    }
+    check_route(&options.listener, &url)?;
     let mut fetch = Fetch::get(url);
     fetch.fields.extend(user.account.iter().map(|account| ("Authorization", account.authorization.clone())));
     fetch.tls = options.tls.as_ref().map(|(_, connector)| connector.clone());
@@ -36,6 +33,20 @@ pub async fn ask<T: DeserializeOwned>(
         200 => serde_json::from_slice(&response.body).map_err(unavailable),
         status => Err(refusal(status, &serde_json::from_slice(&response.body).unwrap_or_default())),
     }
+}
+
+/// Credentials must not travel on with less protection than they have arrived with.
+fn check_route(own: &HttpListener, url: &Url) -> Result<()> {
+    let peer = HttpListener { is_https: url.is_https(), host: url.host().to_owned(), port: url.port() };
+    let cause = if peer.is_https != own.is_https {
+        "only one of the two consoles uses https"
+    } else if !peer.is_https && own.is_loopback() && !peer.is_loopback() {
+        "your credentials would leave this machine unencrypted"
+    } else {
+        return Ok(());
+    };
+    Err(Fault::new(FaultKind::Unsupported, cause)
+        .with_remedy("use https in klamm.console.listener of all nodes"))
 }
 
 /// Never `Unauthenticated`, which would make the pages end a session that is valid here.
@@ -51,4 +62,18 @@ fn refusal(status: u16, fault: &Value) -> Fault {
 
 fn unavailable(cause: impl std::fmt::Display) -> Fault {
     Fault::new(FaultKind::Unavailable, cause)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_keep_their_protection() {
+        let allows =
+            |own, peer| check_route(&HttpListener::parse(own).unwrap(), &Url::parse(peer).unwrap()).is_ok();
+        assert!(allows("https://localhost:1", "https://b:1") && allows("http://a:1", "http://b:1"));
+        assert!(allows("http://localhost:1", "http://127.0.0.1:2"));
+        assert!(!allows("https://a:1", "http://b:1") && !allows("http://localhost:1", "http://b:1"));
+    }
 }
