@@ -16,3 +16,4 @@ mod records;
 mod schemas;
 mod session;
 mod topics;
+mod users;
