@@ -1,6 +1,7 @@
 // The parts that all pages share: redrawing, addresses, formats, polls and the change dialog.
 
 import assert from 'node:assert/strict';
+import { findings } from './lib/browser.js';
 import { applyChange, settled, suite } from './lib/suite.js';
 
 const test = suite();
@@ -113,4 +114,13 @@ test('only the change of the current preview can be applied', async ({ page }) =
   release();
   assert.equal(await applyChange(page), 'klamm example slow');
   assert.deepEqual(applied, ['slow']);
+});
+
+test('the checks of pages find planted faults', async ({ page }) => {
+  await openKit(page);
+  await page.evaluate(() => {
+    const { h } = window.kit;
+    window.host.append(h('input'), h('p', { style: { color: '#ddd' } }, 'pale'), h('div', { style: { width: '3000px', height: '1px' } }));
+  });
+  assert.match((await findings(page)).join('\n'), /^color-contrast: .*^label: .*^the page is \d+ px wide/ms);
 });

@@ -7,10 +7,11 @@ const TOPICS = {
 
 /** An address of each page. */
 export const PAGES = [
-  '/', '/nodes/1', '/nodes/1/config', '/topics', '/topics/orders/records', '/topics/orders/partitions', '/topics/orders/config',
+  '/', '/nodes/1', '/nodes/1/activity', '/nodes/1/settings', '/nodes/1/loggers',
+  '/topics', '/topics/orders/records', '/topics/orders/partitions', '/topics/orders/config',
   '/topics/orders/consumers', '/topics/orders/access', '/groups', '/groups/billing', '/groups/billing/members', '/groups/billing/config',
   '/schemas', '/schemas/shipments-value', '/access/acls', '/access/users', '/access/quotas', '/transactions', '/transactions/checkout-1',
-  '/reassignments', '/logs', '/topics/absent', '/absent',
+  '/transactions?view=hanging', '/transactions?view=producers', '/reassignments', '/logs', '/topics/absent', '/absent',
 ];
 
 let seed = 1;
