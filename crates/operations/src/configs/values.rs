@@ -28,14 +28,19 @@ pub fn unit(kind: ConfigKind, key: &str) -> Option<ConfigUnit> {
 }
 
 pub fn value(kind: ConfigKind, key: &str, text: String) -> ConfigValue {
-    let number = unit(kind, key).zip(text.parse().ok());
-    ConfigValue { readable: number.and_then(|(unit, number)| readable(key, unit, number)), text }
+    let readable = match (text.parse::<i64>().ok(), unit(kind, key)) {
+        (Some(number), _) if is_unlimited(key, number) => Some("no limit".to_owned()),
+        (Some(number), Some(unit)) => in_larger_unit(number, unit),
+        _ => None,
+    };
+    ConfigValue { text, readable }
 }
 
-fn readable(key: &str, unit: ConfigUnit, number: i64) -> Option<String> {
-    if number == i64::MAX || number == -1 && UNLIMITED_IF_NEGATIVE.contains(&key) {
-        return Some("no limit".to_owned());
-    }
+fn is_unlimited(key: &str, number: i64) -> bool {
+    number == i64::MAX || number == -1 && UNLIMITED_IF_NEGATIVE.contains(&key)
+}
+
+fn in_larger_unit(number: i64, unit: ConfigUnit) -> Option<String> {
     let larger = if unit == ConfigUnit::Milliseconds { TIMES } else { SIZES };
     let (factor, name) = larger.into_iter().find(|(factor, _)| number >= *factor)?;
     let count = (number as f64 / factor as f64 * 10.0).round() / 10.0;
@@ -93,7 +98,7 @@ mod tests {
             ("retention.ms", "3600000", Some("1 hour")),
             ("retention.ms", "90000", Some("1.5 minutes")),
             ("retention.ms", "-1", Some("no limit")),
-            ("flush.ms", "9223372036854775807", Some("no limit")),
+            ("flush.messages", "9223372036854775807", Some("no limit")),
             ("local.retention.ms", "-2", None),
             ("segment.jitter.ms", "999", None),
             ("segment.bytes", "1073741824", Some("1 GiB")),
