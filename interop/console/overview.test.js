@@ -9,7 +9,7 @@ secure('the first page leads to the node and its log', async ({ page, cluster })
   await page.goto('/');
   await logIn(page, 'admin', cluster.password('admin'));
   await page.getByRole('heading', { name: 'There are no topics yet' }).waitFor();
-  await page.getByRole('table', { name: 'Log directories' }).getByText(/Ready in \d+ min/).waitFor();
+  await page.getByRole('table', { name: 'Log directories' }).getByText('Needs 30 min of data').waitFor();
   await page.getByRole('table', { name: 'Nodes' }).getByRole('link', { name: 'Node 1' }).click();
   await page.getByRole('cell', { name: 'metadata.version' }).waitFor();
   await page.getByRole('link', { name: 'Activity' }).click();

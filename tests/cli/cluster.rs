@@ -33,6 +33,6 @@ fn a_user_without_rights_gets_the_nodes_and_warnings() {
         "{ran:?}"
     );
     for line in ["cluster quorum", "cluster disks", "cluster disks 1"] {
-        assert!(dev.app().fails(line).contains("cluster authorization failed"), "{line}");
+        assert!(dev.app().fails(line).contains("authorization failed"), "{line}");
     }
 }

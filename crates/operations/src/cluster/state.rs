@@ -20,7 +20,7 @@ pub struct ClusterState {
     pub cluster_id: Option<String>,
     /// By id.
     pub nodes: Vec<Node>,
-    /// Number of topics that the user may describe, without internal ones.
+    /// Number of topics that the user may describe, without internal ones, whose names begin with `_`.
     pub topics: usize,
     pub partitions: PartitionCounts,
     /// Whether a controller has responded; null if none was asked.
@@ -36,7 +36,7 @@ impl ClusterState {
         ClusterState {
             cluster_id: described.cluster_id,
             nodes: nodes::brokers(described.nodes, layout),
-            topics: layout.topics.values().filter(|topic| !topic.is_internal).count(),
+            topics: layout.topics.keys().filter(|name| !name.starts_with('_')).count(),
             partitions: PartitionCounts::of(layout, known),
             ..ClusterState::default()
         }

@@ -14,7 +14,7 @@ import { POLL_MS, diskMeter, forecastText, liveOverview, nodeState, problemList,
 
 /** @import { Content } from '../../kit/dom.js' */
 /** @import { Page } from '../../kit/parts.js' */
-/** @import { Directory, DiskHistory, History, Missing, Node, Overview } from './types.js' */
+/** @import { Directory, DiskHistory, History, Missing, Node, Overview } from './shared.js' */
 /** @typedef {Directory & { largest_topics: { name: string, replicas: number, size_bytes: number }[] }} Contents */
 /** @typedef {{ name: string, level: number, min_level: number, max_level: number }} Feature */
 /** @typedef {{ directories: Contents[], features: Feature[], missing: Missing[] }} Details */

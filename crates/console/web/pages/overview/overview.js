@@ -11,7 +11,7 @@ import { table } from '../../kit/table.js';
 import { POLL_MS, diskMeter, forecastText, liveOverview, nodeState, problemList, roles, throughput } from './shared.js';
 
 /** @import { Tone } from '../../kit/parts.js' */
-/** @import { Directory, Node, Overview, Quorum } from './types.js' */
+/** @import { Directory, Node, Overview, Quorum } from './shared.js' */
 
 /** @param {number} id */
 const nodeLink = (id) => h('a', { href: `/nodes/${id}`, class: 'nowrap' }, `Node ${id}`);
@@ -79,7 +79,7 @@ function diskTable(directories) {
         nodeLink(node_id), h('span', { class: 'muted truncate', title: path }, name(path)), is_cordoned && badge('Cordoned')) },
       { title: 'Used', cell: diskMeter },
       { title: 'Free', number: true, cell: ({ space }) => bytes(space?.free_bytes) },
-      { title: 'Forecast', cell: ({ forecast }) => forecastText(forecast) },
+      { title: 'Forecast', cell: ({ forecast }) => h('span', { class: 'forecast' }, forecastText(forecast)) },
     ],
   }));
 }

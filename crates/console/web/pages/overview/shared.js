@@ -1,4 +1,4 @@
-// Parts of both the overview and the page of a node.
+// Types and parts of both the overview and the page of a node.
 
 import { api } from '../../kit/api.js';
 import { timeChart } from '../../kit/chart.js';
@@ -10,7 +10,61 @@ import { live } from '../../kit/live.js';
 import { badge, card, columns, meter, pageHeader, status } from '../../kit/parts.js';
 
 /** @import { Content } from '../../kit/dom.js' */
-/** @import { Directory, Forecast, History, Node, Overview, Problem } from './types.js' */
+/** @typedef {{ what: string, fault: import('../../kit/states.js').FaultLike }} Missing */
+/**
+ * @typedef {object} Node
+ * @property {number} id
+ * @property {boolean} is_broker
+ * @property {boolean} is_controller
+ * @property {string | null} address
+ * @property {string | null} rack
+ * @property {'running' | 'unreachable' | 'fenced'} state
+ * @property {number} leaders
+ * @property {number} replicas
+ * @property {number | null} size_bytes
+ */
+/** @typedef {{ trend: string, observed_ms: number, bytes_per_hour: number, full_in_ms: number | null }} Forecast */
+/**
+ * @typedef {object} Directory
+ * @property {number} node_id
+ * @property {string} path
+ * @property {boolean} is_offline
+ * @property {boolean} is_cordoned
+ * @property {number} replicas
+ * @property {number} size_bytes
+ * @property {{ total_bytes: number, free_bytes: number } | null} space
+ * @property {Forecast | null} forecast
+ */
+/** @typedef {{ id: number, state: string, lag: number | null, last_fetch_age_ms: number | null }} QuorumReplica */
+/** @typedef {{ leader: number, epoch: number, high_watermark: number, voters: QuorumReplica[], observers: QuorumReplica[] }} Quorum */
+/**
+ * @typedef {object} Problem
+ * @property {'notice' | 'warning' | 'critical'} severity
+ * @property {string} code
+ * @property {string} title
+ * @property {string} evidence
+ * @property {string} action
+ * @property {string | null} command
+ * @property {string | null} link
+ */
+/**
+ * @typedef {object} Overview A summary has neither `verdict` nor `problems`.
+ * @property {'healthy' | 'degraded' | 'critical'} [verdict]
+ * @property {Problem[]} [problems]
+ * @property {Node[]} nodes
+ * @property {number} topics
+ * @property {{ total: number } & Record<'offline' | 'under_replicated' | 'under_min_isr', { count: number }>} partitions
+ * @property {Quorum | null} quorum
+ * @property {Directory[]} directories
+ * @property {Missing[]} missing
+ */
+/** @typedef {{ path: string, forecast: Forecast, samples: { time_ms: number, used_bytes: number }[] }} DiskHistory */
+/**
+ * @typedef {object} History
+ * @property {Record<'times_ms' | 'bytes_in' | 'bytes_out' | 'records_in', number[]>} throughput
+ * @property {{ id: number, since_ms: number, disks: DiskHistory[] | null }[]} nodes
+ * @property {Missing[]} missing
+ */
 
 export const POLL_MS = 5000;
 const HOUR_MS = 3_600_000;
@@ -71,8 +125,8 @@ export function diskMeter({ path, space, is_offline }) {
 /** @param {Forecast | null | undefined} forecast */
 export function forecastText(forecast) {
   if (!forecast) return MISSING;
-  const { trend, observed_ms, bytes_per_hour, full_in_ms } = forecast;
-  if (trend === 'unknown') return h('span', { class: 'muted' }, `Ready in ${Math.ceil(30 - observed_ms / 60_000)} min`);
+  const { trend, bytes_per_hour, full_in_ms } = forecast;
+  if (trend === 'unknown') return h('span', { class: 'muted' }, 'Needs 30 min of data');
   if (trend === 'steady') return 'Not growing';
   const growth = `+${bytes(bytes_per_hour)}/h`;
   if (full_in_ms === null) return growth;

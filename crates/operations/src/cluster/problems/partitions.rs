@@ -106,7 +106,7 @@ fn brokers(affected: &Affected) -> String {
 
 /// Points to one of the topics, if possible not an internal one.
 fn with_topic(problem: Problem, affected: &Affected) -> Problem {
-    let Some(topic) = affected.first_topics.iter().min_by_key(|name| name.starts_with("__")) else {
+    let Some(topic) = affected.first_topics.iter().min_by_key(|name| name.starts_with('_')) else {
         return problem;
     };
     let problem = problem.with_command(CommandLine::new("topic describe").operand(topic));
