@@ -98,15 +98,16 @@ fn pages_have_no_gaps_or_repeats() {
         assert_eq!(numbers(&api, &format!("limit={limit}&committed=true&order=oldest")), committed);
     }
     assert_eq!(numbers(&api, &format!("time={}", EPOCH + 33)), [33, 32, 31, 30]);
-    assert_eq!(numbers(&api, &format!("time={}&order=oldest", EPOCH + 897)), [897, 898, 899]);
+    // Times within the first transaction, because brokers also find its markers, which have the present time.
+    assert_eq!(numbers(&api, &format!("time={}&order=oldest", EPOCH + 95)), Vec::from_iter(95..900));
     assert_eq!(numbers(&api, "partitions=1&offset=11"), [34, 31]);
     assert_eq!(numbers(&api, "filter=value%3E895+-key:k98&limit=1"), [899, 897, 896]);
     let by_key = BTreeSet::from_iter(numbers(&api, "key=k7&limit=2"));
     assert_eq!(by_key, (107..900).step_by(100).collect());
 
-    let query = format!("time={}&order=oldest", EPOCH + 100);
+    let query = format!("time={}&order=oldest", EPOCH + 80);
     let middle = api.get(&format!("/topics/t/records?{query}")).ok();
-    assert_eq!(beyond(&api, &query, middle, "older"), Vec::from_iter((30..100).rev().map(|n| n.to_string())));
+    assert_eq!(beyond(&api, &query, middle, "older"), Vec::from_iter((30..80).rev().map(|n| n.to_string())));
     assert_eq!(api.get("/topics/t/download?committed=true").text().lines().count(), committed.len());
     for target in
         ["/topics/typo/records", "/topics/typo/tail", "/topics/t/records/0/9", "/topics/t/records/3/10"]
