@@ -73,6 +73,7 @@ class ChangeDialog {
   start() {
     this.dialog.signal.addEventListener('abort', () => this.dryRun.abort());
     this.drawFields();
+    // Fields may depend on the first values of others.
     this.drawFields();
     this.draw();
     /** @type {HTMLElement | null} */ (this.form.querySelector('[autofocus]') ?? this.form.querySelector('input, select, textarea'))?.focus();

@@ -47,7 +47,7 @@ export function select(props, choices) {
 }
 
 /** Suggestions for an input that has `list: id`. @param {string} id @param {string[]} values */
-export function suggestions(id, values) {
+function suggestions(id, values) {
   return h('datalist', { id }, values.map((value) => h('option', { value })));
 }
 
