@@ -36,6 +36,11 @@ test('ACLs are created, explain a decision, and are deleted one by one', async (
   const row = page.getByRole('row').filter({ hasText: 'shop.' });
   await row.getByText('Read').waitFor({ state: 'detached' });
   await row.getByText('Describe').waitFor();
+
+  await cluster.tool(['kafka-topics', '--create', '--topic', 'shop.orders']);
+  await page.goto('/topics/shop.orders/access');
+  await row.getByText('User:app').waitFor();
+  assert.equal(await page.getByRole('row').filter({ hasText: 'billing' }).count(), 0);
 });
 
 test('a new user logs in with the generated password, which only one request contains', async ({ page, cluster }) => {
