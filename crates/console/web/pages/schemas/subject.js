@@ -36,9 +36,9 @@ function heading(subject) {
   return {
     badges: [versions.every(({ deleted }) => deleted) && badge('Deleted', 'warning'), mode && mode !== 'READWRITE' && badge(mode, 'warning')],
     actions: [
-      changeButton('New version', () => registerDialog(subject), { kind: 'primary', icon: 'plus' }),
+      changeButton('Delete', () => deleteDialog(subject), { kind: 'danger', icon: 'trash' }),
       changeButton('Compatibility', () => compatibilityDialog(subject.name, inherits ? '' : compatibility), { icon: 'edit' }),
-      changeButton('Delete', () => deleteDialog(subject), { icon: 'trash' }),
+      changeButton('New version', () => registerDialog(subject), { kind: 'primary', icon: 'plus' }),
     ],
   };
 }
