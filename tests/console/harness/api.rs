@@ -146,6 +146,7 @@ impl Api {
         let Some(authority) = &self.authority else { return Box::new(socket) };
         let mut roots = rustls::RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(authority).expect("a certificate")).expect("an authority");
+        #[expect(deprecated, reason = "the program has no other provider either")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let config =
             rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
