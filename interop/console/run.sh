@@ -5,6 +5,7 @@
 #   run.sh --lint                     checks the types of the pages, and lints pages and tests
 #   run.sh --screenshots              writes the pictures in docs/images
 #   run.sh --screenshots FOLDER       writes pictures of all pages: narrow and wide, light and dark
+#   run.sh --cost [ROUNDS]            measures the processor time that ten open consoles cost a node under full load
 source "$(dirname "$0")/../lib/env.sh"
 # shellcheck source=install.sh
 source "$interop/console/install.sh"
@@ -25,6 +26,8 @@ need_klamm
 
 if [[ ${1:-} == --screenshots ]]; then
   exec node "$interop/console/screenshots/main.js" "${@:2}"
+elif [[ ${1:-} == --cost ]]; then
+  exec node "$interop/console/cost.js" "${@:2}"
 fi
 
 files=() options=()
