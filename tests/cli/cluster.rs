@@ -1,6 +1,7 @@
 //! `klamm cluster`
 
-use crate::harness::Dev;
+use crate::harness::{Dev, Shell};
+use crate::process::{Node, klamm};
 
 #[test]
 fn a_cluster_is_described_and_its_problems_decide_the_status() {
@@ -35,4 +36,13 @@ fn a_user_without_rights_gets_the_nodes_and_warnings() {
     for line in ["cluster quorum", "cluster disks", "cluster disks 1"] {
         assert!(dev.app().fails(line).contains("authorization failed"), "{line}");
     }
+}
+
+#[test]
+fn a_relative_log_directory_stays_online_when_settings_change() {
+    let shell = Shell::new();
+    let node = Node::start(klamm().current_dir(shell.home()).args(["dev", "--port", "0", "--dir", "data"]));
+    shell.ok(&format!("config set broker default log.retention.ms=1d -b localhost:{}", node.port));
+    let disks = shell.ok(&format!("cluster disks -b localhost:{}", node.port));
+    assert!(disks.contains(shell.home().join("data").to_str().unwrap()), "{disks}");
 }

@@ -149,7 +149,7 @@ impl Settings {
             }
         }
         match Settings::resolve(layers.merged(), layers) {
-            Ok(settings) => self.with_listeners_for(settings),
+            Ok(settings) => self.carry_over_to(settings),
             Err(_) => self.clone(),
         }
     }
@@ -164,8 +164,10 @@ impl Settings {
         }
     }
 
-    /// `changed` with the listeners of these settings.
-    fn with_listeners_for(&self, changed: Settings) -> Settings {
+    /// `changed` with what the start has completed in these settings: ports, and absolute paths of directories.
+    fn carry_over_to(&self, mut changed: Settings) -> Settings {
+        changed.log.dirs.clone_from(&self.log.dirs);
+        changed.metadata.log_dir.clone_from(&self.metadata.log_dir);
         Settings { listeners: self.listeners.clone(), console: self.console.clone(), ..changed }
     }
 
@@ -239,7 +241,7 @@ impl Settings {
         let mut originals = layers.merged();
         group_rules::clamp(&mut originals);
         match Settings::resolve(originals, layers.clone()) {
-            Ok(settings) => (self.with_listeners_for(settings), faults),
+            Ok(settings) => (self.carry_over_to(settings), faults),
             Err(fault) => {
                 faults.push(fault);
                 (Settings { layers, ..self.clone() }, faults)

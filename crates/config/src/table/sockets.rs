@@ -17,10 +17,7 @@ pub(super) const ROWS: &[Definition] = &[
         "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT",
     )
     .per_broker()
-    .partly(
-        "only PLAINTEXT is supported, and listeners cannot be added at run time",
-        "Security protocol of each listener.",
-    ),
+    .partly("listeners cannot be added at run time", "Security protocol of each listener."),
     list("listeners", "PLAINTEXT://:9092").some_of(&[]).per_broker().partly(
         "listeners cannot be opened or closed at run time",
         "Addresses to bind, NAME://host:port each; without a host, all interfaces.",
