@@ -1,6 +1,6 @@
 //! The file of profiles. A profile is a table of properties of a Kafka client:
 //!
-//! ```toml
+//! ```text
 //! current = "test"
 //!
 //! [profiles.test]

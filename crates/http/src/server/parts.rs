@@ -17,13 +17,13 @@ pub enum Framing {
     /// For HTTP/1.0, which some proxies use.
     Close,
     /// The response to HEAD.
-    NoBody,
+    HeadOnly,
 }
 
 impl Framing {
     pub fn of(request: &Head) -> Framing {
         match request.method {
-            Method::Head => Framing::NoBody,
+            Method::Head => Framing::HeadOnly,
             _ if request.knows_chunks => Framing::Chunks,
             _ => Framing::Close,
         }
@@ -39,7 +39,7 @@ pub async fn send(
 ) -> io::Result<()> {
     let field = if framing == Framing::Chunks { "transfer-encoding: chunked\r\n" } else { "" };
     write(input, &response.encode_head(Some(field), false)).await?;
-    if framing == Framing::NoBody {
+    if framing == Framing::HeadOnly {
         return Ok(());
     }
     loop {

@@ -15,7 +15,7 @@ use super::{values, warnings};
 use crate::brokers::{ask, permission};
 use crate::{Change, CommandLine, Fault, Mode, Result};
 
-/// Stands in the command for the file from which the user passes secrets.
+/// The name that the command gives to the file with the secrets.
 const SECRETS_FILE: &str = "secrets.properties";
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]

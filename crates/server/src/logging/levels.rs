@@ -1,7 +1,7 @@
 //! Which lines are written: a level for all loggers, and others for some of them. Kafka: `log4j2.yaml`, and the variables
 //! of its image that change it.
 
-use super::Level;
+use tracing::level_filters::LevelFilter as Level;
 
 /// Levels by logger.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -151,10 +151,11 @@ fn check_imports(entry: &Entry, dependencies: &[Dependency<'_>]) -> Findings {
         match imported {
             // A crate's own tests may enable a feature of it.
             Some(imported) if imported.name == entry.name && dependency.table == Table::Dev => {}
-            // Tests and examples of the binary use the client, the format of batches and the HTTP server.
+            // Tests and examples of the binary use the client, requests, the format of batches and the HTTP server.
             Some(imported)
                 if entry.name == "klamm"
-                    && ["client", "client-core", "records", "http"].contains(&imported.name)
+                    && ["base", "wire", "client", "client-core", "records", "http"]
+                        .contains(&imported.name)
                     && dependency.table == Table::Dev => {}
             // Tests may run a crate in the simulator, which is not shipped.
             Some(imported) if imported.name == "sim" && dependency.table == Table::Dev => {}
