@@ -7,12 +7,12 @@ use chrono::{DateTime, Local};
 
 use super::cell::Cell;
 
-/// `1.5 MiB`; `-` for a negative size.
+/// `1.5 MB`, decimal as in the console; `-` for a negative size.
 pub fn bytes(size: impl TryInto<u64>) -> Cell {
-    const UNITS: [&str; 7] = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+    const UNITS: [&str; 7] = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
     let Ok(size) = size.try_into() else { return Cell::absent() };
-    let power = size.checked_ilog(1024).unwrap_or(0);
-    let (value, unit) = (size as f64 / 1024_f64.powi(power as i32), UNITS[power as usize]);
+    let power = size.checked_ilog(1000).unwrap_or(0);
+    let (value, unit) = (size as f64 / 1000_f64.powi(power as i32), UNITS[power as usize]);
     let decimals = usize::from(power > 0 && value < 100.0);
     Cell::number(format_args!("{value:.decimals$} {unit}"))
 }
@@ -55,8 +55,8 @@ mod tests {
 
     #[test]
     fn numbers_have_the_largest_units() {
-        let sizes = [-1, 0, 1023, 1536, 300 << 20, i64::MAX].map(|size| bytes(size).to_string());
-        assert_eq!(sizes, ["-", "0 B", "1023 B", "1.5 KiB", "300 MiB", "8.0 EiB"]);
+        let sizes = [-1, 0, 999, 1500, 300_000_000, i64::MAX].map(|size| bytes(size).to_string());
+        assert_eq!(sizes, ["-", "0 B", "999 B", "1.5 kB", "300 MB", "9.2 EB"]);
         let durations = [-1, 0, 250, 61_500, 3_600_001, 604_800_000].map(|count| millis(count).to_string());
         assert_eq!(durations, ["-", "0s", "250ms", "1m1s", "1h", "7d"]);
     }
