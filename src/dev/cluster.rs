@@ -73,7 +73,7 @@ pub fn run(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Res
     let _lock = lock(arguments, dir)?;
     let mut nodes = Vec::new();
     let done = start(arguments, dir, secure, &mut nodes)
-        .and_then(|()| supervise(arguments, dir, secure, &mut nodes, &signals));
+        .and_then(|_reserved| supervise(arguments, dir, secure, &mut nodes, &signals));
     let stopped = stop(&mut nodes, &signals);
     done.and(stopped)
 }
@@ -115,15 +115,15 @@ fn refused(arguments: &DevArguments, dir: &Path, fault: ServerFault) -> CommandF
     }
 }
 
-/// Formats the directories that are new, and starts all nodes.
+/// Formats the directories that are new, and starts all nodes. Returns the sockets that reserve their ports.
 fn start(
     arguments: &DevArguments,
     dir: &Path,
     secure: Option<&Secure>,
     nodes: &mut Vec<Node>,
-) -> Result<(), CommandFault> {
+) -> Result<Vec<Bound>, CommandFault> {
     let controllers = controllers(arguments.nodes, fs::read(properties_file(dir, 1)).ok().as_deref());
-    let (controllers, ports) = free_ports(arguments, dir, controllers)?;
+    let (controllers, ports, reserved) = free_ports(arguments, dir, controllers)?;
     let mut cluster = None;
     for (id, (port, registry_port, console_port)) in (1..).zip(ports) {
         let mut properties = properties(arguments, dir, (id, port), &controllers, secure);
@@ -134,7 +134,7 @@ fn start(
         cluster = cluster.or_else(|| cluster_id(RealDisk::shared().as_ref(), &settings));
         nodes.push(start_node(dir, (id, port), &properties, settings)?);
     }
-    Ok(())
+    Ok(reserved)
 }
 
 fn properties_file(dir: &Path, id: u16) -> PathBuf {
@@ -155,12 +155,13 @@ fn controllers(nodes: u16, last: Option<&[u8]>) -> Vec<u16> {
     }
 }
 
-/// A free port for each controller, and the ports for clients, one for each node.
+/// A free port for each controller, and the ports for clients, one for each node. While the returned sockets are open, the
+/// system gives these ports to no other program. They do not listen, so the nodes can still bind them.
 fn free_ports(
     arguments: &DevArguments,
     dir: &Path,
     controllers: Vec<u16>,
-) -> Result<(Controllers, Vec<Ports>), CommandFault> {
+) -> Result<(Controllers, Vec<Ports>, Vec<Bound>), CommandFault> {
     let for_controllers: Result<Vec<_>, _> = controllers.iter().map(|_| bind("localhost", 0)).collect();
     let for_controllers = for_controllers.map_err(CommandFault::NoFreePort)?;
     let port = |node| if arguments.port == 0 { 0 } else { arguments.port.saturating_add(node) };
@@ -180,7 +181,9 @@ fn free_ports(
     let ports =
         (0..bound.len()).map(|at| (bound[at].port, port_of(&for_registries[at]), port_of(&for_consoles[at])));
     let controllers = controllers.into_iter().zip(for_controllers.iter().map(|bound| bound.port));
-    Ok((controllers.collect(), ports.collect()))
+    let (controllers, ports) = (controllers.collect(), ports.collect());
+    let for_services = for_registries.into_iter().chain(for_consoles).flatten();
+    Ok((controllers, ports, for_controllers.into_iter().chain(bound).chain(for_services).collect()))
 }
 
 /// The settings of one node: those of `klamm dev`, for a cluster.
