@@ -96,8 +96,8 @@ fn replicas_are_moved_throttled_and_cancelled() {
         dev.ok(&format!("reassignment start orders -p 0 --replicas {replicas} --wait"));
         dev.ok("topic elect-leaders orders");
         dev.until("topic describe orders -o json", |described| {
-            serde_json::from_str::<Value>(described).unwrap()["partitions"][0]["leader"].to_string()
-                == replicas[..1]
+            serde_json::from_str::<Value>(described).unwrap()["partitions"][0]["leader"].as_i64()
+                == replicas[..1].parse().ok()
         });
     }
 

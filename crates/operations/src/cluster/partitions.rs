@@ -116,8 +116,10 @@ impl Affected {
 mod tests {
     use super::*;
 
-    /// Topics of one partition, each with its leader, replicas and ISR.
-    fn layout(topics: &[(&str, Option<i32>, &[i32], &[i32])]) -> Layout {
+    /// A topic of one partition, with its leader, replicas and ISR.
+    type Topic<'a> = (&'a str, Option<i32>, &'a [i32], &'a [i32]);
+
+    fn layout(topics: &[Topic<'_>]) -> Layout {
         let topics = topics.iter().map(|(name, leader, replicas, isr)| {
             let (leader, replicas, isr) = (*leader, replicas.to_vec(), isr.to_vec());
             let partitions = vec![PartitionLayout { leader, replicas, isr, ..PartitionLayout::default() }];

@@ -127,7 +127,10 @@ fn encode(json: Option<&Document>, encoder: &Encoder) -> Result<Option<Vec<u8>>>
     }
 }
 
-fn headers(json: &Document) -> Result<Vec<(Vec<u8>, Option<Vec<u8>>)>> {
+/// Name and value.
+type Header = (Vec<u8>, Option<Vec<u8>>);
+
+fn headers(json: &Document) -> Result<Vec<Header>> {
     let text = &Encoder::Plain(Encoding::Text);
     let item = |item: &Document| {
         let name = bytes(item, "name", text)?.ok_or_else(|| Fault::invalid("a header has no name"))?;

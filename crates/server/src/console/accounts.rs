@@ -82,7 +82,7 @@ mod tests {
             pattern_type: PatternType::Literal,
             name: "a",
         };
-        let acl = |&(permission, host)| Acl {
+        let acl = |(permission, host)| Acl {
             pattern,
             principal: "User:ann",
             host,
@@ -90,7 +90,7 @@ mod tests {
             permission,
         };
         let favours = |rules: &[(Permission, &'static str)]| {
-            let acls: Vec<_> = rules.iter().map(acl).collect();
+            let acls: Vec<_> = rules.iter().copied().map(acl).collect();
             favours_console(&acls, [192, 168, 0, 7].into(), || vec![[10, 0, 0, 1].into()])
         };
         assert!(favours(&[(Allow, "*"), (Deny, "192.168.0.7")]) && favours(&[(Allow, "10.0.0.0/8")]));
