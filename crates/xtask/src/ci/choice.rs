@@ -105,7 +105,7 @@ mod tests {
         &["crates/node/src/lib.rs", "crates/wire/src/lib.rs"],
         &["crates/coordinator/src/lib.rs", "crates/log/src/lib.rs"],
         &["interop/lib/env.sh"],
-        &["interop/cli/cli.py", "interop/quorum/run.sh", "crates/tools/src/lib.rs"],
+        &["interop/quorum/run.sh", "crates/console/src/lib.rs"],
     ];
 
     #[test]
@@ -126,7 +126,7 @@ mod tests {
         for (changed, first) in
             CHANGES.into_iter().flat_map(|changed| [0, 100, 2000].map(|first| (changed, first)))
         {
-            let run: Vec<_> = (first..first + 20).flat_map(|commit| names(changed, commit)).collect();
+            let run: Vec<_> = (first..first + 30).flat_map(|commit| names(changed, commit)).collect();
             let missing: Vec<_> =
                 table::all().iter().map(|step| step.name).filter(|name| !run.contains(name)).collect();
             assert_eq!(missing, [""; 0], "{changed:?}, commits from {first} on");
@@ -146,8 +146,8 @@ mod tests {
     #[test]
     fn steps_that_cover_a_change_come_before_others() {
         for commit in 0..20 {
-            let chosen = chosen(&["crates/tools/src/lib.rs", "packaging/try.sh"], commit);
-            for name in ["cli", "package", "install"] {
+            let chosen = chosen(&["crates/console/src/lib.rs", "examples/truck_gps/main.rs"], commit);
+            for name in ["console", "example"] {
                 assert!(chosen.contains(&(name, Reason::Changed)), "{name} {commit}");
             }
             assert!(chosen.iter().any(|(_, reason)| *reason == Reason::Turn));

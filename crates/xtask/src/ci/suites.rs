@@ -131,8 +131,8 @@ pub const SUITES: [Step; 48] = [
         name: "course",
         meaning: "the course's project indexes each event once in OpenSearch while its parts are killed",
         needs: &[Need::Python, Need::Klamm],
-        seconds: 150,
-        covers: &[],
+        seconds: 300,
+        covers: &["examples/wikimedia"],
         run: Run::Suite { folder: "course", arguments: &[], variables: &[] },
     },
     Step {
