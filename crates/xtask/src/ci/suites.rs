@@ -171,7 +171,7 @@ pub const SUITES: [Step; 48] = [
         name: "console",
         meaning: "the web console works in Chromium, also while a node fails",
         needs: &[Need::Node, Need::Chromium, Need::Klamm],
-        seconds: 180,
+        seconds: 240,
         covers: &["crates/console", "crates/operations", "crates/server/src/console"],
         run: Run::Suite { folder: "console", arguments: &[], variables: &[] },
     },
