@@ -54,7 +54,8 @@ function columns(resource) {
   const isLogger = resource.kind === 'logger';
   return [
     { title: isLogger ? 'Logger' : 'Setting', cell: about },
-    { title: isLogger ? 'Level' : 'Value', cell: (setting) => shownValue(setting.value, setting.sensitive && setting.origin !== 'default') },
+    isLogger && { title: 'Level', cell: ({ value }) => h('span', { class: 'nowrap' }, value?.text) },
+    !isLogger && { title: 'Value', cell: (setting) => shownValue(setting.value, setting.sensitive && setting.origin !== 'default') },
     !isLogger && { title: 'Origin', cell: origin },
     { title: 'Actions', actions: true, cell: (setting) => actions(resource, setting) },
   ];
