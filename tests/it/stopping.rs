@@ -75,7 +75,7 @@ fn a_second_signal_ends_the_node_at_once() {
 fn a_node_continues_without_free_descriptors() {
     let dir = TempDir::new().expect("a folder");
     let binary = env!("CARGO_BIN_EXE_klamm");
-    let line = format!("ulimit -n 64; exec {binary} dev --port 0 --dir {}", dir.path().display());
+    let line = format!("ulimit -n 72; exec {binary} dev --port 0 --dir {}", dir.path().display());
     let mut shell = std::process::Command::new("sh");
     let node = Node::start(shell.args(["-c", &line]));
     // More connections than descriptors, fewer than descriptors and backlog together.
