@@ -47,7 +47,7 @@ impl Dev {
         self.dir.path()
     }
 
-    /// The user `app` of `--secure`, who has no rights at first.
+    /// The user `app` of `--secure`, initially without permissions.
     pub fn app(&self) -> Shell {
         let file = self.dir().join("app.properties");
         Shell::new().with_flags(["-b", &self.address, "--command-config", file.to_str().unwrap()])

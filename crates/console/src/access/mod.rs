@@ -25,7 +25,7 @@ use sessions::Sessions;
 pub use users::RECHECK_INTERVAL;
 use users::Users;
 
-/// The parts of a request that say who has sent it. Not `Debug`: it contains secrets.
+/// The address and credentials of a request. Not `Debug`: it contains secrets.
 pub struct Sender {
     pub address: IpAddr,
     cookies: String,

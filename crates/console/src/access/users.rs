@@ -18,7 +18,7 @@ use crate::user::{Account, User};
 pub const RECHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Time without a request after which a user's connections and state are dropped. Their sessions continue.
 const ABSENCE_MAX: Duration = Duration::from_secs(300);
-/// Maximum number of users. Another one replaces the one who has been absent longest.
+/// Maximum number of users. The least recently active one is evicted.
 const USERS_MAX: usize = 128;
 
 /// The digest of the credentials; `None` in a console without logins.

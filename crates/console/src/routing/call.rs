@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::node::LocalNode;
 use crate::user::User;
 
-/// A request of a user who is logged in, or of any client of a console without logins.
+/// An authenticated request, or any request if the console needs no login.
 #[derive(Clone)]
 pub struct Call {
     pub(super) context: Rc<Context>,

@@ -112,7 +112,7 @@ fn too_slow(is_change: bool) -> Fault {
         .with_remedy(remedy)
 }
 
-/// Brokers cannot log who has made a change from where, because they see only the console's address.
+/// Logs the change with the client's address, which brokers do not see.
 fn after_change(call: &Call, head: &Head, is_done: bool) {
     // A change that has failed may have been made in part.
     call.context.access.users.clear_caches();

@@ -20,7 +20,7 @@ pub enum Verb {
     List {
         /// Words that must all occur in the name or the format, or the id of the latest version
         search: Vec<String>,
-        /// Also list subjects that were deleted softly
+        /// Also list soft-deleted subjects
         #[arg(long)]
         deleted: bool,
     },
