@@ -73,13 +73,21 @@ impl Change for StartReassignment {
             throttle::set(cluster, &all, rate, mode).await?;
         }
         if mode == Mode::Apply && !outcome.moves.is_empty() {
-            send(cluster, &outcome.moves).await.map_err(refusal)?;
+            send(cluster, &outcome.moves).await.map_err(|fault| self.mention_throttle(refusal(fault)))?;
         }
         Ok(outcome)
     }
 }
 
 impl StartReassignment {
+    /// The throttle is not removed after a failure, because some partitions may be moving.
+    fn mention_throttle(&self, mut fault: Fault) -> Fault {
+        if self.throttle.is_some() {
+            fault.message += "; the throttle is still set (`klamm reassignment unthrottle` removes it)";
+        }
+        fault
+    }
+
     fn check_shape(&self) -> Result<()> {
         let is_planned =
             self.replication_factor.is_some() || !self.brokers.is_empty() || !self.exclude.is_empty();
