@@ -247,3 +247,22 @@ fn a_duplicate_is_found_among_many_tags() {
     tags.push_str(", 7");
     assert_eq!(check(&tags), Err(GroupFault::TagTwice.into()));
 }
+
+#[test]
+fn the_durability_of_a_topic_is_its_own_or_the_brokers_and_flush_messages_1_means_commit() {
+    use super::topic::Durability::{Commit, Os};
+    let (commit, os) = (("klamm.durability", "commit"), ("klamm.durability", "os"));
+    let durability = |broker, topic| settings(broker).topic_config(&properties(topic)).durability;
+    let (commit, os, each) = ([commit], [os], [("flush.messages", "1")]);
+    assert_eq!(durability(&[], &[]), Os);
+    assert_eq!(durability(&[], &commit), Commit);
+    assert_eq!(durability(&commit, &[]), Commit);
+    assert_eq!(durability(&commit, &os), Os);
+    assert_eq!(durability(&os, &each), Commit);
+
+    let is_described = |broker| {
+        let entries = settings(broker).describe_topic_with_synonyms(&properties(&[]));
+        entries.iter().any(|entry| entry.name == "klamm.durability")
+    };
+    assert!(is_described(&commit) && !is_described(&[]));
+}

@@ -20,6 +20,15 @@ pub enum CompressionType {
     Zstd,
 }
 
+/// `klamm.durability`: where a record has to be before it is acknowledged and consumers see it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Durability {
+    /// In the page cache, as in Kafka.
+    Os,
+    /// On the disk.
+    Commit,
+}
+
 /// `message.timestamp.type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimestampType {
@@ -110,14 +119,14 @@ pub struct TopicConfig {
     pub compression_type: CompressionType,
     pub compression_levels: CompressionLevels,
     pub delete_retention_ms: i64,
+    /// `flush.messages=1` also means [`Durability::Commit`].
+    pub durability: Durability,
     pub file_delete_delay_ms: i64,
     pub flush_messages: i64,
     pub flush_ms: i64,
     pub follower_throttled: ThrottledReplicas,
     pub index_interval_bytes: i32,
     pub leader_throttled: ThrottledReplicas,
-    pub local_retention_bytes: i64,
-    pub local_retention_ms: i64,
     pub max_compaction_lag_ms: i64,
     pub max_decompressed_message_bytes: i32,
     pub max_message_bytes: i32,
@@ -220,14 +229,13 @@ impl TopicConfig {
                 zstd: values.int("compression.zstd.level"),
             },
             delete_retention_ms: values.long("delete.retention.ms"),
+            durability: durability(values),
             file_delete_delay_ms: values.long("file.delete.delay.ms"),
             flush_messages: values.long("flush.messages"),
             flush_ms: values.long("flush.ms"),
             follower_throttled: throttled(values.of("follower.replication.throttled.replicas")),
             index_interval_bytes: values.int("index.interval.bytes"),
             leader_throttled: throttled(values.of("leader.replication.throttled.replicas")),
-            local_retention_bytes: values.long("local.retention.bytes"),
-            local_retention_ms: values.long("local.retention.ms"),
             max_compaction_lag_ms: values.long("max.compaction.lag.ms"),
             max_decompressed_message_bytes: values.int("max.decompressed.message.bytes"),
             max_message_bytes: values.int("max.message.bytes"),
@@ -249,6 +257,11 @@ impl TopicConfig {
             unclean_leader_election_enable: values.boolean("unclean.leader.election.enable"),
         }
     }
+}
+
+fn durability(values: &TopicValues) -> Durability {
+    let is_named = values.of("klamm.durability").to_text().as_deref() == Some("commit");
+    if is_named || values.long("flush.messages") == 1 { Durability::Commit } else { Durability::Os }
 }
 
 fn throttled(value: &Value) -> ThrottledReplicas {

@@ -71,6 +71,8 @@ impl MetadataSettings {
 pub struct LifecycleSettings {
     pub heartbeat_interval_ms: i32,
     pub session_timeout_ms: i32,
+    /// `klamm.fast.failover.enable`.
+    pub fast_failover: bool,
     pub initial_registration_timeout_ms: i32,
     pub controlled_shutdown: bool,
 }
@@ -80,6 +82,7 @@ impl LifecycleSettings {
         LifecycleSettings {
             heartbeat_interval_ms: values.int("broker.heartbeat.interval.ms"),
             session_timeout_ms: values.int("broker.session.timeout.ms"),
+            fast_failover: values.boolean("klamm.fast.failover.enable"),
             initial_registration_timeout_ms: values.int("initial.broker.registration.timeout.ms"),
             controlled_shutdown: values.boolean("controlled.shutdown.enable"),
         }
@@ -120,6 +123,10 @@ pub struct LogSettings {
     pub open_files_max: i32,
     /// Number of segments, over all of `dirs`, above which a log starts a new one only when it must.
     pub segments_max: i32,
+    /// Free space of one of `dirs` below which producers are refused.
+    pub reserve_bytes: i64,
+    /// Duration of a write or sync after which its directory counts as stalled.
+    pub stall_ms: i64,
     /// Time before the first run of the periodic tasks.
     pub initial_task_delay_ms: i64,
     pub recovery_point_checkpoint_interval_ms: i32,
@@ -173,6 +180,8 @@ impl LogSettings {
             recovery_threads_per_dir: values.int("num.recovery.threads.per.data.dir"),
             segments_max: values.int("klamm.max.segments"),
             open_files_max: values.int("klamm.max.open.files"),
+            reserve_bytes: values.long("klamm.log.dir.reserve.bytes"),
+            stall_ms: values.long("klamm.log.dir.stall.ms"),
             initial_task_delay_ms: values.long("log.initial.task.delay.ms"),
             recovery_point_checkpoint_interval_ms: values.int("log.flush.offset.checkpoint.interval.ms"),
             log_start_checkpoint_interval_ms: values.int("log.flush.start.offset.checkpoint.interval.ms"),

@@ -28,7 +28,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("klamm.max.groups", 100_000)
         .at_least(1)
         .works("Maximum number of groups of this broker; requests that would create more are refused."),
-    int("klamm.max.partitions", 20_000)
+    int("klamm.max.partitions", 200_000)
         .at_least(1)
         .works("Maximum number of partitions of the cluster per broker; more are refused."),
     int("klamm.max.producer.ids", 100_000)

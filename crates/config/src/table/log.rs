@@ -1,6 +1,6 @@
 //! Broker properties: log directories, topic defaults, retention and compaction.
 
-use super::{COMPRESSION, TIMESTAMP};
+use super::{COMPRESSION, DURABILITY, TIMESTAMP};
 use crate::definition::{Bounds, Definition, Kind, boolean, double, int, list, long, null, string};
 
 pub(super) const ROWS: &[Definition] = &[
@@ -32,10 +32,20 @@ pub(super) const ROWS: &[Definition] = &[
         .doc("Java class that can refuse new topics."),
     int("default.replication.factor", 1).works("Replication factor of topics that are created without one."),
     boolean("delete.topic.enable", true).works("Whether topics may be deleted."),
+    string("klamm.durability", "os").one_of(DURABILITY).cluster().works(
+        "When records are acknowledged: `os` from the page cache, `commit` once they are on disk. A topic can override it.",
+    ),
+    long("klamm.log.dir.reserve.bytes", 1 << 30).at_least(0).cluster().works(
+        "Free space of a log directory below which producers are refused; at most a twentieth of the file system.",
+    ),
+    long("klamm.log.dir.stall.ms", 10_000)
+        .at_least(1)
+        .cluster()
+        .works("Duration of a write or sync after which its log directory counts as stalled."),
     int("klamm.max.open.files", 4_096).at_least(16).works(
         "Maximum number of open log files in all log directories; reduced if there are few file descriptors.",
     ),
-    int("klamm.max.segments", 100_000).at_least(1).works(
+    int("klamm.max.segments", 500_000).at_least(1).works(
         "Number of segments in all log directories above which a log starts a new one only at 1 GiB.",
     ),
     long("log.cleaner.backoff.ms", 15_000).at_least(0).cluster().partly(
@@ -88,7 +98,7 @@ pub(super) const ROWS: &[Definition] = &[
     long("log.flush.interval.messages", i64::MAX)
         .at_least(1)
         .cluster()
-        .works("Number of records after which a partition is synced to the disk; 1 syncs before every response."),
+        .works("Number of records after which a partition is synced to the disk; 1 means `klamm.durability=commit`."),
     null("log.flush.interval.ms", Kind::Long)
         .cluster()
         .works("Age of unsynced records at which a partition is synced to the disk."),

@@ -34,6 +34,8 @@ use std::sync::LazyLock;
 
 /// Values of `compression.type`.
 const COMPRESSION: &[&str] = &["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"];
+/// Values of `klamm.durability`.
+const DURABILITY: &[&str] = &["os", "commit"];
 /// Values of the timestamp type.
 const TIMESTAMP: &[&str] = &["CreateTime", "LogAppendTime"];
 

@@ -9,6 +9,8 @@ pub(super) const ROWS: &[Definition] = &[
     null("broker.rack", Kind::String).works("Rack of the broker, which clients see in the metadata."),
     int("broker.session.timeout.ms", 9000)
         .works("Time without a heartbeat after which the controller fences a broker."),
+    boolean("klamm.fast.failover.enable", true)
+        .works("Whether the controller fences a broker as soon as its address refuses connections."),
     list("config.providers", "")
         .cluster()
         .refused(

@@ -1,6 +1,6 @@
 //! Topic properties. Kafka: `LogConfig`.
 
-use super::{COMPRESSION, TIMESTAMP};
+use super::{COMPRESSION, DURABILITY, TIMESTAMP};
 use crate::definition::{
     Bounds, Definition, Kind, as_is, boolean, double, hours, int, list, long, minutes, null, string,
 };
@@ -31,7 +31,7 @@ pub(super) const ROWS: &[Definition] = &[
         .from(&[as_is("log.index.size.max.bytes")])
         .works("Size that an index file is allocated with; a full index closes its segment."),
     long("flush.messages", i64::MAX).at_least(1).from(&[as_is("log.flush.interval.messages")]).works(
-        "Number of records after which a partition is synced to the disk; 1 syncs before every response.",
+        "Number of records after which a partition is synced to the disk; 1 means `klamm.durability=commit`.",
     ),
     long("flush.ms", i64::MAX)
         .at_least(0)
@@ -149,7 +149,12 @@ pub(super) const ROWS: &[Definition] = &[
     null("internal.segment.bytes", Kind::Int)
         .internal()
         .works("Replaces segment.bytes and may be below its minimum; for tests."),
-    // Those of Confluent Server. They are internal, so that topics without them are described as by Kafka.
+    // The others are not Kafka's. They are internal, so that topics without them are described as by Kafka.
+    string("klamm.durability", "os")
+        .one_of(DURABILITY)
+        .from(&[as_is("klamm.durability")])
+        .internal()
+        .works("When records are acknowledged: `os` from the page cache, `commit` once they are on disk."),
     boolean("confluent.key.schema.validation", false)
         .internal()
         .works("Whether keys must begin with the id of a schema of their subject."),

@@ -1,7 +1,7 @@
 //! A topic's configs in responses to CreateTopics and DescribeConfigs.
 
 use super::{ConfigEntry, ConfigSynonym, entry_of};
-use crate::definition::Synonym;
+use crate::definition::{Definition, Synonym};
 use crate::properties::Properties;
 use crate::settings::Settings;
 use crate::settings::layers::ConfigSource;
@@ -15,7 +15,7 @@ impl Settings {
         let mut entries = Vec::new();
         for (name, row) in table::topic() {
             let own = overrides.get(*name);
-            if row.internal && own.is_none() {
+            if self.is_hidden(row, overrides) {
                 continue;
             }
             let (value, source) = match own {
@@ -26,6 +26,11 @@ impl Settings {
             entries.push(ConfigEntry { source, ..entry_of(row, value, Vec::new()) });
         }
         entries
+    }
+
+    /// Internal properties are described only if the topic or the broker sets them.
+    fn is_hidden(&self, row: &Definition, overrides: &Properties) -> bool {
+        row.internal && !overrides.contains_key(row.name) && self.broker_level(row.synonyms).is_none()
     }
 
     /// The text of the strongest synonym that is set, converted to the topic's unit.
@@ -51,15 +56,14 @@ impl Settings {
         let values = self.topic_values(overrides);
         let mut entries = Vec::new();
         for (name, row) in table::topic() {
-            let own = overrides.contains_key(*name);
-            if row.internal && !own {
+            if self.is_hidden(row, overrides) {
                 continue;
             }
             let value = values.get(name).and_then(Value::to_text);
             let names: Vec<&str> = row.synonyms.iter().map(|synonym| synonym.name).collect();
             let first = names.first().copied().unwrap_or_default();
             let mut synonyms = self.synonyms(first, &names, row.sensitive());
-            if own {
+            if overrides.contains_key(*name) {
                 synonyms.insert(0, ConfigSynonym::new(name, value.clone(), ConfigSource::Topic));
             }
             entries.push(entry_of(row, value, synonyms));
