@@ -113,6 +113,18 @@ need_kafka_broker() {
   [[ -e $INTEROP_BROKER/.done ]] || alone jars "$interop/broker/pom.xml" "$INTEROP_BROKER"
 }
 
+# with_loop_devices SCRIPT ARGUMENT...: runs a script that uses loop_disk.py, in a mount namespace that ends with it.
+with_loop_devices() {
+  export PATH=$PATH:/usr/sbin:/sbin
+  [[ $(id -u) == 0 ]] || forbidden "this suite mounts loop devices: run it as root"
+  { losetup --find && unshare --mount true; } >/dev/null 2>&1 ||
+    forbidden "this machine has no free loop device or allows no mounts: use a virtual machine or a privileged container"
+  grep -qw xfs /proc/filesystems || modprobe xfs 2>/dev/null || forbidden "this kernel has no XFS"
+  { command -v mkfs.ext4 && command -v mkfs.xfs; } >/dev/null ||
+    cannot_run "mkfs.ext4 or mkfs.xfs is missing: install e2fsprogs and xfsprogs"
+  unshare --mount "$INTEROP_WORK/venv/bin/python" "$@"
+}
+
 python() {
   "$INTEROP_WORK/venv/bin/python" "$@"
 }
