@@ -10,6 +10,10 @@ use crate::floor;
 use crate::kafka;
 
 const CLUSTER_ID: &str = "5L6g3nShT-eMCtK--X86sw";
+/// Kafka keeps deleted topics for a minute by default, and Linux would write them to the disk during the turns of others.
+const DELETE_SOON: &str = "log.segment.delete.delay.ms=100\nlog.initial.task.delay.ms=100\n";
+/// Maximum number of controllers.
+const VOTERS: usize = 3;
 
 #[derive(Clone)]
 pub enum Kind {
@@ -24,7 +28,7 @@ pub enum Kind {
 
 /// A node and its place in the cluster.
 pub struct Place<'a> {
-    /// Of all nodes. The first one is also the controller, on the next port.
+    /// Of all nodes. The first [`VOTERS`] are also controllers, each on its next port.
     pub ports: &'a [u16],
     /// Index of the node.
     pub index: usize,
@@ -99,19 +103,22 @@ impl Place<'_> {
 
     /// All other settings have their defaults.
     fn properties(&self) -> String {
-        let (port, controller) = (self.ports[self.index], self.ports[0] + 1);
+        let port = self.ports[self.index];
         let (roles, listeners) = match self.index {
-            0 => ("broker,controller", format!(",CONTROLLER://127.0.0.1:{controller}")),
+            ..VOTERS => ("broker,controller", format!(",CONTROLLER://127.0.0.1:{}", port + 1)),
             _ => ("broker", String::new()),
         };
+        let voters =
+            self.ports.iter().zip(1..=VOTERS).map(|(port, id)| format!("{id}@127.0.0.1:{}", port + 1));
+        let voters = voters.collect::<Vec<_>>().join(",");
         let (protocol, tls) = match self.certificate {
             Some(certificate) => ("SSL", certificate.properties()),
             None => ("PLAINTEXT", String::new()),
         };
         format!(
-            "process.roles={roles}\nnode.id={}\ncontroller.quorum.voters=1@127.0.0.1:{controller}\n\
+            "process.roles={roles}\nnode.id={}\ncontroller.quorum.voters={voters}\n\
              listeners={protocol}://127.0.0.1:{port}{listeners}\ncontroller.listener.names=CONTROLLER\n\
-             offsets.topic.replication.factor=1\nlog.dirs={}\n{tls}",
+             offsets.topic.replication.factor=1\n{DELETE_SOON}log.dirs={}\n{tls}",
             self.index + 1,
             self.dir.join("data").display()
         )

@@ -5,7 +5,7 @@
 //! * [`certificate`] – the servers' certificate for TLS
 //! * [`load`] – the clients; they send the same bytes to all servers
 //! * [`server`] – a server of one or several nodes: start, processor time, memory, failures; [`kind`] – its commands
-//! * [`cases`] – the measurements; [`report`] – tables, ratios, limits
+//! * [`cases`] – the measurements; [`rounds`] – their order; [`report`] – tables, ratios, limits
 //! * [`words`] – the protocol's primitive types
 //!
 //! The README.md of this crate explains the figures.
@@ -17,6 +17,7 @@ mod kafka;
 mod kind;
 mod load;
 mod report;
+mod rounds;
 mod server;
 mod words;
 
@@ -24,10 +25,12 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use cases::{CASES, Case, Effort, TLS_CASES};
+use cases::effort::Effort;
+use cases::{CASES, Case, DURABLE_CASES, TLS_CASES};
 use certificate::Certificate;
 use kind::Kind;
 use report::Report;
+use rounds::Contest;
 use server::Server;
 
 const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
@@ -39,10 +42,12 @@ const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
   --kafka           also measure Kafka 4.4.0, and print the table of docs/performance.md; needs Java and Maven
   --tls             clients use TLS 1.3. The minimal broker has no TLS: give --kafka or --before too. Not with
                     --nodes or --ci
+  --durable         Klamm's topics have klamm.durability=commit. With --kafka, it is compared with Kafka's defaults
+                    and with flush.messages=1. Not with --tls or --ci
   --cases A,B,...   cases to run (default: all)
   --rounds N        number of rounds (default: 5, with --ci or --tls 3)
   --write FILE      replace a table of a page, between the lines <!-- table, nodes: N --> and <!-- end of table -->;
-                    with --tls the first line is <!-- table, TLS -->
+                    with --tls the first line is <!-- table, TLS -->, with --durable <!-- table, durable, nodes: N -->
   --json            print one JSON object per line instead of the table
   --short           less data in each round
   --ci              short rounds; fail when a ratio of CPU is above its limit in crates/bench/limits.txt
@@ -55,6 +60,7 @@ struct Options {
     /// The directory with the jars of Kafka's broker.
     kafka: Option<PathBuf>,
     tls: bool,
+    durable: bool,
     cases: Vec<&'static Case>,
     rounds: usize,
     write: Option<PathBuf>,
@@ -90,9 +96,10 @@ fn usage() -> String {
         let cases = CASES.iter().filter(|case| case.on.fits(nodes, false));
         cases.map(|case| case.name).collect::<Vec<_>>().join(", ")
     };
-    let (one, several, tls) = (names(1), names(3), TLS_CASES.join(", "));
+    let (one, several, tls, durable) = (names(1), names(3), TLS_CASES.join(", "), DURABLE_CASES.join(", "));
     format!(
-        "{USAGE}\n\ncases with one node: {one}\nwith several: {several}\nwith --tls: {tls}; --cases may name all for one node"
+        "{USAGE}\n\ncases with one node: {one}\nwith several: {several}\nwith --tls: {tls}\nwith --durable: {durable}\n\
+         with these two, --cases may name the others too"
     )
 }
 
@@ -113,6 +120,7 @@ fn options(arguments: &[String]) -> Option<Options> {
         nodes: 1,
         kafka: None,
         tls: false,
+        durable: false,
         cases: Vec::new(),
         rounds: 0,
         write: None,
@@ -132,6 +140,7 @@ fn options(arguments: &[String]) -> Option<Options> {
             "--nodes" => options.nodes = arguments.next()?.parse().ok().filter(|nodes| *nodes > 0)?,
             "--rounds" => options.rounds = arguments.next()?.parse().ok().filter(|rounds| *rounds > 0)?,
             "--tls" => options.tls = true,
+            "--durable" => options.durable = true,
             "--json" => options.json = true,
             "--write" => options.write = Some(arguments.next()?.into()),
             "--short" => options.short = true,
@@ -143,10 +152,18 @@ fn options(arguments: &[String]) -> Option<Options> {
             _ => return None,
         }
     }
+    complete(options)
+}
+
+/// Adds the defaults that depend on other options. None if the options contradict each other.
+fn complete(mut options: Options) -> Option<Options> {
     if options.cases.is_empty() {
-        let is_default = |case: &&Case| match options.tls {
-            true => TLS_CASES.contains(&case.name),
-            false => case.on.fits(options.nodes, false),
+        let is_default = |case: &&Case| match options {
+            Options { tls: true, .. } => TLS_CASES.contains(&case.name),
+            Options { durable: true, .. } if !DURABLE_CASES.contains(&case.name) => false,
+            // Its figures are not limited, and it writes gigabytes.
+            Options { ci: true, .. } if case.name == "busy-disk" => false,
+            _ => case.on.fits(options.nodes, false),
         };
         options.cases = CASES.iter().filter(is_default).collect();
     }
@@ -154,7 +171,8 @@ fn options(arguments: &[String]) -> Option<Options> {
         options.rounds = if options.ci || options.tls { 3 } else { 5 };
     }
     let fits = options.cases.iter().all(|case| case.on.fits(options.nodes, options.tls));
-    let conflicts = options.tls && (options.nodes > 1 || options.ci);
+    let conflicts =
+        options.tls && (options.nodes > 1 || options.ci) || options.durable && (options.tls || options.ci);
     (fits && !conflicts).then_some(options)
 }
 
@@ -179,7 +197,11 @@ fn run(options: &Options) -> io::Result<bool> {
 
 fn write_table(file: &Path, options: &Options, table: &str) -> io::Result<()> {
     let page = std::fs::read_to_string(file)?;
-    let name = if options.tls { "TLS".to_owned() } else { format!("nodes: {}", options.nodes) };
+    let name = match options {
+        Options { tls: true, .. } => "TLS".to_owned(),
+        Options { durable: true, nodes, .. } => format!("durable, nodes: {nodes}"),
+        Options { nodes, .. } => format!("nodes: {nodes}"),
+    };
     let (begin, end) = (&*format!("<!-- table, {name} -->\n"), "<!-- end of table -->\n");
     let parts = page.split_once(begin).and_then(|(before, rest)| Some((before, rest.split_once(end)?.1)));
     let (before, after) = parts.ok_or_else(|| io::Error::other(format!("{}: no table", file.display())))?;
@@ -192,6 +214,7 @@ fn kinds(options: &Options) -> io::Result<Vec<Kind>> {
     let kafka = options.kafka.clone().map(Kind::Kafka);
     let (first, last) = match (options.before.clone().map(Kind::Before), kafka) {
         (Some(before), kafka) => (before, kafka),
+        (None, Some(kafka)) if options.durable => (kafka, None),
         (None, kafka) if options.nodes == 1 && !options.tls => (Kind::Floor, kafka),
         (None, Some(kafka)) => (kafka, None),
         (None, None) => return Err(io::Error::other("--nodes and --tls need --kafka or --before")),
@@ -215,27 +238,6 @@ fn measure(options: &Options, home: &Path) -> io::Result<Report> {
     let kinds = kinds(options)?;
     let certificate = options.tls.then(|| enable_tls(&options.klamm, home)).transpose()?;
     let servers = kinds.into_iter().map(|kind| Server::start(kind, home, options.nodes, certificate.clone()));
-    let mut servers = servers.collect::<io::Result<Vec<_>>>()?;
-    let mut report = Report::new(servers.iter().map(Server::name).collect());
-    for case in &options.cases {
-        // Round 0 warms up and does not count.
-        for round in 0..=options.rounds {
-            let mut order: Vec<usize> = (0..servers.len()).collect();
-            // Each server is first in every other round.
-            if round % 2 == 1 {
-                order.reverse();
-            }
-            for at in order {
-                let topic = format!("{}-{round}", case.name);
-                let figures = (case.run)(&mut servers[at], &topic, effort).map_err(|error| {
-                    io::Error::other(format!("{} on {}: {error}", case.name, servers[at].name()))
-                })?;
-                if round > 0 {
-                    report.add(case, at, figures);
-                }
-            }
-        }
-    }
-    report.memory = servers.iter().map(Server::memory_mb).collect::<io::Result<_>>()?;
-    Ok(report)
+    Contest::new(servers.collect::<io::Result<_>>()?, options.durable, effort)
+        .run(&options.cases, options.rounds)
 }

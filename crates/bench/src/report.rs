@@ -1,6 +1,7 @@
 //! The results: medians of the rounds, ratios between servers of the same round, and limits for the ratios.
 
-use crate::cases::{Case, Figures};
+use crate::cases::Case;
+use crate::cases::turn::Figures;
 
 /// Case, figure, ratio; `#` begins a comment.
 const LIMITS: &str = include_str!("../limits.txt");
@@ -42,7 +43,7 @@ impl Report {
 
     pub fn print_table(&self) {
         let (first, klamm) = (self.servers[FIRST], self.servers[KLAMM]);
-        println!("{:<14} {:<9} {first:>10} {klamm:>10} {:>7}   of the rounds", "", "", "ratio");
+        println!("{:<14} {:<13} {first:>10} {klamm:>10} {:>7}   of the rounds", "", "", "ratio");
         for row in &self.rows {
             let (floor, klamm) = (median(&row.values[FIRST]), median(&row.values[KLAMM]));
             let ratios = row.ratios(FIRST);
@@ -50,10 +51,10 @@ impl Report {
             let range =
                 least.zip(most).map_or(String::new(), |(least, most)| format!("{least:.2}-{most:.2}"));
             let (case, figure, ratio) = (row.case, row.figure, median(&ratios));
-            println!("{case:<14} {figure:<9} {floor:>10.3} {klamm:>10.3} {ratio:>6.2}x   {range}");
+            println!("{case:<14} {figure:<13} {floor:>10.3} {klamm:>10.3} {ratio:>6.2}x   {range}");
         }
         println!(
-            "{:<14} {:<9} {:>10.1} {:>10.1}",
+            "{:<14} {:<13} {:>10.1} {:>10.1}",
             "at the end", "MB", self.memory[FIRST], self.memory[KLAMM]
         );
     }
@@ -155,6 +156,7 @@ fn title(server: &str) -> &str {
     match server {
         "klamm" => "Klamm",
         "kafka" => "Kafka",
+        "kafka-flush" => "Kafka with flush",
         other => other,
     }
 }

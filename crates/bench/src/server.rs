@@ -3,6 +3,7 @@
 use std::fs;
 use std::io;
 use std::net::TcpListener;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 use std::thread;
@@ -12,12 +13,15 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::certificate::Certificate;
 use crate::kind::{Kind, Place};
-use crate::load::connection::{Connection, ping};
+use crate::load::connection::Connection;
+use crate::load::requests::ping;
 
 /// Linux reports processor time in hundredths of a second.
 const TICKS_PER_SECOND: f64 = 100.0;
 /// Maximum time from the start of a process to its first response; Kafka takes several seconds.
 const START_MAX: Duration = Duration::from_secs(60);
+/// Linux takes none of these for outgoing connections, so they stay free while a node is down.
+const PORTS: Range<u16> = 10_000..20_000;
 
 pub struct Server {
     kind: Kind,
@@ -61,6 +65,15 @@ impl Server {
 
     pub fn name(&self) -> &'static str {
         self.kind.name()
+    }
+
+    pub fn is_kafka(&self) -> bool {
+        matches!(self.kind, Kind::Kafka(_))
+    }
+
+    /// The port of the node with this id.
+    pub fn port_of(&self, id: i32) -> Option<u16> {
+        (1..).zip(&self.nodes).find(|(own, _)| *own == id).map(|(_, node)| node.port)
     }
 
     pub fn port(&self) -> u16 {
@@ -180,15 +193,9 @@ fn memory_mb(process: &Child) -> io::Result<f64> {
 
 /// Free ports, of which the next ones, for the controllers, are free too.
 fn free_ports(count: usize) -> io::Result<Vec<u16>> {
-    let mut kept = Vec::new();
-    while kept.len() < count {
-        let listener = TcpListener::bind(("127.0.0.1", 0))?;
-        let port = listener.local_addr()?.port();
-        if let Some(next) = port.checked_add(1)
-            && let Ok(following) = TcpListener::bind(("127.0.0.1", next))
-        {
-            kept.push((port, listener, following));
-        }
-    }
-    Ok(kept.into_iter().map(|(port, ..)| port).collect())
+    let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
+    // Benchmarks that run at the same time begin at different ports.
+    let candidates = PORTS.step_by(2).skip(std::process::id() as usize % 200 * 20);
+    let free: Vec<u16> = candidates.filter(|port| is_free(*port) && is_free(port + 1)).take(count).collect();
+    if free.len() == count { Ok(free) } else { Err(io::Error::other(format!("no free ports in {PORTS:?}"))) }
 }

@@ -1,5 +1,5 @@
-//! The primitive types of the protocol that the messages of the benchmark consist of. Only the heartbeats of groups have
-//! compact fields.
+//! The primitive types of the protocol that the messages of the benchmark consist of. Only the heartbeats of groups and
+//! DescribeQuorum have compact fields.
 
 use std::io;
 
@@ -138,6 +138,7 @@ pub mod api {
     pub const INIT_PRODUCER_ID: (i16, i16) = (22, 1);
     pub const ADD_PARTITIONS_TO_TXN: (i16, i16) = (24, 2);
     pub const END_TXN: (i16, i16) = (26, 2);
+    pub const DESCRIBE_QUORUM: (i16, i16) = (55, 0);
     pub const CONSUMER_GROUP_HEARTBEAT: (i16, i16) = (68, 1);
 }
 

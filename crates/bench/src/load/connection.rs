@@ -4,17 +4,20 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::time::{Duration, Instant};
 
+use super::requests::{fetch, framed, request};
 use super::socket::Socket;
-use crate::words::{Put, Take, api, malformed};
+use crate::words::{Take, api, malformed};
 
 /// Maximum time without a response; then the benchmark fails.
 const RESPONSE_MAX: Duration = Duration::from_secs(30);
 /// Maximum time until a new topic can be used.
 const CREATE_MAX: Duration = Duration::from_secs(240);
-const CLIENT: &str = "bench";
 /// Time between two tries.
 const PAUSE: Duration = Duration::from_millis(5);
 const INVALID_REPLICATION_FACTOR: i16 = 38;
+
+/// Name and value of a setting of a topic.
+pub type Setting = (&'static str, &'static str);
 
 pub struct Connection {
     pub socket: Socket,
@@ -79,11 +82,20 @@ impl Connection {
     }
 
     /// Creates a topic, and waits as [`Connection::wait_for_replicas`] does.
-    pub fn create(&mut self, topic: &str, partitions: usize, replicas: usize) -> io::Result<Vec<u16>> {
+    pub fn create(
+        &mut self,
+        topic: &str,
+        partitions: usize,
+        replicas: usize,
+        setting: Option<Setting>,
+    ) -> io::Result<Vec<u16>> {
         let mut put = request(api::CREATE_TOPICS);
         put.i32(1).text(topic).i32(partitions as i32).i16(replicas as i16).i32(0);
         // Frees the disk space of deleted topics at once.
-        put.i32(1).text("file.delete.delay.ms").text("0");
+        put.i32(1 + i32::from(setting.is_some())).text("file.delete.delay.ms").text("0");
+        if let Some((name, value)) = setting {
+            put.text(name).text(value);
+        }
         put.i32(30_000).i8(0);
         let (create, began) = (framed(put), Instant::now());
         loop {
@@ -183,63 +195,4 @@ fn partitions(take: &mut Take<'_>) -> io::Result<Vec<Partition>> {
         }
     }
     Ok(partitions.into_values().collect())
-}
-
-/// A request up to its body.
-pub fn request((key, version): (i16, i16)) -> Put {
-    let mut put = Put::default();
-    put.i32(0).i16(key).i16(version).i32(0).text(CLIENT);
-    put
-}
-
-/// The same for versions with compact fields.
-pub fn compact_request(api: (i16, i16)) -> Put {
-    let mut put = request(api);
-    put.i8(0);
-    put
-}
-
-/// The request as it is sent.
-pub fn framed(put: Put) -> Vec<u8> {
-    let mut frame = put.0;
-    let len = (frame.len() - 4) as u32;
-    frame[..4].copy_from_slice(&len.to_be_bytes());
-    frame
-}
-
-/// One batch to each of some partitions of a topic.
-pub fn produce(topic: &str, partitions: &[usize], batch: &[u8]) -> Vec<u8> {
-    produce_as(None, topic, partitions, batch)
-}
-
-/// The same in a transaction.
-pub fn produce_as(
-    transactional_id: Option<&str>,
-    topic: &str,
-    partitions: &[usize],
-    batch: &[u8],
-) -> Vec<u8> {
-    let mut put = request(api::PRODUCE);
-    match transactional_id {
-        Some(id) => put.text(id),
-        None => put.i16(-1),
-    };
-    // All replicas.
-    put.i16(-1).i32(30_000).i32(1).text(topic).i32(partitions.len() as i32);
-    for partition in partitions {
-        put.i32(*partition as i32).i32(batch.len() as i32).bytes(batch);
-    }
-    framed(put)
-}
-
-pub fn fetch(topic: &str, partition: usize, offset: i64, max_bytes: i32, max_wait: Duration) -> Vec<u8> {
-    let mut put = request(api::FETCH);
-    // Not a replica; wait for one byte; read_uncommitted.
-    put.i32(-1).i32(max_wait.as_millis() as i32).i32(1).i32(max_bytes).i8(0);
-    put.i32(1).text(topic).i32(1).i32(partition as i32).i64(offset).i32(max_bytes);
-    framed(put)
-}
-
-pub fn ping() -> Vec<u8> {
-    framed(request(api::API_VERSIONS))
 }

@@ -4,7 +4,8 @@ use std::io;
 use std::thread;
 use std::time::Duration;
 
-use super::connection::{Connection, check, framed, request};
+use super::connection::{Connection, check};
+use super::requests::{framed, request};
 use crate::words::{Take, api};
 
 /// Key types of FindCoordinator.

@@ -1,18 +1,54 @@
 //! Maximum load: each connection has a thread of its own, so that the server is always busy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, Read};
+use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use super::FETCH_WAIT;
 use super::batches::Batch;
-use super::connection::{Connection, fetch, ping, produce};
+use super::connection::Connection;
+use super::requests::{fetch, ping, produce};
 
 /// Maximum number of requests in flight, the default of Kafka's producer.
 const IN_FLIGHT: usize = 5;
 /// Four times the default of Kafka's consumer for a partition, so that the server limits the rate.
 const FETCH_BYTES: i32 = 4 << 20;
+
+/// Number of requests of a producer. It sends fewer if the time is over before.
+#[derive(Clone, Copy)]
+pub struct Amount {
+    pub times: usize,
+    pub within: Duration,
+}
+
+impl Amount {
+    pub fn exactly(times: usize) -> Amount {
+        Amount { times, within: Duration::MAX }
+    }
+
+    /// One item for each request.
+    fn requests(self) -> impl Iterator<Item = usize> {
+        let began = Instant::now();
+        (0..self.times).take_while(move |_| began.elapsed() < self.within)
+    }
+}
+
+/// What all producers of a load have written.
+#[derive(Default)]
+pub struct Produced {
+    took: Duration,
+    pub gigabytes: f64,
+    /// For each request, the time from its first byte until its response was read.
+    pub latencies: Vec<Duration>,
+}
+
+impl Produced {
+    pub fn seconds_per_gigabyte(&self) -> f64 {
+        self.took.as_secs_f64() / self.gigabytes
+    }
+}
 
 /// Runs `work` at the same time on a connection to each of the ports; returns the elapsed time.
 pub fn on_each(
@@ -35,41 +71,59 @@ pub fn on_each(
     Ok(began.elapsed())
 }
 
-/// Sends a frame `times` times, with up to [`IN_FLIGHT`] requests in flight.
-fn pipelined(connection: &mut Connection, frame: &[u8], times: usize) -> io::Result<()> {
-    for sent in 0..times {
-        if sent >= IN_FLIGHT {
-            connection.produced()?;
+/// Sends a frame again and again, with up to [`IN_FLIGHT`] requests in flight. Returns their latencies.
+fn pipelined(connection: &mut Connection, frame: &[u8], amount: Amount) -> io::Result<Vec<Duration>> {
+    let (mut requests, mut in_flight, mut latencies) = (amount.requests(), VecDeque::new(), Vec::new());
+    loop {
+        while in_flight.len() < IN_FLIGHT && requests.next().is_some() {
+            in_flight.push_back(Instant::now());
+            connection.send(frame)?;
         }
-        connection.send(frame)?;
+        let Some(sent) = in_flight.pop_front() else { return Ok(latencies) };
+        connection.produced()?;
+        latencies.push(sent.elapsed());
     }
-    (0..times.min(IN_FLIGHT)).try_for_each(|_| connection.produced())
 }
 
-/// Runs one producer per partition, at its leader; each sends the batch `times` times.
-pub fn produce_to_each(leaders: &[u16], topic: &str, batch: &Batch, times: usize) -> io::Result<Duration> {
-    on_each(leaders, |partition, mut connection| {
-        let frame = produce(topic, &[partition], &batch.bytes);
-        pipelined(&mut connection, &frame, times)
-    })
+/// Runs a producer for each pair of a port and the partitions that each of its requests has the batch for.
+fn produce_to(
+    targets: &[(u16, Vec<usize>)],
+    topic: &str,
+    batch: &Batch,
+    amount: Amount,
+) -> io::Result<Produced> {
+    let ports: Vec<u16> = targets.iter().map(|(port, _)| *port).collect();
+    let all = Mutex::new(Produced::default());
+    let took = on_each(&ports, |number, mut connection| {
+        let partitions = &targets[number].1;
+        let latencies = pipelined(&mut connection, &produce(topic, partitions, &batch.bytes), amount)?;
+        let mut all = all.lock().unwrap_or_else(PoisonError::into_inner);
+        all.gigabytes += (latencies.len() * partitions.len() * batch.bytes.len()) as f64 / 1e9;
+        all.latencies.extend(latencies);
+        Ok(())
+    })?;
+    Ok(Produced { took, ..all.into_inner().unwrap_or_else(PoisonError::into_inner) })
+}
+
+/// Runs one producer per partition, at its leader.
+pub fn produce_to_each(leaders: &[u16], topic: &str, batch: &Batch, amount: Amount) -> io::Result<Produced> {
+    let targets: Vec<_> = leaders.iter().enumerate().map(|(at, leader)| (*leader, vec![at])).collect();
+    produce_to(&targets, topic, batch, amount)
 }
 
 /// Runs `producers` producers with a connection to each leader. As Kafka's producer does under load, each request has a
-/// batch for every partition of its leader. All partitions get the batch `times` times.
+/// batch for every partition of its leader.
 pub fn produce_to_all(
     leaders: &[u16],
     topic: &str,
     producers: usize,
     batch: &Batch,
-    times: usize,
-) -> io::Result<Duration> {
+    amount: Amount,
+) -> io::Result<Produced> {
     let mut partitions: BTreeMap<u16, Vec<usize>> = BTreeMap::new();
     leaders.iter().enumerate().for_each(|(at, leader)| partitions.entry(*leader).or_default().push(at));
-    let ports: Vec<u16> = partitions.keys().copied().cycle().take(partitions.len() * producers).collect();
-    on_each(&ports, |number, mut connection| {
-        let frame = produce(topic, &partitions[&ports[number]], &batch.bytes);
-        pipelined(&mut connection, &frame, times / producers)
-    })
+    let targets: Vec<_> = (0..producers).flat_map(|_| partitions.clone()).collect();
+    produce_to(&targets, topic, batch, amount)
 }
 
 /// Runs one consumer per partition; each reads the records of [`produce_to_each`] `passes` times.
@@ -123,7 +177,7 @@ pub fn spread(
     topic: &str,
     partitions: usize,
     batch: &Batch,
-    times: usize,
+    amount: Amount,
 ) -> io::Result<Vec<Duration>> {
     let mut connection = Connection::open(port)?;
     let all: Vec<usize> = (0..partitions).collect();
@@ -134,5 +188,5 @@ pub fn spread(
         connection.produced()?;
         Ok(began.elapsed())
     };
-    (0..times).map(once).collect()
+    amount.requests().map(once).collect()
 }

@@ -4,7 +4,8 @@ use std::io;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::connection::{Connection, ping};
+use super::connection::Connection;
+use super::requests::ping;
 
 /// Runs `clients` clients for `time`; returns the number of connections that they opened and closed.
 pub fn repeat(port: u16, clients: usize, time: Duration) -> io::Result<usize> {

@@ -6,9 +6,10 @@ use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::connection::{Connection, check, compact_request, framed};
+use super::connection::{Connection, check};
 use super::coordinator::{self, PAUSE, RETRIABLE};
 use super::flow::on_each;
+use super::requests::{compact_request, framed};
 use crate::words::{Take, api, malformed};
 
 /// Number of connections, which share the members.

@@ -1,7 +1,7 @@
 //! The clients of the benchmark.
 //!
 //! * [`connection`] – requests and responses of one connection; [`socket`] – its bytes; [`tls`] – their encryption
-//! * [`batches`] – the records
+//! * [`requests`] – their frames; [`batches`] – the records
 //! * [`flow`] – maximum load: producers with five requests in flight, consumers, small requests
 //! * [`handshakes`] – one new connection after the other
 //! * [`failover`] – a producer that continues when a leader fails
@@ -17,6 +17,7 @@ pub mod flow;
 pub mod handshakes;
 pub mod members;
 pub mod paced;
+pub mod requests;
 pub mod socket;
 pub mod tls;
 pub mod transactions;

@@ -1,6 +1,8 @@
-//! Sends records at a fixed rate, each in a batch of its own, and measures their latency to a consumer.
+//! Sends records at a fixed rate, each in a batch of its own, and measures their latency.
 
 use std::io::{self, Read};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -9,13 +11,39 @@ use klamm_records::header::position;
 
 use super::FETCH_WAIT;
 use super::batches::Batch;
-use super::connection::{Connection, fetch, produce};
+use super::connection::Connection;
+use super::requests::{fetch, produce};
 
 /// Length of the time that the producer writes into a batch, before the last byte, which is the number of headers.
 const STAMP: usize = 8;
 
-/// Sends `count` records, one in every interval, to a partition that has `first` records; returns their latencies in the
-/// order of arrival.
+/// Sends a record in every interval until the flag is set; returns the times until their acknowledgements.
+pub fn acknowledgements(
+    port: u16,
+    topic: &str,
+    batch: &Batch,
+    every: Duration,
+    is_done: &AtomicBool,
+) -> io::Result<Vec<Duration>> {
+    let mut producer = Connection::open(port)?;
+    let (mut responses, (sent, in_flight)) = (producer.try_clone()?, mpsc::channel::<Instant>());
+    let frame = produce(topic, &[0], &batch.bytes);
+    thread::scope(move |scope| {
+        let acknowledged = move |at: Instant| responses.produced().map(|()| at.elapsed());
+        let receiving = scope.spawn(|| in_flight.into_iter().map(acknowledged).collect());
+        let mut due = Instant::now();
+        while !is_done.load(Ordering::Acquire) && sent.send(Instant::now()).is_ok() {
+            producer.send(&frame)?;
+            due += every;
+            thread::sleep(due.saturating_duration_since(Instant::now()));
+        }
+        drop(sent);
+        receiving.join().expect("no load panics")
+    })
+}
+
+/// Sends `count` records, one in every interval, to a partition that has `first` records; returns their latencies to a
+/// consumer, in the order of arrival.
 pub fn end_to_end(
     port: u16,
     topic: &str,

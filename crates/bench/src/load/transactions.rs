@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
-use super::connection::{Connection, framed, produce_as, request};
+use super::connection::Connection;
 use super::coordinator::{self, repeated};
 use super::flow::on_each;
+use super::requests::{framed, produce_as, request};
 use crate::words::api;
 
 struct Producer {

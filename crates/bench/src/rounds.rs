@@ -1,0 +1,96 @@
+//! Runs the cases on the servers, which take turns in each round.
+
+use std::io;
+use std::time::Instant;
+
+use crate::cases::effort::Effort;
+use crate::cases::turn::Turn;
+use crate::cases::{Case, Rounds, WARM_UP};
+use crate::load::connection::Setting;
+use crate::report::Report;
+use crate::server::Server;
+
+/// Processor time, for each node, that Kafka has used before it is measured.
+const WARM_CPU_SECONDS: f64 = 30.0;
+
+/// A column of the table: a server, and how its topics are configured.
+#[derive(Clone, Copy)]
+struct Column {
+    name: &'static str,
+    server: usize,
+    setting: Option<Setting>,
+}
+
+pub struct Contest {
+    servers: Vec<Server>,
+    columns: Vec<Column>,
+    effort: Effort,
+    /// Number of turns so far, which makes the names of topics unique.
+    turns: usize,
+}
+
+impl Contest {
+    /// With `is_durable`, Klamm's topics are durable, and Kafka gets a second column in which its topics are too.
+    pub fn new(servers: Vec<Server>, is_durable: bool, effort: Effort) -> Contest {
+        let column = |(server, it): (usize, &Server)| {
+            let setting = (is_durable && it.name() == "klamm").then_some(("klamm.durability", "commit"));
+            Column { name: it.name(), server, setting }
+        };
+        let mut columns: Vec<Column> = servers.iter().enumerate().map(column).collect();
+        if let Some(server) = servers.iter().position(|server| is_durable && server.is_kafka()) {
+            columns.push(Column { name: "kafka-flush", server, setting: Some(("flush.messages", "1")) });
+        }
+        Contest { servers, columns, effort, turns: 0 }
+    }
+
+    pub fn run(mut self, cases: &[&Case], rounds: usize) -> io::Result<Report> {
+        let mut report = Report::new(self.columns.iter().map(|column| column.name).collect());
+        for case in cases {
+            let began = Instant::now();
+            if case.rounds == Rounds::Warm {
+                self.warm_up_kafka()?;
+                self.round(case, 0, None)?;
+            }
+            let last = if case.rounds == Rounds::Once { 1 } else { rounds };
+            (1..=last).try_for_each(|round| self.round(case, round, Some(&mut report)))?;
+            eprintln!("bench: {} took {:.0?}", case.name, began.elapsed());
+        }
+        let memory = self.columns.iter().map(|column| self.servers[column.server].memory_mb());
+        report.memory = memory.collect::<io::Result<_>>()?;
+        Ok(report)
+    }
+
+    fn round(&mut self, case: &Case, round: usize, mut report: Option<&mut Report>) -> io::Result<()> {
+        let mut order: Vec<usize> = (0..self.columns.len()).collect();
+        // Each server is first in every other round.
+        if round % 2 == 1 {
+            order.reverse();
+        }
+        for at in order {
+            let (Column { name, server, setting }, topic) = (self.columns[at], self.next_topic(case.name));
+            let turn =
+                &mut Turn { server: &mut self.servers[server], topic: &topic, setting, effort: self.effort };
+            let failed = |error| io::Error::other(format!("{} on {name}: {error}", case.name));
+            let figures = (case.run)(turn).map_err(failed)?;
+            if let Some(report) = &mut report {
+                report.add(case, at, figures);
+            }
+        }
+        Ok(())
+    }
+
+    fn warm_up_kafka(&mut self) -> io::Result<()> {
+        let Some(kafka) = self.servers.iter().position(Server::is_kafka) else { return Ok(()) };
+        let enough = WARM_CPU_SECONDS * self.servers[kafka].ports().len() as f64;
+        while self.servers[kafka].cpu_seconds()? < enough {
+            let (topic, effort) = (&self.next_topic("warm-up"), self.effort);
+            WARM_UP(&mut Turn { server: &mut self.servers[kafka], topic, setting: None, effort })?;
+        }
+        Ok(())
+    }
+
+    fn next_topic(&mut self, prefix: &str) -> String {
+        self.turns += 1;
+        format!("{prefix}-{}", self.turns)
+    }
+}
