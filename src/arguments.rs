@@ -10,7 +10,7 @@ use crate::names::{self, REGISTRY_START, RUN_CLASS, SERVER_START};
 use crate::usage::Topic;
 
 /// Commands that are suggested for a misspelt one.
-const OWN_COMMANDS: [&str; 4] = ["dev", "serve", "schema-registry", "install-links"];
+const OWN_COMMANDS: [&str; 5] = ["dev", "serve", "schema-registry", "prepare-for-kafka", "install-links"];
 const DEV_OPTIONS: [&str; 8] = [
     "--dir",
     "--port",
@@ -36,7 +36,8 @@ const DIR_SETTINGS: [&str; 3] = ["log.dir", "log.dirs", "metadata.log.dir"];
 pub enum Command {
     Dev(DevArguments),
     Serve(ServeArguments),
-    Registry(RegistryArguments),
+    Registry(SettingsArguments),
+    PrepareForKafka(SettingsArguments),
     /// `kafka-server-start`
     Start(StartArguments),
     InstallLinks {
@@ -82,9 +83,9 @@ pub enum ServicePort {
     Off,
 }
 
-/// `klamm schema-registry`
+/// `klamm schema-registry` and `klamm prepare-for-kafka`
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct RegistryArguments {
+pub struct SettingsArguments {
     pub file: Option<PathBuf>,
     pub overrides: Vec<(String, String)>,
 }
@@ -230,6 +231,9 @@ pub fn parse(arguments: &[OsString]) -> Result<Command, UsageFault> {
         "dev" => dev(Words::new(rest)),
         "serve" => serve(Words::new(rest)),
         "schema-registry" => registry(Words::new(rest)),
+        "prepare-for-kafka" => {
+            settings(Words::new(rest), "prepare-for-kafka", Topic::PrepareForKafka, Command::PrepareForKafka)
+        }
         "install-links" => install_links(rest),
         "help" | "--help" | "-h" => help(rest),
         "version" | "--version" | "-V" => Ok(Command::Version),
@@ -248,6 +252,7 @@ fn help(words: &[OsString]) -> Result<Command, UsageFault> {
         "dev" => Ok(Command::Help(Topic::Dev)),
         "serve" => Ok(Command::Help(Topic::Serve)),
         "schema-registry" | REGISTRY_START => Ok(Command::Help(Topic::Registry)),
+        "prepare-for-kafka" => Ok(Command::Help(Topic::PrepareForKafka)),
         "install-links" => Ok(Command::Help(Topic::InstallLinks)),
         word if klamm_cli::accepts(word) => Ok(Command::Noun([words, &["--help".into()]].concat())),
         word => Err(unknown_command(word)),
@@ -375,21 +380,28 @@ fn serve(mut words: Words<'_>) -> Result<Command, UsageFault> {
     Ok(Command::Serve(serve))
 }
 
-fn registry(mut words: Words<'_>) -> Result<Command, UsageFault> {
-    const COMMAND: &str = "schema-registry";
-    let mut registry = RegistryArguments::default();
+fn registry(words: Words<'_>) -> Result<Command, UsageFault> {
+    settings(words, "schema-registry", Topic::Registry, Command::Registry)
+}
+
+/// `[FILE] [--override NAME=VALUE]...`
+fn settings(
+    mut words: Words<'_>,
+    command: &'static str,
+    help: Topic,
+    parsed: fn(SettingsArguments) -> Command,
+) -> Result<Command, UsageFault> {
+    let mut settings = SettingsArguments::default();
     while let Some(option) = words.next_option() {
         match option.as_str() {
-            "--override" => registry.overrides.push(pair(&words.value("--override")?)?),
-            "--help" | "-h" => return Ok(Command::Help(Topic::Registry)),
-            _ if option.starts_with('-') => return Err(unknown_option(COMMAND, option, &["--override"])),
-            _ if registry.file.is_some() => {
-                return Err(UsageFault::SecondFile { command: COMMAND, file: option });
-            }
-            _ => registry.file = Some(words.last_word().into()),
+            "--override" => settings.overrides.push(pair(&words.value("--override")?)?),
+            "--help" | "-h" => return Ok(Command::Help(help)),
+            _ if option.starts_with('-') => return Err(unknown_option(command, option, &["--override"])),
+            _ if settings.file.is_some() => return Err(UsageFault::SecondFile { command, file: option }),
+            _ => settings.file = Some(words.last_word().into()),
         }
     }
-    Ok(Command::Registry(registry))
+    Ok(parsed(settings))
 }
 
 fn service_port(words: &mut Words<'_>, option: &'static str) -> Result<ServicePort, UsageFault> {

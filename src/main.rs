@@ -8,6 +8,7 @@ mod dev;
 mod fault;
 mod links;
 mod names;
+mod prepare;
 mod registry;
 mod serve;
 mod start;
@@ -46,6 +47,7 @@ fn main() -> ExitCode {
         },
         Ok(Command::Serve(arguments)) => serve::run(&arguments).map(drop),
         Ok(Command::Registry(arguments)) => registry::run(&arguments),
+        Ok(Command::PrepareForKafka(arguments)) => return prepare::run(arguments),
         Ok(Command::Start(arguments)) => return start::run(&arguments),
         Ok(Command::InstallLinks { dir }) => links::install(&dir),
         Ok(Command::RunClassUsage(program)) => {

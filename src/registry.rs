@@ -4,12 +4,12 @@
 use klamm_server::logging::{self, Levels};
 use klamm_server::{registry_properties, serve_registry, text_variables};
 
-use crate::arguments::RegistryArguments;
+use crate::arguments::SettingsArguments;
 use crate::fault::CommandFault;
 use crate::serve::read_file;
 
 /// Serves until a signal stops it.
-pub fn run(arguments: &RegistryArguments) -> Result<(), CommandFault> {
+pub fn run(arguments: &SettingsArguments) -> Result<(), CommandFault> {
     let variables = text_variables(std::env::vars_os());
     let mut properties = arguments.file.as_deref().map(read_file).transpose()?.unwrap_or_default();
     properties.extend(registry_properties(&variables));

@@ -140,7 +140,7 @@ fn read(
 }
 
 /// The properties of the file, overridden by those of the variables, or the default ones.
-fn properties(
+pub fn properties(
     arguments: &ServeArguments,
     variables: &BTreeMap<String, String>,
 ) -> Result<(Properties, Origin), CommandFault> {

@@ -16,6 +16,7 @@ pub enum Topic {
     Dev,
     Serve,
     Registry,
+    PrepareForKafka,
     InstallLinks,
 }
 
@@ -60,6 +61,17 @@ klamm schema-registry [FILE] [OPTIONS]: start a Schema Registry for any Kafka cl
 The same command has the name schema-registry-start. Ctrl-C or SIGTERM stops it.
 ";
 
+const PREPARE_FOR_KAFKA: &str = "\
+klamm prepare-for-kafka [FILE] [OPTIONS]: make the log directories of a crashed node readable for Kafka
+
+Topics with klamm.durability=commit use a write-ahead log, and Kafka refuses a log directory that still has one.
+This command writes its records to the partitions and removes it. It is not needed after a clean stop, or before
+Klamm starts. The node must not be running.
+
+  FILE                             the node's server.properties; KAFKA_* variables apply as for klamm serve
+  --override NAME=VALUE            setting that overrides the file; may be repeated
+";
+
 const STOPPING: &str = "Ctrl-C or SIGTERM stops a node; a second signal kills it.\n";
 
 const INSTALL_LINKS: &str = "\
@@ -85,6 +97,7 @@ pub fn text(topic: Topic) -> String {
             )
         }
         Topic::Registry => REGISTRY.to_owned(),
+        Topic::PrepareForKafka => PREPARE_FOR_KAFKA.to_owned(),
         Topic::InstallLinks => INSTALL_LINKS.to_owned(),
     }
 }
@@ -95,6 +108,7 @@ pub fn other_commands() -> Vec<OtherCommand> {
         ("dev", Topic::Dev),
         ("serve", Topic::Serve),
         ("schema-registry", Topic::Registry),
+        ("prepare-for-kafka", Topic::PrepareForKafka),
         ("install-links", Topic::InstallLinks),
     ];
     let own = own.map(|(name, topic)| OtherCommand { name, help: Some(text(topic)) });
@@ -116,6 +130,7 @@ klamm {version}: Apache Kafka in one binary
   klamm dev [OPTIONS]              start a node for development on localhost; needs no configuration
   klamm serve [FILE] [OPTIONS]     start a node with Kafka's server.properties and KAFKA_* variables
   klamm schema-registry [FILE]     start a Schema Registry without a broker
+  klamm prepare-for-kafka [FILE]   make the log directories of a crashed node readable for Kafka
 
 {nouns}
   klamm kafka-... [ARGUMENTS]      run one of Kafka's tools, also through links with these names (or .sh):

@@ -157,7 +157,7 @@ fn the_registry_has_a_port_and_two_names() {
         Err(UsageFault::BadServicePort("--registry-port", "no".into()))
     );
     for line in ["klamm schema-registry a", "klamm schema-registry-start a", "/bin/schema-registry-start a"] {
-        let arguments = RegistryArguments { file: Some("a".into()), overrides: Vec::new() };
+        let arguments = SettingsArguments { file: Some("a".into()), overrides: Vec::new() };
         assert_eq!(parsed(line), Ok(Command::Registry(arguments)), "{line}");
     }
 }

@@ -125,6 +125,8 @@ pub enum Malformed {
     BadEpoch { position: u32, epoch: i32, latest: i32 },
     /// A batch whose records cannot be read.
     BadRecords { position: u32, why: RecordFault },
+    /// A group of the write-ahead log that was complete when it was synced.
+    BadGroup { position: u32 },
 }
 
 /// A fault of one file or of the disk below it.
@@ -174,6 +176,12 @@ impl fmt::Display for LogFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             LogFault::Disk(fault) => fault.fmt(f),
+            LogFault::Malformed { path, why: Malformed::BadGroup { position } } => write!(
+                f,
+                "the write-ahead log {} is damaged at byte {position}; to continue without the records that only \
+                 this file has, move it out of the log directory",
+                path.display()
+            ),
             LogFault::Malformed { path, why } => write!(f, "{} is malformed: {why:?}", path.display()),
             LogFault::Locked { path } => write!(f, "{} is locked by another process", path.display()),
             LogFault::Offline { path } => write!(f, "{} is offline after an earlier error", path.display()),

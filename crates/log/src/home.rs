@@ -16,6 +16,10 @@ use crate::segment_count::SegmentCount;
 /// Deletion number of segments whose offsets are not written again: their files are called `.deleted` without a number.
 pub const UNNUMBERED: u64 = 1;
 
+/// Minimum number of logs for which [`sync_file_systems`] replaces single syncs while the node is running. It is high
+/// because that call also waits for the records of all other topics.
+pub const MANY_SYNCS: usize = 256;
+
 /// See the module.
 pub struct LogHome {
     files: Arc<FileCache>,
@@ -89,8 +93,7 @@ impl LogHome {
 
     /// Makes creations, renames and removals in the partition's directory durable.
     pub fn sync_dir(&self) -> Result<(), DiskFault> {
-        let dir = self.dir();
-        self.disk().sync_dir(&dir).map_err(|source| DiskFault::new(DiskOp::SyncDir, &*dir, source))
+        sync_dir(&**self.disk(), &self.dir())
     }
 
     /// Removes a file of the partition's directory; a missing one is no error.
@@ -103,6 +106,25 @@ impl LogHome {
             _ => Ok(()),
         }
     }
+}
+
+/// The name of a partition's directory.
+pub fn name_of(dir: &Path) -> &str {
+    dir.file_name().and_then(|name| name.to_str()).unwrap_or_default()
+}
+
+/// Makes creations, renames and removals in a directory durable.
+pub fn sync_dir(disk: &dyn Disk, dir: &Path) -> Result<(), DiskFault> {
+    disk.sync_dir(dir).map_err(|source| DiskFault::new(DiskOp::SyncDir, dir, source))
+}
+
+/// Makes everything in a log directory durable, also in partitions that are links to other file systems.
+pub fn sync_file_systems(disk: &dyn Disk, log_dir: &Path) -> Result<(), DiskFault> {
+    let entries = disk.list(log_dir).map_err(|source| DiskFault::new(DiskOp::List, log_dir, source))?;
+    let links = entries.iter().filter(|entry| entry.is_link && entry.kind == EntryKind::Directory);
+    links.map(|link| log_dir.join(&link.name)).chain([log_dir.to_owned()]).try_for_each(|dir| {
+        disk.sync_file_system(&dir).map_err(|source| DiskFault::new(DiskOp::SyncFileSystem, dir, source))
+    })
 }
 
 /// Whether a directory exists.
@@ -224,8 +246,7 @@ pub fn read_counted_file(disk: &dyn Disk, path: &Path, max: u64) -> Result<Optio
 pub fn replace_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), DiskFault> {
     write_temporary(disk, path, bytes, true)?;
     rename_temporary(disk, path)?;
-    let dir = path.parent().unwrap_or(Path::new("/"));
-    disk.sync_dir(dir).map_err(|source| DiskFault::new(DiskOp::SyncDir, dir, source))
+    sync_dir(disk, path.parent().unwrap_or(Path::new("/")))
 }
 
 /// The first half of [`replace_file`].

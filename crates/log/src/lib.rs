@@ -14,6 +14,7 @@
 //! * [`files`] – the limit of open descriptors. [`segment_count`] – the limit of segments. [`home`] – directory and state
 //!   of a log. [`segment`] – one file of the log with its indexes.
 //! * [`producer`] – idempotent and transactional producers. [`epochs`] – leader epochs.
+//! * [`wal`] – the write-ahead log of a directory.
 //! * [`writer`] – the writer of a directory. `producer_load` – the producer state at an offset. [`view`] – reading.
 //! * [`log`] – one partition. [`cleaner`] – compaction.
 //! * [`recovery`] – loading. [`log_dir`], [`metadata_dir`] – whole directories.
@@ -46,6 +47,7 @@ pub mod segment_count;
 #[cfg(test)]
 mod testing;
 pub mod view;
+pub mod wal;
 pub mod writer;
 
 pub use cleaner::{CleanRules, Cleanable, Cleaned, Cleaning, Groups, MapSize};
@@ -69,4 +71,5 @@ pub use recovery::{OpenLog, Recovery, Truncation};
 pub use view::read::{AbortedTransaction, FileSlice, LogRead};
 pub use view::timestamp::TimestampOffset;
 pub use view::{LogView, ReadError};
+pub use wal::replay::Replayed;
 pub use writer::{Done, Progress, WriteOp, Writer, Writes};

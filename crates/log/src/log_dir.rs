@@ -12,15 +12,18 @@ use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::files::FileCache;
 use crate::format::meta_properties::{self, MetaProperties};
 use crate::format::partition_dir_name::{self, DirKind};
-use crate::format::{clean_shutdown, offset_checkpoint, partition_metadata, text_checkpoint};
+use crate::format::{clean_shutdown, offset_checkpoint, partition_metadata, text_checkpoint, write_ahead};
 use crate::home::{
-    LogHome, dir_exists, names_of, read_counted_file, read_file, remove_tree, replace_file, write_file,
+    LogHome, dir_exists, name_of, names_of, read_counted_file, read_file, remove_tree, replace_file,
+    sync_dir, sync_file_systems, write_file,
 };
 use crate::log::Log;
 use crate::log::close::GivenUp;
 use crate::metadata_dir;
 use crate::recovery::{self, Identity, OpenLog, Recovery};
 use crate::segment_count::SegmentCount;
+use crate::wal::Wal;
+use crate::wal::replay::{Replayed, replay};
 
 const LOCK_FILE: &str = ".lock";
 /// Directory of tiered storage; belongs to no partition.
@@ -82,11 +85,13 @@ pub struct LogDir {
     files: Arc<FileCache>,
     segments: Arc<SegmentCount>,
     logs_opened: AtomicU64,
+    wal: Arc<Wal>,
+    replayed: Option<Replayed>,
     _lock: Box<dyn DiskLock>,
 }
 
 impl LogDir {
-    /// Creates the directory when absent and takes `.lock`.
+    /// Creates the directory when absent, takes `.lock`, and replays a write-ahead log that a crash has left.
     ///
     /// # Errors
     /// [`LogFault::Locked`] when another process has it.
@@ -99,6 +104,8 @@ impl LogDir {
         let Some(lock) = lock else { return Err(LogFault::Locked { path: path.into() }) };
         let files = Arc::new(FileCache::new(disk.clone(), OPEN_FILES_MAX));
         Ok(LogDir {
+            replayed: replay(&*disk, &path)?,
+            wal: Arc::new(Wal::new(disk.clone(), path.clone())),
             disk,
             path,
             files,
@@ -124,6 +131,15 @@ impl LogDir {
 
     pub fn disk(&self) -> &Arc<dyn Disk> {
         &self.disk
+    }
+
+    pub fn wal(&self) -> &Wal {
+        &self.wal
+    }
+
+    /// What [`LogDir::open`] has restored from a write-ahead log; `None` if there was none.
+    pub fn replayed(&self) -> Option<Replayed> {
+        self.replayed
     }
 
     /// Size and free space of the file system.
@@ -161,6 +177,7 @@ impl LogDir {
 
     /// The last step of a clean stop, after all logs are closed and all checkpoints are written.
     pub fn write_clean_shutdown(&self, broker_epoch: i64) -> Result<(), LogFault> {
+        self.wal.close()?;
         let path = self.path.join(clean_shutdown::FILE_NAME);
         write_file(&*self.disk, &path, &clean_shutdown::encode(broker_epoch), true)?;
         self.sync_dir()
@@ -193,7 +210,9 @@ impl LogDir {
             |name: &str| partition_dir_name::parse(name).is_some_and(|(_, kind)| kind == DirKind::Live);
         let names = names_of(&*self.disk, &self.path, EntryKind::Directory, is_live)?;
         let mut found = Vec::new();
-        for name in names.into_iter().filter(|name| name != REMOTE_INDEX_CACHE) {
+        for name in
+            names.into_iter().filter(|name| name != REMOTE_INDEX_CACHE && name != write_ahead::DIR_NAME)
+        {
             let Some((topic_partition, kind)) = partition_dir_name::parse(&name) else {
                 return Err(LogFault::malformed(self.path.join(name), Malformed::BadName));
             };
@@ -256,7 +275,9 @@ impl LogDir {
     /// Gives a log of [`LogDir::create_future_log`] the name of a live one, durably. The log must be closed; it can be used
     /// afterwards.
     pub fn make_live(&self, log: &Log) -> Result<(), LogFault> {
-        log.move_to(self.path.join(partition_dir_name::live_name(log.topic_partition())))?;
+        let name = partition_dir_name::live_name(log.topic_partition());
+        self.wal.release(&name, |_| true)?;
+        log.move_to(self.path.join(name))?;
         self.sync_dir()
     }
 
@@ -267,6 +288,8 @@ impl LogDir {
         topic_id: Uuid,
         open: OpenLog,
     ) -> Result<(Log, Recovery), LogFault> {
+        // Before the directory exists: a replay would write the records of a deleted partition into it.
+        self.wal.release(name, |_| true)?;
         let path = self.path.join(name);
         let is_new = !dir_exists(&*self.disk, &path)?;
         if is_new {
@@ -324,7 +347,9 @@ impl LogDir {
 
     fn load(&self, path: PathBuf, identity: Identity, open: OpenLog) -> Result<(Log, Recovery), LogFault> {
         let (files, segments) = self.shared_by(&path);
-        recovery::load(Arc::new(LogHome::new(files, segments, path)), identity, open)
+        self.wal.release(name_of(&path), |_| true)?;
+        let wal = (!path.ends_with(metadata_dir::DIR_NAME)).then(|| self.wal.clone());
+        recovery::load(Arc::new(LogHome::new(files, segments, path)), wal, identity, open)
     }
 
     /// The limits that a log shares with others. The metadata log has its own: the node ends when this log cannot open a
@@ -371,8 +396,7 @@ impl LogDir {
     }
 
     fn sync_file_system(&self) -> Result<(), LogFault> {
-        let sync = self.disk.sync_file_system(&self.path);
-        Ok(sync.map_err(|source| DiskFault::new(DiskOp::SyncFileSystem, &*self.path, source))?)
+        Ok(sync_file_systems(&*self.disk, &self.path)?)
     }
 
     /// Renames a log's directory to `<topic>-<partition>.<32 hex>-delete`; views can still read their open files.
@@ -415,8 +439,7 @@ impl LogDir {
     /// # Errors
     /// The disk.
     pub fn sync_dir(&self) -> Result<(), LogFault> {
-        let sync = self.disk.sync_dir(&self.path);
-        Ok(sync.map_err(|source| DiskFault::new(DiskOp::SyncDir, &*self.path, source))?)
+        Ok(sync_dir(&*self.disk, &self.path)?)
     }
 }
 
@@ -437,7 +460,7 @@ fn make_dir(disk: &dyn Disk, path: &Path) -> Result<(), LogFault> {
     let missing: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
     disk.create_dir(path).map_err(|source| DiskFault::new(DiskOp::CreateDir, path, source))?;
     for parent in missing.iter().filter_map(|dir| dir.parent()) {
-        disk.sync_dir(parent).map_err(|source| DiskFault::new(DiskOp::SyncDir, parent, source))?;
+        sync_dir(disk, parent)?;
     }
     Ok(())
 }

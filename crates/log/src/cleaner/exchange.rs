@@ -40,7 +40,7 @@ impl Cleaned {
             segment.rename_to(Some(Suffix::Swap))?;
             home.sync_dir()?;
         }
-        self.old.iter().for_each(|segment| segment.outdate());
+        self.log_queue.give_up_segments(&self.old)?;
         let number = home.next_replacement();
         self.old.iter().try_for_each(|segment| segment.rename_deleted(number))?;
         // The old names must be gone durably before a new segment takes one of them.

@@ -18,6 +18,7 @@ pub mod snapshot_name;
 pub mod text_checkpoint;
 pub mod time_index;
 pub mod transaction_index;
+pub mod write_ahead;
 
 /// Reads a big-endian field; the caller has checked the length.
 fn field<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {

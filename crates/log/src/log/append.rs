@@ -14,7 +14,7 @@ use crate::producer::marker::{NoMarker, read_marker};
 use crate::producer::{Checked, ProducerError, Update};
 use crate::segment::index::EntryCounts;
 use crate::segment::scan::BatchHead;
-use crate::writer::{Append, OpKind, Roll, STAMPED_BYTES, WriteOp};
+use crate::writer::{Append, AppendSync, OpKind, Roll, STAMPED_BYTES, WriteOp};
 
 /// Where a batch comes from, which decides how strictly its producer is checked (Kafka: `AppendOrigin`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub struct AppendContext {
     pub leader_epoch: i32,
     /// Wall clock, for rolling by time.
     pub now_ms: i64,
-    /// The write is synced independently of `flush.messages` (the metadata log, `durability=commit`).
+    /// The write is synced independently of `flush.messages` (the metadata log, `klamm.durability=commit`).
     pub sync: bool,
 }
 
@@ -205,7 +205,8 @@ impl Log {
             leader_epoch,
             producer_id: header.producer_id,
         };
-        let sync = self.note_unflushed(header) || context.sync;
+        let records = header.last_offset_delta as u64 + 1;
+        let sync = self.syncs.append(records, self.config.flush_messages, context.sync);
         let op = self.take_in(&head, update, batch, sync, rolled, context.origin);
         Ok(Appended::New { base_offset, last_offset, op })
     }
@@ -290,23 +291,13 @@ impl Log {
         }
     }
 
-    /// Whether `flush.messages` records were appended since the last sync.
-    fn note_unflushed(&mut self, header: &BatchHeader) -> bool {
-        self.unflushed_records += header.last_offset_delta as u64 + 1;
-        let due = self.unflushed_records >= self.config.flush_messages;
-        if due {
-            self.unflushed_records = 0;
-        }
-        due
-    }
-
     /// Moves the assigned end to after the batch, updates the state that depends on it, and returns the write op.
     fn take_in(
         &mut self,
         head: &BatchHead,
         update: Option<Update>,
         batch: Bytes,
-        sync: bool,
+        sync: AppendSync,
         rolled: Option<Box<Roll>>,
         origin: AppendOrigin,
     ) -> WriteOp {

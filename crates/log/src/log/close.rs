@@ -67,6 +67,7 @@ impl Log {
     }
 
     fn note_closed(&mut self) {
+        self.syncs.asked();
         self.ends.durable = self.ends.assigned.offset;
         self.ends.recovery_point = self.ends.assigned.offset;
     }

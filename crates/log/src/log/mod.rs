@@ -13,6 +13,7 @@ pub mod close;
 mod exchange;
 mod repeats;
 pub mod retention;
+mod syncs;
 mod truncation;
 
 use std::collections::VecDeque;
@@ -26,6 +27,7 @@ use crate::config::LogConfig;
 use crate::epochs::{EpochCache, EpochEntry};
 use crate::home::LogHome;
 use crate::log::append::AppendError;
+use crate::log::syncs::SyncState;
 use crate::offset::{LogEnds, LogOffset};
 use crate::producer::{Beginning, ProducerEntry, ProducerState, ProducerTally, Verification};
 use crate::segment::Segment;
@@ -53,8 +55,7 @@ pub struct Log {
     unfinished_rolls: VecDeque<i64>,
     /// Of producers, taken by a roll: on the disk once the recovery point has come there.
     snapshot_on_its_way: i64,
-    /// Records since the last sync was asked for.
-    unflushed_records: u64,
+    syncs: SyncState,
     jitter: SeededRng,
     truncations: u64,
 }
@@ -119,6 +120,7 @@ impl Log {
             durable: parts.durable,
             recovery_point: parts.recovery_point,
         };
+        let syncs = SyncState::new(end, parts.durable == parts.end && !parts.log_queue.has_unsynced());
         let mut log = Log {
             topic_partition: parts.topic_partition,
             topic_id: parts.topic_id,
@@ -133,7 +135,7 @@ impl Log {
             first_unstable: None,
             unfinished_rolls: VecDeque::new(),
             snapshot_on_its_way: 0,
-            unflushed_records: 0,
+            syncs,
             jitter,
             truncations: 0,
         };
@@ -164,6 +166,13 @@ impl Log {
         self.ends
     }
 
+    /// The durable end, with its position if that is known.
+    pub fn durable_end(&self) -> LogOffset {
+        let ends = [self.ends.written, self.syncs.durable];
+        let known = ends.into_iter().find(|end| end.offset == self.ends.durable);
+        known.unwrap_or(LogOffset::offset_only(self.ends.durable))
+    }
+
     /// Moves the ends by what the writer reports. Late reports change nothing.
     pub fn advance(&mut self, progress: &Progress) {
         if progress.generation != self.log_queue.key().1 {
@@ -174,7 +183,11 @@ impl Log {
         {
             self.ends.written = written;
         }
-        self.ends.durable = self.ends.durable.max(progress.durable.unwrap_or(0));
+        if let Some(durable) = progress.durable
+            && durable.offset > self.ends.durable
+        {
+            (self.ends.durable, self.syncs.durable) = (durable.offset, durable);
+        }
         self.ends.recovery_point = self.ends.recovery_point.max(progress.recovery_point.unwrap_or(0));
         while self.unfinished_rolls.pop_front_if(|begin| *begin <= self.ends.recovery_point).is_some() {}
         self.validate();
@@ -306,10 +319,12 @@ impl Log {
 
     /// Asks the writer to make everything assigned so far durable. `None` when it already is.
     pub fn flush(&mut self) -> Option<WriteOp> {
-        self.unflushed_records = 0;
         let end = self.ends.assigned;
-        let needed = self.ends.durable < end.offset && !self.is_offline();
-        needed.then(|| WriteOp { log_queue: self.log_queue.clone(), kind: OpKind::Sync { end } })
+        if self.ends.durable >= end.offset || self.is_offline() {
+            return None;
+        }
+        self.syncs.asked();
+        Some(WriteOp { log_queue: self.log_queue.clone(), kind: OpKind::Sync { end } })
     }
 
     /// Number of bytes of all segments, including batches that are not written yet.

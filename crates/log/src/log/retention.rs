@@ -89,6 +89,7 @@ impl DeletedSegments {
             return Ok(());
         }
         let _io = self.log_queue.exclusive();
+        self.log_queue.give_up_segments(&self.segments)?;
         let home = self.log_queue.home();
         if self.active.size() == 0 {
             // Its name has the log's next offset, and must be durable before the others are deleted.

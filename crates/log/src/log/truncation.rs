@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 use super::retention::{DeletedSegments, rename_snapshots};
+use super::syncs::SyncState;
 use super::{ActiveSegment, Log, new_segment, roll_jitter};
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
@@ -52,6 +53,7 @@ impl Log {
         self.with_lane_taken(|log| {
             let cut = log.find_cut(offset)?;
             let removed = log.segments[cut.index + 1..].to_vec();
+            log.log_queue.give_up_segments(&log.segments[cut.index..])?;
             remove_from_end(log.log_queue.home(), &removed)?;
             let shortened = log.cut_file(&cut)?;
             let snapshots = log.producers.drop_snapshots(|snapshot| snapshot > cut.end);
@@ -61,7 +63,6 @@ impl Log {
             log.log_queue.forget(&log.segments[cut.index..], None);
             log.log_queue.touched(&shortened, false);
             let segments = Arc::make_mut(&mut log.segments);
-            segments[cut.index..].iter().for_each(|segment| segment.outdate());
             segments.truncate(cut.index);
             segments.push(shortened);
             log.end_at(cut.end, now_ms)?;
@@ -83,6 +84,7 @@ impl Log {
         self.with_lane_taken(|log| {
             let home = log.log_queue.home().clone();
             let removed = log.segments.to_vec();
+            log.log_queue.give_up_segments(&removed)?;
             remove_from_end(&home, &removed)?;
             let snapshots = log.producers.drop_snapshots(|_| true);
             rename_snapshots(&home, &snapshots)?;
@@ -95,7 +97,6 @@ impl Log {
             home.sync_dir()?;
             log.log_queue.forget(&removed, Some(offset));
             log.log_queue.touched(&first, false);
-            removed.iter().for_each(|segment| segment.outdate());
             log.segments = Arc::new(vec![first]);
             log.ends.log_start = log_start;
             log.ends.local_log_start = offset;
@@ -177,7 +178,7 @@ impl Log {
             first_timestamp,
             jitter_ms: roll_jitter(&self.config, &mut self.jitter),
         };
-        self.unflushed_records = 0;
+        self.syncs = SyncState::new(LogOffset::offset_only(self.ends.durable), false);
         self.unfinished_rolls.clear();
         self.snapshot_on_its_way = 0;
         self.epochs_changed |= self.epochs.truncate_from_end(end);

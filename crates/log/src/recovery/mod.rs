@@ -32,6 +32,7 @@ use crate::home::{LogHome, read_counted_file};
 use crate::log::{Log, Parts};
 use crate::producer::ProducerState;
 use crate::segment::Segment;
+use crate::wal::Wal;
 use crate::writer::LogQueue;
 use klamm_base::{TopicPartition, Uuid};
 
@@ -117,10 +118,11 @@ pub(crate) struct Identity {
 
 pub(crate) fn load(
     home: Arc<LogHome>,
+    wal: Option<Arc<Wal>>,
     identity: Identity,
     open: OpenLog,
 ) -> Result<(Log, Recovery), LogFault> {
-    let log_queue = Arc::new(LogQueue::new(identity.log_queue_id, home.clone()));
+    let log_queue = Arc::new(LogQueue::new(identity.log_queue_id, home.clone(), wal));
     let mut loading = Loading::new(home, log_queue, open);
     let (end, durable, recovery_point) = if identity.is_new {
         loading.log_queue.directory_changed();

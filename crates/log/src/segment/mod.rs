@@ -47,6 +47,8 @@ pub struct Segment {
     deleted: AtomicU64,
     /// The segment was removed from its log, or its file was truncated: a failed read is no fault of the log.
     outdated: AtomicBool,
+    /// Whether a sync of the log file has failed. Held during a sync.
+    has_failed_sync: Mutex<bool>,
     /// Suffix of all file names, unless they are `.deleted`.
     suffix: Mutex<Option<Suffix>>,
     log_slot: Arc<FileSlot>,
@@ -95,6 +97,7 @@ impl Segment {
             size: AtomicU32::new(size),
             deleted: AtomicU64::new(0),
             outdated: AtomicBool::new(false),
+            has_failed_sync: Mutex::default(),
             suffix: Mutex::default(),
             log_slot: Arc::default(),
             index_slot: Arc::default(),
@@ -107,6 +110,10 @@ impl Segment {
 
     pub fn base_offset(&self) -> i64 {
         self.base_offset
+    }
+
+    pub fn home(&self) -> &LogHome {
+        &self.home
     }
 
     /// Written bytes.
@@ -173,14 +180,27 @@ impl Segment {
     /// Makes the written batches durable.
     ///
     /// # Errors
-    /// [`LogFault`]: after a failed sync the log is offline. The kernel reports lost pages only once, so the writer's next
-    /// sync would succeed without them.
+    /// [`LogFault`]: after a failed sync the log is offline, and the file is not synced again. The kernel reports lost pages
+    /// only once, so another sync would succeed without them.
     pub fn sync(&self) -> Result<(), LogFault> {
-        self.file(OpenMode::Read)?.sync_data().map_err(|source| {
+        let file = self.file(OpenMode::Read)?;
+        let mut has_failed = self.has_failed_sync.lock();
+        self.check_sync(*has_failed)?;
+        file.sync_data().map_err(|source| {
             let fault = LogFault::from(DiskFault::new(DiskOp::Sync, self.path(FileKind::Log), source));
             self.home.fail(fault.clone());
+            *has_failed = true;
             fault
         })
+    }
+
+    /// Waits for a running sync, and fails if any has failed: a sync of the file system does not report that again.
+    pub fn check_syncs(&self) -> Result<(), LogFault> {
+        self.check_sync(*self.has_failed_sync.lock())
+    }
+
+    fn check_sync(&self, has_failed: bool) -> Result<(), LogFault> {
+        if has_failed { Err(LogFault::Offline { path: self.path(FileKind::Log).into() }) } else { Ok(()) }
     }
 
     /// The bytes of one batch.

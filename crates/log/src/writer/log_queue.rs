@@ -11,9 +11,10 @@ use crate::epochs::EpochEntry;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::{leader_epoch_checkpoint, partition_metadata};
-use crate::home::{LogHome, rename_temporary, replace_file, write_file, write_temporary};
+use crate::home::{LogHome, name_of, rename_temporary, replace_file, sync_dir, write_file, write_temporary};
 use crate::offset::LogOffset;
 use crate::segment::Segment;
+use crate::wal::Wal;
 use crate::writer::Progress;
 
 /// Identifies a queue: the log's number in its directory, and how often it was truncated.
@@ -26,6 +27,8 @@ pub struct LogQueue {
     is_replaced: AtomicBool,
     catches_up: AtomicBool,
     home: Arc<LogHome>,
+    /// `None` for the metadata log, which Kafka reads before it notices a write-ahead log.
+    wal: Option<Arc<Wal>>,
     /// Never held during disk operations.
     unsynced: Mutex<Unsynced>,
     /// Held during disk operations, so that a flush and a sync of one log do not run at the same time.
@@ -72,16 +75,17 @@ pub struct Roll {
 }
 
 impl LogQueue {
-    pub fn new(id: u64, home: Arc<LogHome>) -> LogQueue {
-        LogQueue::with((id, 0), home, Unsynced::default())
+    pub fn new(id: u64, home: Arc<LogHome>, wal: Option<Arc<Wal>>) -> LogQueue {
+        LogQueue::with((id, 0), home, wal, Unsynced::default())
     }
 
-    fn with(key: LogQueueKey, home: Arc<LogHome>, unsynced: Unsynced) -> LogQueue {
+    fn with(key: LogQueueKey, home: Arc<LogHome>, wal: Option<Arc<Wal>>, unsynced: Unsynced) -> LogQueue {
         LogQueue {
             key,
             is_replaced: AtomicBool::new(false),
             catches_up: AtomicBool::new(false),
             home,
+            wal,
             unsynced: Mutex::new(unsynced),
             io: Mutex::default(),
             names_io: Mutex::default(),
@@ -93,7 +97,7 @@ impl LogQueue {
     pub fn successor(&self) -> LogQueue {
         self.is_replaced.store(true, Ordering::Release);
         let unsynced = std::mem::take(&mut *self.unsynced.lock());
-        LogQueue::with((self.key.0, self.key.1 + 1), self.home.clone(), unsynced)
+        LogQueue::with((self.key.0, self.key.1 + 1), self.home.clone(), self.wal.clone(), unsynced)
     }
 
     /// Unique in the log directory.
@@ -124,6 +128,17 @@ impl LogQueue {
 
     pub fn home(&self) -> &Arc<LogHome> {
         &self.home
+    }
+
+    pub fn wal(&self) -> Option<&Arc<Wal>> {
+        self.wal.as_ref()
+    }
+
+    /// Gives up segments before their files are cut, replaced or deleted, so that no replay writes to these names.
+    pub fn give_up_segments(&self, segments: &[Arc<Segment>]) -> Result<(), LogFault> {
+        segments.iter().for_each(|segment| segment.outdate());
+        let dir = self.home.dir();
+        self.wal.as_ref().map_or(Ok(()), |wal| wal.release(name_of(&dir), Segment::is_outdated))
     }
 
     /// Notes that a segment was written to; with `created` its file is new.
@@ -208,6 +223,11 @@ impl LogQueue {
             self.sync_segment(segment)?;
         }
         self.sync_names()
+    }
+
+    /// Waits for running syncs of this log, and fails if any has failed.
+    pub fn check_syncs(&self) -> Result<(), LogFault> {
+        self.touched_up_to(i64::MAX).iter().try_for_each(|segment| segment.check_syncs())
     }
 
     /// Finishes a rolled segment and all before it.
@@ -315,11 +335,11 @@ impl LogQueue {
     }
 
     fn sync_segment(&self, segment: &Arc<Segment>) -> Result<(), LogFault> {
-        let file = segment.file(OpenMode::ReadWrite)?;
+        // Without a descriptor, the segment must remain unsynced.
+        let _open = segment.file(OpenMode::ReadWrite)?;
         // Taken back before the sync: what is written meanwhile needs the next one.
         self.note_synced(segment);
-        file.sync_data()
-            .map_err(|source| DiskFault::new(DiskOp::Sync, segment.path(FileKind::Log), source).into())
+        segment.sync()
     }
 
     fn note_synced(&self, segment: &Arc<Segment>) {
@@ -365,8 +385,7 @@ impl LogQueue {
         }
         self.sync_file_names()?;
         if directory && let Some(parent) = dir.parent() {
-            let disk = self.home.disk();
-            disk.sync_dir(parent).map_err(|source| DiskFault::new(DiskOp::SyncDir, parent, source))?;
+            sync_dir(&**self.home.disk(), parent)?;
         }
         Ok(())
     }

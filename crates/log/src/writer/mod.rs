@@ -9,7 +9,7 @@
 //! | Turn | Does | Takes |
 //! |---|---|---|
 //! | [`Writer::try_turn`] | writes what was appended to some of the logs | a copy into the page cache: the thread that appended may do it |
-//! | [`Writer::sync_turn`] | one sync for each log that asked for it, or needs one before its next segment | a sync: a thread for each directory |
+//! | [`Writer::sync_turn`] | one sync of the write-ahead log, of one log, or of logs that need one before their next segment | a sync: a thread for each directory |
 //! | [`Writer::flush_turn`] | what a rolled segment still needs: sync, index files, producer snapshot | some syncs: one thread |
 //!
 //! Each log belongs to one of a few write queues ([`WriteQueue`]). One thread at a time writes the logs of a queue, which
@@ -33,7 +33,7 @@ use bytes::Bytes;
 use klamm_base::owned::Mutex;
 
 pub(crate) use self::log_queue::{LogQueue, Roll};
-use self::sync::Syncs;
+use self::sync::{SyncTurns, Syncs};
 use self::write_queue::WriteQueue;
 use crate::fault::LogFault;
 use crate::first_fault::FirstFault;
@@ -68,11 +68,21 @@ pub(crate) struct Append {
     pub batch: Bytes,
     /// The end of the log after this batch.
     pub end: LogOffset,
-    pub sync: bool,
+    pub sync: AppendSync,
     /// A request may wait for the batch.
     pub is_urgent: bool,
     /// The previous segment, if the batch is the first of a new one.
     pub rolled: Option<Box<Roll>>,
+}
+
+/// What must be durable after an append.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AppendSync {
+    None,
+    /// The batch; earlier syncs cover everything before it.
+    Batch,
+    /// The log's directory and all its batches.
+    Log,
 }
 
 /// Base offset, length, partition leader epoch: the CRC does not cover what a leader stamps.
@@ -86,7 +96,7 @@ pub struct Progress {
     /// New written end.
     pub written: Option<LogOffset>,
     /// New durable end.
-    pub durable: Option<i64>,
+    pub durable: Option<LogOffset>,
     /// New recovery point.
     pub recovery_point: Option<i64>,
     /// The log is offline from now on: nothing beyond the last reported ends is ever acknowledged.
@@ -123,8 +133,8 @@ pub struct Writer<T> {
     held: [AtomicUsize; WRITE_QUEUES],
     held_bytes: AtomicUsize,
     syncs: Mutex<Syncs<T>>,
-    /// Whether the last sync turn was for logs that were held back.
-    syncing: Mutex<bool>,
+    /// Held during a sync turn.
+    syncing: Mutex<SyncTurns>,
     flushes: Mutex<VecDeque<Flush<T>>>,
     flushing: Mutex<()>,
     fault: FirstFault,

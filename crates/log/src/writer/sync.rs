@@ -1,64 +1,158 @@
-//! Syncs the logs that need it, concurrently with write turns.
+//! Syncs the logs that need it, concurrently with write turns. All writes that end during a sync share the next one.
+//!
+//! Small writes wait for the write-ahead log, others for a sync of their own log. Turns alternate between the two, so a small
+//! write waits for at most one large sync.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
+use std::io::IoSlice;
 use std::sync::Arc;
 
 use super::log_queue::LogQueueKey;
-use super::turn::give_up;
-use super::{Done, LogQueue, Progress, Writer};
+use super::{Done, LogQueue, Writer};
+use crate::fault::LogFault;
+use crate::home::{MANY_SYNCS, sync_file_systems};
 use crate::offset::LogOffset;
+use crate::segment::Segment;
+use crate::wal::Group;
 
 /// A log that wants everything below `end` on the disk.
 pub(super) struct Sync<T> {
-    log_queue: Arc<LogQueue>,
-    owner: T,
-    end: LogOffset,
+    pub log_queue: Arc<LogQueue>,
+    pub owner: T,
+    pub end: LogOffset,
+}
+
+/// Bytes that were written to a segment.
+pub(super) struct Written<'a> {
+    pub segment: &'a Arc<Segment>,
+    pub position: u32,
+    pub slices: &'a [IoSlice<'a>],
 }
 
 /// Logs that wait for a sync, by their queues: one that asks again while it waits moves its end.
-pub(super) type Syncs<T> = BTreeMap<LogQueueKey, Sync<T>>;
+pub(super) struct Syncs<T> {
+    /// Those whose unsynced writes are in `group`.
+    grouped: BTreeMap<LogQueueKey, Sync<T>>,
+    group: Group,
+    /// Those that sync their own files, and the order in which they began to wait.
+    own: BTreeMap<LogQueueKey, Sync<T>>,
+    order: VecDeque<LogQueueKey>,
+}
+
+impl<T> Default for Syncs<T> {
+    fn default() -> Self {
+        Syncs {
+            grouped: BTreeMap::new(),
+            group: Group::default(),
+            own: BTreeMap::new(),
+            order: VecDeque::new(),
+        }
+    }
+}
+
+/// State between sync turns.
+#[derive(Default)]
+pub(super) struct SyncTurns {
+    /// Counts through the kinds of turns, so that none delays the others.
+    next: usize,
+    /// Takes the place of the group that is committed.
+    spare: Group,
+}
 
 impl<T: Clone> Writer<T> {
     /// True when logs wait for a sync.
     pub fn has_sync_work(&self) -> bool {
-        self.has_held() || !self.syncs.lock().is_empty()
+        self.has_held() || {
+            let syncs = self.syncs.lock();
+            !syncs.grouped.is_empty() || !syncs.own.is_empty()
+        }
     }
 
-    /// One sync for each log that waits for one (group commit: requests that arrive meanwhile share the next sync).
-    /// Write turns run concurrently. Waits while another thread is in its sync turn.
+    /// Does the next sync; returns nothing when no log waits for one. Write turns run concurrently. Waits while another
+    /// thread is in its sync turn.
     pub fn sync_turn(&self) -> Vec<Done<T>> {
-        // One turn at a time.
-        let mut has_released = self.syncing.lock();
-        // Alternates, so that appends that wait for a segment and those that wait for a sync do not delay each other.
-        *has_released = self.has_held() && (!*has_released || self.syncs.lock().is_empty());
-        if *has_released {
-            return self.release();
+        const KINDS: usize = 3;
+        let mut turns = self.syncing.lock();
+        for _ in 0..KINDS {
+            let kind = turns.next;
+            turns.next = (kind + 1) % KINDS;
+            let done = match kind {
+                0 => self.release(),
+                1 => self.commit_group(&mut turns.spare),
+                _ => self.sync_logs(self.take_own()),
+            };
+            if !done.is_empty() {
+                return done;
+            }
         }
-        let waiting = std::mem::take(&mut *self.syncs.lock());
-        let sync = |sync: Sync<T>| Done { progress: self.run_sync(&sync), owner: sync.owner };
-        waiting.into_values().map(sync).collect()
+        Vec::new()
     }
 
-    /// Everything below `end` was written.
-    pub(super) fn queue_sync(&self, log_queue: Arc<LogQueue>, owner: T, end: LogOffset) {
-        self.syncs.lock().insert(log_queue.key(), Sync { log_queue, owner, end });
+    /// Everything below the end of `sync` was written. `last` is given if earlier syncs cover all that precedes it.
+    pub(super) fn queue_sync(&self, sync: Sync<T>, last: Option<Written<'_>>) {
+        let (key, mut syncs) = (sync.log_queue.key(), self.syncs.lock());
+        // The next group may be committed before a sync that still waits.
+        if let (Some(wal), Some(Written { segment, position, slices })) = (sync.log_queue.wal(), last)
+            && !syncs.own.contains_key(&key)
+            && wal.takes(&syncs.group, (sync.end.position - position) as usize)
+        {
+            syncs.group.add(segment, position, slices);
+            syncs.grouped.insert(key, sync);
+        } else if syncs.own.insert(key, sync).is_none() {
+            syncs.order.push_back(key);
+        }
     }
 
-    fn run_sync(&self, sync: &Sync<T>) -> Progress {
-        let Sync { log_queue, end, .. } = sync;
-        if log_queue.is_gone() {
-            return log_queue.no_progress();
+    /// Commits the waiting group. `group` is empty before and afterwards.
+    fn commit_group(&self, group: &mut Group) -> Vec<Done<T>> {
+        let waiting: Vec<Sync<T>> = {
+            let mut syncs = self.syncs.lock();
+            std::mem::swap(&mut syncs.group, group);
+            std::mem::take(&mut syncs.grouped).into_values().collect()
+        };
+        let Some(wal) = waiting.first().and_then(|sync| sync.log_queue.wal()) else { return Vec::new() };
+        let committed = self.fault().cloned().map_or_else(|| wal.commit(group), Err);
+        group.clear();
+        match committed {
+            // In this turn, because the next group may continue these writes.
+            Ok(false) => self.sync_logs(waiting),
+            committed => {
+                waiting.into_iter().map(|sync| self.run(sync, |_| committed.clone().map(drop))).collect()
+            }
         }
-        let fault = self.fault_of(log_queue).or_else(|| {
-            let fault = log_queue.sync_data().err()?;
-            give_up(log_queue, fault)
-        });
-        if fault.is_some() || log_queue.is_gone() {
-            return Progress { fault, ..log_queue.no_progress() };
+    }
+
+    /// The log that has waited longest, or all if one sync of the file system is faster.
+    fn take_own(&self) -> Vec<Sync<T>> {
+        let Syncs { own, order, .. } = &mut *self.syncs.lock();
+        let count = if own.len() < MANY_SYNCS { own.len().min(1) } else { own.len() };
+        order.drain(..count).filter_map(|key| own.remove(&key)).collect()
+    }
+
+    fn sync_logs(&self, waiting: Vec<Sync<T>>) -> Vec<Done<T>> {
+        if waiting.len() < MANY_SYNCS || self.fault().is_some() {
+            return waiting.into_iter().map(|sync| self.run(sync, LogQueue::sync_data)).collect();
         }
-        // The turn that wrote the end may not have been reported yet. The recovery point stays at the segment's start:
-        // the segment's indexes are in memory only, and a segment that begins at this very offset may follow.
-        Progress { written: Some(*end), durable: Some(end.offset), ..log_queue.no_progress() }
+        let home = waiting[0].log_queue.home().clone();
+        let dir = home.dir();
+        let synced = sync_file_systems(&**home.disk(), dir.parent().unwrap_or(&dir)).map_err(LogFault::from);
+        let check = |log_queue: &LogQueue| synced.clone().and_then(|()| log_queue.check_syncs());
+        waiting.into_iter().map(|sync| self.run(sync, check)).collect()
+    }
+
+    /// Reports the outcome of `make_durable`, which is not called for a log that is gone or offline.
+    fn run(&self, sync: Sync<T>, make_durable: impl FnOnce(&LogQueue) -> Result<(), LogFault>) -> Done<T> {
+        let Sync { log_queue, owner, end } = sync;
+        let mut progress = log_queue.no_progress();
+        if !log_queue.is_gone() {
+            progress.fault = self.attempt(&log_queue, make_durable);
+        }
+        if progress.fault.is_none() && !log_queue.is_gone() {
+            // The turn that wrote the end may not have been reported yet. The recovery point stays at the segment's start:
+            // the segment's indexes are in memory only, and a segment that begins at this very offset may follow.
+            (progress.written, progress.durable) = (Some(end), Some(end));
+        }
+        Done { owner, progress }
     }
 }
 
@@ -81,7 +175,7 @@ mod tests {
         assert!(subject.writer.has_sync_work());
         let done = subject.writer.sync_turn();
         assert_eq!(done.len(), 1);
-        assert_eq!(done[0].progress.durable, Some(3));
+        assert_eq!(done[0].progress.durable.map(|end| end.offset), Some(3));
         assert!(!subject.writer.has_sync_work());
     }
 

@@ -3,8 +3,10 @@
 use std::io::IoSlice;
 use std::sync::Arc;
 
+use super::sync::{Sync, Written};
 use super::{
-    Append, Done, Flush, LogQueue, OpKind, Progress, Roll, STAMPED_BYTES, WriteOp, WriteQueue, Writer,
+    Append, AppendSync, Done, Flush, LogQueue, OpKind, Progress, Roll, STAMPED_BYTES, WriteOp, WriteQueue,
+    Writer,
 };
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
@@ -15,13 +17,15 @@ use crate::offset::LogOffset;
 struct Outcome<T> {
     log_queue: Arc<LogQueue>,
     owner: T,
-    written: Option<LogOffset>,
-    wants_sync: bool,
-    /// The end of the log after the last op of the turn.
-    end: LogOffset,
     progress: Progress,
     /// Number of ops that are done; the others must wait for a sync.
     done: usize,
+}
+
+impl<T: Clone> Outcome<T> {
+    fn sync_up_to(&self, end: LogOffset) -> Sync<T> {
+        Sync { log_queue: self.log_queue.clone(), owner: self.owner.clone(), end }
+    }
 }
 
 impl<T: Clone> Writer<T> {
@@ -35,22 +39,21 @@ impl<T: Clone> Writer<T> {
     ) -> Vec<Done<T>> {
         // A stable sort: the order inside a log does not change.
         write_queue.ops.sort_by_key(|(op, _)| op.log_queue.key());
-        let (mut outcomes, mut left, mut start) = (Vec::new(), Vec::new(), 0);
+        let (mut done, mut left, mut start) = (Vec::new(), Vec::new(), 0);
         for ops in write_queue.ops.chunk_by_mut(|(a, _), (b, _)| a.log_queue.key() == b.log_queue.key()) {
             let outcome = self.write_log(ops, waits);
             if outcome.done < ops.len() {
                 left.push(start + outcome.done..start + ops.len());
             }
             start += ops.len();
-            outcomes.push(outcome);
+            done.push(Done { owner: outcome.owner, progress: outcome.progress });
         }
         for range in left.into_iter().rev() {
             let rest = write_queue.ops.drain(range).collect();
             self.hold(number, write_queue, rest);
         }
         write_queue.ops.clear();
-        // Syncs come last: while the first one waits, the kernel has all bytes of the turn.
-        outcomes.into_iter().map(|outcome| self.note_sync(outcome)).collect()
+        done
     }
 
     /// Writes the ops of one log, up to one that must wait for a sync.
@@ -58,9 +61,7 @@ impl<T: Clone> Writer<T> {
         let (last, owner) = &ops[ops.len() - 1];
         let (log_queue, owner) = (last.log_queue.clone(), owner.clone());
         let progress = log_queue.no_progress();
-        let end = LogOffset::offset_only(0);
-        let done = ops.len();
-        let mut outcome = Outcome { log_queue, owner, written: None, wants_sync: false, end, progress, done };
+        let mut outcome = Outcome { log_queue, owner, progress, done: ops.len() };
         if outcome.log_queue.is_gone() {
             return outcome;
         }
@@ -85,7 +86,6 @@ impl<T: Clone> Writer<T> {
             }
             done += run;
         }
-        outcome.progress.written = outcome.written;
         outcome
     }
 
@@ -95,6 +95,18 @@ impl<T: Clone> Writer<T> {
             log_queue.home().fail(fault.clone());
         }
         log_queue.home().fault().cloned()
+    }
+
+    /// Runs a sync unless the log is offline. Returns its fault, or that of another sync which has failed meanwhile.
+    pub(super) fn attempt(
+        &self,
+        log_queue: &LogQueue,
+        sync: impl FnOnce(&LogQueue) -> Result<(), LogFault>,
+    ) -> Option<LogFault> {
+        self.fault_of(log_queue).or_else(|| match sync(log_queue) {
+            Ok(()) => self.fault_of(log_queue),
+            Err(fault) => give_up(log_queue, fault),
+        })
     }
 
     /// Writes appends that lie one behind the other in one segment, or notes a sync.
@@ -108,8 +120,7 @@ impl<T: Clone> Writer<T> {
                 return Ok(());
             }
             OpKind::Sync { end } => {
-                outcome.wants_sync = true;
-                outcome.end = end;
+                self.queue_sync(outcome.sync_up_to(end), None);
                 return Ok(());
             }
         };
@@ -118,11 +129,11 @@ impl<T: Clone> Writer<T> {
         }
         let (segment, position) = (first.segment.clone(), first.position);
         let mut slices = Vec::with_capacity(2 * run.len());
-        let mut end = first.end;
+        let (mut end, mut sync) = (first.end, first.sync);
         for append in std::iter::once(&first).chain(run[1..].iter().filter_map(|(op, _)| as_append(op))) {
             slices.push(IoSlice::new(&append.head));
             slices.push(IoSlice::new(&append.batch[STAMPED_BYTES..]));
-            outcome.wants_sync |= append.sync;
+            sync = if append.sync == sync { sync } else { AppendSync::Log };
             end = append.end;
         }
         if position == 0 && outcome.log_queue.must_sync_names() {
@@ -135,12 +146,15 @@ impl<T: Clone> Writer<T> {
             .map_err(|source| DiskFault::new(DiskOp::Write, segment.path(FileKind::Log), source))?;
         outcome.log_queue.touched(&segment, position == 0);
         segment.set_size(end.position);
-        outcome.written = Some(end);
-        outcome.end = end;
+        outcome.progress.written = Some(end);
         segment.spill_index()?;
         if segment.has_unwritten_aborted() {
             segment.write_aborted(false)?;
             outcome.log_queue.names_changed();
+        }
+        if sync != AppendSync::None {
+            let written = Written { segment: &segment, position, slices: &slices };
+            self.queue_sync(outcome.sync_up_to(end), (sync == AppendSync::Batch).then_some(written));
         }
         Ok(())
     }
@@ -150,23 +164,11 @@ impl<T: Clone> Writer<T> {
         self.flushes.lock().push_back(flush);
     }
 
-    /// Lets the log wait for a sync if one of its ops asked for it.
-    fn note_sync(&self, outcome: Outcome<T>) -> Done<T> {
-        let Outcome { log_queue, owner, wants_sync, end, progress, .. } = outcome;
-        if wants_sync && progress.fault.is_none() {
-            self.queue_sync(log_queue, owner.clone(), end);
-        }
-        Done { owner, progress }
-    }
-
     pub(super) fn run_flush(&self, flush: &Flush<T>) -> Progress {
         if flush.log_queue.is_gone() {
             return flush.log_queue.no_progress();
         }
-        let fault = self.fault_of(&flush.log_queue).or_else(|| {
-            let fault = flush.log_queue.finish_roll(&flush.roll).err()?;
-            give_up(&flush.log_queue, fault)
-        });
+        let fault = self.attempt(&flush.log_queue, |log_queue| log_queue.finish_roll(&flush.roll));
         if fault.is_some() {
             return Progress { fault, ..flush.log_queue.no_progress() };
         }
@@ -174,7 +176,7 @@ impl<T: Clone> Writer<T> {
         let end = flush.roll.end;
         Progress {
             written: Some(end),
-            durable: Some(end.offset),
+            durable: Some(end),
             recovery_point: Some(end.offset),
             ..flush.log_queue.no_progress()
         }

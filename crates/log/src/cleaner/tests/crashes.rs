@@ -106,3 +106,20 @@ fn a_record_goes_only_when_a_newer_one_is_durable() {
         }
     }
 }
+
+#[test]
+fn the_write_ahead_log_is_not_replayed_over_compacted_segments() {
+    let mut subject = durably_filled();
+    for n in 0..12 {
+        let mut builder = BatchBuilder::new(BatchOptions::default());
+        builder.append(NOW_MS, Some(b"all"), Some(format!("{n:-<40}").as_bytes()), &[]).unwrap();
+        let bytes = builder.build(&mut Scratch::default());
+        subject.submit_from(AppendOrigin::Client, (BatchHeader::parse(&bytes).unwrap(), bytes), true);
+        subject.work().unwrap();
+    }
+    subject.log.on_high_watermark(subject.log.ends().written.offset);
+    clean_into(&mut subject, &rules(), None, NOW_MS, 150).unwrap();
+    let after = Subject::after_cut(&subject.disk, subject.log.config(), 0);
+    assert!(after.dir.replayed().is_some());
+    assert_eq!(read(&after.log.view()), read(&subject.log.view()));
+}

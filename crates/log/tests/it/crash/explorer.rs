@@ -34,6 +34,8 @@ pub struct Count {
     pub reopened: u64,
     /// Points after which the marker of a clean stop was found.
     pub clean: u64,
+    /// Points after which a write-ahead log had entries.
+    pub replayed: u64,
 }
 
 impl Count {
@@ -43,6 +45,7 @@ impl Count {
         self.during_recovery += other.during_recovery;
         self.reopened += other.reopened;
         self.clean += other.clean;
+        self.replayed += other.replayed;
     }
 }
 
@@ -86,6 +89,7 @@ impl Explorer {
         let found = check(&house, memory, loss == Loss::Nothing);
         self.count.points += 1;
         self.count.clean += u64::from(house.was_clean);
+        self.count.replayed += u64::from(house.dir.replayed().is_some_and(|replayed| replayed.bytes > 0));
         if (chance >> 8).is_multiple_of(self.effort.reopened) {
             self.reopen(&disk, house, memory, &found);
         }

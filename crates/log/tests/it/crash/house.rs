@@ -13,6 +13,9 @@ use klamm_log::{
 use super::memory::Memory;
 use crate::harness::{DIR, NOW_MS};
 
+/// Writes of 400 bytes count as large, and a file is full after about twenty batches.
+const WAL_FILE_BYTES: usize = 3200;
+
 pub struct House {
     pub dir: LogDir,
     pub logs: BTreeMap<TopicPartition, Log>,
@@ -53,6 +56,7 @@ impl House {
     /// Opens everything that `memory` knows of; what it does not know is being deleted.
     pub fn start(disk: &SimDisk, memory: &Memory) -> Result<House, LogFault> {
         let dir = LogDir::open(Arc::new(disk.clone()), DIR)?;
+        dir.wal().set_file_bytes(WAL_FILE_BYTES);
         let was_clean = dir.take_clean_shutdown()? != Shutdown::Unclean;
         let recovery_points = dir.read_checkpoint(Checkpoint::RecoveryPoint)?;
         let log_starts = dir.read_checkpoint(Checkpoint::LogStart)?;

@@ -29,8 +29,10 @@ fn asked() -> Option<u64> {
     std::env::var("KLAMM_CRASH_POINTS").ok()?.parse().ok()
 }
 
+/// With odd seeds, most appends go through the write-ahead log.
 fn run(seed: u64, effort: Effort) -> (Count, Deeds) {
     let mut world = World::begin(seed, Explorer::new(effort, seed));
+    world.commits = seed % 2 == 1;
     (0..STEPS).for_each(|_| world.step());
     (world.explorer().count, world.deeds)
 }
@@ -51,7 +53,10 @@ fn power_cut_at_every_operation() {
         all.add(&count);
     }
     println!("{all:?}");
-    assert!(all.points > 300 && all.during_recovery > 50 && all.reopened > 20, "{all:?}");
+    assert!(
+        all.points > 300 && all.during_recovery > 50 && all.reopened > 20 && all.replayed > 50,
+        "{all:?}"
+    );
 }
 
 #[test]

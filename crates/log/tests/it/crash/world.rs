@@ -39,6 +39,8 @@ pub struct Deeds {
     pub stops: u32,
     pub crashes: u32,
     pub repeats: u32,
+    /// Of the write-ahead log.
+    pub wal_checkpoints: u32,
 }
 
 impl Deeds {
@@ -69,6 +71,8 @@ pub struct World {
     segments: Vec<DeletedSegments>,
     directories: Vec<PartitionDir>,
     pub deeds: Deeds,
+    /// Nearly every append asks for a sync, so most go through the write-ahead log.
+    pub commits: bool,
 }
 
 impl World {
@@ -92,6 +96,7 @@ impl World {
             segments: Vec::new(),
             directories: Vec::new(),
             deeds: Deeds::default(),
+            commits: false,
         };
         world.observe();
         world
@@ -161,8 +166,7 @@ impl World {
                 let (header, bytes) = batch(Wanted::default());
                 self.submit(&name, &header, bytes, AppendOrigin::Client, sync);
             }
-            self.turn();
-            self.sync_turn();
+            self.finish_syncs();
         }
     }
 
@@ -190,7 +194,7 @@ impl World {
             }
         }
         let (header, bytes) = batch(wanted);
-        let sync = self.rng.below(8) == 0;
+        let sync = (self.rng.below(8) == 0) != self.commits;
         self.submit(&name, &header, bytes, AppendOrigin::Client, sync);
     }
 
@@ -236,7 +240,7 @@ impl World {
         // Half of the markers carry the next epoch (KIP-890).
         let epoch = state.epoch + self.rng.below(2) as i16;
         let (header, bytes) = marker(TRANSACTIONAL, epoch, self.rng.below(2) == 0);
-        self.submit(&name, &header, bytes, AppendOrigin::Coordinator, false);
+        self.submit(&name, &header, bytes, AppendOrigin::Coordinator, self.commits);
     }
 
     fn fold(&self, name: &TopicPartition) -> Fold {
@@ -276,6 +280,9 @@ impl World {
         let done = self.writer.turn();
         self.observe();
         done.iter().for_each(|done| self.learn(done));
+        if self.commits {
+            self.sync_turn();
+        }
     }
 
     fn sync_turn(&mut self) {
@@ -289,11 +296,22 @@ impl World {
         self.observe();
         self.deeds.flushes += u32::from(done.is_some());
         done.iter().for_each(|done| self.learn(done));
+        if self.house.dir.wal().is_checkpoint_due() {
+            self.house.dir.wal().checkpoint().expect("a good disk syncs");
+            self.observe();
+            self.deeds.wal_checkpoints += 1;
+        }
+    }
+
+    fn finish_syncs(&mut self) {
+        self.turn();
+        while self.writer.has_sync_work() {
+            self.sync_turn();
+        }
     }
 
     fn finish_turns(&mut self) {
-        self.turn();
-        self.sync_turn();
+        self.finish_syncs();
         while self.writer.has_flush_work() {
             self.flush_turn();
         }

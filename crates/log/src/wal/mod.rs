@@ -1,0 +1,262 @@
+//! The write-ahead log of a log directory: one sync makes small appends to any number of partitions durable.
+//!
+//! Batches are written to their segments as always, and copied into a [`Group`]. [`Wal::commit`] appends the group to the
+//! current file and syncs only this file. After a crash, [`replay`] writes the bytes to the segments again.
+//!
+//! ```text
+//! new or spare ── first group ──► current ── full ──► sealed ── checkpoint: its segments are synced ──► spare
+//! ```
+//!
+//! An entry names a file and a position, so entries can be replayed in any order and any number of times, as long as that
+//! file is only appended to. Before a segment is truncated, compacted or deleted, or its directory's name is used for
+//! another log, [`Wal::release`] therefore runs a checkpoint if there is an entry for it.
+//!
+//! The directory `klamm-wal` exists from the first commit until a clean stop or the next start.
+
+mod file;
+mod group;
+mod logged;
+pub mod replay;
+#[cfg(test)]
+mod tests;
+
+use std::io::ErrorKind;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use klamm_base::owned::Mutex;
+use klamm_base::rng::{Rng, SeededRng};
+
+use self::file::WalFile;
+pub(crate) use self::group::Group;
+use self::logged::Logged;
+use crate::disk::Disk;
+use crate::fault::{DiskFault, DiskOp, LogFault, is_out_of_descriptors};
+use crate::first_fault::FirstFault;
+use crate::format::write_ahead::DIR_NAME;
+use crate::home::sync_dir;
+use crate::segment::Segment;
+
+/// Size at which a file is sealed. It limits the unsynced bytes of segments, whose write-back delays other syncs.
+const FILE_BYTES: usize = 32 << 20;
+
+/// Maximum number of files. When all are sealed, appends sync their segments until the checkpoint has ended.
+const FILES_MAX: usize = 4;
+
+/// Minimum size of a write for which a sync of its segment is cheaper than a second copy.
+const LARGE_BYTES: usize = 256 << 10;
+
+/// See the module.
+pub struct Wal {
+    disk: Arc<dyn Disk>,
+    log_dir: PathBuf,
+    file_bytes: AtomicUsize,
+    /// Held during a commit.
+    current: Mutex<Option<WalFile>>,
+    /// Held during a checkpoint: the sealed files that it has taken.
+    retiring: Mutex<Vec<WalFile>>,
+    /// Taken last, and never held during disk operations.
+    state: Mutex<State>,
+    is_checkpoint_due: AtomicBool,
+    /// A file of the log or a segment in it could not be synced. The files are then kept for the next start.
+    fault: FirstFault,
+}
+
+struct State {
+    salts: SeededRng,
+    files: usize,
+    spare: Vec<WalFile>,
+    sealed: Vec<WalFile>,
+    in_current: Logged,
+    /// Oldest first. A file's segments stay until its checkpoint has ended.
+    in_sealed: Vec<Arc<Logged>>,
+}
+
+impl Wal {
+    /// An empty log. It creates no file yet.
+    pub(crate) fn new(disk: Arc<dyn Disk>, log_dir: PathBuf) -> Wal {
+        let state = State {
+            salts: SeededRng::new(0),
+            files: 0,
+            spare: Vec::new(),
+            sealed: Vec::new(),
+            in_current: Logged::default(),
+            in_sealed: Vec::new(),
+        };
+        Wal {
+            disk,
+            log_dir,
+            file_bytes: AtomicUsize::new(FILE_BYTES),
+            current: Mutex::default(),
+            retiring: Mutex::default(),
+            state: Mutex::new(state),
+            is_checkpoint_due: AtomicBool::new(false),
+            fault: FirstFault::default(),
+        }
+    }
+
+    /// Seeds the salts of new files with a number that producers cannot guess.
+    pub fn set_seed(&self, seed: u64) {
+        self.state.lock().salts = SeededRng::new(seed);
+    }
+
+    /// Makes files and groups smaller, so that tests reach their limits.
+    #[cfg(any(test, feature = "sim"))]
+    pub fn set_file_bytes(&self, bytes: usize) {
+        self.file_bytes.store(bytes, Ordering::Relaxed);
+    }
+
+    /// Whether a write of this size belongs into `group`.
+    pub(crate) fn takes(&self, group: &Group, bytes: usize) -> bool {
+        let file_bytes = self.file_bytes.load(Ordering::Relaxed);
+        bytes < LARGE_BYTES.min(file_bytes / 8) && group.size_in_bytes() < file_bytes / 4
+    }
+
+    /// Makes a group durable. Returns false if its segments must be synced instead: there is no free file, space or
+    /// descriptor, or a segment was given up meanwhile.
+    pub(crate) fn commit(&self, group: &Group) -> Result<bool, LogFault> {
+        let mut current = self.current.lock();
+        self.check()?;
+        match self.append(&mut current, group) {
+            Ok(is_appended) => Ok(is_appended),
+            Err(fault) if is_shortage(&fault) => Ok(false),
+            Err(fault) => Err(self.fail(fault.into())),
+        }
+    }
+
+    fn append(&self, current: &mut Option<WalFile>, group: &Group) -> Result<bool, DiskFault> {
+        if current.is_none() {
+            *current = self.next_file()?;
+        }
+        let Some(file) = current.as_mut().filter(|_| self.note_segments(group)) else { return Ok(false) };
+        file.append(&group.entries)?;
+        if file.position() >= self.file_bytes.load(Ordering::Relaxed) {
+            self.seal(current);
+            self.is_checkpoint_due.store(true, Ordering::Release);
+        }
+        Ok(true)
+    }
+
+    /// Returns false if a segment was given up: [`Wal::release`] may have looked for it already.
+    fn note_segments(&self, group: &Group) -> bool {
+        let mut state = self.state.lock();
+        let is_in_use = |segment: &Segment| !segment.is_outdated() && segment.home().fault().is_none();
+        if !group.segments.iter().all(|(segment, _)| is_in_use(segment)) {
+            return false;
+        }
+        group.segments.iter().for_each(|(segment, is_new)| state.in_current.add(segment, *is_new));
+        true
+    }
+
+    fn next_file(&self) -> Result<Option<WalFile>, DiskFault> {
+        let salt = {
+            let mut state = self.state.lock();
+            if let Some(file) = state.spare.pop() {
+                return Ok(Some(file));
+            }
+            if state.files == FILES_MAX {
+                // The last checkpoint may have lacked a descriptor.
+                self.is_checkpoint_due.store(true, Ordering::Release);
+                return Ok(None);
+            }
+            state.salts.next_u64()
+        };
+        let (disk, dir) = (&*self.disk, self.log_dir.join(DIR_NAME));
+        disk.create_dir(&dir).map_err(|source| DiskFault::new(DiskOp::CreateDir, &*dir, source))?;
+        sync_dir(disk, &self.log_dir)?;
+        let file = WalFile::create(disk, &dir, salt)?;
+        sync_dir(disk, &dir)?;
+        self.state.lock().files += 1;
+        Ok(Some(file))
+    }
+
+    fn seal(&self, current: &mut Option<WalFile>) {
+        let Some(file) = current.take() else { return };
+        let mut state = self.state.lock();
+        let logged = std::mem::take(&mut state.in_current);
+        state.sealed.push(file);
+        state.in_sealed.push(Arc::new(logged));
+    }
+
+    /// Whether sealed files wait for [`Wal::checkpoint`]. One atomic read.
+    pub fn is_checkpoint_due(&self) -> bool {
+        self.is_checkpoint_due.load(Ordering::Acquire)
+    }
+
+    /// Syncs the segments of all sealed files and makes these files spare. Commits continue meanwhile.
+    ///
+    /// # Errors
+    /// The disk. Unless only a descriptor was missing, all later calls fail too.
+    pub fn checkpoint(&self) -> Result<(), LogFault> {
+        let mut retiring = self.retiring.lock();
+        self.is_checkpoint_due.store(false, Ordering::Release);
+        self.check()?;
+        let logged = {
+            let mut state = self.state.lock();
+            retiring.append(&mut state.sealed);
+            state.in_sealed.clone()
+        };
+        if logged.is_empty() {
+            return Ok(());
+        }
+        self.retire(&mut retiring, &logged).map_err(|fault| self.fail(fault))?;
+        let mut state = self.state.lock();
+        state.in_sealed.drain(..logged.len());
+        state.spare.append(&mut retiring);
+        Ok(())
+    }
+
+    fn retire(&self, files: &mut [WalFile], logged: &[Arc<Logged>]) -> Result<(), LogFault> {
+        let mut all = Logged::default();
+        logged.iter().for_each(|logged| all.merge(logged));
+        all.sync(&*self.disk, &self.log_dir)?;
+        for file in files {
+            let salt = self.state.lock().salts.next_u64();
+            file.recycle(&*self.disk, salt)?;
+        }
+        Ok(sync_dir(&*self.disk, &self.log_dir.join(DIR_NAME))?)
+    }
+
+    /// Ensures that no entry remains for the chosen segments of a partition's directory. They must be
+    /// [outdated](Segment::outdate) or belong to a log that is deleted or offline, so that they get no new entries.
+    pub(crate) fn release(&self, dir: &str, is_chosen: impl Fn(&Segment) -> bool) -> Result<(), LogFault> {
+        let (in_current, in_sealed) = {
+            let state = self.state.lock();
+            let in_sealed = state.in_sealed.iter().any(|logged| logged.has(dir, &is_chosen));
+            (state.in_current.has(dir, &is_chosen), in_sealed)
+        };
+        if in_current {
+            self.seal(&mut self.current.lock());
+        }
+        if in_current || in_sealed { self.checkpoint() } else { Ok(()) }
+    }
+
+    /// Syncs all segments that have entries, and removes the log's directory. No commit may be running.
+    pub(crate) fn close(&self) -> Result<(), LogFault> {
+        self.seal(&mut self.current.lock());
+        self.checkpoint()?;
+        let mut state = self.state.lock();
+        let _spare = std::mem::take(&mut state.spare);
+        state.files = 0;
+        drop(state);
+        Ok(replay::remove(&*self.disk, &self.log_dir)?)
+    }
+
+    fn check(&self) -> Result<(), LogFault> {
+        self.fault.get().cloned().map_or(Ok(()), Err)
+    }
+
+    fn fail(&self, fault: LogFault) -> LogFault {
+        if !matches!(&fault, LogFault::Disk(fault) if is_out_of_descriptors(&fault.source)) {
+            self.fault.set(fault.clone());
+        }
+        fault
+    }
+}
+
+/// Whether an operation has lacked space or a descriptor, without putting earlier writes in doubt.
+fn is_shortage(fault: &DiskFault) -> bool {
+    let is_full = matches!(fault.source.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded);
+    is_out_of_descriptors(&fault.source) || (is_full && !matches!(fault.op, DiskOp::Sync | DiskOp::SyncDir))
+}

@@ -1,0 +1,114 @@
+//! Writes the entries of a write-ahead log to their segments after a crash, before any log is loaded.
+//!
+//! Entries are written even where the segment seems to have them: after a failed sync, the page cache may have bytes that
+//! the disk lacks. The log is removed only when the segments are synced, so an interrupted replay is simply repeated.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::io::IoSlice;
+use std::path::{Path, PathBuf};
+
+use crate::disk::{Disk, EntryKind, OpenMode};
+use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
+use crate::format::file_name::{FileKind, FileName};
+use crate::format::write_ahead::{self, DIR_NAME, Entry};
+use crate::home::{MANY_SYNCS, dir_exists, names_of, read_file, remove_tree, sync_dir, sync_file_systems};
+
+/// What a replay has written.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Replayed {
+    pub segments: usize,
+    pub bytes: u64,
+}
+
+impl fmt::Display for Replayed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "restored {} bytes of {} segments from the write-ahead log", self.bytes, self.segments)
+    }
+}
+
+/// Replays and removes the write-ahead log of a log directory; `None` if there is none.
+pub(crate) fn replay(disk: &dyn Disk, log_dir: &Path) -> Result<Option<Replayed>, LogFault> {
+    let dir = log_dir.join(DIR_NAME);
+    if !dir_exists(disk, &dir)? {
+        return Ok(None);
+    }
+    let mut replay = Replay { disk, log_dir, segments: BTreeSet::new(), bytes: 0 };
+    for name in names_of(disk, &dir, EntryKind::File, |_| true)? {
+        replay.file(&dir.join(&name), write_ahead::salt_of(&name))?;
+    }
+    replay.sync()?;
+    remove(disk, log_dir)?;
+    Ok(Some(Replayed { segments: replay.segments.len(), bytes: replay.bytes }))
+}
+
+/// Removes the write-ahead log durably, if there is one.
+pub(super) fn remove(disk: &dyn Disk, log_dir: &Path) -> Result<(), DiskFault> {
+    let dir = log_dir.join(DIR_NAME);
+    if dir_exists(disk, &dir)? {
+        remove_tree(disk, &dir, &mut { usize::MAX })?;
+        sync_dir(disk, log_dir)?;
+    }
+    Ok(())
+}
+
+struct Replay<'a> {
+    disk: &'a dyn Disk,
+    log_dir: &'a Path,
+    /// The files that were written.
+    segments: BTreeSet<PathBuf>,
+    bytes: u64,
+}
+
+impl Replay<'_> {
+    fn file(&mut self, path: &Path, salt: Option<u64>) -> Result<(), LogFault> {
+        let salt = salt.ok_or_else(|| LogFault::malformed(path, Malformed::BadName))?;
+        let bytes = read_file(self.disk, path, write_ahead::MAX_BYTES)?.unwrap_or_default();
+        let mut entries = write_ahead::decode(salt, &bytes).map_err(|why| LogFault::malformed(path, why))?;
+        entries.sort_by_key(|entry| entry.place);
+        Ok(entries.chunk_by(is_continued_by).try_for_each(|run| self.write(run))?)
+    }
+
+    /// Writes entries that follow each other in one segment.
+    fn write(&mut self, run: &[Entry<'_>]) -> Result<(), DiskFault> {
+        let place = run[0].place;
+        let path =
+            self.log_dir.join(place.dir).join(FileName::new(place.base_offset, FileKind::Log).to_string());
+        let file = match self.disk.open(&path, OpenMode::CreateOrOpen) {
+            Ok(file) => file,
+            // The partition was deleted or moved: a directory is durable before it has entries.
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound && !self.has_dir(place.dir)? => {
+                return Ok(());
+            }
+            Err(error) => return Err(DiskFault::new(DiskOp::Create, path, error)),
+        };
+        let slices: Vec<IoSlice<'_>> = run.iter().map(|entry| IoSlice::new(entry.bytes)).collect();
+        let written = file.write_vectored_at(&slices, place.position.into());
+        written.map_err(|source| DiskFault::new(DiskOp::Write, &*path, source))?;
+        self.bytes += run.iter().map(|entry| entry.bytes.len() as u64).sum::<u64>();
+        self.segments.insert(path);
+        Ok(())
+    }
+
+    fn has_dir(&self, name: &str) -> Result<bool, DiskFault> {
+        dir_exists(self.disk, &self.log_dir.join(name))
+    }
+
+    fn sync(&self) -> Result<(), DiskFault> {
+        if self.segments.len() >= MANY_SYNCS {
+            return sync_file_systems(self.disk, self.log_dir);
+        }
+        for path in &self.segments {
+            let synced = self.disk.open(path, OpenMode::ReadWrite).and_then(|file| file.sync_data());
+            synced.map_err(|source| DiskFault::new(DiskOp::Sync, path, source))?;
+        }
+        let dirs: BTreeSet<&Path> = self.segments.iter().filter_map(|path| path.parent()).collect();
+        // The log directory too: a partition that was skipped must not come back under its old name.
+        dirs.into_iter().chain([self.log_dir]).try_for_each(|dir| sync_dir(self.disk, dir))
+    }
+}
+
+fn is_continued_by(entry: &Entry<'_>, next: &Entry<'_>) -> bool {
+    let position = entry.place.position + entry.bytes.len() as u32;
+    next.place == write_ahead::Place { position, ..entry.place }
+}

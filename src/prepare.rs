@@ -1,0 +1,49 @@
+//! `klamm prepare-for-kafka`: replays the write-ahead logs that a crash has left. Kafka's own recovery does the rest.
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use klamm_server::{LogDir, LogFault, RealDisk, Settings, text_variables};
+use klamm_tools::command_line::print_stream::{print, print_error};
+
+use crate::arguments::{ServeArguments, SettingsArguments};
+use crate::fault::CommandFault;
+use crate::serve;
+
+/// Prints a line for each log directory. One that fails does not stop the others.
+pub fn run(arguments: SettingsArguments) -> ExitCode {
+    let outcomes = match settings(arguments) {
+        Ok(settings) => settings.log.dirs.iter().map(|dir| prepare(dir)).collect(),
+        Err(fault) => vec![Err(fault.to_string())],
+    };
+    for outcome in &outcomes {
+        match outcome {
+            Ok(line) => print(format_args!("{line}\n")),
+            Err(line) => print_error(format_args!("klamm: {line}\n")),
+        }
+    }
+    if outcomes.iter().all(Result::is_ok) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Accepts settings that only Kafka supports, because the file may be meant for it already.
+fn settings(SettingsArguments { file, overrides }: SettingsArguments) -> Result<Settings, CommandFault> {
+    let arguments = ServeArguments { file, ..ServeArguments::default() };
+    let (mut properties, origin) = serve::properties(&arguments, &text_variables(std::env::vars_os()))?;
+    properties.extend(overrides);
+    Settings::for_tool(&properties).map_err(|fault| CommandFault::Settings { origin, faults: vec![fault] })
+}
+
+fn prepare(dir: &Path) -> Result<String, String> {
+    let name = dir.display();
+    if let Err(error) = std::fs::metadata(dir.join("meta.properties")) {
+        return Err(format!(
+            "{name} is not a formatted log directory: meta.properties: {error}; check log.dirs"
+        ));
+    }
+    match LogDir::open(RealDisk::shared(), dir).map(|opened| opened.replayed()) {
+        Ok(Some(replayed)) => Ok(format!("{name} is ready for Kafka: {replayed}")),
+        Ok(None) => Ok(format!("{name} is ready for Kafka: it has no write-ahead log")),
+        Err(fault @ LogFault::Locked { .. }) => Err(format!("{fault}; stop the node first")),
+        Err(fault) => Err(format!("{name} is not ready for Kafka: {fault}")),
+    }
+}
