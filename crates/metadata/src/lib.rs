@@ -10,7 +10,7 @@
 //!
 //! - [`record`], [`records`]: the records and their bytes; [`batch`]: batches of them
 //! - [`image`]: the cluster at one offset; [`delta`]: from one image to the next
-//! - [`controller`]: one file per concern that decides
+//! - [`controller`]: one file per concern that decides; [`broker_watch`]: finds brokers whose process has ended
 //! - [`placement`]: which brokers get the replicas of a new topic
 //! - [`bootstrap`]: what a fresh cluster begins with; [`snapshot`]: an image as records and back
 //! - [`metadata_version`], [`feature`]: which levels exist and what they allow
@@ -20,6 +20,7 @@
 
 pub mod batch;
 pub mod bootstrap;
+pub mod broker_watch;
 pub mod controller;
 pub mod delta;
 pub mod directory_id;
@@ -35,6 +36,7 @@ pub mod replay_fault;
 pub mod snapshot;
 pub mod topic_name;
 
+pub use broker_watch::{BrokerWatch, DeadBroker, PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
 pub use controller::{
     ApiError, Controller, ControllerOptions, Decision, ElectionsOutsideIsr, FeaturesUpdated, ResponseBudget,
     TopicRights, UncleanElection, update_failed,

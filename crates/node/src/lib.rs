@@ -44,12 +44,13 @@ pub use host::peers::{
 };
 pub use host::request::{Connection, ListenerRole, Principal};
 pub use host::workers::{OneWorker, Workers};
+pub use klamm_metadata::{PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
 pub use lifecycle::registration::Phase;
 pub use metadata::raft_client::quorum::QuorumView;
 pub use node::{
-    BrokerFigures, ClusterFigures, Condition, DirectoryFigures, GroupOffset, GroupsFigures, LoadTimes, Node,
-    NodeFigures, NodeOptions, PartitionFigures, PartitionName, RegistrationState, ReplicaSync,
-    RuntimeFigures, Services, SessionFigures, TopicFigures, TransactionsFigures,
+    BrokerFigures, ClusterFigures, Condition, DirectoryFigures, Failover, GroupOffset, GroupsFigures,
+    LoadTimes, Node, NodeFigures, NodeOptions, PartitionFigures, PartitionName, RegistrationState,
+    ReplicaSync, RuntimeFigures, Services, SessionFigures, TopicFigures, TransactionsFigures,
 };
 pub use partitions::{FollowerFigures, LogFigures, TopicCounts};
 pub use replication::isr_changes::IsrCounts;

@@ -68,4 +68,7 @@ pub trait Service: 'static {
     /// Called by each connection after it has begun or continued requests: writes what they have appended, or
     /// passes it to the thread that syncs.
     fn end_of_turn(&self);
+
+    /// Called when a connection has ended.
+    fn closed(&self, _: &Peer) {}
 }

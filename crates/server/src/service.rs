@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use klamm_node::Failover;
 use klamm_node::api::RequestClass;
 use klamm_wire::ApiKey;
 
@@ -47,5 +48,11 @@ impl Service for NodeService {
 
     fn end_of_turn(&self) {
         self.work.served();
+    }
+
+    fn closed(&self, peer: &Peer) {
+        if Failover(&self.work.node).connection_closed(&peer.connection, self.work.clock.now()) {
+            self.work.look_after();
+        }
     }
 }

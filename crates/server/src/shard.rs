@@ -156,4 +156,5 @@ async fn run<S: Service>(accepted: Accepted, state: Rc<State<S>>) {
         .authenticated_by(deadline)
         .await;
     closed::report(&peer, &end);
+    state.service.closed(&peer);
 }

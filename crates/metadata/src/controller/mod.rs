@@ -63,6 +63,7 @@ pub use rights::TopicRights;
 pub use security::acls::read_filter as read_acl_filter;
 
 use crate::bootstrap::BootstrapMetadata;
+use crate::broker_watch::DeadBroker;
 use crate::delta::ImageHistory;
 use crate::image::{ConfigMap, ConfigResource, MetadataImage};
 use crate::record::VersionedRecord;
@@ -178,6 +179,15 @@ impl Controller {
         }
     }
 
+    /// Fences a broker whose process has ended, and ends its session, so that the next process can register at once.
+    /// `None` if the broker is fenced already, or has another epoch.
+    pub fn fence_dead(&mut self, dead: &DeadBroker) -> Option<Decision<()>> {
+        let view = view_of(&self.latest, &self.settings);
+        let broker = view.image.cluster.broker(dead.id).filter(|it| it.epoch == dead.epoch && !it.fenced)?;
+        self.heartbeats.end(dead.id);
+        Some(Decision::sequence(fencing::fence(&view, broker), ()))
+    }
+
     /// When [`Controller::advance`] has something to do.
     pub fn next_deadline(&self) -> Mono {
         let next_expiry = self.heartbeats.next_expiry().unwrap_or(Mono::NEVER);
@@ -185,24 +195,25 @@ impl Controller {
     }
 
     /// Returns the next decision that is due without a request. The owner appends its records, updates the images, then
-    /// calls again.
-    pub fn advance(&mut self, now: Mono) -> Option<Decision<()>> {
+    /// calls again. Its response is the id of an unfenced broker whose session has expired.
+    pub fn advance(&mut self, now: Mono) -> Option<Decision<Option<i32>>> {
         while let Some((broker, epoch)) = self.heartbeats.take_expired(now) {
             let view = self.view();
             let registered = view.image.cluster.broker(broker).filter(|broker| broker.epoch == epoch);
             if let Some(broker) = registered {
-                return Some(Decision::sequence(fencing::fence(&view, broker), ()));
+                let expired = (!broker.fenced).then_some(broker.id);
+                return Some(Decision::sequence(fencing::fence(&view, broker), expired));
             }
         }
         let view = view_of(&self.latest, &self.settings);
         if let Some(records) = self.elections.advance(&view, now) {
-            return Some(Decision::sequence(records, ()));
+            return Some(Decision::sequence(records, None));
         }
         if now < self.next_no_op {
             return None;
         }
         self.next_no_op = self.no_op_after(now);
-        Some(Decision::sequence(vec![VersionedRecord::new(NoOpRecord {}, 0)], ()))
+        Some(Decision::sequence(vec![VersionedRecord::new(NoOpRecord {}, 0)], None))
     }
 
     fn view(&self) -> View<'_> {

@@ -12,6 +12,7 @@ mod create_topics;
 mod delete_topics;
 mod directories;
 mod elections;
+mod failover;
 mod features;
 mod history;
 mod hostile;

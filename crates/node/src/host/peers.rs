@@ -14,6 +14,7 @@ use std::task::{Poll, Waker};
 use bytes::Bytes;
 use klamm_base::codec::{DecodeError, EncodeError, Message, Writer};
 use klamm_base::owned::Mutex;
+use klamm_metadata::Probe;
 use klamm_wire::{ApiKey, Request};
 
 /// Maximum time for a request to the controller (Kafka: `request.timeout.ms`).
@@ -227,6 +228,8 @@ impl Drop for ResponseSlot {
 pub struct Peers {
     /// By [`Traffic`].
     queues: [Queue; Traffic::ALL.len()],
+    /// They count as waiting requests of [`Traffic::Control`].
+    probes: Mutex<Vec<Probe>>,
 }
 
 #[derive(Default)]
@@ -286,6 +289,17 @@ impl Peers {
         let mut waiting = queue.waiting.lock();
         queue.has_waiting.store(false, Ordering::Release);
         std::mem::take(&mut *waiting)
+    }
+
+    /// Adds a probe for the host to carry out.
+    pub fn probe(&self, probe: Probe) {
+        self.probes.lock().push(probe);
+        self.queue(Traffic::Control).has_waiting.store(true, Ordering::Release);
+    }
+
+    /// Removes and returns the waiting probes. Call it after [`Peers::take`].
+    pub fn take_probes(&self) -> Vec<Probe> {
+        std::mem::take(&mut *self.probes.lock())
     }
 
     fn queue(&self, traffic: Traffic) -> &Queue {

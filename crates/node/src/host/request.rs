@@ -2,7 +2,7 @@
 
 use core::net::IpAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::time::Now;
@@ -11,6 +11,9 @@ use klamm_security::sasl::{AuthenticationFailure, SaslListener};
 use super::sasl_state::SaslState;
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::slow_work::ProduceOrder;
+
+/// Replaces the number of the last heartbeat when the connection is closed.
+const CLOSED: u64 = u64::MAX;
 
 /// Role of a listener, which determines the APIs that it serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,6 +61,8 @@ pub struct Connection {
     is_of_follower: AtomicBool,
     /// The latest Fetch of the metadata log that had to wait.
     fetch_wait: Mutex<Option<Arc<Gather>>>,
+    /// Number of the last heartbeat of a broker, 0 without one, or [`CLOSED`].
+    heartbeat: AtomicU64,
 }
 
 impl Connection {
@@ -80,6 +85,7 @@ impl Connection {
             fetches_many: AtomicBool::new(false),
             is_of_follower: AtomicBool::new(false),
             fetch_wait: Mutex::default(),
+            heartbeat: AtomicU64::new(0),
         }
     }
 
@@ -158,6 +164,16 @@ impl Connection {
     /// A broker has sent a Fetch as a follower.
     pub fn note_follower(&self) {
         self.is_of_follower.store(true, Ordering::Relaxed);
+    }
+
+    /// Stores the number of a broker's heartbeat. Returns false if the connection is closed.
+    pub(crate) fn note_heartbeat(&self, number: u64) -> bool {
+        self.heartbeat.fetch_max(number, Ordering::AcqRel) != CLOSED
+    }
+
+    /// Marks the connection as closed, and returns the number of its last heartbeat.
+    pub(crate) fn note_closed(&self) -> Option<u64> {
+        Some(self.heartbeat.swap(CLOSED, Ordering::AcqRel)).filter(|number| !matches!(*number, 0 | CLOSED))
     }
 
     /// A Fetch of the metadata log begins to wait for records.

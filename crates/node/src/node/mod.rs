@@ -8,7 +8,7 @@
 //! * [`replication`] – copies of other brokers' partitions, changes of ISRs
 //! * [`moves`] – moves between log directories
 //! * [`timed`] – the parts that have something to do at a certain time
-//! * [`elections`] – the quorum
+//! * [`elections`] – the quorum; [`failover`] – dead brokers
 //! * [`stop`] – the clean end
 //! * [`figures`] – the node in numbers; [`end_offsets`] – of partitions that other brokers lead
 //! * [`in_sync`] – whether other nodes may stop
@@ -18,6 +18,7 @@ mod cluster;
 mod disk_work;
 mod elections;
 mod end_offsets;
+mod failover;
 mod figures;
 mod in_sync;
 mod moves;
@@ -32,6 +33,7 @@ mod tests;
 mod timed;
 
 pub use end_offsets::PartitionName;
+pub use failover::Failover;
 pub use figures::{
     BrokerFigures, ClusterFigures, Condition, DirectoryFigures, GroupOffset, GroupsFigures, LoadTimes,
     NodeFigures, PartitionFigures, RegistrationState, RuntimeFigures, SessionFigures, TopicFigures,

@@ -17,7 +17,7 @@ struct Timed {
 }
 
 /// Their next time is an atomic read.
-const PARTS: [Timed; 7] = [
+const PARTS: [Timed; 8] = [
     Timed { next_due: |node| earliest_timer(node), advance: |node, now| node.end_waits(now) },
     Timed {
         next_due: |node| node.broker.coordinators.groups.next_due(),
@@ -42,6 +42,12 @@ const PARTS: [Timed; 7] = [
     Timed {
         next_due: |node| node.broker.common.controller_channel.next_due(),
         advance: |node, now| node.deliver_own_responses(now),
+    },
+    Timed {
+        next_due: |node| node.broker.metadata.controller.watch.next_due(),
+        advance: |node, now| {
+            node.broker.metadata.controller.watch.advance(&node.broker.common.host.peers, now.mono)
+        },
     },
 ];
 

@@ -132,7 +132,8 @@ fn wildcard() -> IpAddr {
     if has_address(any) { any } else { IpAddr::V4(Ipv4Addr::UNSPECIFIED) }
 }
 
-fn has_address(ip: IpAddr) -> bool {
+/// Whether this machine has the address.
+pub fn has_address(ip: IpAddr) -> bool {
     bind_one(SocketAddr::new(ip, 0)).is_ok()
 }
 

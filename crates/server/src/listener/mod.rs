@@ -11,6 +11,7 @@ use klamm_security::sasl::SaslListener;
 
 pub use crate::connection::handshake::TlsListener;
 pub use accept::{Acceptor, accept};
+pub(crate) use bind::has_address;
 pub use bind::{BindFault, Bound, bind};
 pub use machine::machine_name;
 

@@ -61,6 +61,7 @@ impl Cluster {
         self.machine(id).cut_power(seed);
         self.note_unclean_end(id, true);
         self.outcome.power_cuts += 1;
+        self.probes.without_power.insert(id);
         self.process_ended(id);
     }
 
@@ -69,6 +70,7 @@ impl Cluster {
         let start_at = self.now.mono.plus_ms(self.rng.below(DOWN_MAX_MS) as i64);
         self.machine(id).start_at = start_at;
         self.images.process_ended(id);
+        self.probes.process_ended(id);
         self.replicas.process_ended(id);
         let lost = self.network.process_ended(id, self.now.mono, &mut self.rng);
         self.lost(lost);

@@ -5,10 +5,11 @@
 //! are checked.
 //!
 //! * [`member`] – roles, settings and log directories of the nodes
-//! * [`network`] – connections with delays, losses and cuts
+//! * [`network`] – connections with delays, losses and cuts; [`probes`] – how controllers find dead brokers
 //! * [`clients`] – create topics, produce and read through any broker
 //! * [`faults`] – ends of processes, power cuts, losses on the network
 //! * [`ending`] – the end of a run, without faults: every node must come back, and every client must reach its goal
+//! * [`outcome`] – the result of a run
 //! * [`images`], [`promises`], [`elections`] – what must be true
 //! * [`replicated`] – runs with a topic that has three replicas; [`streams`] – its clients; [`replicas`] – its logs
 //! * [`directories`] – runs with several log directories, which fail, and between which replicas move
@@ -20,10 +21,14 @@ mod directories;
 mod directory_scripts;
 mod elections;
 mod ending;
+#[cfg(test)]
+mod failover_scripts;
 mod faults;
 mod images;
 mod member;
 mod network;
+mod outcome;
+mod probes;
 mod promises;
 #[cfg(test)]
 mod quorum_scripts;
@@ -52,6 +57,8 @@ use self::elections::Elections;
 use self::images::{Images, offset_of};
 use self::member::{CONTROLLER, node_at};
 use self::network::{CallId, Caller, ConnectionId, Delays, Delivery, Lost, Network, Send};
+pub use self::outcome::Outcome;
+use self::probes::Probes;
 use self::promises::Promises;
 use self::replicas::Replicas;
 use self::requests::ClientRequest;
@@ -65,46 +72,6 @@ const CLIENTS: usize = 3;
 const SYNC_MAX: u64 = 30_000;
 /// Timeout of clients' requests. Longer than the time for which a broker looks for the controller.
 const CLIENT_TIMEOUT_MS: u32 = 70_000;
-
-/// Result of a run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Outcome {
-    pub trace: u64,
-    pub events: u64,
-    /// Simulated time.
-    pub seconds: u64,
-    pub kills: u32,
-    pub power_cuts: u32,
-    pub stops: u32,
-    pub cut_links: u32,
-    pub lost_connections: u32,
-    /// FetchSnapshot requests.
-    pub snapshots: u32,
-    /// Confirmed changes of the quorum's voters.
-    pub voter_changes: u32,
-    pub lost_disks: u32,
-    /// Failed log directories, and requests that move replicas to other directories and to other brokers.
-    pub failed_directories: u32,
-    pub directory_moves: u32,
-    pub reassignments: u32,
-    pub images: u64,
-    /// Last epoch of the quorum.
-    pub quorum_epoch: i32,
-    pub topics: u64,
-    pub producer_ids: u64,
-    pub records: u64,
-    /// Acknowledged records of the topic with three replicas, and what has happened to its partitions.
-    pub replicated_records: u64,
-    pub elections: u64,
-    pub isr_shrinks: u64,
-    pub isr_expands: u64,
-    /// The ISRs have shrunk to replicas that the fault budget does not count on: a late message or a cut link can do that
-    /// after a power cut. The run has ended there.
-    pub is_over_budget: bool,
-    /// Responses with the epoch in which a follower's log diverges.
-    pub diverging: u64,
-    pub truncations: u64,
-}
 
 /// Runs `steps` events of `seed`, then lets the cluster recover. Panics when something is not as it must be. With
 /// `is_shown`, each event is printed.
@@ -145,6 +112,7 @@ enum Event {
     Turn(i32, Turn),
     Start(i32),
     Delivery(Delivery),
+    Probe(usize),
     Client(usize),
     Stream(usize),
     Administration,
@@ -163,6 +131,7 @@ struct Cluster {
     controllers: i32,
     machines: BTreeMap<i32, Machine>,
     network: Network,
+    probes: Probes,
     clients: Vec<SimClient>,
     images: Images,
     elections: Elections,
@@ -230,6 +199,7 @@ impl Cluster {
             controllers,
             machines,
             network,
+            probes: Probes::default(),
             clients: (0..CLIENTS).map(|_| SimClient::default()).collect(),
             images: Images::default(),
             elections: Elections::default(),
@@ -264,6 +234,7 @@ impl Cluster {
 
     /// One event, or some time.
     fn step(&mut self, with_faults: bool) {
+        self.report_closed_connections();
         if with_faults && self.rng.below(self.events_per_fault) == 0 {
             return self.cause_fault();
         }
@@ -287,6 +258,7 @@ impl Cluster {
             ready.extend(must_start.then_some(Event::Start(*id)));
         }
         ready.extend(self.network.ready(now).into_iter().map(Event::Delivery));
+        ready.extend(self.probes.ready(now).map(Event::Probe));
         let clients = self.clients.iter().enumerate();
         let acts = |client: &SimClient| {
             !client.is_in_flight && client.next <= now && (client.goal.is_some() || !self.is_ending)
@@ -306,6 +278,7 @@ impl Cluster {
             self.streams.next_deadline(self.is_ending),
             self.next_administration(),
             self.network.next_deadline(),
+            self.probes.next_deadline(),
         ];
         let next = deadlines.chain(clients).chain(others);
         let next = next.filter(|next| *next > self.now.mono).min().unwrap_or(Mono::NEVER);
@@ -350,6 +323,7 @@ impl Cluster {
                 }
             }
             Event::Delivery(Delivery::Timeout(call)) => self.time_out(call),
+            Event::Probe(index) => self.advance_probe(index),
             Event::Client(id) => self.act(id),
             Event::Stream(id) => self.act_in_stream(id),
             Event::Administration => self.administer(),
@@ -358,6 +332,7 @@ impl Cluster {
 
     fn start(&mut self, id: i32) {
         self.repair_directories(id);
+        self.probes.without_power.remove(&id);
         let (now, rng) = (self.now, SeededRng::new(self.rng.next_u64()));
         let machine = self.machine(id);
         match machine.start(rng, now) {
@@ -383,7 +358,9 @@ impl Cluster {
         for traffic in Traffic::ALL {
             node.take_outgoing(traffic).into_iter().for_each(|outgoing| self.send(id, outgoing));
         }
+        self.send_probes(id, &node);
         for event in node.take_log_events() {
+            self.check_fencing(&event);
             const LOST: RegistrationFault =
                 RegistrationFault::Refused { error: ErrorCode::UnknownLeaderEpoch };
             let is_alarm =

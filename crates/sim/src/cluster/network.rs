@@ -148,6 +148,8 @@ pub struct Network {
     pub delays: Delays,
     /// Until then, a firewall refuses new connections. The others must have been closed before.
     pub refused_until: Mono,
+    /// Connections that have ended, with the nodes that have yet to notice it.
+    pub closed: Vec<(i32, Arc<Connection>)>,
     links: BTreeMap<ConnectionId, Link>,
     calls: BTreeMap<CallId, Call>,
     /// Links that are cut in one direction, and until when.
@@ -229,8 +231,7 @@ impl Network {
     /// When the next request and the next response of a connection arrive.
     fn next_of(&self, link: &Link) -> (Mono, Mono) {
         let next = |messages: &VecDeque<InTransit>, from: End, to: End| {
-            let restored = || self.cuts.get(&(from, to)).copied().unwrap_or_default();
-            messages.front().map_or(Mono::NEVER, |message| message.at.max(restored()))
+            messages.front().map_or(Mono::NEVER, |message| message.at.max(self.restored_at(from, to)))
         };
         let node = End::Node(link.to);
         (next(&link.requests, link.from, node), next(&link.responses, node, link.from))
@@ -284,7 +285,9 @@ impl Network {
                 }
             }
         }
-        self.links.retain(|_, link| link.is_open || !link.requests.is_empty() || !link.served.is_empty());
+        let has_ended = |link: &Link| !link.is_open && link.requests.is_empty() && link.served.is_empty();
+        let ended = self.links.extract_if(.., |_, link| has_ended(link));
+        self.closed.extend(ended.map(|(_, link)| (link.to, link.connection)));
         closed
     }
 
@@ -326,6 +329,7 @@ impl Network {
     /// Closes a connection at both ends.
     pub fn close(&mut self, id: ConnectionId) -> Lost {
         let link = self.links.remove(&id);
+        self.closed.extend(link.iter().map(|link| (link.to, link.connection.clone())));
         let tasks =
             link.into_iter().flat_map(|link| link.served.into_iter().map(move |(_, task)| (link.to, task)));
         Lost { tasks: tasks.collect(), responses: self.disconnect(id) }
@@ -368,6 +372,15 @@ impl Network {
     /// Cuts the link in one direction.
     pub fn cut(&mut self, from: End, to: End, until: Mono) {
         self.cuts.insert((from, to), until);
+    }
+
+    fn restored_at(&self, from: End, to: End) -> Mono {
+        self.cuts.get(&(from, to)).copied().unwrap_or_default()
+    }
+
+    /// When a packet arrives that belongs to no connection.
+    pub fn arrival(&self, from: End, to: End, now: Mono, rng: &mut SeededRng) -> Mono {
+        self.delays.arrival(from, None, now, rng).max(self.restored_at(from, to))
     }
 
     pub fn restore_links(&mut self) {

@@ -24,7 +24,7 @@ impl Cluster {
     }
 
     /// Requests that are on their way may still arrive.
-    fn reset_all_connections(&mut self) {
+    pub(super) fn reset_all_connections(&mut self) {
         for connection in self.network.connections() {
             let lost = self.network.lose(connection, self.now.mono, &mut self.rng);
             self.lost(lost);

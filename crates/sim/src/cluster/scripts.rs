@@ -360,10 +360,9 @@ fn start_again(mut cluster: Cluster) {
 }
 
 #[test]
-fn a_killed_broker_is_fenced_after_its_session_timeout_and_leads_again() {
+fn a_broker_without_power_is_fenced_after_its_session_timeout_and_leads_again() {
     let mut cluster = with_topic();
-    cluster.machine(BROKER).kill();
-    cluster.process_ended(BROKER);
+    cluster.cut_power(BROKER);
     cluster.machine(BROKER).start_at = Mono::NEVER;
     let killed = cluster.now.mono;
     cluster.run_until(|cluster| cluster.is_fenced(BROKER));

@@ -18,6 +18,7 @@ fn a_cluster_keeps_its_promises_and_recovers_from_all_faults() {
     expect_all(&[
         ("seconds", sum(|run| run.seconds)),
         ("kills", sum(|run| run.kills.into())),
+        ("fast failovers", sum(|run| run.fast_failovers.into())),
         ("power cuts", sum(|run| run.power_cuts.into())),
         ("stops", sum(|run| run.stops.into())),
         ("cut links", sum(|run| run.cut_links.into())),
@@ -88,6 +89,7 @@ fn b1_replicated_records_survive_on_nodes_that_are_brokers_and_controllers() {
         ("seconds", sum(|run| run.seconds)),
         ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
         ("kills", sum(|run| run.kills.into())),
+        ("fast failovers", sum(|run| run.fast_failovers.into())),
         ("power cuts", sum(|run| run.power_cuts.into())),
         ("elections of the quorum", sum(|run| run.quorum_epoch.unsigned_abs().into())),
         ("records", sum(|run| run.replicated_records)),

@@ -20,7 +20,10 @@ pub const API: Api = Api {
     authorisation: Authorisation::Cluster(Operation::ClusterAction),
     cost: Cost::ClusterForNode,
     handler: handler! {
-        metadata, |context, request| metadata.controller.answer::<BrokerHeartbeatRequest>(&request, context.now).await,
+        metadata, |context, request| {
+            metadata.controller.watch.heartbeat(&request, &context.connection, context.now.mono);
+            metadata.controller.answer::<BrokerHeartbeatRequest>(&request, context.now).await
+        },
         denied: |error| BrokerHeartbeatRequest::refused(error)
     },
 };

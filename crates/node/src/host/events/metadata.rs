@@ -4,7 +4,7 @@ use std::fmt;
 
 use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
-use klamm_metadata::{NotApplied, UncleanElection};
+use klamm_metadata::{DeadBroker, NotApplied, UncleanElection};
 use klamm_raft::ReplicaKey;
 
 use super::{PARTITIONS_SHOWN, Severity};
@@ -21,6 +21,10 @@ pub enum MetadataEvent {
     MetadataCleaned { up_to: SnapshotId },
     /// This node's controller has elected leaders that may lack acknowledged records.
     UncleanElections(Vec<UncleanElection>),
+    /// This node's controller has fenced a broker whose process has ended.
+    BrokerDead(DeadBroker),
+    /// This node's controller has fenced a broker that sends no heartbeats.
+    SessionExpired { broker_id: i32 },
     /// `controller.quorum.voters` does not contain the active controller.
     ControllerNotAmongVoters { controller: i32, voters: Vec<i32> },
     /// This controller is not among the voters of the quorum.
@@ -45,7 +49,10 @@ impl MetadataEvent {
             | MetadataEvent::WithoutVoters { .. }
             | MetadataEvent::ControllerLost { .. }
             | MetadataEvent::NotApplied(_) => Severity::Warn,
-            MetadataEvent::SnapshotWritten { .. } | MetadataEvent::MetadataCleaned { .. } => Severity::Info,
+            MetadataEvent::SnapshotWritten { .. }
+            | MetadataEvent::MetadataCleaned { .. }
+            | MetadataEvent::BrokerDead(_)
+            | MetadataEvent::SessionExpired { .. } => Severity::Info,
         }
     }
 
@@ -62,6 +69,9 @@ impl MetadataEvent {
             | MetadataEvent::WithoutVoters { .. }
             | MetadataEvent::ControllerLost { .. } => "org.apache.kafka.raft.KafkaRaftClient",
             MetadataEvent::UncleanElections(_) => "org.apache.kafka.controller.PartitionChangeBuilder",
+            MetadataEvent::BrokerDead(_) | MetadataEvent::SessionExpired { .. } => {
+                "org.apache.kafka.controller.ReplicationControlManager"
+            }
             MetadataEvent::SettingLeftOut { .. } => "kafka.server.DynamicBrokerConfig",
         }
     }
@@ -85,6 +95,14 @@ impl fmt::Display for MetadataEvent {
                     write!(f, " {topic}-{partition} is led by broker {leader};")?;
                 }
                 write!(f, " {} in total", elections.len())
+            }
+            MetadataEvent::BrokerDead(DeadBroker { id, address, .. }) => write!(
+                f,
+                "fenced broker {id}: it has no connection to this controller, and {}:{} refuses connections. If the broker still runs, a firewall or proxy refuses them: correct that, or set klamm.fast.failover.enable=false",
+                address.host, address.port
+            ),
+            MetadataEvent::SessionExpired { broker_id } => {
+                write!(f, "fenced broker {broker_id}: no heartbeat within broker.session.timeout.ms")
             }
             MetadataEvent::ControllerNotAmongVoters { controller, voters } => write!(
                 f,

@@ -29,6 +29,10 @@ use klamm_wire::{BrokerHeartbeatResponse, BrokerRegistrationResponse};
 /// Delay of the next heartbeat while the broker waits for the controller to let it catch up or shut down.
 const SHORT_INTERVAL_MS: i64 = 10;
 
+/// First delay of a registration that is refused because the previous process has a session. If that process was killed,
+/// the controller ends its session within a moment. The delay doubles up to the heartbeat interval.
+const DUPLICATE_PAUSE_MS: i64 = 100;
+
 /// State that the broker requests with a heartbeat (Kafka: `wantFence`, `wantShutDown`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestedState {
@@ -89,6 +93,8 @@ pub struct Lifecycle {
     must_report_failures: bool,
     has_registered_again: bool,
     interval_ms: i64,
+    /// Delay after the next DUPLICATE_BROKER_REGISTRATION.
+    duplicate_pause_ms: i64,
     /// Error in the last BrokerRegistration response.
     pub refusal: Option<ErrorCode>,
 }
@@ -107,6 +113,7 @@ impl Lifecycle {
             must_report_failures: false,
             has_registered_again: false,
             interval_ms: settings.lifecycle.heartbeat_interval_ms.into(),
+            duplicate_pause_ms: DUPLICATE_PAUSE_MS,
             refusal: None,
         }
     }
@@ -172,7 +179,12 @@ impl Lifecycle {
         let error = ErrorCode::from_code(response.error_code);
         if !error.is_none() {
             self.refusal = Some(error);
-            return self.request_failed(now);
+            self.request_failed(now);
+            if error == ErrorCode::DuplicateBrokerRegistration {
+                self.next = self.next.min(now.plus_ms(self.duplicate_pause_ms));
+                self.duplicate_pause_ms = self.interval_ms.min(2 * self.duplicate_pause_ms);
+            }
+            return;
         }
         self.in_flight = None;
         self.refusal = None;
@@ -298,6 +310,7 @@ mod tests {
             must_report_failures: false,
             has_registered_again: false,
             interval_ms: 2_000,
+            duplicate_pause_ms: DUPLICATE_PAUSE_MS,
             refusal: None,
         }
     }
@@ -367,10 +380,12 @@ mod tests {
     fn a_registration_that_is_refused_or_replaced_is_sent_again() {
         let mut lifecycle = starting();
         let refused = ErrorCode::DuplicateBrokerRegistration;
-        assert!(lifecycle.next_request(ms(0)).is_some());
         let response = BrokerRegistrationResponse { error_code: refused.code(), ..Default::default() };
-        lifecycle.apply_registration(&response, ms(0));
-        assert_eq!((lifecycle.refusal, lifecycle.next_deadline()), (Some(refused), ms(2_000)));
+        for pause_ms in [100, 200, 400, 800, 1_600, 2_000, 2_000] {
+            assert!(lifecycle.next_request(lifecycle.next_deadline()).is_some());
+            lifecycle.apply_registration(&response, ms(0));
+            assert_eq!((lifecycle.refusal, lifecycle.next_deadline()), (Some(refused), ms(pause_ms)));
+        }
         register(&mut lifecycle, ms(2_000));
         fail_heartbeat(&mut lifecycle, ms(2_010));
         register(&mut lifecycle, ms(4_010));

@@ -12,9 +12,11 @@
 //! in which they were made.
 //!
 //! * [`deferred`] – responses that wait for the commit; [`requests`] – requests of brokers
+//! * [`watch`] – finds brokers whose process has ended
 
 mod deferred;
 pub mod requests;
+mod watch;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -36,6 +38,7 @@ use crate::metadata::loader::MetadataLoader;
 use crate::metadata::raft_client::RaftClient;
 use crate::waiting::gather::{Gather, Wakes};
 use deferred::DeferredResponses;
+use watch::SharedWatch;
 
 /// See the module.
 pub struct QuorumController {
@@ -47,6 +50,7 @@ pub struct QuorumController {
     unclean_elections: AtomicU64,
     elections_from_elr: AtomicU64,
     active: Mutex<Option<Active>>,
+    pub watch: SharedWatch,
 }
 
 /// State of one epoch.
@@ -100,6 +104,7 @@ impl QuorumController {
         events: Arc<EventLog>,
     ) -> QuorumController {
         QuorumController {
+            watch: SharedWatch::new(&options.settings),
             raft,
             loader,
             options,
@@ -178,6 +183,7 @@ impl QuorumController {
     pub fn follow_quorum(&self, now: Now, wakes: &mut Wakes) -> Result<(), LoadFault> {
         let mut active = self.active.lock();
         let epoch = self.raft.active_epoch();
+        self.loader.with_images(|images| self.watch.follow(&images.latest().cluster, epoch, now.mono));
         if let Some(active) = active.as_mut().filter(|active| Some(active.controller.epoch()) == epoch) {
             self.loader.with_images(|images| active.controller.update(images));
             return Ok(());
@@ -214,6 +220,9 @@ impl QuorumController {
         while let Some(decision) = active.controller.advance(now.mono) {
             if self.append(active, &decision, now).is_err() {
                 return;
+            }
+            if let Some(broker_id) = decision.response {
+                self.events.add(MetadataEvent::SessionExpired { broker_id });
             }
         }
         if active.next_token_check <= now.mono {

@@ -2,7 +2,7 @@
 //! other nodes, or this node's own.
 
 use klamm_base::{Mono, Now};
-use klamm_metadata::{ApiError, Controller, Decision, TopicRights};
+use klamm_metadata::{ApiError, Controller, Decision, Probe, ProbeOutcome, TopicRights};
 use klamm_wire::{
     AllocateProducerIdsRequest, AllocateProducerIdsResponse, AlterPartitionRequest, AlterPartitionResponse,
     AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, BrokerHeartbeatRequest,
@@ -13,6 +13,7 @@ use klamm_wire::{
 };
 
 use super::QuorumController;
+use crate::host::events::MetadataEvent;
 use crate::host::random::SharedRng;
 
 /// A request whose response has one top-level error code.
@@ -108,6 +109,19 @@ impl QuorumController {
     pub fn end_previous_session(&self, registration: &BrokerRegistrationRequest) {
         if let Some(active) = &mut *self.active.lock() {
             active.controller.end_session(registration.broker_id, &registration.log_dirs);
+        }
+    }
+
+    /// A probe has ended: fences its broker if that is dead.
+    pub fn probed(&self, probe: Probe, outcome: ProbeOutcome, now: Now) {
+        // Locked first, so that no heartbeat is decided between the verdict and its records.
+        let mut active = self.active.lock();
+        if let Some(dead) = self.watch.probed(probe, outcome, now.mono)
+            && let Some(active) = &mut *active
+            && let Some(decision) = active.controller.fence_dead(&dead)
+            && self.append(active, &decision, now).is_ok()
+        {
+            self.events.add(MetadataEvent::BrokerDead(dead));
         }
     }
 }

@@ -1,6 +1,10 @@
 //! Sends the node's requests to other nodes. Each pair of peer and [`Channel`] has its own task and connection, so that
 //! a long poll delays no heartbeat. The task opens the connection for the first request. Copies of records have threads
 //! of their own.
+//!
+//! * [`probe`] – connections that only find out whether a broker listens
+
+mod probe;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -9,7 +13,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use klamm_client_core::{Address, ClientFault, Connection, ConnectionOptions, Security};
-use klamm_node::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
+use klamm_node::{Channel, Failover, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::Instant;
@@ -119,8 +123,8 @@ pub async fn copy_records(work: Arc<Work>, caller: Caller, traffic: Traffic) {
 /// Takes requests from the node and passes each to the task of its channel. Never returns.
 pub async fn send_requests(work: Arc<Work>, caller: Caller, traffic: Traffic) {
     let mut channels = BTreeMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
-    // Dropping the set ends the tasks together with this one.
-    let mut tasks = JoinSet::new();
+    // Dropping the sets ends the tasks together with this one.
+    let (mut tasks, mut probes) = (JoinSet::new(), JoinSet::new());
     loop {
         for outgoing in work.node.take_outgoing(traffic) {
             let channel = channels.entry((outgoing.to.clone(), outgoing.channel)).or_insert_with(|| {
@@ -133,6 +137,12 @@ pub async fn send_requests(work: Arc<Work>, caller: Caller, traffic: Traffic) {
             });
             // Cannot fail: the channel's task ends only together with this one.
             let _ = channel.send((Instant::now(), outgoing));
+        }
+        if traffic == Traffic::Control {
+            while probes.try_join_next().is_some() {}
+            for probe in Failover(&work.node).take_probes() {
+                probes.spawn_local(probe::run(work.clone(), probe));
+            }
         }
         work.outgoing(traffic).await;
     }

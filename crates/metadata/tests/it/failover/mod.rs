@@ -1,0 +1,47 @@
+//! How controllers find brokers whose process has ended.
+//!
+//! - `rules`: one script for each rule
+//! - `world`: controllers and brokers from a seed, without disks and without a quorum; `brokers`, `controllers` and
+//!   `faults` have its events, and `host` has what a probe finds
+
+mod brokers;
+mod controllers;
+mod faults;
+mod host;
+mod rules;
+mod world;
+
+use std::ops::RangeInclusive;
+
+use world::{Counts, Template, World};
+
+/// Seeds that `KLAMM_FAILOVER_SEEDS` asks for, as `first-last`; a sample without it.
+fn seeds() -> RangeInclusive<u64> {
+    let Ok(asked) = std::env::var("KLAMM_FAILOVER_SEEDS") else { return 1..=200 };
+    let (first, last) = asked.split_once('-').expect("first-last");
+    first.parse().expect("a number")..=last.parse().expect("a number")
+}
+
+#[test]
+fn no_live_broker_is_fenced_and_a_killed_one_is_fenced_at_once() {
+    let (template, mut counts) = (Template::new(), Counts::new());
+    for seed in seeds() {
+        let mut world = World::new(&template, seed);
+        world.run_with_faults();
+        world.kill_in_quiet_cluster();
+        world.counts.into_iter().for_each(|(name, count)| *counts.entry(name).or_default() += count);
+    }
+    println!("{counts:#?}");
+    for name in [
+        "pauses",
+        "broken links",
+        "slow brokers",
+        "resets",
+        "expired sessions",
+        "refusals by live brokers",
+        "dead brokers",
+        "dead active controllers",
+    ] {
+        assert!(counts.contains_key(name), "the runs have no {name}");
+    }
+}

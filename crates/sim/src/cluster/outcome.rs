@@ -1,0 +1,43 @@
+//! What has happened in a run, in numbers.
+
+/// Result of a run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Outcome {
+    pub trace: u64,
+    pub events: u64,
+    /// Simulated time.
+    pub seconds: u64,
+    pub kills: u32,
+    pub power_cuts: u32,
+    pub stops: u32,
+    pub cut_links: u32,
+    pub lost_connections: u32,
+    /// Brokers that were fenced because their address refused connections.
+    pub fast_failovers: u32,
+    /// FetchSnapshot requests.
+    pub snapshots: u32,
+    /// Confirmed changes of the quorum's voters.
+    pub voter_changes: u32,
+    pub lost_disks: u32,
+    /// Failed log directories, and requests that move replicas to other directories and to other brokers.
+    pub failed_directories: u32,
+    pub directory_moves: u32,
+    pub reassignments: u32,
+    pub images: u64,
+    /// Last epoch of the quorum.
+    pub quorum_epoch: i32,
+    pub topics: u64,
+    pub producer_ids: u64,
+    pub records: u64,
+    /// Acknowledged records of the topic with three replicas, and what has happened to its partitions.
+    pub replicated_records: u64,
+    pub elections: u64,
+    pub isr_shrinks: u64,
+    pub isr_expands: u64,
+    /// The ISRs have shrunk to replicas that the fault budget does not count on: a late message or a cut link can do that
+    /// after a power cut. The run has ended there.
+    pub is_over_budget: bool,
+    /// Responses with the epoch in which a follower's log diverges.
+    pub diverging: u64,
+    pub truncations: u64,
+}
