@@ -203,9 +203,10 @@ fn way_out(fault: &ServerFault, started_as: &StartedAs, settings: &Settings) -> 
         (ServerFault::Listener { .. }, StartedAs::Serve(origin)) => {
             format!("change {}", origin.setting("listeners"))
         }
-        (ServerFault::Node(_) | ServerFault::Stop(_), _) => "repair the disk, then restart".to_owned(),
-        (ServerFault::Start(fault), started_as) => start_way_out(fault, started_as, settings),
-        _ => return None,
+        (ServerFault::Start(start), started_as) => {
+            fault.disk_remedy().unwrap_or_else(|| start_way_out(start, started_as, settings))
+        }
+        _ => return fault.disk_remedy(),
     })
 }
 

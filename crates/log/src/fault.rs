@@ -74,6 +74,21 @@ pub(crate) fn is_out_of_descriptors(error: &io::Error) -> bool {
     matches!(error.raw_os_error(), Some(ENFILE | EMFILE))
 }
 
+fn is_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
+
+fn remedy(error: &io::Error) -> &'static str {
+    match error.kind() {
+        _ if is_out_of_descriptors(error) => "raise the limit of open files (ulimit -n)",
+        _ if is_full(error) => "free space or inodes on its file system",
+        io::ErrorKind::ReadOnlyFilesystem => "check its file system for errors and mount it writable",
+        io::ErrorKind::PermissionDenied => "correct its owner and permissions",
+        io::ErrorKind::NotFound => "mount its file system, or restore the missing files",
+        _ => "repair or replace the disk (see the kernel's log)",
+    }
+}
+
 impl fmt::Display for DiskFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "cannot {} {}: {}", self.op, self.path.display(), self.source)
@@ -157,6 +172,36 @@ impl LogFault {
         LogFault::malformed(path, Malformed::BadRecords { position, why })
     }
 
+    /// Whether the process or the machine has no file descriptor left.
+    pub fn is_out_of_descriptors(&self) -> bool {
+        matches!(self, LogFault::Disk(fault) if is_out_of_descriptors(&fault.source))
+    }
+
+    /// Whether a file could not be created or extended, because the file system or a quota is full. A sync that fails
+    /// for this reason does not count: the kernel may have dropped the pages.
+    pub fn is_out_of_space(&self) -> bool {
+        let LogFault::Disk(DiskFault { op, source, .. }) = self else { return false };
+        matches!(op, DiskOp::Create | DiskOp::CreateDir | DiskOp::Write | DiskOp::SetLen) && is_full(source)
+    }
+
+    /// Whether the disk has not failed, so that the operation may succeed later.
+    pub fn is_temporary(&self) -> bool {
+        self.is_out_of_descriptors() || self.is_out_of_space()
+    }
+
+    /// What an operator can do about it.
+    pub fn remedy(&self) -> &'static str {
+        match self {
+            LogFault::Disk(fault) => remedy(&fault.source),
+            LogFault::Malformed { why: Malformed::BadGroup { .. }, .. } => {
+                "to continue without the records that only this file has, move it out of the log directory"
+            }
+            LogFault::Malformed { .. } => "restore the file from a backup",
+            LogFault::Locked { .. } => "stop that process",
+            LogFault::Offline { .. } => "repair or replace the disk",
+        }
+    }
+
     /// The file or directory with the fault.
     pub fn path(&self) -> &Path {
         match self {
@@ -176,12 +221,9 @@ impl fmt::Display for LogFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             LogFault::Disk(fault) => fault.fmt(f),
-            LogFault::Malformed { path, why: Malformed::BadGroup { position } } => write!(
-                f,
-                "the write-ahead log {} is damaged at byte {position}; to continue without the records that only \
-                 this file has, move it out of the log directory",
-                path.display()
-            ),
+            LogFault::Malformed { path, why: Malformed::BadGroup { position } } => {
+                write!(f, "the write-ahead log {} is damaged at byte {position}", path.display())
+            }
             LogFault::Malformed { path, why } => write!(f, "{} is malformed: {why:?}", path.display()),
             LogFault::Locked { path } => write!(f, "{} is locked by another process", path.display()),
             LogFault::Offline { path } => write!(f, "{} is offline after an earlier error", path.display()),

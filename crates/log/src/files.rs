@@ -41,6 +41,9 @@ pub struct FileSlot {
 pub trait FileSource: Send + Sync {
     /// Opens the file. It stays open until the caller drops it.
     fn open(&self) -> Result<Arc<dyn DiskFile>, DiskFault>;
+
+    /// Reading the file has failed while a response was sent, which then has no room for an error.
+    fn read_failed(&self) {}
 }
 
 /// A file that is already open.

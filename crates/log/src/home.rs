@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use klamm_base::owned::RwLock;
 
 use crate::disk::{Disk, EntryKind, OpenMode};
-use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::fault::{DiskFault, DiskOp, LogFault, is_out_of_descriptors};
 use crate::files::FileCache;
 use crate::first_fault::FirstFault;
 use crate::segment_count::SegmentCount;
@@ -92,8 +92,19 @@ impl LogHome {
     }
 
     /// Makes creations, renames and removals in the partition's directory durable.
+    ///
+    /// # Errors
+    /// After a failed sync the log is offline, and no further one is tried: it could succeed without the lost names.
     pub fn sync_dir(&self) -> Result<(), DiskFault> {
-        sync_dir(&**self.disk(), &self.dir())
+        if let Some(LogFault::Disk(fault)) = self.fault() {
+            return Err(fault.clone());
+        }
+        sync_dir(&**self.disk(), &self.dir()).inspect_err(|fault| {
+            // Otherwise the directory could not be opened, and nothing was tried.
+            if !fault.is_not_found() && !is_out_of_descriptors(&fault.source) {
+                self.fail(fault.clone().into());
+            }
+        })
     }
 
     /// Removes a file of the partition's directory; a missing one is no error.

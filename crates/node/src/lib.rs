@@ -48,9 +48,10 @@ pub use klamm_metadata::{PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
 pub use lifecycle::registration::Phase;
 pub use metadata::raft_client::quorum::QuorumView;
 pub use node::{
-    BrokerFigures, ClusterFigures, Condition, DirectoryFigures, Failover, GroupOffset, GroupsFigures,
-    LoadTimes, Node, NodeFigures, NodeOptions, PartitionFigures, PartitionName, RegistrationState,
-    ReplicaSync, RuntimeFigures, Services, SessionFigures, TopicFigures, TransactionsFigures,
+    Background, BrokerFigures, ClusterFigures, Condition, DirectoryFigures, Failover, GroupOffset,
+    GroupsFigures, LoadTimes, Node, NodeFigures, NodeOptions, PartitionFigures, PartitionName,
+    RegistrationState, ReplicaSync, RuntimeFigures, Services, SessionFigures, TopicFigures,
+    TransactionsFigures,
 };
 pub use partitions::{FollowerFigures, LogFigures, TopicCounts};
 pub use replication::isr_changes::IsrCounts;

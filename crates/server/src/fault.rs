@@ -4,6 +4,7 @@
 use std::fmt;
 use std::io;
 
+use klamm_log::LogFault;
 use klamm_node::{NodeFault, StartFault};
 
 use crate::listener::BindFault;
@@ -27,6 +28,28 @@ pub enum ServerFault {
     Node(NodeFault),
     /// The node stopped and could not leave everything clean.
     Stop(NodeFault),
+}
+
+impl ServerFault {
+    /// The remedy if a disk has failed, which is the same for each way to start a server.
+    pub fn disk_remedy(&self) -> Option<String> {
+        let remedy = match self {
+            ServerFault::Node(fault) | ServerFault::Stop(fault) => fault.remedy(),
+            ServerFault::Start(StartFault::Unreadable { fault: fault @ LogFault::Disk(disk), .. })
+                if !matches!(
+                    disk.source.kind(),
+                    io::ErrorKind::PermissionDenied | io::ErrorKind::NotADirectory
+                ) =>
+            {
+                fault.remedy()
+            }
+            ServerFault::Start(StartFault::Unreadable {
+                fault: fault @ LogFault::Malformed { .. }, ..
+            }) => fault.remedy(),
+            _ => return None,
+        };
+        Some(format!("{remedy}, then restart"))
+    }
 }
 
 impl fmt::Display for ServerFault {

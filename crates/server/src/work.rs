@@ -4,24 +4,26 @@
 //! |---|---|
 //! | a shard | writes appended records to the page cache, its own and those appended meanwhile |
 //! | `klamm-writer-N` | syncs of one log directory, and its writes after a shard has written for [`WRITING_MAX`]; measures its space for the console |
-//! | `klamm-background` | flushes of rolled segments, checkpoints, retention, removal, coordinators being loaded |
+//! | `klamm-append-N` | only with several `log.dirs`: the writes of one of them, instead of shards and other shared threads, which a hanging disk would stop |
+//! | `klamm-background` | the quorum, new metadata, coordinators being loaded, transaction markers |
+//! | `klamm-storage` | flushes of rolled segments, checkpoints, retention, removal, moves |
 //! | `klamm-cleaner` | compaction: one log may take minutes (Kafka: `log.cleaner.threads`) |
 //! | `klamm-slow-work` | parts of requests that would block a shard for too long |
 //! | `klamm-replication` | copies new records from other brokers; starts with the first partition that this broker follows |
 //! | `klamm-catch-up` | copies old records and writes them, with a lower priority; starts with the first replica that is behind |
-//! | the main thread | timers, all other requests to other nodes |
+//! | the main thread | timers, all other requests to other nodes; it never writes, so heartbeats wait for no disk |
 //!
 //! Each of them sleeps until it has something to do.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::thread::{self, JoinHandle, Thread};
+use std::thread::{self, JoinHandle, Thread, ThreadId};
 use std::time::{Duration, Instant};
 
 use klamm_base::lock::Mutex;
 use klamm_log::Writes;
-use klamm_node::{Node, PeerResponse, Phase, Recipient, StartFault, Traffic};
+use klamm_node::{Background, Node, PeerResponse, Phase, Recipient, StartFault, Traffic};
 use tokio::sync::Notify;
 
 use crate::clock::Clock;
@@ -42,6 +44,8 @@ pub struct Work {
     pub node: Arc<Node>,
     pub clock: Clock,
     threads: OnceLock<Threads>,
+    /// The thread that runs the timers.
+    main: OnceLock<ThreadId>,
     stopping: AtomicBool,
     /// Next deadline of the timer task, in microseconds.
     armed: AtomicU64,
@@ -64,7 +68,10 @@ type Errand = Box<dyn FnOnce() + Send>;
 /// The threads of the table above that are not shards.
 struct Threads {
     writers: Vec<Thread>,
-    background: Thread,
+    /// Empty with one log directory for partitions.
+    appenders: Vec<Thread>,
+    /// By [`Background`].
+    background: Vec<Thread>,
     cleaner: Thread,
     slow_work: Thread,
 }
@@ -80,6 +87,7 @@ impl Work {
             node,
             clock,
             threads: OnceLock::new(),
+            main: OnceLock::new(),
             stopping: AtomicBool::new(false),
             armed: AtomicU64::new(0),
             nearer_deadline: Notify::new(),
@@ -90,28 +98,29 @@ impl Work {
             flushes,
             errands,
         });
-        let mut joins = Vec::with_capacity(work.node.directories() + 2);
-        for dir in 0..work.node.directories() {
-            joins.push(work.spawn(format!("klamm-writer-{dir}"), move |work| work.writer_turn(dir))?);
-        }
-        let writers = joins.iter().map(|join| join.thread().clone()).collect();
-        let background =
-            work.spawn("klamm-background".to_owned(), |work| work.node.background_turn(work.clock.now()))?;
-        let cleaner =
-            work.spawn("klamm-cleaner".to_owned(), |work| work.node.cleaner_turn(work.clock.now()))?;
-        let slow_work = {
-            let work = work.clone();
-            thread::Builder::new().name("klamm-slow-work".to_owned()).spawn(move || work.run_slow_work())?
-        };
-        let threads = Threads {
-            writers,
-            background: background.thread().clone(),
-            cleaner: cleaner.thread().clone(),
-            slow_work: slow_work.thread().clone(),
-        };
+        let mut joins = Vec::new();
+        let threads = work.spawn_all(&mut joins)?;
         assert!(work.threads.set(threads).is_ok(), "the disk threads are started once");
-        joins.extend([background, cleaner]);
         Ok((work, joins))
+    }
+
+    fn spawn_all(self: &Arc<Work>, joins: &mut Vec<JoinHandle<()>>) -> io::Result<Threads> {
+        let (mut writers, mut appenders, mut background) = (Vec::new(), Vec::new(), Vec::new());
+        for dir in 0..self.node.directories() {
+            writers.push(self.spawn(&format!("writer-{dir}"), joins, move |work| work.writer_turn(dir))?);
+            if self.node.settings().log.dirs.len() > 1 {
+                appenders
+                    .push(self.spawn(&format!("append-{dir}"), joins, move |work| work.append_turn(dir))?);
+            }
+        }
+        for (name, kind) in ["background", "storage"].into_iter().zip(Background::ALL) {
+            background.push(self.spawn(name, joins, move |work| kind.turn(&work.node, work.clock.now()))?);
+        }
+        let cleaner = self.spawn("cleaner", joins, |work| work.node.cleaner_turn(work.clock.now()))?;
+        let work = self.clone();
+        let slow_work =
+            thread::Builder::new().name("klamm-slow-work".to_owned()).spawn(move || work.run_slow_work())?;
+        Ok(Threads { writers, appenders, background, cleaner, slow_work: slow_work.thread().clone() })
     }
 
     /// Lets the disk threads end after their current turn.
@@ -119,8 +128,10 @@ impl Work {
         self.stopping.store(true, Ordering::Release);
         self.node.prepare_stop();
         if let Some(threads) = self.threads.get() {
-            threads.writers.iter().for_each(Thread::unpark);
-            threads.background.unpark();
+            [&threads.writers, &threads.appenders, &threads.background]
+                .into_iter()
+                .flatten()
+                .for_each(Thread::unpark);
             threads.cleaner.unpark();
             threads.slow_work.unpark();
         }
@@ -162,13 +173,13 @@ impl Work {
     fn write_pending(&self, writes: Writes) {
         let mut wrote = false;
         for dir in 0..self.node.directories() {
-            wrote |= self.write(dir, writes);
+            wrote |= self.write_or_wake(dir, writes);
             if self.node.sync_work(dir) {
                 self.wake(|threads| &threads.writers[dir]);
             }
         }
-        if self.node.background_work() {
-            self.wake(|threads| &threads.background);
+        for kind in Background::ALL.into_iter().filter(|kind| kind.has_work(&self.node)) {
+            self.wake(|threads| &threads.background[kind as usize]);
         }
         if self.node.slow_work() {
             self.wake(|threads| &threads.slow_work);
@@ -176,6 +187,28 @@ impl Work {
         if wrote {
             self.notify_fault();
         }
+    }
+
+    /// Writes on this thread, unless others depend on it while the disk hangs.
+    fn write_or_wake(&self, dir: usize, writes: Writes) -> bool {
+        let appender = self.threads.get().and_then(|threads| threads.appenders.get(dir));
+        if !self.node.write_work(dir, if appender.is_some() { Writes::All } else { writes }) {
+            return false;
+        }
+        let is_main = self.main.get() == Some(&thread::current().id());
+        match appender {
+            // The main thread appends mostly metadata, which needs a sync too.
+            _ if is_main => self.wake(|threads| &threads.writers[dir]),
+            Some(appender) => appender.unpark(),
+            None => return self.write(dir, writes),
+        }
+        false
+    }
+
+    fn append_turn(&self, dir: usize) -> bool {
+        let turn =
+            |writes| self.node.write_work(dir, writes) && self.node.write_turn(dir, writes, self.clock.now());
+        turn(Writes::Urgent) || turn(Writes::All)
     }
 
     /// Writes appended records of a log directory. Logs that other threads are writing are left to them, and after
@@ -208,6 +241,7 @@ impl Work {
 
     /// Runs the timers of the node until dropped.
     pub async fn run_timers(&self) {
+        self.main.get_or_init(|| thread::current().id());
         loop {
             in_owned_state(|| self.node.advance(self.clock.now()));
             if self.node.cleaner_work() {
@@ -300,11 +334,12 @@ impl Work {
     /// Starts a thread that calls `turn` until the server stops. The thread sleeps when `turn` returns false.
     fn spawn(
         self: &Arc<Work>,
-        name: String,
+        name: &str,
+        joins: &mut Vec<JoinHandle<()>>,
         turn: impl Fn(&Work) -> bool + Send + 'static,
-    ) -> io::Result<JoinHandle<()>> {
+    ) -> io::Result<Thread> {
         let work = self.clone();
-        thread::Builder::new().name(name).spawn(move || {
+        let join = thread::Builder::new().name(format!("klamm-{name}")).spawn(move || {
             while !work.stopping.load(Ordering::Acquire) {
                 if in_owned_state(|| turn(&work)) {
                     work.phase.notify_waiters();
@@ -314,7 +349,10 @@ impl Work {
                     thread::park();
                 }
             }
-        })
+        })?;
+        let thread = join.thread().clone();
+        joins.push(join);
+        Ok(thread)
     }
 
     fn writer_turn(&self, dir: usize) -> bool {

@@ -134,6 +134,8 @@ pub struct Machine {
     pub start_at: Mono,
     /// The disk is busy: the next sync ends after this time.
     pub busy_until: Mono,
+    /// Number of a log directory whose disk hangs: it gets no write and sync turns.
+    pub hanging: Option<usize>,
     /// The disk fails at one of the next operations, as planned by [`Machine::cut_power_at`].
     pub is_cut_planned: bool,
     /// A log directory has failed. A later process may find it repaired.
@@ -155,6 +157,7 @@ impl Machine {
             settings,
             start_at: Mono::ZERO,
             busy_until: Mono::ZERO,
+            hanging: None,
             is_cut_planned: false,
             has_failed_directory: false,
             clocks,
@@ -214,7 +217,7 @@ impl Machine {
     /// The work that is ready, in a fixed order.
     pub fn ready(&self, now: Mono) -> Vec<Turn> {
         let Some(Process { node, executor, stop_at }) = &self.process else { return Vec::new() };
-        let directories = 0..node.directories();
+        let directories = self.working(node);
         let writes = directories.clone().filter(|dir| node.write_work(*dir, Writes::All)).map(Turn::Write);
         let syncs = directories.filter(|dir| self.busy_until <= now && node.sync_work(*dir)).map(Turn::Sync);
         let must_stop = stop_at.is_some_and(|at| node.phase() == Phase::Stopped || at <= now);
@@ -230,11 +233,17 @@ impl Machine {
         writes.chain(syncs).chain(requests).chain(others).collect()
     }
 
+    /// The log directories that do not hang.
+    fn working(&self, node: &Node) -> impl Iterator<Item = usize> + Clone + use<> {
+        let hanging = self.hanging;
+        (0..node.directories()).filter(move |dir| Some(*dir) != hanging)
+    }
+
     /// When there is work without an event from outside.
     pub fn next_deadline(&self) -> Mono {
         match &self.process {
             Some(Process { node, stop_at, .. }) => {
-                let has_syncs = (0..node.directories()).any(|dir| node.sync_work(dir));
+                let has_syncs = self.working(node).any(|dir| node.sync_work(dir));
                 let sync = if has_syncs { self.busy_until } else { Mono::NEVER };
                 self.clocks.when(node.next_deadline()).min(stop_at.unwrap_or(Mono::NEVER)).min(sync)
             }
@@ -271,7 +280,7 @@ impl Machine {
     pub fn write(&mut self, now: Now) -> bool {
         let Some(node) = self.node().cloned() else { return false };
         let mut wrote = false;
-        for dir in 0..node.directories() {
+        for dir in self.working(&node) {
             wrote |= node.write_work(dir, Writes::All) && self.turn(Turn::Write(dir), now);
             wrote |= node.sync_work(dir) && self.turn(Turn::Sync(dir), now);
         }

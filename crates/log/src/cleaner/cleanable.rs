@@ -6,7 +6,7 @@ use super::offset_map::MapSize;
 use crate::segment::Segment;
 use crate::view::{LogView, ReadError};
 
-/// Settings of a round. All but the last two have the names of Kafka's topic settings.
+/// Settings of a round. All but the last three have the names of Kafka's topic settings.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct CleanRules {
     /// `min.cleanable.dirty.ratio`: a log is compacted when a larger part of it is dirty.
@@ -21,6 +21,8 @@ pub struct CleanRules {
     pub map_size: MapSize,
     /// `klamm.max.rewritten.batch.bytes` of the broker: a log with a larger batch, decompressed, is not compacted.
     pub batch_bytes_max: u64,
+    /// Free space of the file system that a round leaves: it fails as on a full disk instead.
+    pub free_bytes_min: u64,
 }
 
 /// A log that is due for compaction.

@@ -12,7 +12,10 @@ use super::exchange::Cleaned;
 use super::rewrite::{Rewrite, groups};
 use super::transactions::{self, CleanedTransactions};
 use super::{Abort, CleanRules, Cleanable, Cleaning};
-use crate::fault::LogFault;
+use crate::disk::EntryKind;
+use crate::fault::{DiskFault, LogFault};
+use crate::format::file_name::Suffix;
+use crate::home::{LogHome, names_of};
 use crate::segment::Segment;
 
 /// A round after its keys are read.
@@ -59,7 +62,7 @@ impl<'a> Groups<'a> {
 
     /// Writes the next group again. The log does not change yet: [`Cleaned::rename`] and
     /// [`Log::exchange`](crate::Log::exchange) follow, before the next call. `None` after the last group, and when the
-    /// round is aborted. Files of a failed or aborted round are removed at the next start.
+    /// round is aborted. Files of an aborted round are removed at the next start, those of a failed one also when the disk is full.
     ///
     /// # Errors
     /// [`LogFault`]: of the disk, or of a batch that cannot be read.
@@ -77,13 +80,27 @@ impl<'a> Groups<'a> {
             high_watermark: cleaning.high_watermark,
             index_interval_bytes: cleaning.index_interval_bytes,
             size_max: cleaning.size_max,
+            free_bytes_min: self.rules.free_bytes_min,
             horizon_ms: self.now_ms.saturating_add(self.rules.delete_retention_ms),
             now_ms: self.now_ms,
             abort: &self.abort,
         };
-        let new = rewrite.run(&old, &mut self.transactions)?;
+        let new = rewrite.run(&old, &mut self.transactions);
+        let new = new.or_else(|fault| {
+            if fault.is_out_of_space() {
+                remove_cleaned(rewrite.home)?;
+            }
+            Err(fault)
+        })?;
         Ok((!self.abort.is_set()).then(|| Cleaned { log_queue: cleaning.log_queue.clone(), old, new }))
     }
+}
+
+/// Removes the files of the group that was being written.
+fn remove_cleaned(home: &LogHome) -> Result<(), DiskFault> {
+    let names = names_of(&**home.disk(), &home.dir(), EntryKind::File, |_| false)?;
+    let mut cleaned = names.iter().filter(|name| name.ends_with(Suffix::Cleaned.as_str()));
+    cleaned.try_for_each(|name| home.remove_file(name))
 }
 
 /// Reads the keys of the dirty part until the map is full.

@@ -4,6 +4,7 @@
 //! maximum size, the rest goes into a further one; Kafka marks such a partition as uncleanable.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -68,6 +69,7 @@ pub struct Rewrite<'a> {
     pub index_interval_bytes: u32,
     /// Maximum size of a new segment, unless it is a single batch.
     pub size_max: u32,
+    pub free_bytes_min: u64,
     /// Delete horizon (KIP-534) of batches that get one in this round.
     pub horizon_ms: i64,
     pub now_ms: i64,
@@ -75,7 +77,8 @@ pub struct Rewrite<'a> {
 }
 
 /// A new segment while it is written.
-struct Target {
+struct Target<'a> {
+    rewrite: &'a Rewrite<'a>,
     segment: Arc<Segment>,
     file: Arc<dyn DiskFile>,
     written: u64,
@@ -119,12 +122,23 @@ impl Rewrite<'_> {
         Ok(finished)
     }
 
-    fn target(&self, base_offset: i64) -> Result<Target, LogFault> {
+    fn target(&self, base_offset: i64) -> Result<Target<'_>, LogFault> {
         let new = Segment::new(self.home.clone(), base_offset, self.index_interval_bytes);
         new.set_suffix(Some(Suffix::Cleaned));
         let segment = Arc::new(new);
         let file = segment.file(OpenMode::CreateOrTruncate)?;
-        Ok(Target { segment, file, written: 0, pending: Vec::new(), end: base_offset })
+        Ok(Target { rewrite: self, segment, file, written: 0, pending: Vec::new(), end: base_offset })
+    }
+
+    /// A file system that does not tell its free space has enough.
+    fn check_space(&self, bytes: usize) -> io::Result<()> {
+        let space = self.home.disk().space(&self.home.dir()).ok().filter(|space| space.total > 0);
+        match space.is_some_and(|space| space.usable < self.free_bytes_min + bytes as u64) {
+            true => {
+                Err(io::Error::new(io::ErrorKind::StorageFull, "compaction leaves half of the reserve free"))
+            }
+            false => Ok(()),
+        }
     }
 
     /// What is left of a batch; `None` when all of it is deleted.
@@ -194,7 +208,7 @@ impl RewriteFault {
     }
 }
 
-impl Target {
+impl Target<'_> {
     fn size(&self) -> u64 {
         self.written + self.pending.len() as u64
     }
@@ -227,6 +241,7 @@ impl Target {
 
     fn write(&mut self) -> Result<(), LogFault> {
         let fault = |source| DiskFault::new(DiskOp::Write, self.segment.path(FileKind::Log), source);
+        self.rewrite.check_space(self.pending.len()).map_err(fault)?;
         self.file.write_at(&self.pending, self.written).map_err(fault)?;
         self.written += self.pending.len() as u64;
         self.pending.clear();

@@ -35,6 +35,7 @@ fn rules() -> CleanRules {
         delete_retention_ms: DAY_MS,
         map_size: MapSize { bytes: 1 << 20, load_factor: 0.9 },
         batch_bytes_max: 1 << 20,
+        free_bytes_min: 0,
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! * [`real`] – the operating system's files; the only module of this crate that uses `std::fs`.
 //! * `sim` (feature `sim`) – a disk in memory that can lose what was not synced.
+//! * `syncs` – a sync of an open file is not tried again after it has failed.
 //!
 //! All calls block. Positions and lengths are bytes. A write either takes all bytes or fails; after a failed
 //! write or sync the caller must not use that file for writing again, because the kernel may have dropped the
@@ -10,6 +11,7 @@
 pub mod real;
 #[cfg(any(test, feature = "sim"))]
 pub mod sim;
+mod syncs;
 
 use std::io::{self, IoSlice};
 use std::os::fd::BorrowedFd;

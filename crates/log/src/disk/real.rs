@@ -10,6 +10,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use rustix::fs::FlockOperation;
 
+use super::syncs::Syncs;
 use super::{DirEntry, Disk, DiskFile, DiskLock, DiskSpace, EntryKind, FileStat, OpenMode};
 
 /// Maximum number of slices in one call (`IOV_MAX` on Linux).
@@ -25,7 +26,7 @@ impl RealDisk {
     }
 }
 
-struct RealFile(File);
+struct RealFile(File, Syncs);
 
 struct RealLock(#[expect(dead_code, reason = "closing the descriptor releases the lock")] File);
 
@@ -42,7 +43,7 @@ impl Disk for RealDisk {
             OpenMode::CreateOrTruncate => options.write(true).create(true).truncate(true),
         };
         let file = options.open(path).map_err(|error| explain_not_found(path, error))?;
-        Ok(Arc::new(RealFile(file)))
+        Ok(Arc::new(RealFile(file, Syncs::default())))
     }
 
     fn stat(&self, path: &Path) -> io::Result<FileStat> {
@@ -152,11 +153,11 @@ impl DiskFile for RealFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.0.sync_data()
+        self.1.run(|| self.0.sync_data())
     }
 
     fn sync_all(&self) -> io::Result<()> {
-        self.0.sync_all()
+        self.1.run(|| self.0.sync_all())
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {

@@ -65,6 +65,11 @@ impl Segment {
         self.verified.0.lock().found = 0;
     }
 
+    /// All batches are checked again when they are read, so that the reader gets the error before a response is sent.
+    pub fn distrust(&self) {
+        *self.verified.0.lock() = State { found: self.size(), ranges: Vec::new() };
+    }
+
     /// True when `len` bytes from `position` on can be returned without a check.
     pub fn is_verified(&self, position: u32, len: u32) -> bool {
         self.verified.unchecked(position, position.saturating_add(len)).is_none()

@@ -185,6 +185,10 @@ impl FileSource for Segment {
     fn open(&self) -> Result<Arc<dyn DiskFile>, DiskFault> {
         self.file(OpenMode::Read)
     }
+
+    fn read_failed(&self) {
+        self.distrust();
+    }
 }
 
 /// Takes what overlaps the range; true when no later entry can.

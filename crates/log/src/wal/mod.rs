@@ -20,7 +20,6 @@ pub mod replay;
 #[cfg(test)]
 mod tests;
 
-use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -32,7 +31,7 @@ use self::file::WalFile;
 pub(crate) use self::group::Group;
 use self::logged::Logged;
 use crate::disk::Disk;
-use crate::fault::{DiskFault, DiskOp, LogFault, is_out_of_descriptors};
+use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::first_fault::FirstFault;
 use crate::format::write_ahead::DIR_NAME;
 use crate::home::sync_dir;
@@ -118,10 +117,10 @@ impl Wal {
     pub(crate) fn commit(&self, group: &Group) -> Result<bool, LogFault> {
         let mut current = self.current.lock();
         self.check()?;
-        match self.append(&mut current, group) {
+        match self.append(&mut current, group).map_err(LogFault::from) {
             Ok(is_appended) => Ok(is_appended),
-            Err(fault) if is_shortage(&fault) => Ok(false),
-            Err(fault) => Err(self.fail(fault.into())),
+            Err(fault) if fault.is_temporary() => Ok(false),
+            Err(fault) => Err(self.fail(fault)),
         }
     }
 
@@ -187,7 +186,7 @@ impl Wal {
     /// Syncs the segments of all sealed files and makes these files spare. Commits continue meanwhile.
     ///
     /// # Errors
-    /// The disk. Unless only a descriptor was missing, all later calls fail too.
+    /// The disk. Unless the fault is temporary, all later calls fail too.
     pub fn checkpoint(&self) -> Result<(), LogFault> {
         let mut retiring = self.retiring.lock();
         self.is_checkpoint_due.store(false, Ordering::Release);
@@ -248,15 +247,9 @@ impl Wal {
     }
 
     fn fail(&self, fault: LogFault) -> LogFault {
-        if !matches!(&fault, LogFault::Disk(fault) if is_out_of_descriptors(&fault.source)) {
+        if !fault.is_temporary() {
             self.fault.set(fault.clone());
         }
         fault
     }
-}
-
-/// Whether an operation has lacked space or a descriptor, without putting earlier writes in doubt.
-fn is_shortage(fault: &DiskFault) -> bool {
-    let is_full = matches!(fault.source.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded);
-    is_out_of_descriptors(&fault.source) || (is_full && !matches!(fault.op, DiskOp::Sync | DiskOp::SyncDir))
 }

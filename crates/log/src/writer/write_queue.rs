@@ -37,6 +37,11 @@ impl<T: Clone> Writer<T> {
         self.held[number].fetch_add(1, Ordering::Release);
     }
 
+    /// Bytes of batches that wait for a turn. Costs as much as there are batches.
+    pub fn waiting_bytes(&self) -> u64 {
+        (bytes_of(&self.submitted.lock().ops) + self.held_bytes.load(Ordering::Relaxed)) as u64
+    }
+
     pub(super) fn has_held(&self) -> bool {
         self.held.iter().any(|logs| logs.load(Ordering::Acquire) > 0)
     }

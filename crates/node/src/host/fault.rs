@@ -98,6 +98,19 @@ pub enum NodeFault {
     AllDirectories(LogFault),
 }
 
+impl NodeFault {
+    /// What to do before the next start.
+    pub fn remedy(&self) -> &'static str {
+        match self {
+            NodeFault::MetadataLog(fault) | NodeFault::AllDirectories(fault) => fault.remedy(),
+            NodeFault::Metadata(fault) => match &**fault {
+                LoadFault::Log(fault) => fault.remedy(),
+                _ => "repair the disk of metadata.log.dir",
+            },
+        }
+    }
+}
+
 /// Why the metadata cannot be loaded or updated.
 #[derive(Debug)]
 pub enum LoadFault {
@@ -138,16 +151,6 @@ pub enum CoordinatorLogFault {
     /// The partition refuses the read.
     Refused(ErrorCode),
     Disk(DiskFault),
-}
-
-/// Whether the process or the machine has no file descriptor left. Then the disk has not failed.
-pub fn is_out_of_descriptors(fault: &LogFault) -> bool {
-    const ENFILE: i32 = 23;
-    const EMFILE: i32 = 24;
-    match fault {
-        LogFault::Disk(fault) => matches!(fault.source.raw_os_error(), Some(ENFILE | EMFILE)),
-        LogFault::Malformed { .. } | LogFault::Locked { .. } | LogFault::Offline { .. } => false,
-    }
 }
 
 impl fmt::Display for CoordinatorLogFault {

@@ -24,10 +24,12 @@ pub enum Job {
     RemoveDeleted,
 }
 
-/// The threads that run jobs. Compaction of one log may take minutes, so it has its own (Kafka: `LogCleaner`).
+/// The threads that run jobs. Compaction of one log may take minutes, so it has its own (Kafka: `LogCleaner`); jobs
+/// that write to the directories of partitions do not delay the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Worker {
     Background,
+    Storage,
     Cleaner,
 }
 
@@ -35,13 +37,8 @@ impl Job {
     fn worker(self) -> Worker {
         match self {
             Job::Clean => Worker::Cleaner,
-            Job::Checkpoint(_)
-            | Job::ExpireProducers
-            | Job::Retain
-            | Job::CheckIsrs
-            | Job::Flush
-            | Job::ExpireOffsets
-            | Job::RemoveDeleted => Worker::Background,
+            Job::Checkpoint(_) | Job::Retain | Job::RemoveDeleted => Worker::Storage,
+            Job::ExpireProducers | Job::CheckIsrs | Job::Flush | Job::ExpireOffsets => Worker::Background,
         }
     }
 }
@@ -151,7 +148,7 @@ mod tests {
         assert!(!housekeeping.has_job(Worker::Background));
         housekeeping.advance(Mono(10_000), Mono(10_000));
         assert_eq!(housekeeping.take(Worker::Background), Some(Job::ExpireProducers));
-        assert_eq!(housekeeping.take(Worker::Background), Some(Job::RemoveDeleted));
+        assert_eq!(housekeeping.take(Worker::Storage), Some(Job::RemoveDeleted));
         assert_eq!(housekeeping.take(Worker::Background), None);
         assert_eq!(housekeeping.next_due(Mono(15_000)), Mono(15_000));
         assert_eq!(housekeeping.next_due(Mono::NEVER), Mono(20_000));
@@ -165,7 +162,7 @@ mod tests {
         assert!(!housekeeping.has_job(Worker::Cleaner));
         assert_eq!(housekeeping.take(Worker::Background), Some(Job::Flush));
         housekeeping.again(Job::Clean);
-        assert_eq!(housekeeping.take(Worker::Background), Some(Job::RemoveDeleted));
+        assert_eq!(housekeeping.take(Worker::Storage), Some(Job::RemoveDeleted));
         assert!(!housekeeping.has_job(Worker::Background) && housekeeping.has_job(Worker::Cleaner));
     }
 

@@ -1,4 +1,4 @@
-//! The jobs of [`crate::lifecycle::housekeeping`], each on all online log directories.
+//! The jobs of [`crate::lifecycle::housekeeping`], each on all log directories that are online and not stalled.
 
 use std::cell::LazyCell;
 use std::sync::Arc;
@@ -34,10 +34,10 @@ pub fn work_off(
 ) -> Result<bool, Failed> {
     let mut has_more = false;
     let partitions = LazyCell::new(|| broker.replicas.partitions.all());
-    let good = || broker.replicas.directories.iter().filter(|directory| !directory.is_offline());
+    let good = || broker.replicas.directories.iter().filter(|it| !it.is_offline() && !it.is_stalled());
     match job {
         Job::Checkpoint(which) => {
-            for directory in good().filter(|directory| directory.take_moved(which)) {
+            for directory in good().filter(|it| !it.is_slow(now.mono) && it.take_moved(which)) {
                 checkpoints::write(directory, which, &partitions).map_err(|fault| {
                     directory.offsets_moved();
                     (directory.clone(), fault)
@@ -118,7 +118,11 @@ fn retain(
 
 /// True while DeleteRecords requests wait for log starts to move.
 pub fn has_claimed_starts(broker: &Broker) -> bool {
-    broker.replicas.directories.iter().any(|directory| directory.has_claimed_starts())
+    broker
+        .replicas
+        .directories
+        .iter()
+        .any(|directory| directory.has_claimed_starts() && !directory.is_stalled())
 }
 
 /// Moves the log starts that DeleteRecords requests wait for; false when there are none.
@@ -127,7 +131,9 @@ pub fn has_claimed_starts(broker: &Broker) -> bool {
 /// The directory that failed; its requests are answered when its partitions go offline.
 pub fn move_claimed_starts(broker: &Broker, wakes: &mut Wakes) -> Result<bool, Failed> {
     let mut worked = false;
-    for directory in broker.replicas.directories.iter().filter(|directory| directory.take_claimed_starts()) {
+    for directory in
+        broker.replicas.directories.iter().filter(|it| !it.is_stalled() && it.take_claimed_starts())
+    {
         worked = true;
         if !directory.is_offline() {
             let partitions = broker.replicas.partitions.all();

@@ -4,8 +4,11 @@
 //! * [`registration`] – registration and heartbeats
 //! * [`publisher`] – applies a new image in a fixed order; [`replicas`] – its partitions
 //! * [`housekeeping`], [`jobs`] – periodic disk work
+//! * [`disk_watch`] – full, stalled and unreadable disks; [`hand_over`] – how their replicas leave the ISR
 
 pub mod boot;
+pub mod disk_watch;
+pub mod hand_over;
 pub mod housekeeping;
 pub mod jobs;
 pub mod publisher;

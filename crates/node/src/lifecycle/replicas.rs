@@ -2,6 +2,7 @@
 //! `ReplicaManager.applyDelta`).
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition, TopicPartition, Uuid};
@@ -11,8 +12,7 @@ use klamm_metadata::image::{PartitionRegistration, TopicImage};
 use klamm_replica::{Acknowledge, FollowerTerm, LeaderTerm};
 
 use crate::broker::Broker;
-use crate::host::events::StorageEvent;
-use crate::host::fault::is_out_of_descriptors;
+use crate::lifecycle::hand_over::Replica;
 use crate::partitions::disposal::Disposal;
 use crate::partitions::{Directory, Partition, acknowledge, checkpoints, log_config, placement};
 use crate::waiting::gather::Wakes;
@@ -27,8 +27,10 @@ pub struct DirectoryFault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Misplaced {
     pub partition: TopicIdPartition,
-    /// The directory that has it.
+    /// The directory that has it, or LOST.
     pub directory: Uuid,
+    /// The metadata has the directory already, but the controller must elect again.
+    pub is_repeated: bool,
 }
 
 /// What remains to do after an image was applied.
@@ -39,7 +41,7 @@ pub struct Aftermath {
     pub misplaced: Vec<Misplaced>,
     /// Replicas that no log directory can take.
     pub not_created: Vec<TopicPartition>,
-    /// Some logs could not be created because the process has no file descriptor left.
+    /// Some logs could not be opened yet.
     pub must_repeat: bool,
     /// A heartbeat must be sent at once.
     pub must_tell: bool,
@@ -55,7 +57,7 @@ impl Aftermath {
     }
 
     fn has_failed(&self, directory: &Arc<Directory>) -> bool {
-        self.faults.iter().any(|fault| Arc::ptr_eq(&fault.directory, directory))
+        self.faults.iter().any(|it| Arc::ptr_eq(&it.directory, directory) && !it.fault.is_temporary())
     }
 }
 
@@ -157,7 +159,7 @@ impl<'a> Applying<'a> {
             && placement::some_offline(&replicas.directories, replicas.some_unusable)
     }
 
-    /// Opens the log of a partition again that failed because no file descriptor was left, as after a crash. `None`
+    /// Opens the log of a partition again that failed for lack of descriptors or space, as after a crash. `None`
     /// when that is not possible yet.
     fn open_again(&mut self, starved: &Arc<Partition>) -> Option<Arc<Partition>> {
         let (broker, directory) = (self.broker, &starved.directory);
@@ -198,10 +200,6 @@ impl<'a> Applying<'a> {
                 broker.replicas.partitions.replace(partition.clone());
                 Some(partition)
             }
-            Err(fault) if is_out_of_descriptors(&fault) => {
-                self.aftermath.must_repeat = true;
-                None
-            }
             Err(fault) => {
                 self.aftermath.faults.push(DirectoryFault { directory: directory.clone(), fault });
                 None
@@ -210,11 +208,17 @@ impl<'a> Applying<'a> {
     }
 
     fn note_place(&mut self, partition: &Partition, registration: &PartitionRegistration) {
-        let directory = partition.directory.id;
-        let is_told = registration.directory(self.broker.common.node_id) == Some(directory);
-        let options = self.image.record_options();
-        if !is_told && options.metadata_version.is_directory_assignment_supported() {
-            self.aftermath.misplaced.push(Misplaced { partition: partition.id, directory });
+        let (id, node_id) = (partition.id, self.broker.common.node_id);
+        let before = self.before.and_then(|before| before.topics.partition(id.topic_id, id.partition));
+        if let Some(directory) =
+            (Replica { node_id, partition, registration }).to_report(before.map(|it| &**it))
+            && self.image.record_options().metadata_version.is_directory_assignment_supported()
+        {
+            self.aftermath.misplaced.push(Misplaced {
+                partition: id,
+                directory,
+                is_repeated: registration.directory(node_id) == Some(directory),
+            });
         }
     }
 
@@ -257,10 +261,9 @@ impl<'a> Applying<'a> {
                     }
                     return Some(partition);
                 }
-                Err(fault) if is_out_of_descriptors(&fault) => {
-                    broker.common.log(StorageEvent::OutOfDescriptors { fault });
+                Err(fault) if fault.is_temporary() => {
                     broker.replicas.planned.postpone(id);
-                    self.aftermath.must_repeat = true;
+                    self.aftermath.faults.push(DirectoryFault { directory, fault });
                     return None;
                 }
                 Err(fault) => self.aftermath.faults.push(DirectoryFault { directory, fault }),
@@ -280,6 +283,9 @@ impl<'a> Applying<'a> {
         index: i32,
     ) -> Result<Arc<Partition>, LogFault> {
         let broker = self.broker;
+        if directory.has_old_names.load(Ordering::Acquire) {
+            checkpoints::rewrite(directory, &broker.replicas.partitions.all())?;
+        }
         let config = broker.common.topic_config(self.image, &topic.name);
         let open = OpenLog {
             config: log_config(&config, &broker.common.settings()),

@@ -213,7 +213,7 @@ impl Node {
         let PartitionData { diverging_epoch, snapshot_id, high_watermark, records, .. } = partition;
         let raft = &self.broker.metadata.raft;
         if diverging_epoch.epoch >= 0 {
-            self.settle(now);
+            self.settle_in(&self.broker.metadata.raft.directory(), now);
             let diverging =
                 OffsetAndEpoch { offset: diverging_epoch.end_offset, epoch: diverging_epoch.epoch };
             raft.truncate_copied(diverging, now)?;
@@ -248,7 +248,7 @@ impl Node {
         let bytes = bytes_of(piece.unaligned_records);
         let whole = self.broker.metadata.fetcher.lock().add_piece(id, piece.position, &bytes, piece.size);
         if let Some((id, bytes)) = whole {
-            self.settle(now);
+            self.settle_in(&self.broker.metadata.raft.directory(), now);
             self.broker.metadata.raft.install_snapshot(id, &bytes, now)?;
         }
         self.copied(now)?;

@@ -1,15 +1,16 @@
 //! Disk work, done by the threads of the caller.
 
-use std::sync::atomic::Ordering;
+use std::sync::Arc;
 
 use klamm_base::Now;
 use klamm_log::Writes;
 
-use super::Node;
+use super::{Background, Node};
 use crate::broker::Coordinators;
 use crate::coordinators::TransactionOwners;
 use crate::lifecycle::housekeeping::Worker;
 use crate::lifecycle::jobs;
+use crate::partitions::Directory;
 use crate::waiting::gather::Wakes;
 use crate::waiting::slow_work::SlowWork;
 
@@ -28,14 +29,20 @@ impl Node {
     /// Whether written data of a directory waits for a sync: for [`Node::sync_turn`], on a thread that may wait for the
     /// disk. Check after each write turn. Cheap.
     pub fn sync_work(&self, dir: usize) -> bool {
-        self.directories[dir].writer.has_sync_work()
+        self.directories[dir].writer.has_sync_work() || self.directories[dir].waits_for_measurement()
     }
 
     /// Writes some of the appended data, advances log ends, and wakes requests that wait for them. Returns false at
     /// once when all waiting data belongs to logs that other threads are writing. These threads then write it: after a
     /// turn, a thread must check [`Node::write_work`] again, and continue or wake another thread.
     pub fn write_turn(&self, dir: usize, writes: Writes, now: Now) -> bool {
-        let Some(done) = self.directories[dir].writer.try_turn(writes) else { return false };
+        let directory = &self.directories[dir];
+        let Some(done) = directory.writes.time(now.mono, || directory.writer.try_turn(writes)) else {
+            return false;
+        };
+        if directory.space.is_measurement_due() {
+            directory.measure();
+        }
         self.all_progressed(done, now);
         true
     }
@@ -44,47 +51,24 @@ impl Node {
     /// to sync. Write turns may run at the same time. The effects may include appends: check [`Node::write_work`]
     /// afterwards.
     pub fn sync_turn(&self, dir: usize, now: Now) -> bool {
-        let done = self.directories[dir].writer.sync_turn();
+        let directory = &self.directories[dir];
+        if directory.waits_for_measurement() {
+            directory.measure();
+        }
+        let done = directory.syncs.time(now.mono, || Some(directory.writer.sync_turn())).unwrap_or_default();
         let worked = !done.is_empty();
         self.all_progressed(done, now);
         worked
     }
 
-    /// True while slow disk work waits (flush of rolled segments, checkpoints, retention, removal of deleted partitions).
+    /// True while work of any [`Background`] kind waits.
     pub fn background_work(&self) -> bool {
-        self.has_start_work()
-            || self.has_metadata_response.load(Ordering::Acquire)
-            || self.directories.iter().any(|directory| directory.writer.has_flush_work())
-            || self.broker.metadata.raft.has_upkeep()
-            || self.broker.replicas.moves.has_work()
-            || self.broker.metadata.raft.has_quorum_work()
-            || self.repeat_is_due.load(Ordering::Acquire)
-            || jobs::has_claimed_starts(&self.broker)
-            || self.broker.coordinators.groups.has_work()
-            || self.broker.coordinators.transactions.has_work()
-            || self.broker.replicas.partitions.has_too_many_producers()
-            || self.housekeeping.lock().has_job(Worker::Background)
+        Background::ALL.iter().any(|kind| kind.has_work(self))
     }
 
-    /// Does some slow disk work; false when there was none. Needs a thread of its own.
+    /// One turn of each [`Background`] kind, for hosts with one thread; false when there was no work.
     pub fn background_turn(&self, now: Now) -> bool {
-        // First, because requests wait for this work: DeleteRecords for `log_starts_turn`.
-        if self.quorum_turn(now)
-            || self.start_turn(now)
-            || self.metadata_response_turn(now)
-            || self.log_starts_turn()
-        {
-            return true;
-        }
-        // One piece of each kind, so that the load of a long log or many flushes delay no other work.
-        self.flush_turn(now)
-            | self.groups_turn(now)
-            | self.transactions_turn(now)
-            | self.repeat_turn(now)
-            | self.producers_turn()
-            | self.upkeep_turn(now)
-            | self.moves_turn(now)
-            | self.job_turn(Worker::Background, now)
+        Background::Cluster.turn(self, now) | Background::Storage.turn(self, now)
     }
 
     /// True while logs may need compaction. It becomes due in [`Node::advance`] only.
@@ -99,7 +83,7 @@ impl Node {
     }
 
     /// Runs the next job of a thread; false when none is due.
-    fn job_turn(&self, worker: Worker, now: Now) -> bool {
+    pub(super) fn job_turn(&self, worker: Worker, now: Now) -> bool {
         let Some(job) = self.housekeeping.lock().take(worker) else { return false };
         let mut wakes = Wakes::default();
         match jobs::work_off(job, &self.broker, &self.publisher.disposal, now, &mut wakes) {
@@ -123,7 +107,7 @@ impl Node {
     }
 
     /// Moves the log starts that DeleteRecords requests wait for; false when there are none.
-    fn log_starts_turn(&self) -> bool {
+    pub(super) fn log_starts_turn(&self) -> bool {
         let mut wakes = Wakes::default();
         let moved = jobs::move_claimed_starts(&self.broker, &mut wakes);
         let worked = !matches!(moved, Ok(false));
@@ -135,14 +119,14 @@ impl Node {
     }
 
     /// Loads coordinators of groups, or deletes old offsets; false when there was nothing to do.
-    fn groups_turn(&self, now: Now) -> bool {
+    pub(super) fn groups_turn(&self, now: Now) -> bool {
         let coordinators = &self.broker.coordinators.groups;
         coordinators.has_work()
             && coordinators.turn(&self.broker.common.settings(), &self.broker.common.host.events, now)
     }
 
     /// Loads coordinators of transactions, and writes markers; false when there was nothing to do.
-    fn transactions_turn(&self, now: Now) -> bool {
+    pub(super) fn transactions_turn(&self, now: Now) -> bool {
         let Coordinators { common, groups, transactions, .. } = &*self.broker.coordinators;
         if !transactions.has_work() {
             return false;
@@ -162,7 +146,7 @@ impl Node {
     }
 
     /// Removes producers from memory when there are too many; false when there are not.
-    fn producers_turn(&self) -> bool {
+    pub(super) fn producers_turn(&self) -> bool {
         let has_too_many = self.broker.replicas.partitions.has_too_many_producers();
         if has_too_many {
             self.broker.replicas.partitions.bound_producers();
@@ -171,7 +155,7 @@ impl Node {
     }
 
     /// Writes a metadata snapshot and deletes old ones; false when neither is due.
-    fn upkeep_turn(&self, now: Now) -> bool {
+    pub(super) fn upkeep_turn(&self, now: Now) -> bool {
         let raft = &self.broker.metadata.raft;
         raft.upkeep_turn(now, &self.broker.common.host.events).unwrap_or_else(|fault| {
             let mut wakes = Wakes::default();
@@ -182,23 +166,30 @@ impl Node {
     }
 
     /// Finishes one rolled segment; false when none waits.
-    fn flush_turn(&self, now: Now) -> bool {
-        let Some(done) = self.directories.iter().find_map(|directory| directory.writer.flush_turn()) else {
-            return false;
-        };
+    pub(super) fn flush_turn(&self, directory: &Directory, now: Now) -> bool {
+        let Some(done) = directory.writer.flush_turn() else { return false };
         self.all_progressed(vec![done], now);
         true
     }
 
     /// Writes, commits and publishes until nothing is left to do.
     pub(super) fn settle(&self, now: Now) {
-        while (0..self.directories.len()).any(|dir| self.write_work(dir, Writes::All) || self.sync_work(dir))
-        {
-            for dir in 0..self.directories.len() {
-                self.write_turn(dir, Writes::All, now);
-                self.sync_turn(dir, now);
-            }
+        let has_work = |dir: &usize| self.write_work(*dir, Writes::All) || self.sync_work(*dir);
+        self.directories.iter().for_each(|directory| self.settle_in(directory, now));
+        while let Some(dir) = (0..self.directories.len()).find(has_work) {
+            self.settle_in(&self.directories[dir], now);
         }
-        while self.flush_turn(now) {}
+    }
+
+    /// The same in one directory: another one may hang.
+    pub(super) fn settle_in(&self, directory: &Arc<Directory>, now: Now) {
+        let Some(dir) = self.directories.iter().position(|other| Arc::ptr_eq(other, directory)) else {
+            return;
+        };
+        while self.write_work(dir, Writes::All) || self.sync_work(dir) {
+            self.write_turn(dir, Writes::All, now);
+            self.sync_turn(dir, now);
+        }
+        while self.flush_turn(directory, now) {}
     }
 }

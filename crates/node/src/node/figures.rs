@@ -13,7 +13,7 @@ use crate::broker::Broker;
 pub use crate::coordinators::{GroupOffset, GroupsFigures, LoadTimes, RuntimeFigures, TransactionsFigures};
 use crate::host::peers::FetcherId;
 use crate::metadata::raft_client::quorum::QuorumView;
-use crate::partitions::{LogFigures, TopicCounts};
+use crate::partitions::{Directory, LogFigures, TopicCounts};
 use crate::replication::isr_changes::IsrCounts;
 
 /// All metrics. They are not from exactly the same moment, because each owner has its own lock.
@@ -79,6 +79,10 @@ pub enum RegistrationState {
 pub struct DirectoryFigures {
     pub path: PathBuf,
     pub is_offline: bool,
+    /// Only its reserve is free.
+    pub is_full: bool,
+    /// Its writes or syncs do not end.
+    pub is_stalled: bool,
     /// Gets no new partitions (KIP-1066).
     pub is_cordoned: bool,
 }
@@ -166,17 +170,18 @@ impl Node {
     /// Directories in use by their numbers, followed by configured directories that cannot be used.
     pub fn directory_figures(&self) -> Vec<DirectoryFigures> {
         let settings = self.broker.common.settings();
-        let figures = |path: &Path, is_offline| DirectoryFigures {
+        let figures = |path: &Path, online: Option<&Arc<Directory>>| DirectoryFigures {
             path: path.to_owned(),
-            is_offline,
+            is_offline: online.is_none(),
+            is_full: online.is_some_and(|directory| directory.space.is_full()),
+            is_stalled: online.is_some_and(|directory| directory.is_stalled()),
             is_cordoned: settings.log.cordoned_dirs.iter().any(|cordoned| cordoned == path),
         };
-        let in_use =
-            self.directories.iter().map(|directory| figures(directory.path(), directory.is_offline()));
+        let in_use = self.directories.iter().map(|it| figures(it.path(), (!it.is_offline()).then_some(it)));
         let mut all: Vec<_> = in_use.collect();
         for path in &self.broker.common.static_settings.log.dirs {
             if all.iter().all(|directory| directory.path != *path) {
-                all.push(figures(path, true));
+                all.push(figures(path, None));
             }
         }
         all

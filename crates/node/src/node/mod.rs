@@ -3,7 +3,7 @@
 //! * [`cluster`] – responses of other nodes, the copy of the metadata log
 //! * [`registrations`] – what this node tells the controller about itself
 //! * [`start`] – from directories to a broker that serves
-//! * [`disk_work`] – turns of the writers, slow work
+//! * [`disk_work`] – turns of the writers, slow work; [`background`] – its division between two threads
 //! * [`progress`] – effects of a writer's turn: log ends, commits, images, failed directories
 //! * [`replication`] – copies of other brokers' partitions, changes of ISRs
 //! * [`moves`] – moves between log directories
@@ -14,6 +14,7 @@
 //! * [`in_sync`] – whether other nodes may stop
 //! * [`services`] – what the Schema Registry uses
 
+mod background;
 mod cluster;
 mod disk_work;
 mod elections;
@@ -32,6 +33,7 @@ mod stop;
 mod tests;
 mod timed;
 
+pub use background::Background;
 pub use end_offsets::PartitionName;
 pub use failover::Failover;
 pub use figures::{
@@ -66,6 +68,7 @@ use crate::host::outcome::RequestOutcome;
 use crate::host::peers::PeerResponse;
 use crate::host::request::Connection;
 use crate::host::workers::Workers;
+use crate::lifecycle::disk_watch::DiskWatch;
 use crate::lifecycle::housekeeping::Housekeeping;
 use crate::lifecycle::publisher::Publisher;
 use crate::lifecycle::registration::Lifecycle;
@@ -96,6 +99,7 @@ pub struct Node {
     directories: Vec<Arc<Directory>>,
     lifecycle: Mutex<Lifecycle>,
     housekeeping: Mutex<Housekeeping>,
+    disk_watch: Mutex<DiskWatch>,
     /// When [`Node::advance`] has something to do besides ending long polls, in microseconds.
     next_chore: AtomicU64,
     /// A heartbeat must be sent before the next one is due.

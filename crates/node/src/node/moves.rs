@@ -1,4 +1,4 @@
-//! Carries out moves between log directories, in steps of the background thread.
+//! Carries out moves between log directories, in steps of the storage thread.
 
 use std::sync::Arc;
 
@@ -9,13 +9,13 @@ use klamm_log::{DirKind, LogFault};
 use super::Node;
 use crate::host::events::StorageEvent;
 use crate::lifecycle::replicas::{Aftermath, Applying, DirectoryFault};
-use crate::partitions::moving::{Copied, Copy};
+use crate::partitions::moving::{Copied, Copy, must_wait};
 use crate::partitions::{Directory, Partition, checkpoints};
 use crate::waiting::gather::Wakes;
 
 /// Maximum number of steps that copy the last records, while the partition has no role.
 const LAST_STEPS: usize = 64;
-/// Pause after a failure, such as a missing file descriptor.
+/// Pause after a failure, such as a missing file descriptor, and while a directory is full or slow.
 const RETRY_MS: i64 = 1_000;
 
 type Failed = (Arc<Directory>, LogFault);
@@ -33,7 +33,10 @@ impl Node {
         }
         if let Some((id, target)) = moves.next() {
             let mut due = now.mono;
-            if let Err((directory, fault)) = self.move_step(id, &target, now, &mut wakes) {
+            let source = self.broker.replicas.partitions.by_id(id.topic_id, id.partition);
+            if source.is_some_and(|source| must_wait(&source, &target, now.mono)) && !target.is_offline() {
+                due = now.mono.plus_ms(RETRY_MS);
+            } else if let Err((directory, fault)) = self.move_step(id, &target, now, &mut wakes) {
                 self.directory_failed(&directory, fault, &mut wakes);
                 if directory.is_offline() {
                     moves.done(id);
@@ -122,7 +125,7 @@ impl Node {
         let aftermath = broker.metadata.loader.between_steps(|| {
             broker.replicas.fetchers.forget(source.id);
             source.hand_over(wakes);
-            self.settle(now);
+            self.settle_in(&source.directory, now);
             for _ in 0..LAST_STEPS {
                 match copy.step(now)? {
                     Copied::Bytes(_) => {}

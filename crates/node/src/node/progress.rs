@@ -4,6 +4,7 @@
 //! directory online ── a write, sync or other call fails ──► offline until the next start
 //!   its partitions answer KAFKA_STORAGE_ERROR, the controller is notified at once, other directories stay online
 //!   the metadata log was in it, or no other is online ──► the node has a fault and must end
+//! directory online ── no descriptor or no space is left ──► online; the logs that have failed are opened again
 //! ```
 
 use std::sync::Arc;
@@ -14,8 +15,8 @@ use klamm_log::{Done, LogFault, Progress};
 
 use super::Node;
 use crate::broker::MetadataManager;
-use crate::host::events::StorageEvent;
-use crate::host::fault::{NodeFault, is_out_of_descriptors};
+use crate::host::events::{DiskEvent, StorageEvent};
+use crate::host::fault::NodeFault;
 use crate::lifecycle::replicas::{Aftermath, DirectoryFault};
 use crate::partitions::{Directory, LogOwner};
 use crate::waiting::gather::Wakes;
@@ -121,9 +122,12 @@ impl Node {
     /// Takes a directory with all its partitions out of use. Without the metadata log, or without any directory, the
     /// node cannot continue.
     pub(super) fn directory_failed(&self, directory: &Arc<Directory>, fault: LogFault, wakes: &mut Wakes) {
-        if is_out_of_descriptors(&fault) {
-            self.broker.common.log(StorageEvent::OutOfDescriptors { fault });
-            // Tried again with the next heartbeat, when descriptors may be free.
+        if fault.is_temporary() {
+            if fault.is_out_of_space() {
+                directory.space.ran_out();
+            }
+            self.broker.common.log(DiskEvent::postponed(directory.path().to_owned(), &fault));
+            // Tried again with the next heartbeat.
             self.must_repeat.store(true, Ordering::Release);
         } else if directory.fail(fault.clone()) {
             self.take_offline(directory, fault, wakes);
@@ -134,7 +138,7 @@ impl Node {
 
     fn take_offline(&self, directory: &Arc<Directory>, fault: LogFault, wakes: &mut Wakes) {
         let dir = directory.path().to_owned();
-        self.broker.common.log(StorageEvent::DirectoryOffline { dir, fault: fault.clone() });
+        self.broker.common.log(DiskEvent::Offline { dir, fault: fault.clone() });
         for partition in self.broker.replicas.partitions.all() {
             if Arc::ptr_eq(&partition.directory, directory) {
                 partition.fail(wakes);

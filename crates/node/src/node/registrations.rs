@@ -10,6 +10,7 @@ use klamm_wire::{
 
 use super::Node;
 use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, read};
+use crate::lifecycle::hand_over::Replica;
 use crate::lifecycle::registration::{LifecycleRequest, requests};
 
 impl Node {
@@ -135,10 +136,10 @@ impl Node {
         let is_current = |id: TopicIdPartition, directory| {
             let registration = image.topics.partition(id.topic_id, id.partition);
             let partition = broker.replicas.partitions.by_id(id.topic_id, id.partition);
-            partition.is_some_and(|partition| partition.directory.id == directory)
-                && registration.is_some_and(|it| {
-                    it.directory(broker.common.node_id).is_some_and(|known| known != directory)
-                })
+            partition.zip(registration).is_some_and(|(partition, registration)| {
+                Replica { node_id: broker.common.node_id, partition: &partition, registration }
+                    .is_current(directory)
+            })
         };
         let request =
             self.assignments.next_request(broker.common.node_id, broker.common.epoch(), is_current, now.mono);

@@ -66,7 +66,9 @@ impl Node {
                     break;
                 }
                 let partition = truncation.partition.clone();
-                truncated = truncation.carry_out(now, wakes).map(|Truncated { deleted, refused }| {
+                let carried_out = truncation.carry_out(now, wakes);
+                let carried_out = carried_out.inspect_err(|fault| partition.log_failed(fault, wakes));
+                truncated = carried_out.map(|Truncated { deleted, refused }| {
                     let due = now.mono.plus_ms(partition.config().file_delete_delay_ms);
                     let later = |old| self.publisher.disposal.segments_later(due, directory.clone(), old);
                     deleted.into_iter().for_each(later);

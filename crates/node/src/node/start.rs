@@ -22,7 +22,7 @@ use crate::broker::{Broker, Common, Coordinators, MetadataManager, ReplicaManage
 use crate::coordinators::producer_ids::ProducerIds;
 use crate::coordinators::{GroupCoordinators, TransactionCoordinators};
 use crate::host::clock::WallClock;
-use crate::host::events::{EventLog, MetadataEvent, StorageEvent};
+use crate::host::events::{DiskEvent, EventLog, MetadataEvent, StorageEvent};
 use crate::host::fault::{NodeFault, RegistrationFault, StartFault};
 use crate::host::peers::Peers;
 use crate::host::random::SharedRng;
@@ -30,6 +30,7 @@ use crate::host::workers::Workers;
 use crate::lifecycle::boot::directories::{self, Directories, Unusable};
 use crate::lifecycle::boot::markers::Markers;
 use crate::lifecycle::boot::{self, markers, partitions};
+use crate::lifecycle::disk_watch::DiskWatch;
 use crate::lifecycle::housekeeping::Housekeeping;
 use crate::lifecycle::publisher::Publisher;
 use crate::lifecycle::registration::assignments::Assignments;
@@ -171,13 +172,14 @@ impl Node {
         };
         let broker = Broker { common, metadata, replicas, coordinators };
         for Unusable { dir, fault } in &directories.unusable {
-            broker.common.log(StorageEvent::DirectoryOffline { dir: dir.clone(), fault: fault.clone() });
+            broker.common.log(DiskEvent::Offline { dir: dir.clone(), fault: fault.clone() });
         }
         Node {
             broker: Arc::new(broker),
             directories: directories.all.clone(),
             lifecycle: Mutex::new(Lifecycle::new(&settings, incarnation_id)),
             housekeeping: Mutex::new(Housekeeping::new(&settings, now.mono)),
+            disk_watch: Mutex::new(DiskWatch::new(&directories.all, &settings, now.mono)),
             publisher: Publisher { disposal: Disposal::default(), is_serving: AtomicBool::new(false) },
             next_chore: AtomicU64::new(0),
             must_heartbeat: AtomicBool::new(false),

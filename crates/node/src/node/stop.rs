@@ -105,7 +105,10 @@ impl Node {
         let Some(starting) = self.starting.lock().take() else { return };
         let Some(epoch) = self.registered_epoch() else { return };
         for (directory, is_clean) in self.broker.replicas.directories.iter().zip(starting.markers.clean) {
-            if is_clean && let Err(fault) = directory.log_dir.write_clean_shutdown(epoch) {
+            if is_clean
+                && !directory.is_offline()
+                && let Err(fault) = directory.log_dir.write_clean_shutdown(epoch)
+            {
                 self.directory_failed(directory, fault, wakes);
             }
         }

@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use klamm_base::{Mono, Now};
 
 use super::Node;
+use crate::partitions::Claim;
 use crate::waiting::gather::Wakes;
 
 /// A part with its next time, and what it does then: nothing if that is later than `now`.
@@ -52,7 +53,7 @@ const PARTS: [Timed; 8] = [
 ];
 
 /// Their next time is behind a lock.
-const CHORES: [Timed; 8] = [
+const CHORES: [Timed; 9] = [
     Timed {
         next_due: |node| node.broker.common.host.events.next_due(),
         advance: |node, now| node.broker.common.host.events.advance(now.mono),
@@ -69,9 +70,13 @@ const CHORES: [Timed; 8] = [
         advance: |node, now| node.metadata_fetch_turn(now),
     },
     Timed {
-        next_due: |node| node.broker.metadata.controller.next_deadline(),
-        advance: |node, now| node.broker.metadata.controller.advance(now),
+        next_due: |node| match waits_for_space(node) {
+            true => Mono::NEVER,
+            false => node.broker.metadata.controller.next_deadline(),
+        },
+        advance: advance_controller,
     },
+    Timed { next_due: |node| node.disk_watch.lock().next_due(), advance: watch_disks },
     Timed {
         next_due: |node| node.broker.metadata.raft.next_deadline(),
         advance: |node, now| node.broker.metadata.raft.advance(now.mono),
@@ -153,4 +158,28 @@ impl Node {
 
 fn earliest_timer(node: &Node) -> Mono {
     node.broker.common.host.timers.earliest().unwrap_or(Mono::NEVER)
+}
+
+fn watch_disks(node: &Node, now: Now) {
+    let mut wakes = Wakes::default();
+    let reports = node.disk_watch.lock().advance(&node.broker, now.mono, &mut wakes);
+    node.assignments.report(&reports);
+    wakes.wake_all();
+}
+
+/// A node ends when its metadata log cannot be written. No other can replace the only voter, so on a full disk that one
+/// does not write the records of its timers.
+fn advance_controller(node: &Node, now: Now) {
+    let (controller, raft) = (&node.broker.metadata.controller, &node.broker.metadata.raft);
+    if controller.next_deadline() <= now.mono && raft.other_voters().is_empty() {
+        raft.directory().measure();
+    }
+    if !waits_for_space(node) {
+        controller.advance(now);
+    }
+}
+
+fn waits_for_space(node: &Node) -> bool {
+    let raft = &node.broker.metadata.raft;
+    !raft.directory().space.has_room(0, Claim::Internal) && raft.other_voters().is_empty()
 }

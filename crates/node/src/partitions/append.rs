@@ -16,7 +16,7 @@ use klamm_replica::{Acknowledge, Acks};
 
 use super::partition::{Counters, acknowledged_end};
 use super::schema_ids::{KnownSchemas, SchemaFailure};
-use super::{LogOwner, Partition, RefusedSequences, Sleeper, TransactionCheck};
+use super::{Claim, LogOwner, Partition, RefusedSequences, Sleeper, TransactionCheck};
 use crate::host::clock::WallClock;
 use crate::waiting::gather::Wakes;
 use crate::waiting::slow_work::ShardBudget;
@@ -245,6 +245,9 @@ impl Partition {
             return Err(failure(ErrorCode::UnknownTopicOrPartition));
         }
         let leader_epoch = state.replica.check_append(append.acks).map_err(failure)?;
+        if !self.directory.admits(batch.len(), Claim::Records, state.acknowledge, append.now.mono) {
+            return Err(failure(ErrorCode::KafkaStorageError));
+        }
         let is_new = header.has_producer_id() && !state.log.knows_producer(header.producer_id);
         if is_new && append.refused.has_earlier(&header, self.id, &self.topic, append.now.mono) {
             return Err(failure(ErrorCode::OutOfOrderSequenceNumber));

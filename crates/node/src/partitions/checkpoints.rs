@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use klamm_base::TopicPartition;
 use klamm_log::{Checkpoint, LogFault};
@@ -40,10 +41,10 @@ pub fn write(
 
 /// Writes all checkpoints of a directory again, so that they name only the partitions that are in it now.
 pub fn rewrite(directory: &Arc<Directory>, partitions: &[Arc<Partition>]) -> Result<(), LogFault> {
-    for which in CHECKPOINTS {
-        write(directory, which, partitions)?;
-    }
-    correct_cleaner(directory, partitions)
+    let written = CHECKPOINTS.into_iter().try_for_each(|which| write(directory, which, partitions));
+    let written = written.and_then(|()| correct_cleaner(directory, partitions));
+    directory.has_old_names.store(written.is_err(), Ordering::Release);
+    written
 }
 
 /// Removes entries of the cleaner's checkpoint that are not true: of partitions that are no longer in the directory, and

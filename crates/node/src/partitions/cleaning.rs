@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::{Now, TopicPartition};
-use klamm_config::TopicConfig;
 use klamm_log::{Checkpoint, CleanRules, Cleanable, Cleaned, DeletedSegments, LogFault, MapSize};
 
 use super::partition::{in_directory, log_offset};
@@ -40,7 +39,7 @@ impl Partition {
             let high_watermark = log_offset(state.replica.high_watermark());
             (state.log.view(), state.log.last_stable_offset(high_watermark).offset)
         };
-        let rules = rules(&self.config(), round);
+        let rules = rules(self, round);
         // After a failure the log waits for the next check.
         let cleanable =
             view.cleanable(&rules, checkpoint, last_stable, round.now.wall_ms).unwrap_or_default();
@@ -61,7 +60,7 @@ impl Partition {
         discard: &dyn Fn(i64, DeletedSegments),
         wakes: &mut Wakes,
     ) -> Result<Option<i64>, LogFault> {
-        let rules = rules(&self.config(), round);
+        let rules = rules(self, round);
         let _kept = self.keep_segments();
         // Read after the log's own flag is cleared, which a stop sets last.
         if round.is_stopping.load(Ordering::SeqCst) {
@@ -115,7 +114,8 @@ impl Partition {
     }
 }
 
-fn rules(config: &TopicConfig, round: Round<'_>) -> CleanRules {
+fn rules(partition: &Partition, round: Round<'_>) -> CleanRules {
+    let config = partition.config();
     CleanRules {
         min_cleanable_dirty_ratio: config.min_cleanable_dirty_ratio,
         min_compaction_lag_ms: config.min_compaction_lag_ms,
@@ -123,6 +123,7 @@ fn rules(config: &TopicConfig, round: Round<'_>) -> CleanRules {
         delete_retention_ms: config.delete_retention_ms,
         map_size: round.map_size,
         batch_bytes_max: round.batch_bytes_max,
+        free_bytes_min: partition.directory.space.reserve().unsigned_abs() / 2,
     }
 }
 

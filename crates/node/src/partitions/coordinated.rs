@@ -14,7 +14,7 @@ use klamm_records::BatchHeader;
 use klamm_replica::{Acknowledge, Acks, Leader};
 
 use super::partition::State;
-use super::{LogOwner, Partition, TransactionCheck};
+use super::{Claim, LogOwner, Partition, TransactionCheck};
 
 impl Partition {
     /// Leader epoch in which the current leadership of this broker began; `None` while it does not lead.
@@ -46,6 +46,10 @@ impl Partition {
         let size = batch.len() as u64;
         let mut state = self.lock();
         state.check_leadership(led_since)?;
+        if !self.directory.admits(batch.len(), Claim::Internal, state.acknowledge, now.mono) {
+            // Coordinators keep their state after this error, and their clients try again.
+            return Err(ErrorCode::NotEnoughReplicas);
+        }
         let context = AppendContext {
             origin: AppendOrigin::Coordinator,
             leader_epoch: state.replica.check_append(Acks::All)?,

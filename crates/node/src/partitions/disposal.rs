@@ -7,7 +7,6 @@ use klamm_base::Mono;
 use klamm_base::owned::Mutex;
 use klamm_log::{DeletedSegments, LogFault, PartitionDir};
 
-use crate::host::fault::is_out_of_descriptors;
 use crate::partitions::Directory;
 
 enum Waste {
@@ -26,7 +25,7 @@ pub const AT_A_TIME: usize = 10;
 /// Pause between removals.
 const PAUSE_MS: i64 = 10;
 
-/// Delay before another attempt, when a removal has failed because the process had no file descriptor left.
+/// Delay before another attempt, after a temporary fault and in a stalled directory.
 const AGAIN_MS: i64 = 30_000;
 
 /// Files that wait for their removal, by the time at which they are due.
@@ -102,6 +101,10 @@ impl Disposal {
             // The next start finds the files by their names.
             return Some(Ok(true));
         }
+        if directory.is_stalled() {
+            self.add(now.plus_ms(AGAIN_MS), directory, waste);
+            return Some(Ok(true));
+        }
         let removed = match &waste {
             Waste::Folder(left) => directory.log_dir.remove_deleted(left, files),
             Waste::Segments(segments) => segments.remove_some(files.div_ceil(4)),
@@ -109,7 +112,7 @@ impl Disposal {
         match &removed {
             Ok(true) => {}
             Ok(false) => self.add(due, directory.clone(), waste),
-            Err(fault) if is_out_of_descriptors(fault) => {
+            Err(fault) if fault.is_temporary() => {
                 self.add(due.max(now).plus_ms(AGAIN_MS), directory.clone(), waste);
             }
             Err(_) => {}

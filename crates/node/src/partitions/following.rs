@@ -15,11 +15,13 @@ use klamm_records::{AnyBatch, BatchFault, BatchHeader};
 use klamm_replica::{Acknowledge, FetchedOffsets, FollowerAction, LeaderResponse, LocalLog, Role, Step};
 
 use super::partition::{Counters, State, acknowledged_end, tell};
-use super::{LogOwner, Partition};
+use super::{Claim, LogOwner, Partition};
 use crate::waiting::gather::Wakes;
 
 /// Pause while the cleaner ends its work on a log that must be truncated.
 const CLEANER_PAUSE_MS: i64 = 20;
+/// Pause while the log directory is stalled.
+const STALLED_PAUSE_MS: i64 = 500;
 
 /// What a follower asks its leader, and when.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,6 +115,8 @@ impl Partition {
         let lag = follower.leader_high_watermark().map(|committed| (committed - log_end).max(0));
         match state.replica.next_step(now, &Local(&state.log)) {
             _ if state.deleted || follower.term().leader.is_none() => NextStep::None,
+            // Each fetch could bring the replica back into the ISR.
+            _ if self.directory.stalls(state.acknowledge) => NextStep::At(now.plus_ms(STALLED_PAUSE_MS)),
             Some(step) => NextStep::Due { step, log_start, lag },
             None if state.has_unacknowledged() => NextStep::WhenWritten { lag },
             None => follower.retry_at().filter(|at| *at > now).map_or(NextStep::None, NextStep::At),
@@ -137,6 +141,7 @@ impl Partition {
         if state.check_log().is_err() {
             return Ok(None);
         }
+        let response = if self.take_space(&batches) { response } else { state.without_records(response) };
         let may_truncate = matches!(response, LeaderResponse::Diverging { .. } | LeaderResponse::Offset(_));
         let (response, backoff_ms) = match may_truncate && state.keeps_segments {
             true => {
@@ -170,6 +175,12 @@ impl Partition {
             state.recovery_bound = Some(recovery_bound(&state.log, &cut));
             Truncation { partition: self.clone(), leader_epoch, cut }
         }))
+    }
+
+    fn take_space(&self, batches: &[Batch]) -> bool {
+        let claim = if self.is_internal { Claim::Internal } else { Claim::Records };
+        let bytes = batches.iter().map(|(_, batch)| batch.len()).sum();
+        batches.is_empty() || self.directory.space.take(bytes, claim)
     }
 
     /// The leader's log begins later: this one follows as for DeleteRecords.
@@ -243,6 +254,18 @@ impl Truncation {
 impl State {
     fn has_unacknowledged(&self) -> bool {
         acknowledged_end(&self.log, self.acknowledge).offset < self.log.ends().assigned.offset
+    }
+
+    /// What a follower in a full directory takes of a response: a new log start, which frees space. Otherwise it pauses.
+    fn without_records(&self, response: LeaderResponse) -> LeaderResponse {
+        match (response, self.replica.role()) {
+            (LeaderResponse::Fetched { high_watermark, log_start, .. }, Role::Follower(follower))
+                if log_start > follower.leader_log_start() =>
+            {
+                LeaderResponse::Fetched { records: None, high_watermark, log_start }
+            }
+            _ => LeaderResponse::Failed(ErrorCode::OperationNotAttempted),
+        }
     }
 
     fn follower_epoch(&self) -> Option<i32> {

@@ -4,7 +4,7 @@ use klamm_base::ErrorCode;
 use klamm_replica::{FollowerFetch, IsrContext, IsrDecision, IsrProposal, LeaderChange};
 
 use super::Partition;
-use super::partition::State;
+use super::partition::{State, acknowledge, tell};
 use crate::waiting::gather::Wakes;
 
 impl Partition {
@@ -32,6 +32,16 @@ impl Partition {
         let change = state.replica.check_isr(log_end, context);
         state.tell_change(&change, wakes);
         change
+    }
+
+    /// Whether appends cannot end, because the log directory is stalled.
+    pub fn is_stalled(&self) -> bool {
+        self.directory.is_stalled() && self.directory.stalls(acknowledge(&self.config()))
+    }
+
+    /// Answers all waiting appends with REQUEST_TIMED_OUT.
+    pub fn time_out_appends(&self, wakes: &mut Wakes) {
+        self.lock().replica.time_out_appends(|released| tell(released, wakes));
     }
 
     /// Whether a broker is in the ISR of this leader.

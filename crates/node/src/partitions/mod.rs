@@ -48,7 +48,7 @@ pub mod test_partition;
 mod transactional;
 
 pub use append::{Append, AppendFailure, BatchLimits, Landed};
-pub use directory::{Directory, LogOwner};
+pub use directory::{Claim, Directory, LogOwner};
 pub use figures::{FollowerFigures, LogFigures, TopicCounts};
 pub use following::{Copying, FromLeader, NextStep, Truncated, Truncation};
 pub use log_config::log_config;

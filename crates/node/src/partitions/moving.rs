@@ -4,14 +4,14 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use klamm_base::{ErrorCode, Now, Uuid};
+use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_log::{
     AppendContext, AppendOrigin, Appended, DiskFault, DiskOp, Log, LogFault, OpenLog, ReadError, Writer,
 };
 
 use super::following::batches_of;
 use super::partition::tell;
-use super::{Directory, Partition, log_config};
+use super::{Claim, Directory, Partition, log_config};
 use crate::waiting::gather::Wakes;
 
 /// Maximum bytes that one step copies.
@@ -37,6 +37,15 @@ pub enum Copied {
     Diverged,
     /// The next batch of the source is damaged, or the copy does not take it.
     Refused,
+}
+
+/// Whether the next step from `source` to `target` must wait, because one is slow or the target is nearly full.
+pub fn must_wait(source: &Partition, target: &Directory, now: Mono) -> bool {
+    if target.is_slow(now) || source.directory.is_slow(now) {
+        return true;
+    }
+    target.measure();
+    !target.space.has_room(source.size_in_bytes().min(STEP_BYTES.into()) as usize, Claim::Records)
 }
 
 impl Copy {

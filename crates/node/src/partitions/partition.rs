@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use klamm_base::owned::{Mutex, MutexGuard, RwLock};
 use klamm_base::{ErrorCode, Mono, TopicIdPartition, TopicPartition, Uuid};
 use klamm_config::TopicConfig;
+use klamm_config::topic::Durability;
 use klamm_log::{Log, LogFault, LogOffset, PartitionDir};
 use klamm_replica::{
     Acknowledge, FollowerTerm, LeaderTerm, LogOffsetMetadata, NewBytes, PartitionState, Released, Role,
@@ -13,7 +14,6 @@ use klamm_replica::{
 };
 
 use super::directory::Directory;
-use crate::host::fault::is_out_of_descriptors;
 use crate::waiting::gather::{Gather, Wakes};
 
 /// A waiting request as its partition knows it.
@@ -204,11 +204,11 @@ impl Partition {
 
     /// The log has failed, and takes no more appends.
     pub fn log_failed(&self, fault: &LogFault, wakes: &mut Wakes) {
-        self.is_starved.fetch_or(is_out_of_descriptors(fault), Ordering::Release);
+        self.is_starved.fetch_or(fault.is_temporary(), Ordering::Release);
         self.fail(wakes);
     }
 
-    /// The log failed only because the process had no file descriptor left: it can be opened again.
+    /// The log failed only for lack of file descriptors or disk space: it can be opened again.
     pub fn is_starved(&self) -> bool {
         self.is_starved.load(Ordering::Acquire)
     }
@@ -353,19 +353,18 @@ pub(super) fn tell(released: Released<'_, Sleeper>, wakes: &mut Wakes) {
     }
 }
 
-/// With `flush.messages=1`, records are acknowledged after their sync. Larger values only demand a sync from time to
-/// time.
+/// With `klamm.durability=commit`, records are acknowledged after their sync.
 pub fn acknowledge(config: &TopicConfig) -> Acknowledge {
-    if config.flush_messages == 1 { Acknowledge::Durable } else { Acknowledge::Written }
+    match config.durability {
+        Durability::Commit => Acknowledge::Durable,
+        Durability::Os => Acknowledge::Written,
+    }
 }
 
 pub(super) fn acknowledged_end(log: &Log, acknowledge: Acknowledge) -> LogOffsetMetadata {
-    let ends = log.ends();
     match acknowledge {
-        Acknowledge::Durable if ends.durable < ends.written.offset => {
-            LogOffsetMetadata::offset_only(ends.durable)
-        }
-        Acknowledge::Durable | Acknowledge::Written => metadata(ends.written),
+        Acknowledge::Durable => metadata(log.durable_end()),
+        Acknowledge::Written => metadata(log.ends().written),
     }
 }
 

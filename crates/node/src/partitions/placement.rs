@@ -8,6 +8,7 @@
 //! | anything else, all configured directories are online | where there are fewest logs |
 //! | anything else, one is offline | nowhere: the log may be in that one |
 //!
+//! Full and stalled directories come after the others.
 //! A directory that AlterReplicaLogDirs has chosen is tried first, unless the log may exist already. Cordoned directories
 //! (KIP-1066) get only logs for which they are named; the first of them also gets those that no other directory can take.
 
@@ -50,7 +51,7 @@ pub fn candidates(
     let is_cordoned = |directory: &&Arc<Directory>| cordoned.iter().any(|dir| dir == directory.path());
     let mut candidates: Vec<_> = online().filter(|directory| !is_cordoned(directory)).cloned().collect();
     // Stable: among equals the order of `log.dirs` decides.
-    candidates.sort_by_key(|directory| directory.logs());
+    candidates.sort_by_key(|directory| (directory.is_stalled(), directory.space.is_full(), directory.logs()));
     candidates.extend(online().find(is_cordoned).cloned());
     prefer(named, &mut candidates);
     candidates

@@ -109,7 +109,11 @@ impl Partition {
                 Err(ReadError::OutOfRange { .. }) => return Err(ErrorCode::OffsetOutOfRange),
                 Err(ReadError::Fault(fault)) => {
                     Counters::add(&self.counters.failed_fetch_requests, 1);
-                    return Err(fault_code(&fault));
+                    let code = fault_code(&fault);
+                    if !fault.is_temporary() {
+                        self.directory.failed_reads.lock().insert(self.id, fault);
+                    }
+                    return Err(code);
                 }
                 Ok(found) => return Ok(found),
             }
@@ -176,6 +180,10 @@ impl Partition {
             true => state.replica.check_epoch(read.current_leader_epoch)?,
             false => state.replica.leader(read.current_leader_epoch)?.leader_epoch(),
         };
+        // A read could hang, and all connections of this thread with it.
+        if self.directory.stalls(state.acknowledge) {
+            return Err(ErrorCode::KafkaStorageError);
+        }
         let ends = state.visible_ends();
         let high_watermark = state.replica.high_watermark();
         let upper = match read.bound {

@@ -67,7 +67,10 @@ impl Fetchers {
         let count = settings.replication.num_fetchers.max(1).unsigned_abs();
         let number =
             |id: TopicIdPartition| (u32::from(id.topic_id.0[15]) + id.partition.unsigned_abs()) % count;
-        let of = |leader| FetcherId { leader, number: number(partition.id), catches_up: false };
+        // Each log directory has its own fetchers, because a fetcher waits until all its records are written.
+        let dir = settings.log.dirs.iter().skip(1).position(|dir| dir == partition.directory.path());
+        let number = number(partition.id) + dir.map_or(0, |at| at as u32 + 1) * count;
+        let of = |leader| FetcherId { leader, number, catches_up: false };
         let first = leader.map(of);
         let mut table = self.table.lock();
         let current = table.followed.get(&partition.id).copied();

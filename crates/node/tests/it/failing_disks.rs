@@ -1,4 +1,4 @@
-//! Disks that fail, are full or missing: one directory is lost, but no acknowledged record.
+//! Disks that fail or are missing: one directory is lost, but no acknowledged record.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -18,11 +18,11 @@ use klamm_wire::{
 use crate::directories::{THREE, three};
 use crate::restarts::fault_of;
 
-const STORAGE_ERROR: i16 = 56;
+pub const STORAGE_ERROR: i16 = 56;
 const LEADER_NOT_AVAILABLE: i16 = 5;
 
 /// A running node with partition 0 in `/data`, 1 in `/two`, 2 in `/three`.
-fn running(seed: u64) -> (SimNode, Client) {
+pub fn running(seed: u64) -> (SimNode, Client) {
     let mut sim = three(seed);
     sim.start().expect("starts");
     let mut client = Client::new(&sim);
@@ -70,6 +70,7 @@ fn a_directory_goes_offline_once_and_the_others_go_on() {
     let lines = offline_lines(&sim);
     assert_eq!(lines.len(), 1, "{lines:?}");
     assert!(lines[0].starts_with("log directory /two is offline: "), "{lines:?}");
+    assert!(lines[0].ends_with("repair or replace the disk (see the kernel's log), then restart the node"));
     assert_eq!(leaders(&mut sim, &mut client, "t"), [1, -1, 1]);
     let response = metadata(&mut sim, &mut client, "t");
     let gone = response.topics[0].partitions.iter().find(|partition| partition.partition_index == 1);
@@ -251,25 +252,21 @@ fn a_topic_deleted_while_its_directory_is_offline_does_not_come_back() {
 }
 
 #[test]
-fn a_full_disk_loses_nothing_that_was_acknowledged() {
+fn a_failed_read_is_logged_once_and_leaves_the_directory_online() {
     let (mut sim, mut client) = running(1);
-    sim.machine.disk.set_faults(Faults { space_left: Some(100_000), ..Faults::default() });
-    let mut acknowledged = 0;
-    let value = "x".repeat(1_000);
-    for _ in 0..200 {
-        match produce_to(&mut sim, &mut client, "t", 1, &[&value]) {
-            0 => acknowledged += 1,
-            error => {
-                assert_eq!(error, STORAGE_ERROR);
-                break;
-            }
-        }
+    assert_eq!(produce_to(&mut sim, &mut client, "t", 1, &["a"]), 0);
+    sim.machine.disk.set_faults(Faults { failing: paths("/two/t-1"), ..Faults::default() });
+    for _ in 0..2 {
+        assert_eq!(read_all(&mut sim, &mut client, "t", 1).0, STORAGE_ERROR);
+        sim.advance(3_000);
     }
-    assert!(acknowledged > 50, "{acknowledged}");
-    sim.kill();
-    sim.start().expect("starts when there is space again");
-    let (_, records) = read_all(&mut sim, &mut client, "t", 1);
-    assert!(records.len() >= acknowledged, "{} of {acknowledged}", records.len());
+    let lines = offline_lines(&sim);
+    assert!(
+        matches!(&lines[..], [line] if line.starts_with("t-1 in log directory /two cannot be read: ")),
+        "{lines:?}"
+    );
+    sim.machine.disk.set_faults(Faults::default());
+    assert_eq!(read_all(&mut sim, &mut client, "t", 1), (0, vec![(0, "a".to_owned())]));
 }
 
 /// B3 of one node: each change of the disk fails once, in some life.

@@ -18,6 +18,7 @@ mod faults;
 mod fetch;
 mod figures;
 mod forwarding;
+mod full_and_stalled_disks;
 mod groups;
 mod log_dirs;
 mod log_start;

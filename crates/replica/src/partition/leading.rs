@@ -45,6 +45,13 @@ impl<T> PartitionState<T> {
         new_epoch
     }
 
+    /// Ends the wait of all appends. Their records may still be written and committed.
+    pub fn time_out_appends(&mut self, mut released: impl FnMut(Released<'_, T>)) {
+        for waiters in [&mut self.local_appends, &mut self.replicated_appends] {
+            waiters.release_all(|token| released(Released::Append(&token, ErrorCode::RequestTimedOut)));
+        }
+    }
+
     /// Checks whether a follower may fetch; `current_leader_epoch` as in its request.
     ///
     /// # Errors

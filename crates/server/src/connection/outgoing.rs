@@ -234,8 +234,9 @@ fn send_file(socket: &mut Stream, slice: &mut FileSlice, most: usize) -> io::Res
     let Some(fd) = file.fd() else { return Err(io::ErrorKind::Unsupported.into()) };
     let len = slice.len as usize;
     let count = if len < most + SENDFILE_BYTES_MIN as usize { len } else { most };
-    let sent = socket.try_send_file(fd, slice.position, count)?;
+    let sent = socket.try_send_file(fd, slice.position, count).inspect_err(|error| note(slice, error))?;
     if sent == 0 {
+        slice.source.read_failed();
         return Err(truncated());
     }
     slice.position += sent as u64;
@@ -246,10 +247,17 @@ fn send_file(socket: &mut Stream, slice: &mut FileSlice, most: usize) -> io::Res
 /// Reads the next `part` bytes of a slice and removes them from it.
 fn read_slice(slice: &mut FileSlice, part: u32) -> io::Result<Bytes> {
     let mut bytes = BytesMut::zeroed(part as usize);
-    open(slice)?.read_exact_at(&mut bytes, slice.position)?;
+    open(slice)?.read_exact_at(&mut bytes, slice.position).inspect_err(|_| slice.source.read_failed())?;
     slice.position += u64::from(part);
     slice.len -= part;
     Ok(bytes.freeze())
+}
+
+/// Of the errors of sendfile, only EIO is the file's. The client's next fetch then gets it as a response.
+fn note(slice: &FileSlice, error: &io::Error) {
+    if error.raw_os_error() == Some(rustix::io::Errno::IO.raw_os_error()) {
+        slice.source.read_failed();
+    }
 }
 
 /// The file is shorter than the response states, so the connection ends.

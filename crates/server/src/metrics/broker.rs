@@ -158,6 +158,18 @@ fn write_directories(text: &mut Text, figures: &NodeFigures) {
         let path = directory.path.to_string_lossy();
         family.add(&[("logDirectory", &path)], u8::from(directory.is_offline));
     }
+    let full = figures.directories.iter().filter(|directory| directory.is_full).count();
+    text.number(
+        "klamm_log_directories_full",
+        "Log directories that refuse producers for lack of space.",
+        full,
+    );
+    let stalled = figures.directories.iter().filter(|directory| directory.is_stalled).count();
+    text.number(
+        "klamm_log_directories_stalled",
+        "Log directories whose writes or syncs do not end.",
+        stalled,
+    );
 }
 
 /// Directories that get no new partitions.

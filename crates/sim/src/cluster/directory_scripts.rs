@@ -1,5 +1,7 @@
 //! Scripts about brokers with several log directories.
 
+use klamm_log::disk::sim::Faults;
+use klamm_metadata::directory_id::LOST;
 use klamm_metadata::image::PartitionRegistration;
 
 use super::Cluster;
@@ -17,9 +19,7 @@ struct Follower {
 impl Cluster {
     /// All replicas are in sync, and producers write no more records.
     fn idle(seed: u64) -> Cluster {
-        let mut cluster = Cluster::with_directories(seed, std::env::var_os("KLAMM_SIM_EVENTS").is_some());
-        cluster.network.delays = Delays::default();
-        cluster.let_pass(1_000);
+        let mut cluster = Cluster::busy(seed);
         cluster.recover();
         cluster
     }
@@ -54,6 +54,27 @@ impl Cluster {
         self.fail_directory(node, directory);
         self.run_until(|cluster| !cluster.registration(partition).isr.contains(&node));
         follower
+    }
+
+    /// Producers write records.
+    fn busy(seed: u64) -> Cluster {
+        let mut cluster = Cluster::with_directories(seed, std::env::var_os("KLAMM_SIM_EVENTS").is_some());
+        cluster.network.delays = Delays::default();
+        cluster.let_pass(1_000);
+        cluster
+    }
+
+    /// The directory with a broker's replica of partition 0 hangs.
+    fn hang(&mut self, node: i32) {
+        let directory = self.directory_of(node, 0).expect("the broker has a replica");
+        self.machine(node).hanging = DIRECTORIES.iter().position(|other| *other == directory);
+    }
+
+    fn wait_for_full_isr(&mut self) {
+        self.run_until(|cluster| {
+            let now = cluster.registration(0);
+            now.isr.len() == now.replicas.len() && !now.directories.contains(&LOST)
+        });
     }
 
     fn let_pass(&mut self, ms: i64) {
@@ -122,4 +143,31 @@ fn a_broker_starts_with_two_logs_of_a_replica_whose_new_directory_was_never_repo
     cluster.process_ended(node);
     cluster.recover();
     assert_eq!(cluster.directories_of(node, partition).len(), 1);
+}
+
+#[test]
+fn a_leader_whose_disk_hangs_hands_over_and_returns_as_a_follower() {
+    let mut cluster = Cluster::busy(1);
+    let leader = cluster.registration(0).leader;
+    cluster.hang(leader);
+    cluster.run_until(|cluster| cluster.registration(0).leader != leader);
+    let (after, acknowledged) = (cluster.registration(0), cluster.streams.acknowledged());
+    assert!(after.has_leader() && !after.isr.contains(&leader), "{after:?}");
+    cluster.run_until(|cluster| cluster.streams.acknowledged() > acknowledged);
+    cluster.machine(leader).hanging = None;
+    cluster.wait_for_full_isr();
+    cluster.recover();
+}
+
+#[test]
+fn a_follower_on_a_full_disk_leaves_the_isr_and_returns() {
+    let mut cluster = Cluster::busy(1);
+    let PartitionRegistration { leader, replicas, .. } = cluster.registration(0);
+    let follower = replicas.into_iter().find(|id| *id != leader).expect("three replicas");
+    // Less than the reserve.
+    cluster.machine(follower).disk.set_faults(Faults { space_left: Some(1 << 29), ..Faults::default() });
+    cluster.run_until(|cluster| !cluster.registration(0).isr.contains(&follower));
+    cluster.machine(follower).disk.set_faults(Faults::default());
+    cluster.wait_for_full_isr();
+    cluster.recover();
 }

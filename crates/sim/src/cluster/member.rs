@@ -141,6 +141,7 @@ fn settings(
         ("broker.heartbeat.interval.ms", "500"),
         ("broker.session.timeout.ms", "3000"),
         ("replica.lag.time.max.ms", "2000"),
+        ("klamm.log.dir.stall.ms", "2000"),
         ("replica.fetch.wait.max.ms", "200"),
         ("replica.socket.timeout.ms", "2000"),
         // Followers need many fetches to catch up.

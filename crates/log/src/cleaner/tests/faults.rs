@@ -70,3 +70,17 @@ fn a_failed_sync_takes_the_log_offline() {
     assert!(matches!(groups.map(|_| ()), Err(LogFault::Disk(_))));
     assert!(subject.log.is_offline());
 }
+
+#[test]
+fn a_round_without_enough_space_fails_and_leaves_no_files() {
+    let subject = filled();
+    let (before, end) = (subject.file_names(), subject.log.ends().written.offset);
+    subject.disk.set_faults(Faults { space_left: Some(1 << 20), ..Faults::default() });
+    let rules = CleanRules { free_bytes_min: 1 << 20, ..rules() };
+    let cleanable = subject.log.view().cleanable(&rules, None, end, NOW_MS).unwrap().unwrap();
+    let is_over = AtomicBool::new(false);
+    let mut groups = subject.log.cleaning(cleanable, end).start(&rules, NOW_MS, &is_over).unwrap();
+    let fault = std::iter::from_fn(|| groups.write_next().transpose()).find_map(Result::err);
+    assert!(fault.is_some_and(|fault| fault.is_out_of_space()));
+    assert_eq!((subject.file_names(), subject.log.is_offline()), (before, false));
+}

@@ -154,7 +154,7 @@ impl Disk for SimDisk {
         state.allows(dir, Access::Look)?;
         state.dir(dir)?;
         let usable = state.faults.space_left.unwrap_or(ENDLESS).min(ENDLESS);
-        Ok(DiskSpace { total: ENDLESS, usable })
+        Ok(DiskSpace { total: ENDLESS, usable: if state.is_full(dir) { 0 } else { usable } })
     }
 
     fn lock(&self, path: &Path) -> io::Result<Option<Box<dyn DiskLock>>> {
@@ -256,7 +256,7 @@ impl DiskFile for SimFile {
 
     fn write_vectored_at(&self, bufs: &[IoSlice<'_>], position: u64) -> io::Result<()> {
         let bytes = bufs.iter().flat_map(|buf| buf.iter().copied()).collect::<Vec<u8>>();
-        self.with(Access::Change, |state| state.take_space(bytes.len()))?;
+        self.with(Access::Change, |state| state.take_space(&self.path, bytes.len()))?;
         self.change(FileOp::Write { position: position as usize, bytes })
     }
 

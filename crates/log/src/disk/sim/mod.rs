@@ -39,6 +39,8 @@ pub struct Faults {
     pub fail_at: BTreeSet<u64>,
     /// Bytes that can still be written or preallocated before the disk is full.
     pub space_left: Option<u64>,
+    /// File systems at these paths have no space left.
+    pub full: BTreeSet<PathBuf>,
     /// Everything at and below these paths reports an input/output error, reads included: a disk that is gone.
     pub failing: BTreeSet<PathBuf>,
     /// Nothing at and below these paths can be changed any more: a file system that was remounted.

@@ -165,7 +165,14 @@ impl State {
         }
     }
 
-    pub(super) fn take_space(&mut self, bytes: usize) -> io::Result<()> {
+    pub(super) fn is_full(&self, path: &Path) -> bool {
+        self.faults.full.iter().any(|full| path.starts_with(full))
+    }
+
+    pub(super) fn take_space(&mut self, path: &Path, bytes: usize) -> io::Result<()> {
+        if self.is_full(path) {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
         let Some(left) = &mut self.faults.space_left else { return Ok(()) };
         match left.checked_sub(bytes as u64) {
             Some(rest) => *left = rest,

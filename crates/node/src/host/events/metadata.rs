@@ -84,7 +84,7 @@ impl fmt::Display for MetadataEvent {
                 write!(f, "wrote metadata snapshot {id}, {bytes} bytes")
             }
             MetadataEvent::SnapshotFailed { id, fault } => {
-                write!(f, "could not write metadata snapshot {id}: {fault}")
+                write!(f, "could not write metadata snapshot {id}: {fault}; {}", fault.remedy())
             }
             MetadataEvent::MetadataCleaned { up_to } => {
                 write!(f, "deleted the metadata log and snapshots before {up_to}")

@@ -1,10 +1,11 @@
 //! Log lines for operators about events that no response reports. The node collects them, the server writes each to its
 //! log once.
 //!
-//! One file for each owner: [`storage`], [`metadata`], [`coordinators`], [`requests`], [`authorizer`].
+//! One file for each owner: [`storage`], [`disks`], [`metadata`], [`coordinators`], [`requests`], [`authorizer`].
 
 pub mod authorizer;
 pub mod coordinators;
+pub mod disks;
 pub mod metadata;
 pub mod requests;
 pub mod storage;
@@ -18,6 +19,7 @@ use klamm_base::owned::Mutex;
 
 pub use authorizer::AuthorizerEvent;
 pub use coordinators::CoordinatorEvent;
+pub use disks::DiskEvent;
 pub use metadata::MetadataEvent;
 pub use requests::RequestEvent;
 pub use storage::StorageEvent;
@@ -41,6 +43,7 @@ pub enum Severity {
 #[derive(Clone, Debug)]
 pub enum LogEvent {
     Storage(StorageEvent),
+    Disk(DiskEvent),
     Metadata(MetadataEvent),
     Coordinator(CoordinatorEvent),
     Request(RequestEvent),
@@ -51,6 +54,7 @@ macro_rules! each {
     ($self:ident, $event:ident => $value:expr) => {
         match $self {
             LogEvent::Storage($event) => $value,
+            LogEvent::Disk($event) => $value,
             LogEvent::Metadata($event) => $value,
             LogEvent::Coordinator($event) => $value,
             LogEvent::Request($event) => $value,
@@ -66,7 +70,12 @@ impl LogEvent {
 
     /// Whether each of many equal requests may cause the event. Denials of clients have a limit of their own.
     fn is_repeated(&self) -> bool {
-        matches!(self, LogEvent::Request(_) | LogEvent::Authorizer(AuthorizerEvent::OwnRequestDenied { .. }))
+        matches!(
+            self,
+            LogEvent::Request(_)
+                | LogEvent::Disk(DiskEvent::Postponed { .. })
+                | LogEvent::Authorizer(AuthorizerEvent::OwnRequestDenied { .. })
+        )
     }
 
     /// Kafka's logger for the same event.
@@ -84,6 +93,12 @@ impl fmt::Display for LogEvent {
 impl From<StorageEvent> for LogEvent {
     fn from(event: StorageEvent) -> LogEvent {
         LogEvent::Storage(event)
+    }
+}
+
+impl From<DiskEvent> for LogEvent {
+    fn from(event: DiskEvent) -> LogEvent {
+        LogEvent::Disk(event)
     }
 }
 

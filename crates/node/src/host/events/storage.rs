@@ -4,21 +4,21 @@ use std::fmt;
 use std::path::PathBuf;
 
 use klamm_base::TopicPartition;
-use klamm_log::{AppendError, LogFault, Truncation};
+use klamm_log::{AppendError, LogFault, Replayed, Truncation};
 
 use super::{PARTITIONS_SHOWN, Severity};
 
 /// See the module.
 #[derive(Clone, Debug)]
 pub enum StorageEvent {
-    /// Partitions in this log directory are not served from now on; other directories are.
-    DirectoryOffline { dir: PathBuf, fault: LogFault },
     /// A directory that is not in the metadata was renamed.
     Stray { dir: PathBuf, name: String, now: String },
     /// A partition's directory was renamed, because another log directory has the log that is in use.
     Replaced { dir: PathBuf, name: String, now: String },
     /// A checkpoint could not be read; its offsets are taken from the logs.
     CheckpointReset { fault: LogFault },
+    /// The write-ahead log was written to the segments after a crash.
+    Replayed { dir: PathBuf, replayed: Replayed },
     /// A log was cut at its first bad batch.
     Cut { dir: PathBuf, partition: TopicPartition, truncation: Truncation },
     /// Segments behind the end of a log were dropped.
@@ -27,8 +27,6 @@ pub enum StorageEvent {
     Retained { dir: PathBuf, logs: usize, bytes: u64 },
     /// Compaction cannot read or rewrite a batch, and skips the log until the next start.
     Uncleanable { partition: TopicPartition, fault: LogFault },
-    /// The process has no file descriptor left; the operation is tried again later.
-    OutOfDescriptors { fault: LogFault },
     /// Records of the leader do not fit to the log of this follower, which stops to copy them until the next leader epoch.
     NotCopied { partition: TopicPartition, why: AppendError },
     /// No log directory can take these replicas of this broker.
@@ -42,7 +40,6 @@ pub enum StorageEvent {
 impl StorageEvent {
     pub fn severity(&self) -> Severity {
         match self {
-            StorageEvent::DirectoryOffline { .. } => Severity::Error,
             StorageEvent::Stray { .. }
             | StorageEvent::Replaced { .. }
             | StorageEvent::CheckpointReset { .. }
@@ -52,16 +49,14 @@ impl StorageEvent {
             | StorageEvent::NotCopied { .. }
             | StorageEvent::NotMoved { .. }
             | StorageEvent::NotCreated { .. }
-            | StorageEvent::FutureTimestamp { .. }
-            | StorageEvent::OutOfDescriptors { .. } => Severity::Warn,
-            StorageEvent::Retained { .. } => Severity::Info,
+            | StorageEvent::FutureTimestamp { .. } => Severity::Warn,
+            StorageEvent::Retained { .. } | StorageEvent::Replayed { .. } => Severity::Info,
         }
     }
 
     /// Kafka's logger for the same event.
     pub fn logger(&self) -> &'static str {
         match self {
-            StorageEvent::DirectoryOffline { .. } => "kafka.server.ReplicaManager",
             StorageEvent::NotCreated { .. } => "kafka.cluster.Partition",
             StorageEvent::FutureTimestamp { .. } => "LogFutureTimestampLogger",
             StorageEvent::NotCopied { .. } => "kafka.server.ReplicaFetcherThread",
@@ -69,8 +64,8 @@ impl StorageEvent {
             StorageEvent::Stray { .. }
             | StorageEvent::Replaced { .. }
             | StorageEvent::CheckpointReset { .. }
-            | StorageEvent::Retained { .. }
-            | StorageEvent::OutOfDescriptors { .. } => "kafka.log.LogManager",
+            | StorageEvent::Replayed { .. }
+            | StorageEvent::Retained { .. } => "kafka.log.LogManager",
             StorageEvent::Cut { .. } | StorageEvent::Dropped { .. } => "kafka.log.LogLoader",
             StorageEvent::Uncleanable { .. } => "kafka.log.LogCleaner",
         }
@@ -80,9 +75,6 @@ impl StorageEvent {
 impl fmt::Display for StorageEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            StorageEvent::DirectoryOffline { dir, fault } => {
-                write!(f, "log directory {} is offline: {fault}", dir.display())
-            }
             StorageEvent::Stray { dir, name, now } => {
                 write!(
                     f,
@@ -101,6 +93,7 @@ impl fmt::Display for StorageEvent {
             StorageEvent::CheckpointReset { fault } => {
                 write!(f, "{fault}; the offsets were recovered from the logs")
             }
+            StorageEvent::Replayed { dir, replayed } => write!(f, "{}: {replayed}", dir.display()),
             StorageEvent::Cut { dir, partition, truncation } => {
                 let Truncation { segment_base_offset, kept_bytes, cut_bytes, why } = truncation;
                 write!(
@@ -142,9 +135,6 @@ impl fmt::Display for StorageEvent {
             ),
             StorageEvent::Uncleanable { partition, fault } => {
                 write!(f, "{partition} is not compacted until the next start: {fault}")
-            }
-            StorageEvent::OutOfDescriptors { fault } => {
-                write!(f, "out of file descriptors, trying again later: {fault}")
             }
         }
     }

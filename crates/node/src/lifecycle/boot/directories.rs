@@ -15,14 +15,14 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_base::rng::random_uuid;
+use klamm_base::rng::{Rng, random_uuid};
 use klamm_base::{Now, Uuid};
 use klamm_config::Settings;
 use klamm_log::home::dir_exists;
 use klamm_log::{Disk, DiskFault, DiskOp, LogDir, LogFault, Malformed, MetaProperties, metadata_dir};
 
 use super::start_fault;
-use crate::host::fault::{StartFault, is_out_of_descriptors};
+use crate::host::fault::StartFault;
 use crate::host::random::SharedRng;
 use crate::partitions::Directory;
 
@@ -103,7 +103,7 @@ pub fn open(
 /// left, nothing is known about the disk.
 fn is_of_the_disk(fault: &LogFault) -> bool {
     match fault {
-        LogFault::Disk(_) | LogFault::Malformed { .. } => !is_out_of_descriptors(fault),
+        LogFault::Disk(_) | LogFault::Malformed { .. } => !fault.is_out_of_descriptors(),
         LogFault::Locked { .. } | LogFault::Offline { .. } => false,
     }
 }
@@ -132,6 +132,7 @@ impl Opening<'_> {
         }
         let fault = |fault| start_fault(dir, fault);
         let log_dir = LogDir::open(self.disk.clone(), dir).map_err(fault)?;
+        log_dir.wal().set_seed(self.rng.next_u64());
         let log = &self.settings.log;
         let share = |max: i32| (max.max(1) as usize / log.dirs.len().max(1)).max(1);
         log_dir.set_open_files_max(share(log.open_files_max));

@@ -33,7 +33,7 @@ use super::markers::Markers;
 use super::start_fault;
 use crate::broker::Broker;
 use crate::host::events::StorageEvent;
-use crate::host::fault::{StartFault, is_out_of_descriptors};
+use crate::host::fault::StartFault;
 use crate::host::workers::Workers;
 use crate::lifecycle::replicas::DirectoryFault;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
@@ -71,7 +71,7 @@ pub fn open(
 
 /// The node starts without a directory only after a fault of its disk, and only if the metadata log is elsewhere.
 fn can_go_on(directories: &Directories, directory: &Arc<Directory>, fault: &LogFault) -> bool {
-    let is_of_the_disk = matches!(fault, LogFault::Disk(_)) && !is_out_of_descriptors(fault);
+    let is_of_the_disk = matches!(fault, LogFault::Disk(_)) && !fault.is_out_of_descriptors();
     is_of_the_disk && !Arc::ptr_eq(directory, &directories.metadata)
 }
 
@@ -115,6 +115,11 @@ struct Opening<'a> {
 
 impl Opening<'_> {
     fn open_all(&self, workers: &dyn Workers) -> Result<(), Refused> {
+        if let Some(replayed) = self.directory.log_dir.replayed() {
+            self.broker
+                .common
+                .log(StorageEvent::Replayed { dir: self.directory.path().to_owned(), replayed });
+        }
         let checkpoints = self.checkpoints()?;
         let mut live = Vec::new();
         for dir in self.directory.log_dir.partition_dirs()? {

@@ -43,9 +43,9 @@ impl Assignments {
             return;
         }
         let mut state = self.0.lock();
-        for Misplaced { partition, directory } in misplaced {
+        for Misplaced { partition, directory, is_repeated } in misplaced {
             // Each change of the partition reports it again until the image has the directory.
-            if state.in_flight.get(partition) != Some(directory) {
+            if *is_repeated || state.in_flight.get(partition) != Some(directory) {
                 state.waiting.insert(*partition, *directory);
             }
         }
@@ -146,6 +146,7 @@ mod tests {
         let misplaced = |&(partition, directory): &(i32, Uuid)| Misplaced {
             partition: TopicIdPartition { topic_id: TOPIC, partition },
             directory,
+            is_repeated: false,
         };
         assignments.report(&replicas.iter().map(misplaced).collect::<Vec<_>>());
     }

@@ -4,7 +4,7 @@
 use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
-use klamm_log::{DeletedSegments, LogFault, MetadataDir, SnapshotId};
+use klamm_log::{DeletedSegments, DiskOp, LogFault, MetadataDir, SnapshotId};
 use klamm_metadata::snapshot::{self, Head};
 
 use super::snapshots::{Known, id_of, log_time_of};
@@ -33,17 +33,17 @@ impl RaftClient {
         if !self.has_upkeep.swap(false, Ordering::AcqRel) {
             return Ok(false);
         }
-        self.write_snapshot(now, events);
+        self.write_snapshot(now, events)?;
         if self.state.lock().snapshots.take_cleaning() {
             self.clean(now, events)?;
         }
         Ok(true)
     }
 
-    fn write_snapshot(&self, now: Now, events: &EventLog) {
+    fn write_snapshot(&self, now: Now, events: &EventLog) -> Result<(), LogFault> {
         let (image, attempt, files, kraft_version, voters) = {
             let mut state = self.state.lock();
-            let Some((image, attempt)) = state.snapshots.take_due(now.mono) else { return };
+            let Some((image, attempt)) = state.snapshots.take_due(now.mono) else { return Ok(()) };
             let end = image.provenance.last_contained_offset + 1;
             let (kraft_version, voters) = state.quorum.at_snapshot(end);
             (image, attempt, state.log.files().clone(), kraft_version, voters.clone())
@@ -63,12 +63,18 @@ impl RaftClient {
                 let log_time_ms = Some(head.last_contained_log_time_ms);
                 Some((id, Known { bytes: bytes.len() as u64, log_time_ms }))
             }
+            // The directory has the names of the segments too, so its sync must not be tried again.
+            Err(LogFault::Disk(fault)) if fault.op == DiskOp::SyncDir => {
+                self.state.lock().snapshots.done(None);
+                return Err(fault.into());
+            }
             Err(fault) => {
                 events.add(MetadataEvent::SnapshotFailed { id, fault });
                 None
             }
         };
         self.state.lock().snapshots.done(written);
+        Ok(())
     }
 
     fn clean(&self, now: Now, events: &EventLog) -> Result<(), LogFault> {
@@ -104,6 +110,10 @@ impl RaftClient {
 impl State {
     fn take_superfluous(&mut self, now: Now) -> Option<Superfluous> {
         let start = self.snapshots.next_start(self.log.start(), self.log.size_in_bytes(), now.wall_ms)?;
+        // The image of an observer may be ahead of its writes.
+        if start.end_offset > self.log.view().written().offset {
+            return None;
+        }
         let segments = self.log.begin_at(start.end_offset, now.wall_ms);
         let snapshots = self.snapshots.forget_before(start);
         Some(Superfluous { start, segments, snapshots })

@@ -1,13 +1,24 @@
 //! One log directory: its identity, its one writer, and whether it is still good.
+//!
+//! * `space` – whether it is full; `turns` – whether it is slow or stalled
 
+mod space;
+mod turns;
+
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
-use klamm_base::Uuid;
 use klamm_base::owned::{Mutex, MutexGuard};
+use klamm_base::{Mono, TopicIdPartition, Uuid};
 use klamm_log::{Checkpoint, LogDir, LogFault, Writer};
+use klamm_replica::Acknowledge;
 
+pub use self::space::Claim;
+use self::space::Space;
+pub use self::turns::CHECK_MS;
+use self::turns::Turns;
 use super::Partition;
 
 /// Whose log a write belongs to.
@@ -23,6 +34,15 @@ pub struct Directory {
     pub log_dir: LogDir,
     pub id: Uuid,
     pub writer: Writer<LogOwner>,
+    pub space: Space,
+    pub writes: Turns,
+    pub syncs: Turns,
+    /// Maximum number of bytes that wait for slow writes.
+    pub waiting_bytes_max: AtomicU64,
+    /// Partitions in which a read has failed since the last check.
+    pub failed_reads: Mutex<BTreeMap<TopicIdPartition, LogFault>>,
+    /// The checkpoints may name deleted partitions, because they could not be written.
+    pub has_old_names: AtomicBool,
     /// Number of logs in the directory: new logs are created where there are fewest.
     logs: AtomicUsize,
     /// DeleteRecords wants log starts of its partitions to move.
@@ -44,6 +64,12 @@ impl Directory {
             log_dir,
             id,
             writer: Writer::new(),
+            space: Space::default(),
+            writes: Turns::default(),
+            syncs: Turns::default(),
+            waiting_bytes_max: AtomicU64::new(u64::MAX),
+            failed_reads: Mutex::default(),
+            has_old_names: AtomicBool::new(false),
             logs: AtomicUsize::new(0),
             starts_claimed: AtomicBool::new(false),
             moves: AtomicU64::new(0),
@@ -99,6 +125,37 @@ impl Directory {
     /// A partition of this directory has left the table.
     pub fn log_removed(&self) {
         self.logs.fetch_sub(1, Ordering::Relaxed);
+    }
+
+    /// Counts a batch that a leader appends; false when the directory is full, stalled, or slow with a long queue.
+    pub fn admits(&self, bytes: usize, claim: Claim, acknowledge: Acknowledge, now: Mono) -> bool {
+        let has_long_queue = || self.writer.waiting_bytes() > self.waiting_bytes_max.load(Ordering::Relaxed);
+        let is_busy = self.stalls(acknowledge) || (self.writes.is_slow(now) && has_long_queue());
+        !is_busy && self.space.take(bytes, claim)
+    }
+
+    /// Asks the file system for its free space.
+    pub fn measure(&self) {
+        let waiting = self.writer.waiting_bytes();
+        self.space.measured(self.log_dir.space().ok(), waiting);
+    }
+
+    /// A full directory may have no writes, after which it would be measured.
+    pub fn waits_for_measurement(&self) -> bool {
+        self.space.is_full() && self.space.is_measurement_due()
+    }
+
+    pub fn is_slow(&self, now: Mono) -> bool {
+        self.writes.is_slow(now) || self.syncs.is_slow(now)
+    }
+
+    pub fn is_stalled(&self) -> bool {
+        self.stalls(Acknowledge::Durable)
+    }
+
+    /// Whether partitions that acknowledge in this way cannot make progress.
+    pub fn stalls(&self, acknowledge: Acknowledge) -> bool {
+        self.writes.is_stalled() || (acknowledge == Acknowledge::Durable && self.syncs.is_stalled())
     }
 
     pub fn is_offline(&self) -> bool {

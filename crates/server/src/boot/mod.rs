@@ -8,6 +8,8 @@
 //! their connections → disk threads end → the node writes checkpoints and clean-shutdown markers, and unlocks the
 //! directories.
 
+mod space;
+
 use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -105,6 +107,11 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let node_id = settings.identity.node_id;
     let (subject, mut http_tasks) = (Subject::default(), JoinSet::new());
     http.map(|http| open_http(http, &mut http_tasks, &subject)).transpose()?;
+    tokio::select! {
+        biased;
+        () = space::wait_for_space(&settings) => {}
+        _ = signals.next() => return Ok(signals.stopped_by()),
+    }
     let (node, is_stopped) = open(&mut signals, options, node_id).await?;
     if is_stopped {
         let stopped = on_own_thread("klamm-stop", move || stop_node(&node, clock, node_id))?;
@@ -470,7 +477,10 @@ fn stop_node(node: &Node, clock: Clock, node_id: i32) -> Result<(), ServerFault>
     };
     node_events::write(node);
     match &stopped {
-        Err(fault) => error!(target: LOGGER, "[KafkaRaftServer nodeId={node_id}] {fault}"),
+        Err(fault) => {
+            let remedy = fault.disk_remedy().unwrap_or_default();
+            error!(target: LOGGER, "[KafkaRaftServer nodeId={node_id}] {fault}; {remedy}");
+        }
         Ok(()) => info!(target: LOGGER, "[KafkaRaftServer nodeId={node_id}] Kafka Server stopped"),
     }
     stopped

@@ -1,0 +1,113 @@
+//! Events of disks that are full, slow or failing. Each names the directory, the cause and the remedy.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use klamm_base::TopicPartition;
+use klamm_log::LogFault;
+
+use super::Severity;
+
+/// See the module.
+#[derive(Clone, Debug)]
+pub enum DiskEvent {
+    /// Partitions in this log directory are not served from now on; other directories are.
+    Offline {
+        dir: PathBuf,
+        fault: LogFault,
+    },
+    /// An operation lacks descriptors or space, and is tried again later.
+    Postponed {
+        dir: PathBuf,
+        cause: &'static str,
+        remedy: &'static str,
+    },
+    /// Only the reserve is left. Both numbers are bytes.
+    Full {
+        dir: PathBuf,
+        usable: i64,
+        reserve: i64,
+    },
+    HasSpace {
+        dir: PathBuf,
+    },
+    /// No write has ended for this time, or no sync.
+    Stalled {
+        dir: PathBuf,
+        is_write: bool,
+        stall_ms: i64,
+    },
+    Resumed {
+        dir: PathBuf,
+    },
+    /// Records could not be read for a fetch.
+    Unreadable {
+        dir: PathBuf,
+        partition: TopicPartition,
+        fault: LogFault,
+    },
+}
+
+impl DiskEvent {
+    /// Without the name of the file, so that thousands of logs cause one line.
+    pub fn postponed(dir: PathBuf, fault: &LogFault) -> DiskEvent {
+        let cause = if fault.is_out_of_space() { "space" } else { "file descriptors" };
+        DiskEvent::Postponed { dir, cause, remedy: fault.remedy() }
+    }
+
+    pub fn severity(&self) -> Severity {
+        match self {
+            DiskEvent::Offline { .. } | DiskEvent::Unreadable { .. } => Severity::Error,
+            DiskEvent::Postponed { .. } | DiskEvent::Full { .. } | DiskEvent::Stalled { .. } => {
+                Severity::Warn
+            }
+            DiskEvent::HasSpace { .. } | DiskEvent::Resumed { .. } => Severity::Info,
+        }
+    }
+
+    /// Kafka's logger for failed directories.
+    pub fn logger(&self) -> &'static str {
+        "kafka.server.ReplicaManager"
+    }
+}
+
+impl fmt::Display for DiskEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            DiskEvent::Offline { dir, fault } => {
+                let (dir, remedy) = (dir.display(), fault.remedy());
+                write!(f, "log directory {dir} is offline: {fault}; {remedy}, then restart the node")
+            }
+            DiskEvent::Postponed { dir, cause, remedy } => {
+                let dir = dir.display();
+                write!(f, "disk work in log directory {dir} is postponed: out of {cause}; {remedy}")
+            }
+            DiskEvent::Full { dir, usable, reserve } => write!(
+                f,
+                "log directory {} is full: {usable} bytes are free, and {reserve} are reserved \
+                 (klamm.log.dir.reserve.bytes). Producers are refused and replicas are not copied until there is \
+                 space; delete records, lower the retention, move partitions, or enlarge the file system",
+                dir.display()
+            ),
+            DiskEvent::HasSpace { dir } => write!(f, "log directory {} has space again", dir.display()),
+            DiskEvent::Stalled { dir, is_write, stall_ms } => {
+                let (what, which) = if *is_write { ("write", "") } else { ("sync", " that need syncs") };
+                write!(
+                    f,
+                    "log directory {} is stalled: no {what} has ended for {stall_ms} ms (klamm.log.dir.stall.ms). \
+                     Until one does, its partitions{which} refuse requests, and other replicas take over; check the \
+                     disk and its load",
+                    dir.display()
+                )
+            }
+            DiskEvent::Resumed { dir } => write!(f, "log directory {} is no longer stalled", dir.display()),
+            DiskEvent::Unreadable { dir, partition, fault } => write!(
+                f,
+                "{partition} in log directory {} cannot be read: {fault}; check the disk. If other replicas are in \
+                 sync, one of them takes over: then stop this node, remove the partition's directory, and start \
+                 the node to copy it again",
+                dir.display()
+            ),
+        }
+    }
+}

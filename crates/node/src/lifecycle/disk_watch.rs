@@ -1,0 +1,162 @@
+//! Notices log directories that become full or stalled, and failed reads; logs them, and hands their replicas over.
+//!
+//! It never touches a disk. While all is well it has no timer: it runs with heartbeats and other periodic tasks.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use klamm_base::{Mono, TopicIdPartition, Uuid};
+use klamm_config::Settings;
+use klamm_log::Writes;
+use klamm_metadata::directory_id::LOST;
+
+use super::hand_over::Replica;
+use super::replicas::Misplaced;
+use crate::broker::Broker;
+use crate::host::events::DiskEvent;
+use crate::partitions::directory::CHECK_MS;
+use crate::partitions::{Directory, Partition};
+use crate::waiting::gather::Wakes;
+
+/// Interval at which a full directory is measured.
+const FULL_CHECK_MS: i64 = 1_000;
+/// Minimum time between two hand-overs of a partition after failed reads: the other replicas may be damaged too.
+const UNREADABLE_MS: i64 = 300_000;
+
+/// See the module.
+pub struct DiskWatch {
+    directories: Vec<(Arc<Directory>, Seen)>,
+    /// Partitions whose failed read was logged, with the time.
+    unreadable: BTreeMap<TopicIdPartition, Mono>,
+    last: Mono,
+    next: Mono,
+}
+
+/// A directory at the last check.
+#[derive(Clone, Copy, Default)]
+struct Seen {
+    is_full: bool,
+    /// Whether its writes and its syncs are stalled.
+    stalled: [bool; 2],
+}
+
+impl DiskWatch {
+    /// Measures the directories. Blocks on the disk.
+    pub fn new(directories: &[Arc<Directory>], settings: &Settings, now: Mono) -> DiskWatch {
+        for directory in directories {
+            directory.space.expire(settings.log.reserve_bytes);
+            directory.waiting_bytes_max.store(waiting_bytes_max(settings), Ordering::Relaxed);
+            directory.measure();
+        }
+        let directories = directories.iter().map(|directory| (directory.clone(), Seen::default())).collect();
+        DiskWatch { directories, unreadable: BTreeMap::new(), last: now, next: Mono::NEVER }
+    }
+
+    pub fn next_due(&self) -> Mono {
+        self.next
+    }
+
+    /// Checks all directories; returns what the controller must be told.
+    pub fn advance(&mut self, broker: &Broker, now: Mono, wakes: &mut Wakes) -> Vec<Misplaced> {
+        let mut reports = Vec::new();
+        if now < self.last.plus_ms(CHECK_MS) {
+            return reports;
+        }
+        (self.last, self.next) = (now, Mono::NEVER);
+        self.unreadable.retain(|_, at| now < at.plus_ms(UNREADABLE_MS));
+        for (directory, seen) in self.directories.iter_mut().filter(|(it, _)| !it.is_offline()) {
+            let check = Check { broker, directory, now };
+            self.next = self.next.min(check.space(seen)).min(check.turns(seen, &mut reports, wakes));
+            check.reads(&mut self.unreadable, &mut reports);
+        }
+        reports
+    }
+}
+
+/// With several directories, a slow one must leave a part of the memory for requests to the others.
+fn waiting_bytes_max(settings: &Settings) -> u64 {
+    match (u64::try_from(settings.sockets.queued_max_request_bytes), settings.log.dirs.len() as u64) {
+        (Ok(pool @ 1..), dirs @ 2..) => pool / dirs / 2,
+        _ => u64::MAX,
+    }
+}
+
+/// One check of one directory.
+struct Check<'a> {
+    broker: &'a Broker,
+    directory: &'a Arc<Directory>,
+    now: Mono,
+}
+
+impl Check<'_> {
+    /// Returns when the next check is due at the latest.
+    fn space(&self, seen: &mut Seen) -> Mono {
+        let (space, dir) = (&self.directory.space, || self.directory.path().to_owned());
+        let is_full = space.is_full();
+        if std::mem::replace(&mut seen.is_full, is_full) != is_full {
+            self.broker.common.log(match is_full {
+                true => DiskEvent::Full { dir: dir(), usable: space.usable(), reserve: space.reserve() },
+                false => DiskEvent::HasSpace { dir: dir() },
+            });
+        }
+        space.expire(self.broker.common.settings().log.reserve_bytes);
+        if is_full { self.now.plus_ms(FULL_CHECK_MS) } else { Mono::NEVER }
+    }
+
+    /// Returns when the next check is due at the latest.
+    fn turns(&self, seen: &mut Seen, reports: &mut Vec<Misplaced>, wakes: &mut Wakes) -> Mono {
+        let Directory { writer, writes, syncs, .. } = &**self.directory;
+        let stall_ms = self.broker.common.settings().log.stall_ms;
+        let next = writes.check(writer.has_work(Writes::Urgent), stall_ms, self.now);
+        let next = next.min(syncs.check(writer.has_sync_work(), stall_ms, self.now));
+        let stalled = [writes.is_stalled(), syncs.is_stalled()];
+        if std::mem::replace(&mut seen.stalled, stalled) != stalled {
+            let dir = self.directory.path().to_owned();
+            self.broker.common.log(match stalled {
+                [false, false] => DiskEvent::Resumed { dir },
+                [is_write, _] => DiskEvent::Stalled { dir, is_write, stall_ms },
+            });
+            self.stall_changed(reports, wakes);
+        }
+        next
+    }
+
+    fn stall_changed(&self, reports: &mut Vec<Misplaced>, wakes: &mut Wakes) {
+        let partitions = self.broker.replicas.partitions.all();
+        for partition in partitions.iter().filter(|it| Arc::ptr_eq(&it.directory, self.directory)) {
+            if partition.is_stalled() {
+                // They hold memory for requests, and later responses of their connections.
+                partition.time_out_appends(wakes);
+            }
+            reports.extend(self.report(partition, |replica| replica.to_report(None)));
+        }
+        self.broker.replicas.fetchers.all_changed();
+    }
+
+    fn reads(&self, logged: &mut BTreeMap<TopicIdPartition, Mono>, reports: &mut Vec<Misplaced>) {
+        let failed = std::mem::take(&mut *self.directory.failed_reads.lock());
+        for (id, fault) in failed {
+            let partition = self.broker.replicas.partitions.by_id(id.topic_id, id.partition);
+            let Some(partition) = partition.filter(|_| !logged.contains_key(&id)) else { continue };
+            logged.insert(id, self.now);
+            let dir = self.directory.path().to_owned();
+            self.broker.common.log(DiskEvent::Unreadable { dir, partition: partition.name(), fault });
+            let leaves =
+                |replica: Replica<'_>| replica.registration.leader == replica.node_id && replica.may_leave();
+            reports.extend(self.report(&partition, |replica| leaves(replica).then_some(LOST)));
+        }
+    }
+
+    fn report(
+        &self,
+        partition: &Partition,
+        what: impl FnOnce(Replica<'_>) -> Option<Uuid>,
+    ) -> Option<Misplaced> {
+        let (image, node_id) = (self.broker.common.image.get(), self.broker.common.node_id);
+        let registration = image.topics.partition(partition.topic_id(), partition.id.partition)?;
+        let directory = what(Replica { node_id, partition, registration })?;
+        let is_supported = image.record_options().metadata_version.is_directory_assignment_supported();
+        is_supported.then_some(Misplaced { partition: partition.id, directory, is_repeated: false })
+    }
+}

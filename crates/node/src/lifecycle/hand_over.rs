@@ -1,0 +1,60 @@
+//! A replica on a bad disk leaves the ISR, and with it the leadership, and returns later.
+//!
+//! AlterPartition cannot remove the leader, an offline directory stays so until a restart, and fencing affects all
+//! directories. But a controller, also Kafka's, removes a replica from the ISR that AssignReplicasToDirs places in the
+//! directory LOST (KIP-858), and elects another member.
+//!
+//! | The replica | Reported |
+//! |---|---|
+//! | is stalled, and the ISR has it and another member | LOST |
+//! | leads, could not be read, and the ISR has another member | LOST, once |
+//! | is stalled otherwise | nothing: without another member it keeps the leadership |
+//! | is not stalled, and the metadata has another directory | its directory; it joins the ISR as any follower does |
+//! | has just got its directory back, and there is no leader | its directory again |
+//!
+//! The last row is for a replica that was the last member after all. The controller elects before it applies the new
+//! directory, so only the second report makes it the leader.
+
+use klamm_base::Uuid;
+use klamm_metadata::directory_id::LOST;
+use klamm_metadata::image::PartitionRegistration;
+
+use crate::partitions::Partition;
+
+/// A replica of this broker with its partition's metadata.
+#[derive(Clone, Copy)]
+pub struct Replica<'a> {
+    pub node_id: i32,
+    pub partition: &'a Partition,
+    pub registration: &'a PartitionRegistration,
+}
+
+impl Replica<'_> {
+    /// The directory to report, if any. `before` is the registration in the previous image.
+    pub fn to_report(self, before: Option<&PartitionRegistration>) -> Option<Uuid> {
+        if self.partition.is_stalled() {
+            return self.may_leave().then_some(LOST);
+        }
+        let was_lost = before.is_some_and(|before| before.directory(self.node_id) == Some(LOST));
+        let is_due = !self.is_known() || (was_lost && !self.registration.has_leader());
+        is_due.then_some(self.partition.directory.id)
+    }
+
+    /// Whether a report that has waited is still true and has an effect.
+    pub fn is_current(self, directory: Uuid) -> bool {
+        if directory == LOST {
+            return self.may_leave();
+        }
+        let is_true = directory == self.partition.directory.id && !self.partition.is_stalled();
+        let is_assigned = self.registration.replicas.contains(&self.node_id);
+        is_true && is_assigned && (!self.is_known() || !self.registration.has_leader())
+    }
+
+    pub fn may_leave(self) -> bool {
+        self.registration.isr.len() > 1 && self.registration.isr.contains(&self.node_id)
+    }
+
+    fn is_known(self) -> bool {
+        self.registration.directory(self.node_id) == Some(self.partition.directory.id)
+    }
+}

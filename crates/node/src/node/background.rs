@@ -1,0 +1,101 @@
+//! The two kinds of slow work. Each has a thread, so that a hanging disk of partitions does not delay the metadata.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use klamm_base::Now;
+
+use super::Node;
+use crate::lifecycle::housekeeping::Worker;
+use crate::lifecycle::jobs;
+use crate::partitions::Directory;
+use crate::waiting::gather::Wakes;
+
+/// See the module.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Background {
+    /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers.
+    Cluster,
+    /// Flushes of rolled segments, checkpoints of offsets and of the write-ahead log, log starts, retention, removal, moves between directories.
+    Storage,
+}
+
+impl Background {
+    pub const ALL: [Background; 2] = [Background::Cluster, Background::Storage];
+
+    /// True while work of this kind waits.
+    pub fn has_work(self, node: &Node) -> bool {
+        match self {
+            Background::Cluster => has_cluster_work(node),
+            Background::Storage => has_storage_work(node),
+        }
+    }
+
+    /// Does some of it; false when there was none. One thread at a time may call it for each kind.
+    pub fn turn(self, node: &Node, now: Now) -> bool {
+        match self {
+            Background::Cluster => cluster_turn(node, now),
+            Background::Storage => storage_turn(node, now),
+        }
+    }
+}
+
+fn has_cluster_work(node: &Node) -> bool {
+    let broker = &node.broker;
+    node.has_start_work()
+        || node.has_metadata_response.load(Ordering::Acquire)
+        || broker.metadata.raft.has_upkeep()
+        || broker.metadata.raft.has_quorum_work()
+        || node.repeat_is_due.load(Ordering::Acquire)
+        || broker.coordinators.groups.has_work()
+        || broker.coordinators.transactions.has_work()
+        || broker.replicas.partitions.has_too_many_producers()
+        || node.housekeeping.lock().has_job(Worker::Background)
+}
+
+fn has_storage_work(node: &Node) -> bool {
+    node.directories.iter().any(|directory| directory.writer.has_flush_work() || is_checkpoint_due(directory))
+        || node.broker.replicas.moves.has_work()
+        || jobs::has_claimed_starts(&node.broker)
+        || node.housekeeping.lock().has_job(Worker::Storage)
+}
+
+fn cluster_turn(node: &Node, now: Now) -> bool {
+    // First, because requests wait for this work.
+    if node.quorum_turn(now) || node.start_turn(now) || node.metadata_response_turn(now) {
+        return true;
+    }
+    // One piece of each kind, so that the load of a long log delays no other work.
+    node.groups_turn(now)
+        | node.transactions_turn(now)
+        | node.repeat_turn(now)
+        | node.producers_turn()
+        | node.upkeep_turn(now)
+        | node.job_turn(Worker::Background, now)
+}
+
+fn storage_turn(node: &Node, now: Now) -> bool {
+    // First, because DeleteRecords requests wait for it.
+    if node.log_starts_turn() {
+        return true;
+    }
+    let mut ready = node.directories.iter().filter(|directory| !directory.is_slow(now.mono));
+    ready.any(|directory| checkpoint_turn(node, directory) | node.flush_turn(directory, now))
+        | node.moves_turn(now)
+        | node.job_turn(Worker::Storage, now)
+}
+
+fn is_checkpoint_due(directory: &Directory) -> bool {
+    directory.log_dir.wal().is_checkpoint_due() && !directory.is_offline()
+}
+
+/// Frees the full files of a directory's write-ahead log; false when there are none.
+fn checkpoint_turn(node: &Node, directory: &Arc<Directory>) -> bool {
+    let is_due = is_checkpoint_due(directory);
+    if is_due && let Err(fault) = directory.log_dir.wal().checkpoint() {
+        let mut wakes = Wakes::default();
+        node.directory_failed(directory, fault, &mut wakes);
+        wakes.wake_all();
+    }
+    is_due
+}

@@ -1,0 +1,91 @@
+//! How long the write turns or the sync turns of a log directory have made no progress.
+//!
+//! ```text
+//! no turn ends for SLOW_MS                   slow: shared threads avoid the directory
+//! no turn ends for klamm.log.dir.stall.ms    stalled, if that is still so at the next check
+//! a turn ends                                neither, the latter from the next check on
+//! ```
+//! The second check excludes a process that was paused. Flushes of full segments do not count: no request waits for them.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
+
+use klamm_base::Mono;
+
+const SLOW_MS: i64 = 500;
+/// Minimum time between two checks, and their interval while turns are overdue.
+pub const CHECK_MS: i64 = 250;
+
+/// See the module.
+pub struct Turns {
+    running: AtomicU32,
+    /// From when there has been work, but no turn has ended.
+    since: AtomicU64,
+    was_overdue: AtomicBool,
+    is_stalled: AtomicBool,
+}
+
+impl Default for Turns {
+    fn default() -> Turns {
+        let (was_overdue, is_stalled) = Default::default();
+        Turns { running: AtomicU32::new(0), since: AtomicU64::new(Mono::NEVER.0), was_overdue, is_stalled }
+    }
+}
+
+impl Turns {
+    /// Runs a turn, which returns `None` if other threads have all the work.
+    pub fn time<T>(&self, now: Mono, turn: impl FnOnce() -> Option<T>) -> Option<T> {
+        if self.running.fetch_add(1, Relaxed) == 0 {
+            self.since.store(now.0, Relaxed);
+        }
+        let done = turn();
+        if self.running.fetch_sub(1, Relaxed) == 1 || done.is_some() {
+            self.since.store(Mono::NEVER.0, Relaxed);
+        }
+        done
+    }
+
+    pub fn is_slow(&self, now: Mono) -> bool {
+        Mono(self.since.load(Relaxed)).plus_ms(SLOW_MS) <= now && self.running.load(Relaxed) > 0
+    }
+
+    pub fn is_stalled(&self) -> bool {
+        self.is_stalled.load(Relaxed)
+    }
+
+    /// Decides whether the turns are stalled. Returns when the next check is due at the latest.
+    pub fn check(&self, has_work: bool, stall_ms: i64, now: Mono) -> Mono {
+        if has_work || self.running.load(Relaxed) > 0 {
+            self.since.fetch_min(now.0, Relaxed);
+        } else {
+            self.since.store(Mono::NEVER.0, Relaxed);
+        }
+        let due = Mono(self.since.load(Relaxed)).plus_ms(stall_ms);
+        let is_overdue = due <= now;
+        self.is_stalled.store(self.was_overdue.swap(is_overdue, Relaxed) && is_overdue, Relaxed);
+        due.max(now.plus_ms(CHECK_MS))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(ms: i64) -> Mono {
+        Mono::ZERO.plus_ms(ms)
+    }
+
+    #[test]
+    fn a_turn_that_does_not_end_is_slow_and_then_stalled() {
+        let turns = Turns::default();
+        turns.time(at(0), || {
+            assert_eq!([499, 500].map(|ms| turns.is_slow(at(ms))), [false, true]);
+            assert_eq!(turns.check(false, 10_000, at(2_000)), at(10_000));
+            assert_eq!(turns.time(at(3_000), || None::<()>), None, "a turn without work is no progress");
+            assert_eq!((turns.check(false, 10_000, at(10_000)), turns.is_stalled()), (at(10_250), false));
+            assert_eq!((turns.check(false, 10_000, at(10_250)), turns.is_stalled()), (at(10_500), true));
+            Some(())
+        });
+        assert_eq!((turns.check(false, 10_000, at(10_500)), turns.is_stalled()), (Mono::NEVER, false));
+    }
+}
