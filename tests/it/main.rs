@@ -5,6 +5,7 @@ mod client_api;
 mod clients;
 mod cluster;
 mod command_line;
+mod durability;
 mod earlier;
 mod examples;
 mod failing;

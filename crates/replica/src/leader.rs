@@ -23,7 +23,7 @@ use crate::replica_state::{FollowerFetch, ReplicaState};
 pub enum Acknowledge {
     /// In the page cache, as Kafka does.
     Written,
-    /// On the disk (`flush.messages=1`).
+    /// On the disk (`klamm.durability=commit`).
     Durable,
 }
 

@@ -7,7 +7,7 @@ use klamm_base::TopicPartition;
 use klamm_log::format::{
     clean_shutdown, file_name, leader_epoch_checkpoint, meta_properties, offset_checkpoint, offset_index,
     partition_dir_name, partition_metadata, producer_snapshot, quorum_state, snapshot_name, time_index,
-    transaction_index,
+    transaction_index, write_ahead,
 };
 use klamm_records::crc::crc32c;
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ fn memory_max(len: usize) -> usize {
 type Reader = fn(&[u8]);
 
 /// The kinds of files, in the order of the first byte of an input.
-const READERS: [Reader; 10] = [
+const READERS: [Reader; 11] = [
     |bytes| same(bytes, meta_properties::decode, |it| meta_properties::encode(it, NOW_MS)),
     |bytes| same(bytes, |bytes| clean_shutdown::decode(bytes).ok_or(()), |it| clean_shutdown::encode(*it)),
     |bytes| same(bytes, offset_checkpoint::decode, encode_offsets),
@@ -41,6 +41,7 @@ const READERS: [Reader; 10] = [
     producer_snapshot,
     names,
     entries,
+    write_ahead_log,
 ];
 
 /// A kind of file, then its content.
@@ -104,10 +105,24 @@ fn entries(bytes: &[u8]) {
     }
 }
 
+/// The bytes are the entries of a group with a correct checksum.
+fn write_ahead_log(bytes: &[u8]) {
+    let _ = write_ahead::decode(0, bytes);
+    let file = [&write_ahead::group_header(1, bytes)[..], bytes].concat();
+    let Ok(entries) = write_ahead::decode(1, &file) else { return };
+    let mut again = Vec::new();
+    for entry in entries {
+        write_ahead::begin_entry(&mut again, entry.place, entry.bytes.len());
+        again.extend_from_slice(entry.bytes);
+    }
+    assert_eq!(again, bytes);
+}
+
 pub fn seeds() -> Vec<Vec<u8>> {
     const FOLDER: &str = "crates/log/tests/data/kafka-4.4.0";
     let mut seeds = Vec::new();
     let mut add = |kind: u8, bytes: &[u8]| seeds.push([&[kind], bytes].concat());
+    add(10, b"\x03t-0\0\0\0\0\0\0\0\x07\0\0\x01\x02\0\0\0\x02ab");
     for (kind, name) in [
         (0, "meta.properties"),
         (1, "kafka_cleanshutdown"),

@@ -23,7 +23,9 @@ pub struct Replayed {
 
 impl fmt::Display for Replayed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "restored {} bytes of {} segments from the write-ahead log", self.bytes, self.segments)
+        let Replayed { segments, bytes } = *self;
+        let plural = if segments == 1 { "" } else { "s" };
+        write!(f, "restored {bytes} bytes of {segments} segment{plural} from the write-ahead log")
     }
 }
 
