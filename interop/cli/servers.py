@@ -23,7 +23,9 @@ class Server(Cluster):
         home.mkdir(parents=True, exist_ok=True)
         nodes = range(1, count + 1)
         # The controller counts a killed broker among the others until its session ends.
-        several = {node: (f"broker.rack=room-{node}", "broker.session.timeout.ms=60000") for node in nodes if count > 1}
+        several = {node: [f"broker.rack=room-{node}", "broker.session.timeout.ms=60000"] for node in nodes if count > 1}
+        if kind != "jvm" and several:
+            several[1].append("klamm.fast.failover.enable=false")
         super().__init__(home, nodes, [1], dict.fromkeys(nodes, KAFKA if kind == "jvm" else KLAMM),
                          (*SETTINGS, *settings), several)
 

@@ -142,6 +142,17 @@ def restart_killed_broker(cluster: Cluster, node: int, witness: Node) -> None:
     print(f"  broker {node} killed, fenced, restarted with all its records")
 
 
+def fence_killed_kafka(cluster: Cluster, node: int, witness: Node) -> None:
+    """Klamm's controller does not wait for the session of Kafka's broker either."""
+    controller = cluster.nodes[1]
+    known = len(controller.log())
+    cluster.nodes[node].kill()
+    wait_for("the killed broker is fenced", lambda: node not in leaders(witness, "replicated").values())
+    lines = controller.log()[known:]
+    assert f"fenced broker {node}: it has no connection to this controller" in lines, lines
+    print(f"  broker {node} of Kafka killed, fenced because its address refuses connections")
+
+
 def restart_killed_controller(cluster: Cluster, broker: Node, topic: str) -> None:
     """Clients still write and read; CreateTopics waits until the controller runs again."""
     # A new producer may need a producer id from the controller.
@@ -287,6 +298,7 @@ def klamm_controller(home: pathlib.Path) -> None:
         restart_killed_broker(cluster, 2, cluster.nodes[4])
         restart_killed_controller(cluster, cluster.nodes[3], "through-3")
         compare_images(cluster, kafka=4)
+        fence_killed_kafka(cluster, 4, cluster.nodes[2])
         cluster.stop()
 
 

@@ -108,7 +108,7 @@ fn topics_of_dev_remain_available_when_any_node_ends() {
     // It leads partitions of both topics.
     kill(dir.path(), 1);
     let (describe, end) = (["--describe", "--bootstrap-server", &servers], Instant::now() + PATIENCE);
-    // Until its session has expired.
+    // Until the controller has fenced it.
     while topics(&describe).contains("Leader: 1\t") {
         assert!(Instant::now() < end, "node 1 remains the leader");
     }
