@@ -280,6 +280,26 @@ fn records_that_come_before_the_last_marker_belong_to_the_next_transaction() {
 }
 
 #[test]
+fn a_refused_partition_does_not_fail_records_that_wait_for_the_last_marker() {
+    let mut all = Transactions::ready();
+    let mut producer = all.init(Protocol::New);
+    let later_epoch = BatchOptions { producer_epoch: 9, transactional: false, ..options(producer) };
+    let response = all.ask(12, &produce("t", &[(1, batch_of(later_epoch, &["a"]))]));
+    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
+    assert_eq!(all.send(&mut producer, "a"), ErrorCode::None);
+    assert_eq!(all.end(&mut producer, true), ErrorCode::None);
+    let batches = [0, 1].map(|partition| (partition, batch_of(options(producer), &["b"])));
+    let request = ProduceRequest { transactional_id: Some("id".to_owned()), ..produce("t", &batches) };
+    let waiting = all.client.send(&mut all.sim, ApiKey::Produce, 12, &request);
+    all.background();
+    let response = all.client.receive::<ProduceResponse>(&mut all.sim, waiting);
+    let response = response.expect("it no longer waits").expect("a response");
+    let errors =
+        response.responses[0].partition_responses.iter().map(|it| ErrorCode::from_code(it.error_code));
+    assert_eq!(Vec::from_iter(errors), [ErrorCode::None, ErrorCode::InvalidProducerEpoch]);
+}
+
+#[test]
 fn offsets_count_when_their_transaction_has_committed() {
     for protocol in [Protocol::Old, Protocol::New] {
         let mut all = Transactions::ready();

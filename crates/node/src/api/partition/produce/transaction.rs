@@ -124,9 +124,11 @@ impl Transaction {
             let errors = membership.confirm(&replicas.coordinators, protocol, context.now).await;
             let again = self.begin(request, protocol, context.now);
             let is_valid = again.verifications == begun.verifications;
+            let refused_here = begun.refused.len();
             begun.refuse(request, &errors, protocol);
-            // The append refuses what the coordinator has not confirmed.
-            if is_valid || !begun.refused.is_empty() || round == VERIFICATIONS_MAX {
+            // The append refuses what the coordinator has not confirmed. A partition that this broker has refused, for
+            // example because it does not lead it yet, must not fail the others.
+            if is_valid || begun.refused.len() > refused_here || round == VERIFICATIONS_MAX {
                 break;
             }
             begun = again;
