@@ -21,6 +21,8 @@ pub enum Need {
     Cxx,
     /// The programs and libraries of MIT Kerberos.
     Kerberos,
+    /// The programs that make ext4 and XFS.
+    Mkfs,
     /// The release build of this checkout.
     Klamm,
 }
@@ -63,6 +65,7 @@ impl Need {
             Need::Go => "Go",
             Need::Cxx => "a C++ compiler with make, pkg-config and zlib",
             Need::Kerberos => "MIT Kerberos with its KDC",
+            Need::Mkfs => "mkfs.ext4 or mkfs.xfs",
             Need::Klamm => "the release build of klamm",
         }
     }
@@ -84,6 +87,7 @@ impl Need {
                     && run("g++", &["-fsyntax-only", "-x", "c++", "-include", "zlib.h", "/dev/null"])
             }
             Need::Kerberos => run("dpkg", &[&["--status"], KERBEROS].concat()),
+            Need::Mkfs => ["/sbin/mkfs.ext4", "/sbin/mkfs.xfs"].iter().all(|mkfs| run(mkfs, &["-V"])),
             Need::Klamm => crate::repo::Repo::open().klamm_binary("release").is_file(),
         }
     }
@@ -103,6 +107,7 @@ impl Need {
             Need::Go => debian(&["golang-go"]),
             Need::Cxx => debian(&["g++", "make", "pkg-config", "zlib1g-dev"]),
             Need::Kerberos => debian(KERBEROS),
+            Need::Mkfs => debian(&["e2fsprogs", "xfsprogs"]),
             Need::Klamm => None,
         }
     }

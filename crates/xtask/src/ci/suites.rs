@@ -9,7 +9,7 @@ const ON_CLUSTER: &[(&str, &str)] = &[("KLAMM_CLUSTER", "2")];
 const UNOPTIMISED: &[(&str, &str)] = &[("RUST_PROFILE", "dev")];
 
 /// Some suites run again in another way.
-pub const SUITES: [Step; 48] = [
+pub const SUITES: [Step; 49] = [
     Step {
         name: "golden",
         meaning: "the golden bytes are those that Kafka's classes write",
@@ -182,6 +182,14 @@ pub const SUITES: [Step; 48] = [
         seconds: 34,
         covers: &["crates/log", "crates/coordinator"],
         run: Run::Suite { folder: "kill9", arguments: &["--cycles", "8"], variables: &[] },
+    },
+    Step {
+        name: "power",
+        meaning: "nothing acknowledged with klamm.durability=commit is lost when all nodes lose power",
+        needs: &[Need::Python, Need::Mkfs, Need::Klamm],
+        seconds: 20,
+        covers: &["crates/log", "crates/replica"],
+        run: Run::Suite { folder: "power", arguments: &["--cycles", "4"], variables: &[] },
     },
     Step {
         name: "bothways",

@@ -1,0 +1,117 @@
+"""Producers and consumers of librdkafka that keep ledgers."""
+import functools
+import itertools
+from collections.abc import Mapping, Sequence
+from typing import Any, Self
+
+from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
+
+from ledger import Ledger, Position
+
+
+def client_settings(bootstrap: str) -> dict[str, Any]:
+    """A client finds restarted nodes at once."""
+    return {"bootstrap.servers": bootstrap, "log_level": 0, "reconnect.backoff.ms": 50, "reconnect.backoff.max.ms": 100,
+            "retry.backoff.ms": 50, "retry.backoff.max.ms": 100, "topic.metadata.refresh.interval.ms": 250,
+            "metadata.max.age.ms": 900_000, "metadata.recovery.strategy": "none", "enable.metrics.push": False}
+
+
+class Writer:
+    """An idempotent producer. It repeats each record until it is acknowledged, also after a restart, so
+    the offset of a record must be its number."""
+
+    SETTINGS: Mapping[str, Any] = {"enable.idempotence": True, "message.timeout.ms": 0}
+    # Maximum number of records of a partition without a response.
+    WINDOW = 8
+
+    def __init__(self, bootstrap: str, ledgers: Sequence[Ledger], acks: int = -1) -> None:
+        self.producer = Producer({**client_settings(bootstrap), "linger.ms": 0, "acks": acks, **self.SETTINGS})
+        self.ledgers, self.turns = ledgers, itertools.cycle(ledgers)
+        # For each partition: numbers of records that were sent and answered, and the last one that was acknowledged.
+        self.sent, self.answered, self.newest = [0] * len(ledgers), [0] * len(ledgers), [-1] * len(ledgers)
+
+    def send(self, count: int) -> None:
+        """Handles responses, and sends a record to each of the next `count` partitions whose window allows it."""
+        self.producer.poll(0)
+        for ledger in itertools.islice(self.turns, count):
+            number = self.sent[ledger.partition]
+            if number - self.answered[ledger.partition] < self.WINDOW:
+                self.sent[ledger.partition] += 1
+                self.producer.produce(ledger.topic, ledger.value(number), str(number), ledger.partition,
+                                      on_delivery=functools.partial(self.delivered, ledger, number))
+
+    def delivered(self, ledger: Ledger, number: int, error: KafkaError | None, message: Message) -> None:
+        self.answered[ledger.partition] += 1
+        if error is None:
+            self.acknowledged(ledger, number, message.offset() or 0)
+            self.newest[ledger.partition] = number
+        else:
+            self.failed(ledger, number, error)
+
+    def acknowledged(self, ledger: Ledger, number: int, offset: int) -> None:
+        assert offset == number, f"{ledger}: record {number} got offset {offset}, so records are lost or duplicated"
+        ledger.note(offset, number)
+
+    def failed(self, ledger: Ledger, number: int, error: KafkaError) -> None:
+        raise AssertionError(f"{ledger}: record {number} was refused: {error}")
+
+    def behind(self, numbers: Sequence[int]) -> list[str]:
+        """The partitions that have acknowledged no record with at least this number."""
+        return [str(ledger) for ledger, newest, number in zip(self.ledgers, self.newest, numbers) if newest < number]
+
+
+class OnceWriter(Writer):
+    """A producer that sends each record once. A record without a response may be in the log or not."""
+
+    SETTINGS: Mapping[str, Any] = {"retries": 0}
+    # With more, librdkafka may reorder records when the leader changes.
+    WINDOW = 1
+
+    def acknowledged(self, ledger: Ledger, number: int, offset: int) -> None:
+        ledger.note(offset, number)
+
+    def failed(self, ledger: Ledger, number: int, error: KafkaError) -> None:
+        """Expected at each outage."""
+
+
+class LosingWriter(OnceWriter):
+    """Counts lost records, for each partition: their offsets are given to others."""
+
+    def __init__(self, bootstrap: str, ledgers: Sequence[Ledger]) -> None:
+        super().__init__(bootstrap, ledgers)
+        self.lost = [0] * len(ledgers)
+
+    def acknowledged(self, ledger: Ledger, number: int, offset: int) -> None:
+        self.lost[ledger.partition] += max(0, ledger.end - offset)
+        ledger.end = offset + 1
+
+
+class Reader:
+    """A consumer with read_committed. It begins at `offsets`, or at 0."""
+
+    def __init__(self, bootstrap: str, ledgers: Sequence[Ledger], offsets: Sequence[int] = ()) -> None:
+        starts = offsets or [0] * len(ledgers)
+        self.positions = {(ledger.topic, ledger.partition): Position(ledger, start) for ledger, start in zip(ledgers, starts)}
+        self.consumer = Consumer({**client_settings(bootstrap), "group.id": "unused", "enable.auto.commit": False,
+                                  "auto.offset.reset": "error", "check.crcs": True, "fetch.wait.max.ms": 100,
+                                  "fetch.error.backoff.ms": 50, "fetch.queue.backoff.ms": 10})
+        self.consumer.assign([TopicPartition(*name, position.offset) for name, position in self.positions.items()])
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.consumer.close()
+
+    def poll(self, seconds: float = 0) -> None:
+        for message in self.consumer.consume(10_000, seconds):
+            if (error := message.error()) is None:
+                self.positions[message.topic() or "", message.partition() or 0].advance(message)
+            else:
+                is_lost = error.code() in (KafkaError._AUTO_OFFSET_RESET, KafkaError._LOG_TRUNCATION, KafkaError._BAD_MSG)
+                assert not is_lost, f"{message.topic()}-{message.partition()}: {error}"
+
+    def catch_up(self, seconds: float = 0) -> list[str]:
+        """Polls. Returns the partitions of which the reader has not seen everything that was known at its start."""
+        self.poll(seconds)
+        return [f"{it.ledger} at {it.offset} of {it.goal}" for it in self.positions.values() if it.offset < it.goal]
