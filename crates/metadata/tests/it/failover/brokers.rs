@@ -71,15 +71,18 @@ impl World<'_> {
             ..Default::default()
         };
         let now = self.now;
-        let Some(Ok(decision)) = self.controller(link.controller).map(|it| it.heartbeat(&request, now))
-        else {
+        let Some(decided) = self.controller(link.controller).map(|it| it.heartbeat(&request, now)) else {
             return;
         };
-        self.append(decision);
+        let is_stale = decided.map(|decision| self.append(decision)).is_err();
         let max_ms = if self.rng.below(3) == 0 { 3_000 } else { 20 };
         let opens = self.within(max_ms);
         if let Some(process) = self.process(id).filter(|it| it.epoch == Some(epoch)) {
-            process.listens_from = process.listens_from.min(opens);
+            match is_stale {
+                // A late registration of an earlier process has replaced its own.
+                true => process.epoch = None,
+                false => process.listens_from = process.listens_from.min(opens),
+            }
         }
     }
 

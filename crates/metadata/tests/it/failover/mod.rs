@@ -17,7 +17,7 @@ use world::{Counts, Template, World};
 
 /// Seeds that `KLAMM_FAILOVER_SEEDS` asks for, as `first-last`; a sample without it.
 fn seeds() -> RangeInclusive<u64> {
-    let Ok(asked) = std::env::var("KLAMM_FAILOVER_SEEDS") else { return 1..=200 };
+    let Ok(asked) = std::env::var("KLAMM_FAILOVER_SEEDS") else { return 1..=300 };
     let (first, last) = asked.split_once('-').expect("first-last");
     first.parse().expect("a number")..=last.parse().expect("a number")
 }

@@ -31,7 +31,10 @@ pub struct Template {
 
 impl Template {
     pub fn new() -> Template {
-        let Cluster { options, images, .. } = Cluster::active(&[("metadata.max.idle.interval.ms", "0")]);
+        let Cluster { mut options, images, controller, .. } =
+            Cluster::active(&[("metadata.max.idle.interval.ms", "0")]);
+        // With the dynamic settings of the log, which each activation would have to resolve otherwise.
+        options.settings = controller.settings().clone();
         let watch = |node_id| {
             let mut settings = Settings::clone(&options.settings);
             settings.identity.node_id = node_id;
