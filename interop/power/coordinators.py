@@ -80,7 +80,9 @@ class Transacting(Worker):
     def commit(self, written: list[Message]) -> None:
         self.repeat(lambda: self.producer.commit_transaction(CALL_MAX))
         for message in written:
-            self.ledgers[message.partition() or 0].note(message.offset() or 0, self.count)
+            offset = message.offset()
+            assert offset is not None, f"transaction {self.count} was committed, but a record has no offset: {message.error()}"
+            self.ledgers[message.partition() or 0].note(offset, self.count)
 
     def abort(self) -> None:
         for ledger in self.ledgers:

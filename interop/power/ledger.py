@@ -22,6 +22,8 @@ class Ledger:
         self.end = 0
         # Numbers of the records of aborted transactions.
         self.aborted: set[int] = set()
+        # Without idempotence, a record that got NOT_LEADER_OR_FOLLOWER after its append is appended again by the next leader.
+        self.is_idempotent = True
 
     def __str__(self) -> str:
         return f"{self.topic}-{self.partition}"
@@ -40,7 +42,10 @@ class Position:
     """One pass over a partition, which compares each record with the ledger."""
 
     def __init__(self, ledger: Ledger, offset: int) -> None:
-        self.ledger, self.offset, self.number = ledger, offset, -1
+        self.ledger, self.offset = ledger, offset
+        # Of the last record.
+        self.number = -1
+        self.epoch: int | None = None
         # Everything that was known when the pass began is before this offset.
         self.goal = ledger.end
 
@@ -48,11 +53,13 @@ class Position:
         ledger, offset, number = self.ledger, message.offset() or 0, int(message.key() or b"")
         for skipped in range(self.offset, offset):
             assert skipped not in ledger.numbers, f"{ledger}: record {ledger.numbers[skipped]} at offset {skipped} is lost"
-        assert number > self.number, f"{ledger}: record {number} at offset {offset} follows record {self.number}"
+        epoch = message.leader_epoch()
+        is_resent = number == self.number and epoch != self.epoch and not ledger.is_idempotent
+        assert number > self.number or is_resent, f"{ledger}: record {number} at offset {offset} follows record {self.number}"
         assert number not in ledger.aborted, f"{ledger}: record {number} at offset {offset} was aborted"
         assert message.value() == ledger.value(number), f"{ledger}: record {number} at offset {offset} has another value"
         ledger.note(offset, number)
         # A producer sends a record again if it got no response. That may restore the record, but not its leader epoch.
-        epoch = ledger.epochs.setdefault(offset, message.leader_epoch())
-        assert epoch == message.leader_epoch(), f"{ledger}: offset {offset} was read in epoch {epoch}, lost and written again"
-        self.offset, self.number = offset + 1, number
+        first = ledger.epochs.setdefault(offset, epoch)
+        assert first == epoch, f"{ledger}: offset {offset} was read in epoch {first}, lost, and written again in {epoch}"
+        self.offset, self.number, self.epoch = offset + 1, number, epoch

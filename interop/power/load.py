@@ -9,7 +9,7 @@ from confluent_kafka.admin import NewTopic
 from coordinators import Committing, Transacting
 from ledger import Ledger
 from machines import Machines
-from records import LosingWriter, OnceWriter, Reader, Writer
+from records import LosingWriter, PlainWriter, Reader, Writer
 from streams import Reading, Recreating, Writing
 from wait import PATIENCE, wait_for
 from worker import PAUSE, Admin
@@ -33,9 +33,9 @@ class Load:
         self.control, self.recreating = LosingWriter(bootstrap, control), Recreating(machines)
         self.committing = Committing(machines, many)
         self.transacting = Transacting(machines, transactions)
-        self.workers = [Writing(machines, OnceWriter(bootstrap, many), burst=6),
+        self.workers = [Writing(machines, PlainWriter(bootstrap, many), burst=6),
                         Writing(machines, Writer(bootstrap, idempotent), burst=3),
-                        Writing(machines, OnceWriter(bootstrap, single, acks=1), burst=2),
+                        Writing(machines, PlainWriter(bootstrap, single, acks=1), burst=2),
                         Writing(machines, self.control, burst=1), Reading(machines, self.ledgers),
                         self.recreating, self.committing, self.transacting]
         for worker in self.workers:

@@ -5,6 +5,7 @@ import mmap
 import os
 import pathlib
 import random
+import shutil
 import signal
 import subprocess
 import threading
@@ -24,7 +25,7 @@ SETTINGS = (
     # The last node to stop would wait for a majority of the controllers.
     "controlled.shutdown.enable=false")
 # Only for Klamm: Kafka does not start with them on two cores.
-SHORT_TIMEOUTS = ("broker.session.timeout.ms=400", "broker.heartbeat.interval.ms=50", "controller.quorum.fetch.timeout.ms=600",
+SHORT_TIMEOUTS = ("broker.session.timeout.ms=700", "broker.heartbeat.interval.ms=50", "controller.quorum.fetch.timeout.ms=700",
                   "controller.quorum.election.timeout.ms=150", "controller.quorum.election.backoff.max.ms=100")
 # Number of files of a node of which a page is written back before a power failure, and its distance from their end.
 WRITTEN_BACK, LAST_PAGES = 20, 4
@@ -131,6 +132,11 @@ class Machines(Cluster):
         """The folders of partitions on all nodes."""
         with self.mounted:
             return [folder for number in self.nodes for folder in self.data(number).glob(pattern)]
+
+    def remove(self, pattern: str) -> None:
+        for folder in self.folders(pattern):
+            with self.mounted:
+                shutil.rmtree(folder, ignore_errors=True)
 
     def unequal_replicas(self, pattern: str) -> list[str]:
         """The partitions that do not have the same bytes on all three nodes. Their segments may end at different offsets."""

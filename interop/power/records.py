@@ -27,6 +27,8 @@ class Writer:
     def __init__(self, bootstrap: str, ledgers: Sequence[Ledger], acks: int = -1) -> None:
         self.producer = Producer({**client_settings(bootstrap), "linger.ms": 0, "acks": acks, **self.SETTINGS})
         self.ledgers, self.turns = ledgers, itertools.cycle(ledgers)
+        for ledger in ledgers:
+            ledger.is_idempotent = "enable.idempotence" in self.SETTINGS
         # For each partition: numbers of records that were sent and answered, and the last one that was acknowledged.
         self.sent, self.answered, self.newest = [0] * len(ledgers), [0] * len(ledgers), [-1] * len(ledgers)
 
@@ -43,7 +45,9 @@ class Writer:
     def delivered(self, ledger: Ledger, number: int, error: KafkaError | None, message: Message) -> None:
         self.answered[ledger.partition] += 1
         if error is None:
-            self.acknowledged(ledger, number, message.offset() or 0)
+            # librdkafka knows no offset if it concludes from the response for a later batch that this one was written.
+            offset = message.offset()
+            self.acknowledged(ledger, number, number if offset is None else offset)
             self.newest[ledger.partition] = number
         else:
             self.failed(ledger, number, error)
@@ -60,8 +64,8 @@ class Writer:
         return [str(ledger) for ledger, newest, number in zip(self.ledgers, self.newest, numbers) if newest < number]
 
 
-class OnceWriter(Writer):
-    """A producer that sends each record once. A record without a response may be in the log or not."""
+class PlainWriter(Writer):
+    """A producer without idempotence and retries. A record without a response may be in the log or not."""
 
     SETTINGS: Mapping[str, Any] = {"retries": 0}
     # With more, librdkafka may reorder records when the leader changes.
@@ -74,7 +78,7 @@ class OnceWriter(Writer):
         """Expected at each outage."""
 
 
-class LosingWriter(OnceWriter):
+class LosingWriter(PlainWriter):
     """Counts lost records, for each partition: their offsets are given to others."""
 
     def __init__(self, bootstrap: str, ledgers: Sequence[Ledger]) -> None:

@@ -54,7 +54,7 @@ class Recreating(Worker):
     # A topic has one of these series of sizes.
     SIZES = ((100, 900_000, 100, 2_000, 16_000, 100, 100, 2_000), (300_000, 200, 200, 200), (16_000, 30_000, 60_000))
     # Some get a flood of records that are small enough for the write-ahead log, which fills and reuses its files of 32 MiB.
-    FLOOD_CHANCE, FLOOD_SIZES, FLOOD_RECORDS = 0.1, (25_000,), range(400, 1_400)
+    FLOOD_CHANCE, FLOOD_SIZES, FLOOD_RECORDS = 0.04, (25_000,), range(400, 1_100)
     # Maximum number of records in a partition.
     RECORDS = 2_000
 
@@ -75,6 +75,8 @@ class Recreating(Worker):
         self.wait("equal replicas", lambda: self.machines.unequal_replicas(f"{self.TOPIC}-?"))
         self.repeat(lambda: self.admin.delete(self.TOPIC))
         self.wait("deleted folders", lambda: self.machines.folders(f"{self.TOPIC}-?"))
+        # A node that was down during the deletion keeps the records.
+        self.machines.remove(f"{self.TOPIC}-*-stray")
         self.topics, self.records = self.topics + 1, self.records + sum(writer.sent)
 
     def write(self, writer: Writer, burst: int, enough: int) -> None:
