@@ -22,7 +22,7 @@ class Ledger:
         self.end = 0
         # Numbers of the records of aborted transactions.
         self.aborted: set[int] = set()
-        # Without idempotence, a record that got NOT_LEADER_OR_FOLLOWER after its append is appended again by the next leader.
+        # Without idempotence, librdkafka may duplicate and reorder records that got NOT_LEADER_OR_FOLLOWER.
         self.is_idempotent = True
 
     def __str__(self) -> str:
@@ -43,9 +43,9 @@ class Position:
 
     def __init__(self, ledger: Ledger, offset: int) -> None:
         self.ledger, self.offset = ledger, offset
-        # Of the last record.
+        # The number of the last record, and the numbers and leader epochs of all.
         self.number = -1
-        self.epoch: int | None = None
+        self.seen: set[tuple[int, int | None]] = set()
         # Everything that was known when the pass began is before this offset.
         self.goal = ledger.end
 
@@ -54,12 +54,13 @@ class Position:
         for skipped in range(self.offset, offset):
             assert skipped not in ledger.numbers, f"{ledger}: record {ledger.numbers[skipped]} at offset {skipped} is lost"
         epoch = message.leader_epoch()
-        is_resent = number == self.number and epoch != self.epoch and not ledger.is_idempotent
-        assert number > self.number or is_resent, f"{ledger}: record {number} at offset {offset} follows record {self.number}"
+        is_new = number > self.number if ledger.is_idempotent else (number, epoch) not in self.seen
+        assert is_new, f"{ledger}: record {number} at offset {offset} is duplicated or out of order"
         assert number not in ledger.aborted, f"{ledger}: record {number} at offset {offset} was aborted"
         assert message.value() == ledger.value(number), f"{ledger}: record {number} at offset {offset} has another value"
         ledger.note(offset, number)
         # A producer sends a record again if it got no response. That may restore the record, but not its leader epoch.
         first = ledger.epochs.setdefault(offset, epoch)
         assert first == epoch, f"{ledger}: offset {offset} was read in epoch {first}, lost, and written again in {epoch}"
-        self.offset, self.number, self.epoch = offset + 1, number, epoch
+        self.offset, self.number = offset + 1, number
+        self.seen.add((number, epoch))

@@ -2,17 +2,15 @@
 import contextlib
 import hashlib
 import mmap
-import os
 import pathlib
 import random
 import shutil
 import signal
-import subprocess
 import threading
 from collections.abc import Iterable, Mapping
 
 from loop_disk import LoopDisk
-from nodes import KAFKA, KLAMM, Cluster, Program, variables
+from nodes import KAFKA, KLAMM, Cluster, Program
 
 SETTINGS = (
     "klamm.durability=commit", "min.insync.replicas=2", "auto.create.topics.enable=false",
@@ -111,37 +109,20 @@ class Machines(Cluster):
             assert node.stop() == 0, f"node {number} stopped with code {node.process.returncode}"
         self.outages += 1
 
-    def prepare_for_kafka(self) -> None:
-        for node in self.nodes.values():
-            subprocess.run([os.environ["KLAMM_BIN"], "prepare-for-kafka", node.properties], check=True, env=variables())
-
-    def check_kafka_refuses(self) -> None:
-        """Without the records of the write-ahead log, Kafka would serve shorter partitions."""
-        number, node = next(iter(self.nodes.items()))
-        before = self.contents(number)
-        node.launch()
-        assert node.process.wait(node.program.patience) != 0, "Kafka opened a directory with a write-ahead log"
-        after = self.contents(number)
-        changed = sorted(str(file) for file, digest in before.items() if after.get(file) != digest)
-        assert not changed, f"Kafka changed files before it refused to start: {changed}"
-
-    def contents(self, number: int) -> dict[pathlib.Path, bytes]:
-        return {file: hashlib.sha1(file.read_bytes()).digest() for file in self.data(number).rglob("*") if file.is_file()}
-
-    def folders(self, pattern: str) -> list[pathlib.Path]:
-        """The folders of partitions on all nodes."""
+    def paths(self, pattern: str) -> list[pathlib.Path]:
+        """What matches the pattern in the data directories of all nodes."""
         with self.mounted:
-            return [folder for number in self.nodes for folder in self.data(number).glob(pattern)]
+            return [path for number in self.nodes for path in self.data(number).glob(pattern)]
 
     def remove(self, pattern: str) -> None:
-        for folder in self.folders(pattern):
+        for folder in self.paths(pattern):
             with self.mounted:
                 shutil.rmtree(folder, ignore_errors=True)
 
     def unequal_replicas(self, pattern: str) -> list[str]:
         """The partitions that do not have the same bytes on all three nodes. Their segments may end at different offsets."""
         digests: dict[str, list[bytes]] = {}
-        for folder in self.folders(pattern):
+        for folder in self.paths(pattern):
             digest = hashlib.sha1()
             with self.mounted, contextlib.suppress(FileNotFoundError):
                 for segment in sorted(folder.glob("*.log")):

@@ -16,10 +16,10 @@ import tempfile
 import time
 from collections.abc import Iterator, Mapping
 
+from kafka_visits import check_kafka_refuses, prepare_for_kafka, visit_kafka
 from load import Load
 from loop_disk import LoopDisk, run
 from machines import Machines
-from nodes import KAFKA, KLAMM
 
 DISK_MEGABYTES = 2048
 
@@ -52,19 +52,6 @@ def lose_one(machines: Machines, chance: random.Random) -> None:
         time.sleep(chance.uniform(0, 0.5))
 
 
-def visit_kafka(machines: Machines, load: Load, after: str) -> None:
-    """Kafka serves the data directories and stops cleanly. Then Klamm serves them again."""
-    machines.install(KAFKA)
-    machines.switch_on()
-    load.wait_until_served()
-    load.read_everything()
-    print(f"Kafka has every record after {after}", flush=True)
-    machines.stop_all()
-    machines.install(KLAMM)
-    machines.switch_on()
-    load.wait_until_served()
-
-
 def test(machines: Machines, options: argparse.Namespace) -> None:
     began, chance = time.monotonic(), random.Random(options.seed)
     machines.format().switch_on()
@@ -76,9 +63,8 @@ def test(machines: Machines, options: argparse.Namespace) -> None:
             print(f"{time.monotonic() - began:.0f} s, cycle {number}: {load.summary()}", flush=True)
     failures = machines.outages
     if options.kafka:
-        machines.install(KAFKA)
-        machines.check_kafka_refuses()
-        machines.prepare_for_kafka()
+        check_kafka_refuses(machines)
+        prepare_for_kafka(machines)
         visit_kafka(machines, load, "a power failure")
         machines.stop_all()
         visit_kafka(machines, load, "a clean stop")

@@ -21,15 +21,16 @@ class Writer:
     the offset of a record must be its number."""
 
     SETTINGS: Mapping[str, Any] = {"enable.idempotence": True, "message.timeout.ms": 0}
-    # Maximum number of records of a partition without a response.
-    WINDOW = 8
+    # Maximum number of records of a partition without a response. With more, a refused batch can make the next one
+    # out of order. Then librdkafka bumps its epoch, and duplicates records that had no response.
+    WINDOW = 1
 
     def __init__(self, bootstrap: str, ledgers: Sequence[Ledger], acks: int = -1) -> None:
         self.producer = Producer({**client_settings(bootstrap), "linger.ms": 0, "acks": acks, **self.SETTINGS})
         self.ledgers, self.turns = ledgers, itertools.cycle(ledgers)
         for ledger in ledgers:
             ledger.is_idempotent = "enable.idempotence" in self.SETTINGS
-        # For each partition: numbers of records that were sent and answered, and the last one that was acknowledged.
+        # For each partition: numbers of records that were sent and answered, and the highest one that was acknowledged.
         self.sent, self.answered, self.newest = [0] * len(ledgers), [0] * len(ledgers), [-1] * len(ledgers)
 
     def send(self, count: int) -> None:
@@ -45,10 +46,10 @@ class Writer:
     def delivered(self, ledger: Ledger, number: int, error: KafkaError | None, message: Message) -> None:
         self.answered[ledger.partition] += 1
         if error is None:
-            # librdkafka knows no offset if it concludes from the response for a later batch that this one was written.
             offset = message.offset()
-            self.acknowledged(ledger, number, number if offset is None else offset)
-            self.newest[ledger.partition] = number
+            assert offset is not None, f"{ledger}: record {number} was acknowledged without an offset"
+            self.acknowledged(ledger, number, offset)
+            self.newest[ledger.partition] = max(number, self.newest[ledger.partition])
         else:
             self.failed(ledger, number, error)
 
@@ -68,8 +69,7 @@ class PlainWriter(Writer):
     """A producer without idempotence and retries. A record without a response may be in the log or not."""
 
     SETTINGS: Mapping[str, Any] = {"retries": 0}
-    # With more, librdkafka may reorder records when the leader changes.
-    WINDOW = 1
+    WINDOW = 8
 
     def acknowledged(self, ledger: Ledger, number: int, offset: int) -> None:
         ledger.note(offset, number)
@@ -80,6 +80,8 @@ class PlainWriter(Writer):
 
 class LosingWriter(PlainWriter):
     """Counts lost records, for each partition: their offsets are given to others."""
+
+    WINDOW = 1
 
     def __init__(self, bootstrap: str, ledgers: Sequence[Ledger]) -> None:
         super().__init__(bootstrap, ledgers)

@@ -53,10 +53,10 @@ class Recreating(Worker):
     TOPIC, PARTITIONS = "recreated", 3
     # A topic has one of these series of sizes.
     SIZES = ((100, 900_000, 100, 2_000, 16_000, 100, 100, 2_000), (300_000, 200, 200, 200), (16_000, 30_000, 60_000))
-    # Some get a flood of records that are small enough for the write-ahead log, which fills and reuses its files of 32 MiB.
-    FLOOD_CHANCE, FLOOD_SIZES, FLOOD_RECORDS = 0.04, (25_000,), range(400, 1_100)
+    # Some get many records that are just small enough for the write-ahead log, which fills and reuses its files of 32 MiB.
+    FLOOD_CHANCE, FLOOD_SIZES, FLOOD_RECORDS = 0.04, (240_000,), range(40, 110)
     # Maximum number of records in a partition.
-    RECORDS = 2_000
+    RECORDS = 200
 
     def __init__(self, machines: Machines) -> None:
         super().__init__(machines)
@@ -68,23 +68,23 @@ class Recreating(Worker):
         ledgers = [Ledger(self.TOPIC, partition, sizes) for partition in range(self.PARTITIONS)]
         writer = Writer(self.machines.bootstrap, ledgers)
         self.repeat(lambda: self.admin.create(NewTopic(self.TOPIC, self.PARTITIONS, 3, config={"segment.bytes": str(2 << 20)})))
-        self.write(writer, *((3 * writer.WINDOW, random.choice(self.FLOOD_RECORDS)) if is_flood else (2, 0)))
+        self.write(writer, random.choice(self.FLOOD_RECORDS) if is_flood else 0)
         self.wait("acknowledgements", lambda: writer.producer.flush(PAUSE))
         with Reader(self.machines.bootstrap, ledgers) as reader:
             self.wait("records", reader.catch_up)
         self.wait("equal replicas", lambda: self.machines.unequal_replicas(f"{self.TOPIC}-?"))
         self.repeat(lambda: self.admin.delete(self.TOPIC))
-        self.wait("deleted folders", lambda: self.machines.folders(f"{self.TOPIC}-?"))
+        self.wait("deleted folders", lambda: self.machines.paths(f"{self.TOPIC}-?"))
         # A node that was down during the deletion keeps the records.
         self.machines.remove(f"{self.TOPIC}-*-stray")
         self.topics, self.records = self.topics + 1, self.records + sum(writer.sent)
 
-    def write(self, writer: Writer, burst: int, enough: int) -> None:
+    def write(self, writer: Writer, enough: int) -> None:
         """The client counts as served when each partition has acknowledged the record with the number `enough`."""
         outage = self.machines.outages
         with Reader(self.machines.bootstrap, writer.ledgers) as reader:
             while self.goes_on(outage) and max(writer.sent) < self.RECORDS:
-                writer.send(burst)
+                writer.send(self.PARTITIONS)
                 reader.poll()
                 self.waits_for = writer.behind([enough] * self.PARTITIONS)
                 self.served = self.served if self.waits_for else outage
