@@ -7,7 +7,7 @@ from confluent_kafka import OFFSET_INVALID, Consumer, KafkaException, Message, P
 
 from ledger import Ledger
 from machines import Machines
-from records import client_settings
+from records import STALL, client_settings
 from worker import PAUSE, Worker
 
 # Maximum time for one call of librdkafka, in seconds; then it is repeated.
@@ -51,31 +51,39 @@ class Transacting(Worker):
 
     def __init__(self, machines: Machines, ledgers: Sequence[Ledger]) -> None:
         super().__init__(machines)
-        self.producer = Producer({**client_settings(machines.bootstrap), "transactional.id": "power", "linger.ms": 0,
-                                  "transaction.timeout.ms": 600_000})
         self.ledgers, self.count = ledgers, 0
+        self.settings = {**client_settings(machines.bootstrap), "transactional.id": "power", "linger.ms": 0,
+                         "transaction.timeout.ms": 600_000}
+        self.producer, self.is_new = Producer(self.settings), True
 
     def work(self, outage: int) -> None:
-        if self.count == 0:
+        if self.is_new:
             self.repeat(lambda: self.producer.init_transactions(CALL_MAX))
-        self.count += 1
-        self.producer.begin_transaction()
+        self.count, self.is_new = self.count + 1, False
         try:
-            written = self.write()
-            self.commit(written) if random.random() < 0.5 else self.abort()
+            self.transact()
         except KafkaException as failure:
             if not failure.args[0].txn_requires_abort():
                 raise
             self.abort()
-        self.served = self.machines.outages
 
-    def write(self) -> list[Message]:
+    def transact(self) -> None:
         written: list[Message] = []
+        self.producer.begin_transaction()
         for ledger in self.ledgers:
             self.producer.produce(ledger.topic, ledger.value(self.count), str(self.count), ledger.partition,
                                   on_delivery=lambda _, message: written.append(message))
-        self.producer.flush()
-        return written
+        if self.producer.flush(STALL):
+            return self.replace()
+        self.commit(written) if random.random() < 0.5 else self.abort()
+        self.served = self.machines.outages
+
+    def replace(self) -> None:
+        """The next producer aborts the transaction."""
+        print("replacing the transactional producer", flush=True)
+        self.note_abort()
+        self.producer.purge()
+        self.producer, self.is_new = Producer(self.settings), True
 
     def commit(self, written: list[Message]) -> None:
         self.repeat(lambda: self.producer.commit_transaction(CALL_MAX))
@@ -85,9 +93,12 @@ class Transacting(Worker):
             self.ledgers[message.partition() or 0].note(offset, self.count)
 
     def abort(self) -> None:
+        self.note_abort()
+        self.repeat(lambda: self.producer.abort_transaction(CALL_MAX))
+
+    def note_abort(self) -> None:
         for ledger in self.ledgers:
             ledger.aborted.add(self.count)
-        self.repeat(lambda: self.producer.abort_transaction(CALL_MAX))
 
 
 def without_errors(partitions: list[TopicPartition]) -> list[TopicPartition]:

@@ -27,7 +27,8 @@ class Writing(Worker):
                 self.served = self.served if self.waits_for else outage
 
     def finish(self) -> None:
-        self.writer.producer.flush()
+        while self.writer.poll():
+            time.sleep(PAUSE)
 
 
 class Reading(Worker):
@@ -69,7 +70,7 @@ class Recreating(Worker):
         writer = Writer(self.machines.bootstrap, ledgers)
         self.repeat(lambda: self.admin.create(NewTopic(self.TOPIC, self.PARTITIONS, 3, config={"segment.bytes": str(2 << 20)})))
         self.write(writer, random.choice(self.FLOOD_RECORDS) if is_flood else 0)
-        self.wait("acknowledgements", lambda: writer.producer.flush(PAUSE))
+        self.wait("acknowledgements", writer.poll)
         with Reader(self.machines.bootstrap, ledgers) as reader:
             self.wait("records", reader.catch_up)
         self.wait("equal replicas", lambda: self.machines.unequal_replicas(f"{self.TOPIC}-?"))
