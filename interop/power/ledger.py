@@ -22,7 +22,7 @@ class Ledger:
         self.end = 0
         # Numbers of the records of aborted transactions.
         self.aborted: set[int] = set()
-        # Without idempotence, librdkafka may duplicate and reorder records that got NOT_LEADER_OR_FOLLOWER.
+        # Without idempotence, librdkafka duplicates and reorders records when leaders change, even without retries.
         self.is_idempotent = True
 
     def __str__(self) -> str:
@@ -42,10 +42,8 @@ class Position:
     """One pass over a partition, which compares each record with the ledger."""
 
     def __init__(self, ledger: Ledger, offset: int) -> None:
-        self.ledger, self.offset = ledger, offset
-        # The number of the last record, and the numbers and leader epochs of all.
-        self.number = -1
-        self.seen: set[tuple[int, int | None]] = set()
+        # The next offset, and the number of the last record.
+        self.ledger, self.offset, self.number = ledger, offset, -1
         # Everything that was known when the pass began is before this offset.
         self.goal = ledger.end
 
@@ -54,7 +52,7 @@ class Position:
         for skipped in range(self.offset, offset):
             assert skipped not in ledger.numbers, f"{ledger}: record {ledger.numbers[skipped]} at offset {skipped} is lost"
         epoch = message.leader_epoch()
-        is_new = number > self.number if ledger.is_idempotent else (number, epoch) not in self.seen
+        is_new = number > self.number or not ledger.is_idempotent
         assert is_new, f"{ledger}: record {number} at offset {offset} is duplicated or out of order"
         assert number not in ledger.aborted, f"{ledger}: record {number} at offset {offset} was aborted"
         assert message.value() == ledger.value(number), f"{ledger}: record {number} at offset {offset} has another value"
@@ -63,4 +61,3 @@ class Position:
         first = ledger.epochs.setdefault(offset, epoch)
         assert first == epoch, f"{ledger}: offset {offset} was read in epoch {first}, lost, and written again in {epoch}"
         self.offset, self.number = offset + 1, number
-        self.seen.add((number, epoch))
