@@ -45,7 +45,7 @@ impl DiskWatch {
     /// Measures the directories. Blocks on the disk.
     pub fn new(directories: &[Arc<Directory>], settings: &Settings, now: Mono) -> DiskWatch {
         for directory in directories {
-            directory.space.expire(settings.log.reserve_bytes);
+            directory.space.check(settings.log.reserve_bytes);
             directory.waiting_bytes_max.store(waiting_bytes_max(settings), Ordering::Relaxed);
             directory.measure();
         }
@@ -93,14 +93,13 @@ impl Check<'_> {
     /// Returns when the next check is due at the latest.
     fn space(&self, seen: &mut Seen) -> Mono {
         let (space, dir) = (&self.directory.space, || self.directory.path().to_owned());
-        let is_full = space.is_full();
+        let is_full = space.check(self.broker.common.settings().log.reserve_bytes);
         if std::mem::replace(&mut seen.is_full, is_full) != is_full {
             self.broker.common.log(match is_full {
                 true => DiskEvent::Full { dir: dir(), usable: space.usable(), reserve: space.reserve() },
                 false => DiskEvent::HasSpace { dir: dir() },
             });
         }
-        space.expire(self.broker.common.settings().log.reserve_bytes);
         if is_full { self.now.plus_ms(FULL_CHECK_MS) } else { Mono::NEVER }
     }
 

@@ -8,7 +8,6 @@ use std::sync::atomic::Ordering;
 use klamm_base::{Mono, Now};
 
 use super::Node;
-use crate::partitions::Claim;
 use crate::waiting::gather::Wakes;
 
 /// A part with its next time, and what it does then: nothing if that is later than `now`.
@@ -70,7 +69,7 @@ const CHORES: [Timed; 9] = [
         advance: |node, now| node.metadata_fetch_turn(now),
     },
     Timed {
-        next_due: |node| match waits_for_space(node) {
+        next_due: |node| match node.broker.metadata.raft.waits_for_space() {
             true => Mono::NEVER,
             false => node.broker.metadata.controller.next_deadline(),
         },
@@ -167,19 +166,13 @@ fn watch_disks(node: &Node, now: Now) {
     wakes.wake_all();
 }
 
-/// A node ends when its metadata log cannot be written. No other can replace the only voter, so on a full disk that one
-/// does not write the records of its timers.
+/// The only voter measures its disk before it writes the records of its timers. If that hangs, so does its metadata log.
 fn advance_controller(node: &Node, now: Now) {
     let (controller, raft) = (&node.broker.metadata.controller, &node.broker.metadata.raft);
     if controller.next_deadline() <= now.mono && raft.other_voters().is_empty() {
         raft.directory().measure();
     }
-    if !waits_for_space(node) {
+    if !raft.waits_for_space() {
         controller.advance(now);
     }
-}
-
-fn waits_for_space(node: &Node) -> bool {
-    let raft = &node.broker.metadata.raft;
-    !raft.directory().space.has_room(0, Claim::Internal) && raft.other_voters().is_empty()
 }

@@ -7,7 +7,10 @@ use klamm_sim::calls::{create_topic, delete_records, delete_topic, produce_to, r
 use klamm_sim::requests::{batch, produce};
 use klamm_sim::{Client, SimNode};
 use klamm_wire::assign_replicas_to_dirs::request::{DirectoryData, PartitionData, TopicData};
-use klamm_wire::{ApiKey, AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, ProduceResponse};
+use klamm_wire::{
+    ApiKey, AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, DeleteTopicsRequest,
+    DeleteTopicsResponse, ProduceResponse,
+};
 
 use crate::failing_disks::{STORAGE_ERROR, leaders, running};
 
@@ -77,6 +80,9 @@ fn a_node_outlives_another_program_that_takes_the_last_byte() {
     set_space(&sim, Some(0));
     assert_eq!(produce_to(&mut sim, &mut client, "t", 0, &["lost"]), STORAGE_ERROR);
     wait(&mut sim, 100);
+    let deletion = DeleteTopicsRequest { topic_names: vec!["t".to_owned()], ..Default::default() };
+    let response: DeleteTopicsResponse = client.call(&mut sim, ApiKey::DeleteTopics, 4, &deletion);
+    assert_eq!(response.responses[0].error_code, STORAGE_ERROR);
     assert_eq!(lines(&sim, "log directory /data is offline"), 0);
     assert_eq!(read_all(&mut sim, &mut client, "t", 0), (0, vec![(0, "a".to_owned())]));
     set_space(&sim, None);

@@ -268,6 +268,10 @@ impl QuorumController {
         let mut active = self.active.lock();
         let active = active.as_mut().ok_or_else(not_controller)?;
         let decision = decide(&mut active.controller, &mut rng)?;
+        if !decision.records.is_empty() && self.raft.waits_for_space() {
+            let message = "The controller's metadata.log.dir is full: free space on its file system.";
+            return Err(ApiError::new(ErrorCode::KafkaStorageError, message));
+        }
         // Read before the quorum confirms the epoch, for the reason in `image_published`.
         let published = self.loader.published_offset();
         let offset = self.append(active, &decision, now)?;

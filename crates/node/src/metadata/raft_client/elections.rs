@@ -7,6 +7,7 @@ use klamm_raft::{Event, RaftLog, ReplicaKey, ToControllers, VoteRequest, VoterNo
 
 use super::RaftClient;
 use crate::host::fault::LoadFault;
+use crate::partitions::Claim;
 use crate::waiting::gather::Wakes;
 
 impl RaftClient {
@@ -72,6 +73,12 @@ impl RaftClient {
         let state = self.state.lock();
         let own = state.quorum.local().key.id;
         state.quorum.voters().voters().filter(|voter| voter.key.id != own).cloned().collect()
+    }
+
+    /// Whether no records may be appended for lack of space. A node ends when its metadata log cannot be written, and
+    /// another voter takes over; the only one waits instead.
+    pub fn waits_for_space(&self) -> bool {
+        !self.directory().space.has_room(0, Claim::Metadata) && self.other_voters().is_empty()
     }
 
     /// This replica, as it names itself to others.

@@ -1,16 +1,17 @@
 //! The free space of a log directory, and who may use it.
 //!
-//! | Free space | Still written |
+//! | Free space | Written |
 //! |---|---|
 //! | below the reserve: the directory is *full* | no records of producers, no copies of them, no moves |
 //! | below half of the reserve | no compaction |
 //! | below a sixteenth | only the metadata log, checkpoints and indexes |
+//! | below 64 KiB | no decisions of the only controller |
 //!
 //! Appends subtract their bytes from the last measurement. The thread that writes measures again when a part of the
 //! distance to the reserve is used, so that there is no system call for each request.
 
-use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicI64};
 
 use klamm_log::DiskSpace;
 
@@ -30,9 +31,11 @@ pub enum Claim {
     Records,
     /// Offsets of groups, state and markers of transactions: they may use the reserve.
     Internal,
+    /// The metadata log.
+    Metadata,
 }
 
-/// See the module. All values are bytes.
+/// See the module. All numbers are bytes.
 pub struct Space {
     /// `klamm.log.dir.reserve.bytes`
     setting: AtomicI64,
@@ -43,13 +46,15 @@ pub struct Space {
     measure_below: AtomicI64,
     /// Size of the batch that has found the directory full; 0 while it is not.
     refused: AtomicI64,
+    /// The directory was full at the last check. It stays so until then, so that each refusal is logged.
+    was_full: AtomicBool,
 }
 
 impl Default for Space {
     fn default() -> Space {
         let [setting, reserve, usable, measure_below, refused] =
             [0, 0, UNKNOWN, i64::MAX, 0].map(AtomicI64::new);
-        Space { setting, reserve, usable, measure_below, refused }
+        Space { setting, reserve, usable, measure_below, refused, was_full: AtomicBool::new(false) }
     }
 }
 
@@ -59,6 +64,7 @@ impl Space {
         match claim {
             Claim::Records => left > reserve && !self.is_full(),
             Claim::Internal => left > (reserve / 16).max(LAST_BYTES_MIN).min(reserve),
+            Claim::Metadata => left > LAST_BYTES_MIN,
         }
     }
 
@@ -98,9 +104,13 @@ impl Space {
     }
 
     /// Makes a measurement due, since other programs use the file system too. It applies the current `setting`.
-    pub fn expire(&self, setting: i64) {
+    /// Returns whether the directory is full.
+    pub fn check(&self, setting: i64) -> bool {
+        let is_full = self.is_full();
+        self.was_full.store(is_full, Relaxed);
         self.setting.store(setting, Relaxed);
         self.measure_below.store(i64::MAX, Relaxed);
+        is_full
     }
 
     pub fn is_measurement_due(&self) -> bool {
@@ -122,7 +132,9 @@ impl Space {
         self.measure_below.store(usable - step, Relaxed);
         if usable <= reserve {
             self.set_full(1);
-        } else if usable > reserve + reserve / 8 + self.refused.load(Relaxed) {
+        } else if usable > reserve + reserve / 8 + self.refused.load(Relaxed)
+            && self.was_full.swap(false, Relaxed)
+        {
             // With a margin, so that the next few batches do not make it full again.
             self.refused.store(0, Relaxed);
         }
@@ -136,7 +148,7 @@ mod tests {
     const MIB: u64 = 1 << 20;
 
     fn measure(space: &Space, usable_mib: u64) {
-        space.expire(1 << 30);
+        space.check(1 << 30);
         space.measured(Some(DiskSpace { total: 640 * MIB, usable: usable_mib * MIB }), 0);
     }
 
@@ -157,6 +169,16 @@ mod tests {
             space.is_full()
         };
         assert_eq!([33, 32, 36, 37].map(is_full), [false, true, true, false]);
+    }
+
+    #[test]
+    fn a_directory_stays_full_until_it_was_checked() {
+        let space = Space::default();
+        space.ran_out();
+        space.measured(Some(DiskSpace { total: 640 * MIB, usable: 600 * MIB }), 0);
+        assert!(space.is_full());
+        measure(&space, 600);
+        assert!(!space.is_full());
     }
 
     #[test]
