@@ -52,8 +52,8 @@ pub const SUITES: [Step; 49] = [
     },
     Step {
         name: "faults",
-        meaning: "full and read-only disks take only their own partitions offline",
-        needs: &[Need::Python, Need::Klamm],
+        meaning: "full, failing and hanging disks affect only their own partitions",
+        needs: &[Need::Python, Need::Mkfs, Need::Klamm],
         seconds: 34,
         covers: &["crates/log", "crates/node/src/partitions"],
         run: Run::Suite { folder: "faults", arguments: &[], variables: &[] },
