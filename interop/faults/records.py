@@ -54,4 +54,5 @@ class Records:
         assert not left, f"{len(left)} acknowledged records are gone, the first at {min(left)}"
 
     def partitions(self) -> dict[int, PartitionMetadata]:
-        return self.admin.list_topics(TOPIC, timeout=10).topics[TOPIC].partitions
+        """Asks with a new client, since an older one may choose a broker that hangs."""
+        return AdminClient(self.client).list_topics(TOPIC, timeout=10).topics[TOPIC].partitions

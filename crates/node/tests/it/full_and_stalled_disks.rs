@@ -80,7 +80,8 @@ fn a_node_outlives_another_program_that_takes_the_last_byte() {
     set_space(&sim, Some(0));
     assert_eq!(produce_to(&mut sim, &mut client, "t", 0, &["lost"]), STORAGE_ERROR);
     wait(&mut sim, 100);
-    let deletion = DeleteTopicsRequest { topic_names: vec!["t".to_owned()], ..Default::default() };
+    let deletion =
+        DeleteTopicsRequest { topic_names: vec!["t".to_owned()], timeout_ms: 1_000, ..Default::default() };
     let response: DeleteTopicsResponse = client.call(&mut sim, ApiKey::DeleteTopics, 4, &deletion);
     assert_eq!(response.responses[0].error_code, STORAGE_ERROR);
     assert_eq!(lines(&sim, "log directory /data is offline"), 0);
