@@ -143,10 +143,10 @@ def restart_killed_broker(cluster: Cluster, node: int, witness: Node) -> None:
 
 
 def fence_killed_kafka(cluster: Cluster, node: int, witness: Node) -> None:
-    """Klamm's controller does not wait for the session of Kafka's broker either."""
+    """Klamm's controller does not wait for the session of Kafka's broker either. The broker leaves the cluster."""
     controller = cluster.nodes[1]
     known = len(controller.log())
-    cluster.nodes[node].kill()
+    cluster.nodes.pop(node).kill()
     wait_for("the killed broker is fenced", lambda: node not in leaders(witness, "replicated").values())
     lines = controller.log()[known:]
     assert f"fenced broker {node}: it has no connection to this controller" in lines, lines
