@@ -1,9 +1,10 @@
-//! `klamm prepare-for-kafka`: replays the write-ahead logs that a crash has left. Kafka's own recovery does the rest.
+//! `klamm prepare-for-kafka`: replays the write-ahead logs that a crash has left, and removes files that Kafka cannot read.
+//! Kafka's own recovery does the rest.
 
 use std::path::Path;
 use std::process::ExitCode;
 
-use klamm_server::{LogDir, LogFault, RealDisk, Settings, text_variables};
+use klamm_server::{LogDir, LogFault, RealDisk, Replayed, Settings, text_variables};
 use klamm_tools::command_line::print_stream::{print, print_error};
 
 use crate::arguments::{ServeArguments, SettingsArguments};
@@ -40,10 +41,16 @@ fn prepare(dir: &Path) -> Result<String, String> {
             "{name} is not a formatted log directory: meta.properties: {error}; check log.dirs"
         ));
     }
-    match LogDir::open(RealDisk::shared(), dir).map(|opened| opened.replayed()) {
+    match repair(dir) {
         Ok(Some(replayed)) => Ok(format!("{name} is ready for Kafka: {replayed}")),
         Ok(None) => Ok(format!("{name} is ready for Kafka: it has no write-ahead log")),
         Err(fault @ LogFault::Locked { .. }) => Err(format!("{fault}; stop the node first")),
         Err(fault) => Err(format!("{name} is not ready for Kafka: {fault}")),
     }
+}
+
+fn repair(dir: &Path) -> Result<Option<Replayed>, LogFault> {
+    let log_dir = LogDir::open(RealDisk::shared(), dir)?;
+    log_dir.partition_dirs()?.iter().try_for_each(|partition| log_dir.remove_unsynced_topic_id(partition))?;
+    Ok(log_dir.replayed())
 }

@@ -65,8 +65,9 @@ const PREPARE_FOR_KAFKA: &str = "\
 klamm prepare-for-kafka [FILE] [OPTIONS]: make the log directories of a crashed node readable for Kafka
 
 Topics with klamm.durability=commit use a write-ahead log, and Kafka refuses a log directory that still has one.
-This command writes its records to the partitions and removes it. It is not needed after a clean stop, or before
-Klamm starts. The node must not be running.
+This command writes its records to the partitions and removes it. It also removes the partition.metadata files that
+a power failure has left empty. It is not needed after a clean stop, or before Klamm starts. The node must not be
+running.
 
   FILE                             the node's server.properties; KAFKA_* variables apply as for klamm serve
   --override NAME=VALUE            setting that overrides the file; may be repeated

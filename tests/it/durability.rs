@@ -46,6 +46,9 @@ fn records_of_the_write_ahead_log_are_written_to_their_segments() {
     // What a power failure may leave.
     File::options().write(true).open(&segment).and_then(|file| file.set_len(synced)).expect("a segment");
 
+    let never_synced = dir.path().join("new-0/partition.metadata");
+    fs::create_dir(dir.path().join("new-0")).and_then(|()| fs::write(&never_synced, "")).expect("a file");
+
     let restored =
         format!("restored {} bytes of 1 segment from the write-ahead log", whole.len() as u64 - synced);
     for outcome in [restored.as_str(), "it has no write-ahead log"] {
@@ -54,7 +57,7 @@ fn records_of_the_write_ahead_log_are_written_to_their_segments() {
             String::from_utf8_lossy(&output.stdout),
             format!("{data} is ready for Kafka: {outcome}\n")
         );
-        assert!(output.status.success() && !dir.path().join("klamm-wal").exists());
+        assert!(output.status.success() && !dir.path().join("klamm-wal").exists() && !never_synced.exists());
         assert_eq!(fs::read(&segment).expect("a segment"), whole);
     }
 }

@@ -46,6 +46,7 @@ pub mod segment;
 pub mod segment_count;
 #[cfg(test)]
 mod testing;
+mod topic_id;
 pub mod view;
 pub mod wal;
 pub mod writer;
