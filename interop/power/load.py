@@ -11,9 +11,11 @@ from ledger import Ledger
 from machines import Machines
 from records import LosingWriter, PlainWriter, Reader, Writer
 from streams import Reading, Recreating, Writing
-from wait import PATIENCE, wait_for
+from wait import wait_for
 from worker import PAUSE, Admin
 
+# Maximum time for one step, in seconds. Three nodes of Kafka take minutes to recover on a busy machine.
+PATIENCE = 300
 SMALL_SEGMENTS = {"internal.segment.bytes": "65536"}
 # The control: these partitions must lose records.
 NOT_DURABLE = {"klamm.durability": "os"}
