@@ -35,6 +35,26 @@ pub struct Head<'a> {
 
 /// The whole file with the given records.
 pub fn write(head: Head<'_>, records: &[VersionedRecord]) -> Bytes {
+    write_batches(head, |write| records.chunks(RECORDS_PER_BATCH).for_each(write))
+}
+
+/// The whole file for an image. Only the records of one batch are in memory at a time.
+pub fn write_image(head: Head<'_>, image: &MetadataImage) -> Bytes {
+    write_batches(head, |write| {
+        let mut records = Vec::new();
+        image.write(&mut |record| {
+            records.push(record);
+            if records.len() == RECORDS_PER_BATCH {
+                write(&records);
+                records.clear();
+            }
+        });
+        records.chunks(RECORDS_PER_BATCH).for_each(write);
+    })
+}
+
+/// `data` calls its argument with the records of each batch.
+fn write_batches(head: Head<'_>, data: impl FnOnce(&mut dyn FnMut(&[VersionedRecord]))) -> Bytes {
     let mut file = BytesMut::new();
     let mut base_offset = 0;
     let mut push = |batch: &dyn Fn(Stamp) -> Bytes, count: usize| {
@@ -44,9 +64,7 @@ pub fn write(head: Head<'_>, records: &[VersionedRecord]) -> Bytes {
     };
     let first = klamm_raft::snapshot::head(head.last_contained_log_time_ms, head.kraft_version, head.voters);
     push(&|stamp| batch::encode_control(stamp, &first), first.len());
-    for chunk in records.chunks(RECORDS_PER_BATCH) {
-        push(&|stamp| batch::encode_data(stamp, chunk), chunk.len());
-    }
+    data(&mut |records| push(&|stamp| batch::encode_data(stamp, records), records.len()));
     push(&|stamp| batch::encode_control(stamp, &[klamm_raft::snapshot::foot()]), 1);
     file.freeze()
 }

@@ -13,6 +13,7 @@ mod controller_registration;
 mod delegation_tokens;
 mod features;
 mod partition;
+mod partition_map;
 mod producer_ids;
 mod scram;
 mod topics;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use klamm_base::Uuid;
 
+use super::partition_map::PartitionMap;
 use super::{PartitionRegistration, SharedMap};
 use crate::RecordOptions;
 use crate::record::VersionedRecord;
@@ -17,34 +18,33 @@ use crate::topic_name;
 pub struct TopicImage {
     pub name: Arc<str>,
     pub id: Uuid,
-    partitions: SharedMap<i32, Arc<PartitionRegistration>>,
+    partitions: PartitionMap,
 }
 
 impl TopicImage {
     pub fn partition(&self, partition: i32) -> Option<&Arc<PartitionRegistration>> {
-        self.partitions.get(&partition)
+        self.partitions.get(partition)
     }
 
     /// In order of their numbers.
     pub fn partitions(&self) -> impl Iterator<Item = (i32, &Arc<PartitionRegistration>)> {
-        self.partitions.iter().map(|(&id, partition)| (id, partition))
+        self.partitions.from(i32::MIN)
     }
 
     /// Partitions from number `first` on, in order.
     pub fn partitions_from(&self, first: i32) -> impl Iterator<Item = (i32, &Arc<PartitionRegistration>)> {
-        self.partitions.range(first..).map(|(&id, partition)| (id, partition))
+        self.partitions.from(first)
     }
 
     pub fn num_partitions(&self) -> usize {
-        self.partitions.size()
+        self.partitions.len()
     }
 
     fn merge(&mut self, change: &PartitionChangeRecord) -> Result<(), ReplayFault> {
-        let partition = self.partitions.get(&change.partition_id);
+        let partition = self.partitions.get_mut(change.partition_id);
         let partition = partition
             .ok_or(ReplayFault::UnknownPartition { topic_id: self.id, partition: change.partition_id })?;
-        let merged = partition.merge(change)?;
-        self.partitions.insert_mut(change.partition_id, Arc::new(merged));
+        *partition = Arc::new(partition.merge(change)?);
         Ok(())
     }
 
@@ -152,7 +152,7 @@ impl TopicsImage {
             self.colliding.insert_mut(unified, names);
         }
         self.id_by_name.insert_mut(name.clone(), record.topic_id);
-        let topic = TopicImage { name, id: record.topic_id, partitions: SharedMap::new_sync() };
+        let topic = TopicImage { name, id: record.topic_id, partitions: PartitionMap::default() };
         self.by_id.insert_mut(record.topic_id, Arc::new(topic));
         Ok(())
     }
@@ -161,8 +161,7 @@ impl TopicsImage {
         let partition = Arc::new(PartitionRegistration::from_record(record)?);
         let mut is_new = false;
         self.update(record.topic_id, |topic| {
-            is_new = !topic.partitions.contains_key(&record.partition_id);
-            topic.partitions.insert_mut(record.partition_id, partition);
+            is_new = topic.partitions.insert(record.partition_id, partition);
             Ok(())
         })?;
         self.partitions += usize::from(is_new);

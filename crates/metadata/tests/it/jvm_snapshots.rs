@@ -67,7 +67,7 @@ fn the_file_is_as_long_as_kafkas_and_begins_and_ends_alike() {
             voters: &VoterSet::default(),
             now_ms: first.stamp.append_time_ms,
         };
-        let ours = snapshot::write(head, &snapshot::records_of(&image));
+        let ours = snapshot::write_image(head, &image);
         assert_eq!(ours.len(), checkpoint.len());
         let control = |file: &[u8]| snapshot::read(file).expect("whole").control;
         assert_eq!(control(&ours), control(checkpoint));
