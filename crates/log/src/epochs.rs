@@ -44,6 +44,8 @@ impl EpochCache {
         while self.latest().is_some_and(|last| last.epoch >= epoch || last.start_offset >= start_offset) {
             self.entries.pop();
         }
+        // Most logs have few epochs, and there may be a hundred thousand logs.
+        self.entries.reserve_exact(1);
         self.entries.push(EpochEntry { epoch, start_offset });
         true
     }

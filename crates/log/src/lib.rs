@@ -17,7 +17,7 @@
 //! * [`wal`] – the write-ahead log of a directory.
 //! * [`writer`] – the writer of a directory. `producer_load` – the producer state at an offset. [`view`] – reading.
 //! * [`log`] – one partition. [`cleaner`] – compaction.
-//! * [`recovery`] – loading. [`log_dir`], [`metadata_dir`] – whole directories.
+//! * [`recovery`] – loading. [`log_dir`], [`metadata_dir`] – whole directories. [`summaries`] – fast starts with many logs.
 //!
 //! Not in this crate: sockets, async, threads, clocks, RPC types, group or cluster logic. Time and
 //! random numbers are arguments. Calls block on the disk, except appending and submitting.
@@ -44,6 +44,7 @@ mod producer_load;
 pub mod recovery;
 pub mod segment;
 pub mod segment_count;
+pub mod summaries;
 #[cfg(test)]
 mod testing;
 mod topic_id;
@@ -56,6 +57,7 @@ pub use config::LogConfig;
 pub use disk::{Disk, DiskFile, DiskSpace};
 pub use fault::{DiskFault, DiskOp, LogFault, Malformed};
 pub use files::FileSource;
+pub use format::log_summaries::{LogSummaries, LogSummary};
 pub use format::meta_properties::MetaProperties;
 pub use format::partition_dir_name::DirKind;
 pub use format::quorum_state::{QuorumState, QuorumStateVersion};

@@ -10,6 +10,7 @@ use klamm_base::{TopicPartition, Uuid};
 use crate::disk::{Disk, DiskLock, DiskSpace, EntryKind};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::files::FileCache;
+use crate::format::log_summaries::LogSummary;
 use crate::format::meta_properties::{self, MetaProperties};
 use crate::format::partition_dir_name::{self, DirKind};
 use crate::format::{clean_shutdown, offset_checkpoint, partition_metadata, text_checkpoint, write_ahead};
@@ -206,6 +207,12 @@ impl LogDir {
     /// # Errors
     /// [`Malformed::BadName`] for a directory that belongs to no partition; Kafka does not start either.
     pub fn partition_dirs(&self) -> Result<Vec<PartitionDir>, LogFault> {
+        let with_id = |dir: PartitionDir| Ok(PartitionDir { topic_id: self.topic_id_of(&dir.name)?, ..dir });
+        self.partition_names()?.into_iter().map(with_id).collect()
+    }
+
+    /// As [`LogDir::partition_dirs`], without topic ids: [`LogDir::identify`] reads one.
+    pub fn partition_names(&self) -> Result<Vec<PartitionDir>, LogFault> {
         let is_live =
             |name: &str| partition_dir_name::parse(name).is_some_and(|(_, kind)| kind == DirKind::Live);
         let names = names_of(&*self.disk, &self.path, EntryKind::Directory, is_live)?;
@@ -216,8 +223,7 @@ impl LogDir {
             let Some((topic_partition, kind)) = partition_dir_name::parse(&name) else {
                 return Err(LogFault::malformed(self.path.join(name), Malformed::BadName));
             };
-            let topic_id = self.read_topic_id(&name)?.ok().flatten();
-            found.push(PartitionDir { name, topic_partition, kind, topic_id });
+            found.push(PartitionDir { name, topic_partition, kind, topic_id: None });
         }
         found.sort_unstable_by(|a, b| a.name.cmp(&b.name));
         Ok(found)
@@ -229,9 +235,14 @@ impl LogDir {
         if !dir_exists(&*self.disk, &self.path.join(&name))? {
             return Ok(None);
         }
-        let topic_id = self.read_topic_id(&name)?.ok().flatten();
+        let topic_id = self.topic_id_of(&name)?;
         let topic_partition = topic_partition.clone();
         Ok(Some(PartitionDir { name, topic_partition, kind: DirKind::Live, topic_id }))
+    }
+
+    /// See [`PartitionDir::topic_id`].
+    pub(crate) fn topic_id_of(&self, dir: &str) -> Result<Option<Uuid>, LogFault> {
+        Ok(self.read_topic_id(dir)?.ok().flatten())
     }
 
     fn read_topic_id(&self, dir: &str) -> Result<Result<Option<Uuid>, Malformed>, LogFault> {
@@ -298,10 +309,10 @@ impl LogDir {
                 .map_err(|source| DiskFault::new(DiskOp::CreateDir, &*path, source))?;
         }
         let metadata = path.join(partition_metadata::FILE_NAME);
-        match self.read_topic_id(name)? {
-            Ok(Some(found)) if found == topic_id => {}
-            Ok(Some(_)) => return Err(LogFault::malformed(metadata, Malformed::BadValue("topic_id"))),
-            _ => write_file(&*self.disk, &metadata, &partition_metadata::encode(topic_id), !is_new)?,
+        match if is_new { None } else { self.topic_id_of(name)? } {
+            Some(found) if found == topic_id => {}
+            Some(_) => return Err(LogFault::malformed(metadata, Malformed::BadValue("topic_id"))),
+            None => write_file(&*self.disk, &metadata, &partition_metadata::encode(topic_id), !is_new)?,
         }
         let open = OpenLog { clean: false, ..open };
         self.load(path, self.identity(topic_partition, Some(topic_id), is_new), open)
@@ -313,10 +324,15 @@ impl LogDir {
     }
 
     /// As [`LogDir::open_log`], but a sync that [`OpenLog::sync_recovered`] asks for is left to
-    /// [`LogDir::sync_recovered`], which many logs share.
-    pub fn open_log_to_sync(&self, dir: &PartitionDir, open: OpenLog) -> Result<(Log, Recovery), LogFault> {
+    /// [`LogDir::sync_recovered`], which many logs share. `summary` is from [`LogDir::identify`].
+    pub fn open_log_to_sync(
+        &self,
+        dir: &PartitionDir,
+        summary: Option<LogSummary>,
+        open: OpenLog,
+    ) -> Result<(Log, Recovery), LogFault> {
         let identity = self.identity(dir.topic_partition.clone(), dir.topic_id, false);
-        self.load(self.path.join(&dir.name), Identity { sync_later: true, ..identity }, open)
+        self.load(self.path.join(&dir.name), Identity { sync_later: true, summary, ..identity }, open)
     }
 
     /// Makes recovered logs durable, with few syncs for any number of logs. Their state is then that after a clean stop.
@@ -342,7 +358,15 @@ impl LogDir {
 
     fn identity(&self, topic_partition: TopicPartition, topic_id: Option<Uuid>, is_new: bool) -> Identity {
         let log_queue_id = self.logs_opened.fetch_add(1, Ordering::Relaxed);
-        Identity { topic_partition, topic_id, log_queue_id, is_new, promised: 0, sync_later: false }
+        Identity {
+            topic_partition,
+            topic_id,
+            log_queue_id,
+            is_new,
+            promised: 0,
+            sync_later: false,
+            summary: None,
+        }
     }
 
     fn load(&self, path: PathBuf, identity: Identity, open: OpenLog) -> Result<(Log, Recovery), LogFault> {

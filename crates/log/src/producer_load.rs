@@ -37,6 +37,11 @@ impl ProducerLoad<'_> {
     /// that cannot be true (behind the end, at or before the log start) or that no segment needs are forgotten.
     /// Returns how many snapshots could not be used.
     pub fn load(&mut self, end: i64) -> Result<u32, LogFault> {
+        self.load_with(end, None)
+    }
+
+    /// `at_end` is the content of the snapshot at `end`, which is not read then.
+    pub fn load_with(&mut self, end: i64, at_end: Option<&[u8]>) -> Result<u32, LogFault> {
         let (log_start, mut bad_snapshots) = (self.log_start, 0);
         let out_of_range = self.producers.drop_snapshots(|offset| offset > end || offset <= log_start);
         self.log_queue.snapshots_are_stale(&out_of_range);
@@ -44,7 +49,11 @@ impl ProducerLoad<'_> {
         let mut from = log_start;
         self.producers.reset(from);
         while let Some(offset) = self.producers.snapshots().last().copied() {
-            match self.read_snapshot(offset)? {
+            let snapshot = match at_end.filter(|_| offset == end) {
+                Some(bytes) => producer_snapshot::decode(bytes),
+                None => self.read_snapshot(offset)?,
+            };
+            match snapshot {
                 Ok(entries) => {
                     self.producers.load(offset, &entries, self.now_ms, self.expiration_ms);
                     from = offset;

@@ -18,6 +18,10 @@ impl<T> Default for AppendWaiters<T> {
 impl<T> AppendWaiters<T> {
     /// Keeps `token` until the end is at least `required_offset` (the append's last offset + 1).
     pub fn push(&mut self, required_offset: i64, token: T) {
+        // The queue keeps its capacity, and most partitions never have a second waiter.
+        if self.queue.is_empty() {
+            self.queue.reserve_exact(1);
+        }
         if self.queue.back().is_none_or(|(last, _)| *last <= required_offset) {
             self.queue.push_back((required_offset, token));
         } else {

@@ -58,8 +58,8 @@ pub struct Leader {
     epoch_start_offset: i64,
     replicas: Vec<i32>,
     isr: Isr,
-    /// All replicas but the local one.
-    followers: BTreeMap<i32, ReplicaState>,
+    /// All replicas but the local one. Boxed, because a node of the tree has room for eleven.
+    followers: BTreeMap<i32, Box<ReplicaState>>,
     /// Acknowledged end of the local log.
     local_end: LogOffsetMetadata,
     high_watermark: LogOffsetMetadata,
@@ -112,7 +112,7 @@ impl Leader {
         }
         self.replicas = term.replicas;
         for id in self.isr.committed().iter().filter(|id| !term.isr.contains(id)) {
-            self.followers.get_mut(id).into_iter().for_each(ReplicaState::was_away);
+            self.followers.get_mut(id).into_iter().for_each(|follower| follower.was_away());
         }
         self.isr = Isr::new(term.partition_epoch, term.isr);
         self.assign_followers(None);
@@ -131,7 +131,7 @@ impl Leader {
         self.followers.retain(|id, _| self.replicas.contains(id));
         for id in self.replicas.iter().filter(|id| **id != self.local_id) {
             let in_sync_at = in_sync_at.filter(|_| self.isr.committed().contains(id));
-            self.followers.entry(*id).or_insert_with(|| ReplicaState::new(in_sync_at));
+            self.followers.entry(*id).or_insert_with(|| Box::new(ReplicaState::new(in_sync_at)));
         }
     }
 

@@ -21,7 +21,7 @@ pub(super) const ROWS: &[Definition] = &[
     long("klamm.max.decompressed.batch.bytes", 268_435_456)
         .bounds(Bounds::Range { min: 1.0, max: f64::INFINITY })
         .works("Maximum decompressed size of a batch."),
-    int("klamm.max.fetch.session.partitions", 100_000)
+    int("klamm.max.fetch.session.partitions", 400_000)
         .at_least(0)
         .works(
             "Maximum number of partitions in all fetch sessions; when it is reached, no session is created."),
@@ -31,7 +31,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("klamm.max.partitions", 200_000)
         .at_least(1)
         .works("Maximum number of partitions of the cluster per broker; more are refused."),
-    int("klamm.max.producer.ids", 100_000)
+    int("klamm.max.producer.ids", 400_000)
         .at_least(100)
         .works("Maximum number of producers that all partitions remember; each counts once per partition."),
     int("klamm.max.producer.ids.per.partition", 5_000)

@@ -7,6 +7,7 @@
 pub mod clean_shutdown;
 pub mod file_name;
 pub mod leader_epoch_checkpoint;
+pub mod log_summaries;
 pub mod meta_properties;
 pub mod offset_checkpoint;
 pub mod offset_index;

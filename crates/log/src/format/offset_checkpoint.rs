@@ -13,15 +13,19 @@ use super::text_checkpoint;
 use crate::Malformed;
 
 pub fn decode(bytes: &[u8]) -> Result<BTreeMap<TopicPartition, i64>, Malformed> {
-    let mut offsets = BTreeMap::new();
+    let mut offsets = Vec::new();
+    let mut topic: Arc<str> = Arc::default();
     text_checkpoint::parse(bytes, |fields| {
-        let topic: Arc<str> = fields.next()?.into();
+        let name = fields.next()?;
+        if *topic != *name {
+            topic = name.into();
+        }
         let partition: i32 = fields.next()?.parse().ok()?;
         let offset: i64 = fields.next()?.parse().ok()?;
-        offsets.insert(TopicPartition { topic, partition }, offset);
+        offsets.push((TopicPartition { topic: topic.clone(), partition }, offset));
         Some(())
     })?;
-    Ok(offsets)
+    Ok(offsets.into_iter().collect())
 }
 
 pub fn encode(offsets: &BTreeMap<&TopicPartition, i64>) -> Vec<u8> {

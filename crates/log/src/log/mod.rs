@@ -6,13 +6,14 @@
 //! * [`retention`] – deletes old segments.
 //! * [`truncation`] – removes records from the end.
 //! * [`exchange`] – replaces segments, for compaction.
-//! * [`close`] – closes a log, or gives it up when its partition is deleted.
+//! * [`close`] – closes a log, or gives it up when its partition is deleted. `summary` – its state for the next start.
 
 pub mod append;
 pub mod close;
 mod exchange;
 mod repeats;
 pub mod retention;
+mod summary;
 mod syncs;
 mod truncation;
 

@@ -1,6 +1,6 @@
 //! Idempotent and transactional producers of one log (Kafka: `ProducerStateManager`).
 //!
-//! * [`entry`] – one producer.
+//! * [`entry`] – one producer; `entries` – all of a log.
 //! * [`check`] – checks a batch before it is appended (Kafka: `ProducerAppendInfo`).
 //! * [`tally`] – the producers of several logs, for their common limit.
 //! * [`verification`] – transactions that their coordinator has to confirm.
@@ -10,6 +10,7 @@
 //! its offsets.
 
 pub mod check;
+mod entries;
 pub mod entry;
 pub(crate) mod marker;
 pub mod tally;
@@ -19,6 +20,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use self::check::{Checked, ProducerError, Update};
+use self::entries::Entries;
 pub use self::entry::ProducerEntry;
 pub use self::tally::ProducerTally;
 pub use self::verification::{Beginning, Verification};
@@ -38,8 +40,7 @@ struct TxnMetadata {
 /// See the module.
 #[derive(Debug, Default)]
 pub struct ProducerState {
-    /// Boxed, so that a log with one producer does not pay for a whole tree node of entries.
-    producers: BTreeMap<i64, Box<ProducerEntry>>,
+    producers: Entries,
     /// Open transactions by first offset.
     ongoing: BTreeMap<i64, TxnMetadata>,
     /// Completed ones whose marker the high watermark has not passed, by first offset.
@@ -63,11 +64,11 @@ impl ProducerState {
     }
 
     pub fn producers(&self) -> impl ExactSizeIterator<Item = (i64, &ProducerEntry)> {
-        self.producers.iter().map(|(id, entry)| (*id, &**entry))
+        self.producers.iter()
     }
 
     pub fn get(&self, producer_id: i64) -> Option<&ProducerEntry> {
-        self.producers.get(&producer_id).map(|entry| &**entry)
+        self.producers.get(producer_id)
     }
 
     /// Applies a checked batch. For an abort marker, returns the entry for the transaction index.
@@ -78,16 +79,14 @@ impl ProducerState {
         let is_new = self.producers.len() > before;
         if let Some(share) = &mut self.share {
             share.recount(self.producers.len());
-            if let Some(entry) = self.producers.get_mut(&update.producer_id) {
-                entry.heard = share.heard(is_new);
-            }
+            self.producers.entry(update.producer_id).heard = share.heard(is_new);
         }
         aborted
     }
 
     fn apply_unheard(&mut self, update: Update) -> Option<AbortedTxn> {
         let producer_id = update.producer_id;
-        let entry = self.producers.entry(producer_id).or_insert_with(|| Box::new(ProducerEntry::empty()));
+        let entry = self.producers.entry(producer_id);
         match update.kind {
             check::UpdateKind::Data { batch, opens } => {
                 entry.add_batch(update.epoch, batch);
@@ -173,8 +172,8 @@ impl ProducerState {
 
     /// The marks of all producers without an open transaction.
     pub fn silent_since(&self) -> impl Iterator<Item = u64> {
-        let idle = self.producers.values().filter(|entry| entry.current_txn_first_offset.is_none());
-        idle.map(|entry| entry.heard)
+        let idle = self.producers.iter().filter(|(_, entry)| entry.current_txn_first_offset.is_none());
+        idle.map(|(_, entry)| entry.heard)
     }
 
     /// Forgets producers without an open transaction whose mark is before `mark`, and at most `at_mark` of those with
@@ -204,18 +203,17 @@ impl ProducerState {
         }
         let idle = self.producers.iter().filter(|(_, entry)| entry.current_txn_first_offset.is_none());
         let last_offset = |entry: &ProducerEntry| entry.last_batch().map_or(-1, |batch| batch.last_offset);
-        let mut oldest: Vec<(i64, i64)> = idle.map(|(id, entry)| (last_offset(entry), *id)).collect();
+        let mut oldest: Vec<(i64, i64)> = idle.map(|(id, entry)| (last_offset(entry), id)).collect();
         oldest.sort_unstable();
         let surplus = self.producers.len() - max + max / 10;
-        for (_, id) in oldest.into_iter().take(surplus) {
-            self.producers.remove(&id);
-        }
+        oldest.truncate(surplus);
+        self.producers.retain(|id, entry| oldest.binary_search(&(last_offset(entry), id)).is_err());
         self.recount();
     }
 
     /// Forgets everything and starts over at `offset`, keeping the list of snapshot files.
     pub fn reset(&mut self, offset: i64) {
-        self.producers.clear();
+        self.producers = Entries::default();
         self.ongoing.clear();
         self.unreplicated.clear();
         self.verifications.clear();
@@ -236,7 +234,7 @@ impl ProducerState {
                 let txn = TxnMetadata { producer_id: snapshot.producer_id, first_offset, last_offset: None };
                 self.ongoing.insert(first, txn);
             }
-            self.producers.insert(snapshot.producer_id, Box::new(entry));
+            *self.producers.entry(snapshot.producer_id) = entry;
         }
         self.recount();
     }
@@ -256,15 +254,16 @@ impl ProducerState {
             return None;
         }
         self.snapshots.push(self.end_offset);
-        let entries = self.producers.iter().map(|(id, entry)| entry.to_snapshot(*id));
-        Some((self.end_offset, producer_snapshot::encode(entries)))
+        Some((self.end_offset, self.snapshot_bytes()))
+    }
+
+    pub(crate) fn snapshot_bytes(&self) -> Vec<u8> {
+        producer_snapshot::encode(self.producers.iter().map(|(id, entry)| entry.to_snapshot(id)))
     }
 
     /// Takes snapshots out of the list; their files are the caller's business.
     pub fn drop_snapshots(&mut self, drop: impl Fn(i64) -> bool) -> Vec<i64> {
-        let (dropped, kept) = self.snapshots.iter().partition(|offset| drop(**offset));
-        self.snapshots = kept;
-        dropped
+        self.snapshots.extract_if(.., |offset| drop(*offset)).collect()
     }
 }
 

@@ -10,6 +10,9 @@ use crate::producer::ProducerEntry;
 use crate::segment::Segment;
 use crate::segment::scan::BatchHead;
 
+/// Maximum size of a segment that is walked from its start: one read, instead of one for each index.
+const WALKED_WHOLE: u32 = 4096;
+
 impl Loading {
     /// The end of a log that was left clean; `None` when it was not, or when its end is damaged all the same.
     pub(super) fn clean_end(&mut self) -> Result<Option<i64>, LogFault> {
@@ -81,7 +84,7 @@ impl Loading {
 
     /// Walks from the last index entry to the segment's end; returns the offset behind it, and the last batch.
     fn walk_end(&mut self, segment: &Segment) -> Result<(i64, Option<BatchHead>), LogFault> {
-        let position = segment.last_indexed_position()?;
+        let position = if segment.size() <= WALKED_WHOLE { 0 } else { segment.last_indexed_position()? };
         let (mut end, mut last) = (segment.base_offset(), None);
         let mut first_timestamp = None;
         segment.walk(position, segment.size(), |head| {

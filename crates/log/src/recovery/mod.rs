@@ -6,6 +6,8 @@
 //!    log. After a clean one, and where nothing was written since the recovery point, look at the [`end`] only.
 //! 4. [`snapshots`]: producer state from the newest usable snapshot and the batches behind it.
 //!
+//! A [`summary`] of the last clean stop replaces all but the second step.
+//!
 //! Data that had been synced but must be removed is kept [`aside`].
 //!
 //! Every step can be interrupted and repeated with the same result. Damaged data is cut off durably before the log
@@ -17,6 +19,7 @@ mod promised;
 mod scan;
 mod segments;
 mod snapshots;
+mod summary;
 mod temp_files;
 #[cfg(test)]
 mod tests;
@@ -26,7 +29,9 @@ use std::sync::Arc;
 use crate::config::LogConfig;
 use crate::epochs::EpochCache;
 use crate::fault::{LogFault, Malformed};
+use crate::format::file_name::FileName;
 use crate::format::leader_epoch_checkpoint;
+use crate::format::log_summaries::LogSummary;
 use crate::format::text_checkpoint;
 use crate::home::{LogHome, read_counted_file};
 use crate::log::{Log, Parts};
@@ -114,6 +119,7 @@ pub(crate) struct Identity {
     pub promised: i64,
     /// The owner does what `OpenLog::sync_recovered` asks for.
     pub sync_later: bool,
+    pub summary: Option<LogSummary>,
 }
 
 pub(crate) fn load(
@@ -128,7 +134,7 @@ pub(crate) fn load(
         loading.log_queue.directory_changed();
         (loading.open.log_start, loading.open.log_start, loading.open.log_start)
     } else {
-        let end = loading.load_directory(identity.promised)?;
+        let end = loading.load_directory(identity.promised, identity.summary)?;
         let (durable, recovery_point) = loading.settle(end, identity.sync_later)?;
         (end, durable, recovery_point)
     };
@@ -182,9 +188,14 @@ impl Loading {
     }
 
     /// Returns the log's end offset.
-    fn load_directory(&mut self, promised: i64) -> Result<i64, LogFault> {
+    fn load_directory(&mut self, promised: i64, summary: Option<LogSummary>) -> Result<i64, LogFault> {
+        if let Some(summary) = summary
+            && let Some(end) = self.load_summary(summary)?
+        {
+            return Ok(end);
+        }
         let names = temp_files::clean(&self.home)?;
-        self.find_segments(&names)?;
+        self.find_segments(names.iter().filter_map(|name| FileName::parse(name)).collect())?;
         if promised > 0 {
             self.check_promised(promised)?;
         }

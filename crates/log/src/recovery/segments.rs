@@ -9,8 +9,7 @@ use crate::segment::Segment;
 
 impl Loading {
     /// Fills the list of segments and the list of producer snapshots.
-    pub(super) fn find_segments(&mut self, names: &[String]) -> Result<(), LogFault> {
-        let mut files: Vec<FileName> = names.iter().filter_map(|name| FileName::parse(name)).collect();
+    pub(super) fn find_segments(&mut self, mut files: Vec<FileName>) -> Result<(), LogFault> {
         files.sort_unstable();
         let has = |base_offset, kind| files.binary_search(&FileName::new(base_offset, kind)).is_ok();
         let mut snapshots = Vec::new();

@@ -12,7 +12,12 @@ use crate::producer_load::{self, ProducerLoad};
 impl Loading {
     /// Brings the producer state to `end`.
     pub(super) fn load_producers(&mut self, end: i64) -> Result<(), LogFault> {
-        let mut load = ProducerLoad {
+        self.report.bad_snapshots += self.producer_load().load(end)?;
+        Ok(())
+    }
+
+    pub(super) fn producer_load(&mut self) -> ProducerLoad<'_> {
+        ProducerLoad {
             producers: &mut self.producers,
             log_queue: &self.log_queue,
             segments: &self.segments,
@@ -21,9 +26,7 @@ impl Loading {
             expiration_ms: self.open.config.producer_id_expiration_ms,
             producers_max: self.open.config.producers_max,
             clean: self.open.clean,
-        };
-        self.report.bad_snapshots += load.load(end)?;
-        Ok(())
+        }
     }
 
     /// Takes note of one batch; returns what it aborts.

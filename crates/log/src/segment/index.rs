@@ -164,6 +164,10 @@ impl IndexState {
         EntryCounts { offset: self.offset.count(), time: self.time.count() }
     }
 
+    pub fn last_entries(&self) -> (Option<OffsetEntry>, Option<TimeEntry>) {
+        (self.offset.last, self.time.last)
+    }
+
     pub fn max_timestamp(&self) -> MaxTimestamp {
         self.max
     }

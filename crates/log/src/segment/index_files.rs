@@ -289,7 +289,7 @@ impl Segment {
     /// The offset index stays open in the cache, as every read of older data needs it.
     fn index_file(&self) -> Result<Arc<dyn DiskFile>, LogFault> {
         let path = || self.path(FileKind::OffsetIndex);
-        Ok(self.home.files().get(&self.index_slot, path, OpenMode::Read)?)
+        Ok(self.home.files().get(self.index_slot.get_or_init(Arc::default), path, OpenMode::Read)?)
     }
 
     fn open(&self, kind: FileKind, mode: OpenMode) -> Result<Arc<dyn DiskFile>, LogFault> {

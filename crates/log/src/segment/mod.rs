@@ -19,8 +19,8 @@ pub mod transactions;
 pub mod verify;
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::Mutex;
 
@@ -52,7 +52,8 @@ pub struct Segment {
     /// Suffix of all file names, unless they are `.deleted`.
     suffix: Mutex<Option<Suffix>>,
     log_slot: Arc<FileSlot>,
-    index_slot: Arc<FileSlot>,
+    /// Created when the offset index file is first read.
+    index_slot: OnceLock<Arc<FileSlot>>,
     /// `None` until the indexes of an existing segment are first used.
     index: Mutex<Option<IndexState>>,
     /// Number of the last found entry in the offset index file. The next lookup begins there, since most reads are sequential.
@@ -100,7 +101,7 @@ impl Segment {
             has_failed_sync: Mutex::default(),
             suffix: Mutex::default(),
             log_slot: Arc::default(),
-            index_slot: Arc::default(),
+            index_slot: OnceLock::new(),
             index: Mutex::new(index),
             last_looked_up: AtomicU32::new(0),
             transactions: Mutex::new(transactions),

@@ -12,3 +12,4 @@ mod links;
 mod reading;
 mod recovery;
 mod rolling;
+mod summaries;

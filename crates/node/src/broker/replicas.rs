@@ -19,6 +19,7 @@ use crate::replication::follower_waits::FollowerWaits;
 use crate::replication::isr_changes::IsrChanges;
 use crate::replication::requests::Replica;
 use crate::waiting::gather::Wakes;
+use crate::waiting::idle_partitions::IdleChanges;
 
 /// See the module.
 pub struct ReplicaManager {
@@ -41,6 +42,8 @@ pub struct ReplicaManager {
     /// Changes of ISRs for the controller.
     pub isr_changes: IsrChanges,
     pub fetch_sessions: Mutex<FetchSessionCache>,
+    /// Changes of the partitions that these sessions skip.
+    pub idle_changes: Arc<IdleChanges>,
     pub batch_limits: BatchLimits,
 }
 

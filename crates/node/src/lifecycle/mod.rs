@@ -2,7 +2,7 @@
 //!
 //! * [`boot`] – the steps of a start
 //! * [`registration`] – registration and heartbeats
-//! * [`publisher`] – applies a new image in a fixed order; [`replicas`] – its partitions
+//! * [`publisher`] – applies a new image in a fixed order; [`replicas`] – its partitions; `topic_configs` – their settings
 //! * [`housekeeping`], [`jobs`] – periodic disk work
 //! * [`disk_watch`] – full, stalled and unreadable disks; [`hand_over`] – how their replicas leave the ISR
 
@@ -14,3 +14,4 @@ pub mod jobs;
 pub mod publisher;
 pub mod registration;
 pub mod replicas;
+mod topic_configs;

@@ -12,6 +12,7 @@ use klamm_metadata::{MetadataImage, Published};
 use crate::broker::Broker;
 use crate::host::events::MetadataEvent;
 use crate::lifecycle::replicas::{Aftermath, Applying};
+use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::partitions::disposal::Disposal;
 use crate::partitions::log_config;
 use crate::waiting::gather::Wakes;
@@ -116,8 +117,9 @@ impl Publisher {
                 topics.flat_map(|resource| broker.replicas.partitions.of_topic(&resource.name)).collect()
             }
         };
+        let mut configs = TopicConfigs::new(&broker.common, &step.image);
         for partition in partitions {
-            let config = broker.common.topic_config(&step.image, &partition.topic);
+            let config = configs.of(&partition.topic);
             let log_config = log_config(&config, &broker.common.settings());
             partition.set_config(config, log_config, wakes);
             // With a lower min.insync.replicas, more records may be committed.

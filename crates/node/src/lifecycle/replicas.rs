@@ -13,6 +13,7 @@ use klamm_replica::{Acknowledge, FollowerTerm, LeaderTerm};
 
 use crate::broker::Broker;
 use crate::lifecycle::hand_over::Replica;
+use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::partitions::disposal::Disposal;
 use crate::partitions::{Directory, Partition, acknowledge, checkpoints, log_config, placement};
 use crate::waiting::gather::Wakes;
@@ -68,6 +69,7 @@ pub struct Applying<'a> {
     image: &'a MetadataImage,
     /// The image before; `None` when all of the image is applied.
     before: Option<&'a MetadataImage>,
+    configs: TopicConfigs<'a>,
     now: Now,
     /// Directories in which partitions were deleted.
     deleted_in: Vec<Arc<Directory>>,
@@ -85,7 +87,18 @@ impl<'a> Applying<'a> {
         now: Now,
     ) -> Applying<'a> {
         let (deleted_in, aftermath) = (Vec::new(), Aftermath::default());
-        Applying { disposal, broker, image, before, now, deleted_in, is_newly_followed: false, aftermath }
+        let configs = TopicConfigs::new(&broker.common, image);
+        Applying {
+            disposal,
+            broker,
+            image,
+            before,
+            configs,
+            now,
+            deleted_in,
+            is_newly_followed: false,
+            aftermath,
+        }
     }
 
     /// Called when all changes of the image are applied.
@@ -277,7 +290,7 @@ impl<'a> Applying<'a> {
     }
 
     fn create_in(
-        &self,
+        &mut self,
         directory: &Arc<Directory>,
         topic: &TopicImage,
         index: i32,
@@ -286,7 +299,7 @@ impl<'a> Applying<'a> {
         if directory.has_old_names.load(Ordering::Acquire) {
             checkpoints::rewrite(directory, &broker.replicas.partitions.all())?;
         }
-        let config = broker.common.topic_config(self.image, &topic.name);
+        let config = self.configs.of(&topic.name);
         let open = OpenLog {
             config: log_config(&config, &broker.common.settings()),
             clean: true,

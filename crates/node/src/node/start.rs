@@ -311,6 +311,7 @@ fn replica_manager(
             settings.fetch.session_cache_slots.max(0) as usize,
             settings.limits.fetch_session_partitions,
         )),
+        idle_changes: Arc::default(),
         batch_limits: BatchLimits {
             decompressed_max: settings.limits.decompressed_batch,
             rewritten_max: settings.limits.rewritten_batch,

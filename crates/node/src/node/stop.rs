@@ -85,7 +85,9 @@ impl Node {
             .step(Event::Shutdown, now)
             .map_err(|fault| NodeFault::Metadata(fault.into()))?;
         self.follow_metadata_log(now)?;
-        self.broker.metadata.raft.close().map_err(NodeFault::MetadataLog)?;
+        let (raft, common) = (&self.broker.metadata.raft, &self.broker.common);
+        let snapshot = raft.snapshot_at_stop(common.image.get().into_inner(), now, &common.host.events);
+        snapshot.and_then(|()| raft.close()).map_err(NodeFault::MetadataLog)?;
         let broker_epoch = self.broker.common.epoch();
         // A directory with only the metadata log gets no marker: Kafka neither reads nor removes one there.
         for directory in closed {

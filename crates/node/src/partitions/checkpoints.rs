@@ -1,7 +1,7 @@
 //! The offset files of a log directory: recovery points, log starts, high watermarks, and the marker of a clean stop
 //! (Kafka: `LogManager`, `ReplicaManager.checkpointHighWatermarks`).
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -12,6 +12,9 @@ use super::directory::CHECKPOINTS;
 use super::partition::in_directory;
 use super::{Directory, Partition};
 
+/// Minimum number of logs in a directory for which summaries make the next start noticeably faster.
+const SUMMARIZED_LOGS: usize = 1_000;
+
 /// Writes one checkpoint of a directory from its partitions. The metadata log is in no checkpoint. Partitions that were
 /// deleted since the caller listed them are left out.
 pub fn write(
@@ -21,7 +24,7 @@ pub fn write(
 ) -> Result<(), LogFault> {
     let _alone = directory.write_checkpoints_alone();
     let here = in_directory(partitions, directory);
-    let mut offsets: BTreeMap<TopicPartition, i64> = BTreeMap::new();
+    let mut offsets = Vec::new();
     for partition in here {
         let Some(known) = partition.checkpointed() else { continue };
         let offset = match which {
@@ -33,7 +36,7 @@ pub fn write(
             Checkpoint::Cleaner => None,
         };
         if let Some(offset) = offset {
-            offsets.insert(partition.name(), offset);
+            offsets.push((partition.name(), offset));
         }
     }
     directory.log_dir.write_checkpoint(which, offsets.iter().map(|(name, offset)| (name, *offset)))
@@ -85,7 +88,7 @@ pub fn close_logs(directory: &Arc<Directory>, partitions: &[Arc<Partition>]) -> 
     directory.log_dir.close_logs(states.iter_mut().map(|state| &mut state.log))
 }
 
-/// Writes all checkpoints of a directory, then the marker of a clean stop. All its logs must be closed.
+/// Writes all checkpoints of a directory, the marker of a clean stop, and the summaries of many logs. All its logs must be closed.
 pub fn leave_clean(
     directory: &Arc<Directory>,
     partitions: &[Arc<Partition>],
@@ -94,5 +97,11 @@ pub fn leave_clean(
     for which in CHECKPOINTS {
         write(directory, which, partitions)?;
     }
-    directory.log_dir.write_clean_shutdown(broker_epoch)
+    directory.log_dir.write_clean_shutdown(broker_epoch)?;
+    let states: Vec<_> = in_directory(partitions, directory).map(|partition| partition.lock()).collect();
+    if states.len() >= SUMMARIZED_LOGS {
+        // The stop is clean also without the summaries: then the next start takes longer.
+        let _ = directory.log_dir.write_summaries(broker_epoch, states.iter().map(|state| &state.log));
+    }
+    Ok(())
 }

@@ -6,6 +6,7 @@ use klamm_replica::{FollowerFetch, IsrContext, IsrDecision, IsrProposal, LeaderC
 use super::Partition;
 use super::partition::{State, acknowledge, tell};
 use crate::waiting::gather::Wakes;
+use crate::waiting::idle_partitions::{Seen, Watch};
 
 impl Partition {
     /// Takes note of a follower's fetch, which the leader has read for. Not called again when the request has waited and
@@ -49,6 +50,18 @@ impl Partition {
         self.lock().replica.leader(-1).is_ok_and(|leader| leader.isr().committed().contains(&broker))
     }
 
+    /// Whether a broker is in the ISR of this leader, or is proposed to join it.
+    pub fn is_in_maximal_isr(&self, broker: i32) -> bool {
+        self.lock().replica.leader(-1).is_ok_and(|leader| leader.isr().is_in_maximal(broker))
+    }
+
+    /// Reports the next change of the partition, or one that has happened since the follower's read.
+    pub fn watch(&self, watch: Watch, wakes: &mut Wakes) {
+        let mut state = self.lock();
+        state.watch = Some(Box::new(watch));
+        state.check_watch(wakes);
+    }
+
     /// Number of members of the ISR; 0 while this broker does not lead.
     pub fn isr_len(&self) -> usize {
         self.lock().replica.leader(-1).map_or(0, |leader| leader.isr().committed().len())
@@ -69,6 +82,19 @@ impl Partition {
 }
 
 impl State {
+    /// Called after the role, the start or the end of the log may have changed.
+    pub(super) fn check_watch(&mut self, wakes: &mut Wakes) {
+        let has_changed = |watch: &mut Box<Watch>| {
+            let (log_start, log_end) = (self.log.ends().log_start, self.log.ends().written.offset);
+            let leader = self.replica.leader(-1).ok();
+            leader.map(|leader| Seen { leader_epoch: leader.leader_epoch(), log_start, log_end })
+                != Some(watch.seen)
+        };
+        if let Some(watch) = self.watch.take_if(has_changed) {
+            watch.changes.add(watch.id, wakes);
+        }
+    }
+
     fn tell_change(&mut self, change: &LeaderChange, wakes: &mut Wakes) {
         if change.has_moved {
             self.tell_readers(wakes);

@@ -148,6 +148,7 @@ impl State {
     fn start_moved(&mut self, wakes: &mut Wakes) {
         let log_start = self.log.ends().log_start;
         self.replica.log_start_moved(log_start, |released| tell(released, wakes));
+        self.check_watch(wakes);
     }
 }
 

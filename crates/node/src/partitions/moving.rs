@@ -156,7 +156,9 @@ impl Partition {
     /// Ends this partition's role: its log is complete in another directory soon. Requests get NOT_LEADER_OR_FOLLOWER, and
     /// clients repeat them.
     pub fn hand_over(&self, wakes: &mut Wakes) {
-        self.lock().replica.resign(ErrorCode::NotLeaderOrFollower, |released| tell(released, wakes));
+        let mut state = self.lock();
+        state.replica.resign(ErrorCode::NotLeaderOrFollower, |released| tell(released, wakes));
+        state.check_watch(wakes);
     }
 
     /// The next whole batches from `offset` on; `None` at the written end. An error without a fault: the records are no

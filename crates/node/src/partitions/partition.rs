@@ -15,6 +15,7 @@ use klamm_replica::{
 
 use super::directory::Directory;
 use crate::waiting::gather::{Gather, Wakes};
+use crate::waiting::idle_partitions::Watch;
 
 /// A waiting request as its partition knows it.
 #[derive(Clone, Debug)]
@@ -66,6 +67,8 @@ pub(super) struct State {
     pub keeps_segments: bool,
     /// The topic is gone; the log's directory has been given up.
     pub deleted: bool,
+    /// Set while fetches of followers skip the partition.
+    pub watch: Option<Box<Watch>>,
 }
 
 /// Counters of a partition (Kafka: `BrokerTopicMetrics`).
@@ -165,12 +168,16 @@ impl Partition {
 
     /// Another broker leads the partition from now on, or none.
     pub fn follow(&self, term: FollowerTerm, wakes: &mut Wakes) {
-        self.lock().replica.follow(term, |released| tell(released, wakes));
+        let mut state = self.lock();
+        state.replica.follow(term, |released| tell(released, wakes));
+        state.check_watch(wakes);
     }
 
     /// The log or its directory has failed.
     pub fn fail(&self, wakes: &mut Wakes) {
-        self.lock().replica.fail(|released| tell(released, wakes));
+        let mut state = self.lock();
+        state.replica.fail(|released| tell(released, wakes));
+        state.check_watch(wakes);
     }
 
     /// The topic is deleted, or this broker is no longer a replica: gives up the log and renames its directory, unless the
@@ -180,6 +187,7 @@ impl Partition {
             let mut state = self.lock();
             state.deleted = true;
             state.replica.resign(ErrorCode::UnknownTopicOrPartition, |released| tell(released, wakes));
+            state.check_watch(wakes);
             if self.directory.is_offline() {
                 return Ok(None);
             }
@@ -292,6 +300,7 @@ impl State {
             recovery_bound: None,
             keeps_segments: false,
             deleted: false,
+            watch: None,
         }
     }
 
@@ -332,6 +341,7 @@ impl State {
             ends.log_end.offset
         );
         self.replica.tell_readers(ends, |released| tell(released, wakes));
+        self.check_watch(wakes);
     }
 }
 

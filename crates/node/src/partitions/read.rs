@@ -9,6 +9,7 @@ use klamm_replica::{FetchWaiter, FollowerFetch, LogOffsetMetadata, NewBytes, Rea
 use super::partition::{Counters, State, log_offset, metadata};
 use super::{Partition, Sleeper};
 use crate::waiting::gather::Wakes;
+use crate::waiting::idle_partitions::Seen;
 
 /// What is asked of a partition.
 #[derive(Clone, Copy, Debug)]
@@ -64,6 +65,14 @@ impl PartitionRead {
     /// Bytes of records found.
     pub fn size_in_bytes(&self) -> u32 {
         self.slice.as_ref().map_or(0, |slice| slice.len)
+    }
+
+    /// What the reader has seen, if it is at the log end and all records are committed.
+    pub fn at_rest(&self) -> Option<Seen> {
+        let PartitionRead { leader_epoch, log_start_offset: log_start, log_end, .. } = *self;
+        let is_at_rest =
+            self.start.offset == log_end && self.high_watermark == log_end && self.diverging_epoch.is_none();
+        is_at_rest.then_some(Seen { leader_epoch, log_start, log_end })
     }
 
     /// The read as a fetch of a follower.

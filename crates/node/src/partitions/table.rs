@@ -65,10 +65,8 @@ impl Partitions {
     /// All partitions, by topic id and number.
     pub fn all(&self) -> Vec<Arc<Partition>> {
         let table = self.table.read();
-        let mut all: Vec<_> =
-            table.by_id.values().flat_map(|topic| topic.partitions.values()).cloned().collect();
-        all.sort_by_key(|partition| partition.id);
-        all
+        let topics: BTreeMap<_, _> = table.by_id.iter().collect();
+        topics.values().flat_map(|topic| topic.partitions.values()).cloned().collect()
     }
 
     pub fn insert(&self, partition: Arc<Partition>) {

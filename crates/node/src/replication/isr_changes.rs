@@ -1,5 +1,5 @@
 //! Requests for changed ISRs to the controller (Kafka: `DefaultAlterPartitionManager`). At most one is in flight; the
-//! next one has all changes that were proposed meanwhile.
+//! next one has the changes that were proposed meanwhile.
 
 use std::collections::BTreeMap;
 
@@ -13,6 +13,10 @@ use crate::waiting::scheduled::{HasDeadline, Scheduled};
 
 /// Pause after a request without a valid response (Kafka: `DefaultAlterPartitionManager`).
 const RETRY_MS: i64 = 50;
+
+/// Maximum number of partitions in a request. The controller decides nothing else meanwhile, and it closes the connection
+/// when a request needs more than `klamm.max.decoded.request.bytes`.
+const PARTITIONS_MAX: usize = 10_000;
 
 /// Response of the controller to one proposal.
 pub type IsrResponse = Result<IsrDecision, ErrorCode>;
@@ -80,7 +84,9 @@ impl IsrChanges {
         if state.next_due() > now {
             return None;
         }
-        state.in_flight = std::mem::take(&mut state.waiting);
+        let first_left = state.waiting.keys().nth(PARTITIONS_MAX).copied();
+        let left = first_left.map(|id| state.waiting.split_off(&id)).unwrap_or_default();
+        state.in_flight = std::mem::replace(&mut state.waiting, left);
         let mut topics: Vec<TopicData> = Vec::new();
         for (TopicIdPartition { topic_id, partition }, proposal) in &state.in_flight {
             let partition = partition_data(*partition, proposal);
@@ -215,6 +221,15 @@ mod tests {
         let decision = IsrDecision { leader_epoch: 3, partition_epoch: 6, isr: vec![1, 2] };
         assert_eq!(answered, [(id(0), proposal(5), Ok(decision))]);
         assert_eq!(sent(&changes, Mono(2)), [1, 2]);
+    }
+
+    #[test]
+    fn many_changes_take_several_requests() {
+        let (changes, last) = (IsrChanges::default(), PARTITIONS_MAX as i32);
+        (0..=last).for_each(|partition| changes.propose(id(partition), proposal(5)));
+        let first: Vec<_> = sent(&changes, Mono(1)).into_iter().map(|partition| (partition, 0)).collect();
+        assert_eq!(changes.answered(Some(&response(&first)), Mono(2)).len(), PARTITIONS_MAX);
+        assert_eq!(sent(&changes, Mono(2)), [last]);
     }
 
     #[test]

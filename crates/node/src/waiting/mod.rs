@@ -4,9 +4,11 @@
 //! * [`timers`] – deadlines of requests; [`scheduled`] – state with a deadline
 //! * [`slow_work`] – parts of requests that would block a shard for too long
 //! * [`schema_lookups`] – answers of the Schema Registry
+//! * [`idle_partitions`] – changes of partitions that followers do not read
 //! * [`request_memory`] – memory of decoded requests
 
 pub mod gather;
+pub mod idle_partitions;
 pub mod request_memory;
 pub mod scheduled;
 pub mod schema_lookups;

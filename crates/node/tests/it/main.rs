@@ -20,6 +20,7 @@ mod figures;
 mod forwarding;
 mod full_and_stalled_disks;
 mod groups;
+mod idle_partitions;
 mod log_dirs;
 mod log_start;
 mod metadata_snapshots;

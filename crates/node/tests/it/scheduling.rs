@@ -18,10 +18,10 @@ use klamm_wire::{
 };
 
 /// Another broker than the node's own.
-const BROKER: i32 = 2;
+pub const BROKER: i32 = 2;
 
 /// Registers [`BROKER`], and returns its epoch.
-fn register(sim: &mut SimNode, node: &mut Client) -> i64 {
+pub fn register(sim: &mut SimNode, node: &mut Client) -> i64 {
     let features = supported_features();
     let features = features.iter().map(|(name, (min, max))| Feature {
         name: (*name).to_owned(),

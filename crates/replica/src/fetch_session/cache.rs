@@ -4,6 +4,8 @@
 //! older than two minutes and smaller than the new one. Followers may also evict any consumer's session,
 //! consumers never a follower's.
 
+mod idle;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::ErrorCode;
@@ -94,7 +96,7 @@ impl FetchSessionCache {
     }
 
     /// Takes a request's session part. `asked` is what the request names, each partition once; for an incremental
-    /// request it is replaced by the whole set of the session, in its order.
+    /// request it is replaced by the partitions of the session that are not idle, in its order.
     ///
     /// # Errors
     /// The three session errors; the response is then that code, session id 0 and no topics. A session that grows beyond

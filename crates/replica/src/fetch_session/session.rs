@@ -1,5 +1,6 @@
 //! One session: its partitions in the order in which they are served.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashMap};
 
 use klamm_base::ErrorCode;
@@ -31,6 +32,8 @@ impl CachedPartition {
 pub struct SessionPartitions {
     turns: HashMap<FetchKey, u64>,
     by_turn: BTreeMap<u64, CachedPartition>,
+    /// Partitions that are not read, those that have been idle for longest first.
+    idle: BTreeMap<u64, CachedPartition>,
     next_turn: u64,
 }
 
@@ -58,6 +61,7 @@ impl SessionPartitions {
 
     /// Adds a partition or changes what is asked of it; its turn stays.
     pub(super) fn ask(&mut self, key: FetchKey, fetch: PartitionFetch) {
+        self.wake(&key);
         match self.turns.get(&key).and_then(|turn| self.by_turn.get_mut(turn)) {
             Some(known) => known.fetch = fetch,
             None => self.push(CachedPartition { key, fetch, high_watermark: -1, log_start_offset: -1 }),
@@ -74,11 +78,12 @@ impl SessionPartitions {
         if forgotten.is_empty() {
             return;
         }
-        let (turns, by_turn) = (&mut self.turns, &mut self.by_turn);
+        let SessionPartitions { turns, by_turn, idle, .. } = self;
         turns.retain(|key, turn| {
             let stays = !forgotten.contains(key);
             if !stays {
                 by_turn.remove(turn);
+                idle.remove(turn);
             }
             stays
         });
@@ -95,7 +100,7 @@ impl SessionPartitions {
     /// Stores the values of the response; false if nothing has changed, so the response omits the partition.
     pub(super) fn tell(&mut self, key: &FetchKey, news: PartitionNews) -> bool {
         let Some(&turn) = self.turns.get(key) else { return false };
-        let cached = self.by_turn.get_mut(&turn).expect("every turn has its partition");
+        let Some(cached) = self.by_turn.get_mut(&turn) else { return false };
         let must_tell = cached.is_changed_by(&news);
         cached.log_start_offset = news.log_start_offset;
         // After an error the partition is named once more when the error is gone.
@@ -105,6 +110,34 @@ impl SessionPartitions {
             self.push(cached);
         }
         must_tell
+    }
+
+    pub(super) fn idle_len(&self) -> usize {
+        self.idle.len()
+    }
+
+    /// Makes a partition idle, unless the next response must contain it.
+    pub(super) fn set_idle(&mut self, key: &FetchKey, news: &PartitionNews) -> bool {
+        let Some(turn) = self.turns.get_mut(key) else { return false };
+        let Entry::Occupied(cached) = self.by_turn.entry(*turn) else { return false };
+        if cached.get().is_changed_by(news) {
+            return false;
+        }
+        *turn = self.next_turn;
+        self.next_turn += 1;
+        self.idle.insert(*turn, cached.remove());
+        true
+    }
+
+    /// A partition is read again if it is idle.
+    pub(super) fn wake(&mut self, key: &FetchKey) {
+        if !self.idle.is_empty() {
+            self.by_turn.extend(self.turns.get(key).and_then(|turn| self.idle.remove_entry(turn)));
+        }
+    }
+
+    pub(super) fn wake_oldest(&mut self, count: u64) {
+        self.by_turn.extend((0..count).map_while(|_| self.idle.pop_first()));
     }
 
     fn push(&mut self, cached: CachedPartition) {

@@ -32,7 +32,7 @@ fn recovered_logs_share_their_syncs_and_go_on() {
     let dir = LogDir::open(Arc::new(disk.clone()), DIR).unwrap();
     let opened = dir.partition_dirs().unwrap();
     let mut logs: Vec<_> =
-        opened.iter().map(|found| dir.open_log_to_sync(found, open.clone()).unwrap().0).collect();
+        opened.iter().map(|found| dir.open_log_to_sync(found, None, open.clone()).unwrap().0).collect();
     assert!(logs.iter().any(|log| log.ends().durable < log.ends().written.offset));
     dir.sync_recovered(&mut logs).unwrap();
     assert!(logs.iter().all(|log| log.ends().durable == 8 && log.ends().recovery_point == 8));
@@ -40,7 +40,7 @@ fn recovered_logs_share_their_syncs_and_go_on() {
     disk.power_cut(1);
     let dir = LogDir::open(Arc::new(disk.clone()), DIR).unwrap();
     for found in dir.partition_dirs().unwrap() {
-        let (mut log, _) = dir.open_log_to_sync(&found, open.clone()).unwrap();
+        let (mut log, _) = dir.open_log_to_sync(&found, None, open.clone()).unwrap();
         assert_eq!(log.ends().written.offset, 8, "{}", found.name);
         dir.sync_recovered([&mut log]).unwrap();
         // It continues like any other log.

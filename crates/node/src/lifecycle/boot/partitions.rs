@@ -15,7 +15,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
@@ -23,7 +22,9 @@ use klamm_base::{Now, TopicIdPartition, TopicPartition, Uuid};
 use klamm_config::TopicConfig;
 use klamm_log::format::partition_metadata;
 use klamm_log::home::read_file;
-use klamm_log::{Checkpoint, DirKind, Log, LogFault, Malformed, OpenLog, PartitionDir, Recovery};
+use klamm_log::{
+    Checkpoint, DirKind, Log, LogFault, LogSummaries, Malformed, OpenLog, PartitionDir, Recovery,
+};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::TopicImage;
 use klamm_replica::Acknowledge;
@@ -36,9 +37,14 @@ use crate::host::events::StorageEvent;
 use crate::host::fault::StartFault;
 use crate::host::workers::Workers;
 use crate::lifecycle::replicas::DirectoryFault;
+use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
 use crate::partitions::disposal::Disposal;
 use crate::partitions::{Directory, Partition, acknowledge, checkpoints, log_config, placement};
+
+/// Number of logs for each thread of a recovery, and the maximum number of these threads.
+const LOGS_PER_THREAD: usize = 5_000;
+const THREADS_FOR_READS_MAX: usize = 16;
 
 /// Opens and recovers every partition that the image knows; returns the directories that failed meanwhile.
 pub fn open(
@@ -49,10 +55,10 @@ pub fn open(
     workers: &dyn Workers,
     now: Now,
 ) -> Result<Vec<DirectoryFault>, StartFault> {
-    let mut failed = Vec::new();
+    let (mut failed, image) = (Vec::new(), broker.common.image.get());
     for (directory, clean) in directories.data().iter().zip(&markers.clean) {
-        let opening = Opening { directory, clean: *clean, broker, disposal, now };
-        match opening.open_all(workers) {
+        let opening = Opening { directory, clean: *clean, broker, image: &image, disposal, now };
+        match opening.open_all(markers.previous_broker_epoch, workers) {
             Ok(()) => {}
             Err(Refused::Fault(fault)) if can_go_on(directories, directory, &fault) => {
                 failed.push(DirectoryFault { directory: directory.clone(), fault });
@@ -103,26 +109,38 @@ struct Opened {
     high_watermark: i64,
 }
 
+impl Opened {
+    /// Recovery has found records that are not synced, and the log acknowledges only synced ones.
+    fn lacks_sync(&self) -> bool {
+        let ends = self.log.ends();
+        acknowledge(&self.config) == Acknowledge::Durable && ends.durable < ends.written.offset
+    }
+}
+
 /// Context while the partitions of one directory are opened.
 struct Opening<'a> {
     directory: &'a Arc<Directory>,
     /// True after a clean stop.
     clean: bool,
     broker: &'a Broker,
+    image: &'a MetadataImage,
     disposal: &'a Disposal,
     now: Now,
 }
 
 impl Opening<'_> {
-    fn open_all(&self, workers: &dyn Workers) -> Result<(), Refused> {
-        if let Some(replayed) = self.directory.log_dir.replayed() {
-            self.broker
-                .common
-                .log(StorageEvent::Replayed { dir: self.directory.path().to_owned(), replayed });
+    fn open_all(&self, previous_broker_epoch: i64, workers: &dyn Workers) -> Result<(), Refused> {
+        let log_dir = &self.directory.log_dir;
+        if let Some(replayed) = log_dir.replayed() {
+            self.broker.common.log(StorageEvent::Replayed { dir: log_dir.path().to_owned(), replayed });
         }
         let checkpoints = self.checkpoints()?;
+        let summaries = log_dir.summaries(self.clean.then_some(previous_broker_epoch))?;
         let mut live = Vec::new();
-        for dir in self.directory.log_dir.partition_dirs()? {
+        for mut dir in log_dir.partition_names()? {
+            if dir.kind == DirKind::Future {
+                log_dir.identify(&mut dir, &summaries)?;
+            }
             match dir.kind {
                 DirKind::Delete => {
                     self.disposal.later(self.now.mono, self.directory.clone(), dir);
@@ -132,7 +150,7 @@ impl Opening<'_> {
                 DirKind::Live | DirKind::Stray => {}
             }
         }
-        self.open_each(&live, &checkpoints, workers)?;
+        self.open_each(live, (&checkpoints, &summaries), workers)?;
         self.drop_old_names(&checkpoints)?;
         Ok(())
     }
@@ -140,44 +158,45 @@ impl Opening<'_> {
     /// Opens logs in parallel, one on each worker.
     fn open_each(
         &self,
-        dirs: &[PartitionDir],
-        checkpoints: &Checkpoints,
+        dirs: Vec<PartitionDir>,
+        stored: (&Checkpoints, &LogSummaries),
         workers: &dyn Workers,
     ) -> Result<(), Refused> {
-        let next = AtomicUsize::new(0);
-        let (refused, opened) = (Mutex::new(None), Mutex::new(Vec::new()));
+        let threads = self.threads(dirs.len());
+        let dirs = Mutex::new(dirs.into_iter());
+        let next = || dirs.lock().next();
+        let (refused, unsynced) = (Mutex::new(None), Mutex::new(Vec::new()));
         let work = || {
+            let mut configs = TopicConfigs::new(&self.broker.common, self.image);
             while refused.lock().is_none()
-                && let Some(dir) = dirs.get(next.fetch_add(1, Ordering::Relaxed))
+                && let Some(dir) = next()
             {
-                match self.open_or_set_aside(dir, checkpoints) {
-                    Ok(found) => opened.lock().extend(found),
+                match self.open_or_set_aside(dir, stored, &mut configs) {
+                    Ok(Some(opened)) if opened.lacks_sync() => unsynced.lock().push(opened),
+                    Ok(Some(opened)) => self.take_in(opened),
+                    Ok(None) => {}
                     Err(why) => {
                         refused.lock().get_or_insert(why);
                     }
                 }
             }
         };
-        let threads = self.broker.common.settings().log.recovery_threads_per_dir.max(1) as usize;
         workers.run(threads, &work);
-        let mut opened = opened.into_inner();
+        let mut unsynced = unsynced.into_inner();
+        let logs = unsynced.iter_mut().map(|opened| &mut opened.log);
         let outcome = match refused.into_inner() {
             Some(why) => Err(why),
-            None => self.sync_recovered(&mut opened).map_err(Refused::Fault),
+            None => self.directory.log_dir.sync_recovered(logs).map_err(Refused::Fault),
         };
         // Also in a directory that fails, so that requests for these partitions get KAFKA_STORAGE_ERROR.
-        opened.into_iter().for_each(|opened| self.take_in(opened));
+        unsynced.into_iter().for_each(|opened| self.take_in(opened));
         outcome
     }
 
-    /// Syncs the records that recovery has found, in logs that acknowledge only synced records.
-    fn sync_recovered(&self, opened: &mut [Opened]) -> Result<(), LogFault> {
-        let lacks_sync = |opened: &&mut Opened| {
-            let ends = opened.log.ends();
-            acknowledge(&opened.config) == Acknowledge::Durable && ends.durable < ends.written.offset
-        };
-        let logs = opened.iter_mut().filter(lacks_sync).map(|opened| &mut opened.log);
-        self.directory.log_dir.sync_recovered(logs)
+    /// The recovery of many logs mostly waits for small reads, so it gets more threads than the setting has.
+    fn threads(&self, logs: usize) -> usize {
+        let for_reads = if self.clean { 1 } else { (logs / LOGS_PER_THREAD).clamp(1, THREADS_FOR_READS_MAX) };
+        for_reads.max(self.broker.common.settings().log.recovery_threads_per_dir.max(1) as usize)
     }
 
     fn take_in(&self, opened: Opened) {
@@ -221,12 +240,13 @@ impl Opening<'_> {
     /// `None` when the directory belongs to no partition of this broker.
     fn open_or_set_aside(
         &self,
-        dir: &PartitionDir,
-        checkpoints: &Checkpoints,
+        mut dir: PartitionDir,
+        (checkpoints, summaries): (&Checkpoints, &LogSummaries),
+        configs: &mut TopicConfigs<'_>,
     ) -> Result<Option<Opened>, Refused> {
-        let (broker, name) = (self.broker, &dir.topic_partition);
-        let image = broker.common.image.get();
-        let Some(topic) = known_topic(dir, &image, broker.common.node_id) else {
+        let summary = self.directory.log_dir.identify(&mut dir, summaries)?;
+        let (broker, dir, name) = (self.broker, &dir, &dir.topic_partition);
+        let Some(topic) = known_topic(dir, self.image, broker.common.node_id) else {
             self.check_is_nameless(dir)?;
             self.set_aside(dir, false)?;
             return Ok(None);
@@ -245,7 +265,7 @@ impl Opening<'_> {
         // recovery.
         let recovery_points = &checkpoints.recovery_points;
         let was_here = recovery_points.is_empty() || recovery_points.contains_key(name);
-        let config = broker.common.topic_config(&image, &name.topic);
+        let config = configs.of(&topic.name);
         let open = OpenLog {
             config: log_config(&config, &broker.common.settings()),
             clean: self.clean && was_here,
@@ -255,7 +275,7 @@ impl Opening<'_> {
             seed: u64::from(name.partition as u32),
             sync_recovered: acknowledge(&config) == Acknowledge::Durable,
         };
-        let (log, recovery) = self.directory.log_dir.open_log_to_sync(dir, open)?;
+        let (log, recovery) = self.directory.log_dir.open_log_to_sync(dir, summary, open)?;
         self.tell(name, recovery);
         // A crash may have left the high watermark behind the log start, which has another checkpoint.
         let high_watermark = of(&checkpoints.high_watermarks).max(log.ends().log_start);

@@ -291,11 +291,16 @@ impl QuorumController {
     /// Appends a decision's records; returns the offset whose commit its response waits for. A response without records
     /// waits too: it may depend on records that are not committed yet.
     fn append<R>(&self, active: &mut Active, decision: &Decision<R>, now: Now) -> Result<i64, ApiError> {
-        let appended = self.raft.append(active.controller.epoch(), decision.batches(), now);
-        appended.map_err(|_| not_controller())?;
+        // One batch at a time, because the log keeps a copy of its records until they are replayed.
+        let mut batches = decision.batches();
+        for batch in std::iter::once(batches.next()).chain(batches.map(Some)) {
+            self.raft
+                .append(active.controller.epoch(), batch.into_iter(), now)
+                .map_err(|_| not_controller())?;
+            let replayed = self.loader.catch_up(&self.raft);
+            replayed.unwrap_or_else(|fault| panic!("a decision cannot be replayed: {fault}"));
+        }
         self.report(active.controller.elections_outside_isr(&decision.records));
-        let replayed = self.loader.catch_up(&self.raft);
-        replayed.unwrap_or_else(|fault| panic!("a decision cannot be replayed: {fault}"));
         Ok(self.loader.with_images(|images| {
             active.controller.update(images);
             images.latest().provenance.last_contained_offset

@@ -22,6 +22,10 @@ use klamm_raft::ControlRecord;
 /// Time between two checks of the retention limits (Kafka: `RaftMetadataLogCleanerManager`).
 const CLEANING_INTERVAL_MS: i64 = 60_000;
 
+/// Size of the log after the newest snapshot from which on a stop writes another one. Each stop and start of a broker changes
+/// all its partitions, and the next start would replay these records.
+const BYTES_AT_STOP: u64 = 2 << 20;
+
 /// The limits of `metadata.*`.
 #[derive(Clone, Copy, Debug)]
 struct Limits {
@@ -120,6 +124,14 @@ impl Snapshots {
         if !self.is_writing && (by_bytes || by_time) && !self.known.contains_key(&id_of(image)) {
             self.due = Some(image.clone());
         }
+        self.due.is_some()
+    }
+
+    /// The node stops with this image; returns whether a snapshot of it is due.
+    pub fn stopping(&mut self, image: Arc<MetadataImage>) -> bool {
+        let is_due =
+            self.bytes_since >= BYTES_AT_STOP && self.newest().is_none_or(|newest| newest < id_of(&image));
+        self.due = (is_due && image.provenance.last_contained_offset >= 0).then_some(image);
         self.due.is_some()
     }
 

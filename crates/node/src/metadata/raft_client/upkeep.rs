@@ -1,10 +1,12 @@
 //! Writes metadata snapshots, and deletes old snapshots and segments, on the background thread. The lock is not held
 //! during disk operations.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
 use klamm_log::{DeletedSegments, DiskOp, LogFault, MetadataDir, SnapshotId};
+use klamm_metadata::MetadataImage;
 use klamm_metadata::snapshot::{self, Head};
 
 use super::snapshots::{Known, id_of, log_time_of};
@@ -40,6 +42,20 @@ impl RaftClient {
         Ok(true)
     }
 
+    /// Writes a snapshot of the published image if that makes the next start faster.
+    ///
+    /// # Errors
+    /// As for [`RaftClient::upkeep_turn`].
+    pub fn snapshot_at_stop(
+        &self,
+        image: Arc<MetadataImage>,
+        now: Now,
+        events: &EventLog,
+    ) -> Result<(), LogFault> {
+        let is_due = self.state.lock().snapshots.stopping(image);
+        if is_due { self.write_snapshot(now, events) } else { Ok(()) }
+    }
+
     fn write_snapshot(&self, now: Now, events: &EventLog) -> Result<(), LogFault> {
         let (image, attempt, files, kraft_version, voters) = {
             let mut state = self.state.lock();
@@ -55,7 +71,7 @@ impl RaftClient {
             voters: &voters,
             now_ms: now.wall_ms,
         };
-        let bytes = snapshot::write(head, &snapshot::records_of(&image));
+        let bytes = snapshot::write_image(head, &image);
         let id = id_of(&image);
         let written = match files.write_snapshot(id, &bytes, attempt) {
             Ok(()) => {

@@ -17,8 +17,10 @@
 //! the connection sends them.
 //!
 //! * [`asked`] – what the request names; [`response`] – what each partition answers; [`quota`] – throttled consumers
+//! * [`idle`] – partitions that are not read for followers
 
 mod asked;
+mod idle;
 mod quota;
 mod response;
 
@@ -36,6 +38,7 @@ use klamm_wire::fetch::ReplicaState;
 use klamm_wire::{ApiKey, FetchRequest, FetchResponse};
 
 use self::asked::{asked, forgotten, may_exist};
+use self::idle::Skipping;
 use self::quota::FetchQuota;
 use self::response::{FetchedPartition, refuse, respond};
 use crate::api::usage::Usage;
@@ -113,6 +116,7 @@ pub async fn handle(
     let is_follower = replica.replica_id >= 0 && is_node(&replicas.common, context);
     let quota = usage.and_then(|usage| FetchQuota::of(usage, is_follower));
     let is_broker = is_follower && is_other_broker(&replicas.common, replica.replica_id);
+    let skipping = Skipping::of(replicas, &request, replica.replica_id, context.now.mono);
     let (mut session, asked) = match begin_session(replicas, context, &mut request, is_broker) {
         Ok(begun) => begun,
         Err(error) => return (FetchResponse { error_code: error.code(), ..Default::default() }, Vec::new()),
@@ -121,7 +125,7 @@ pub async fn handle(
     let fetch = Fetch::new((replicas, metadata), context, &request, replica, asked);
     // Waiting fetches have their own memory limit.
     drop(request);
-    let (mut responses, for_memory_ms) = fetch.answers().await;
+    let (mut responses, for_memory_ms) = fetch.answers(skipping).await;
     let for_quota_ms = quota.map_or(0, |quota| quota.apply(replicas, version, &mut session, &mut responses));
     let (session_id, error) = finish_session(replicas, context, session, &mut responses);
     let (response, slices) = respond(replicas, context, session_id, error, (is_follower, responses));
@@ -216,6 +220,8 @@ enum Target {
     NotReadable(ErrorCode),
     /// Unknown to the client: it does not exist, or the client may not read it.
     Unknown(ErrorCode),
+    /// The first read has found it idle: it is not read again, and not answered.
+    Idle,
 }
 
 /// A fetch with the partitions of its session.
@@ -299,11 +305,14 @@ impl<'a> Fetch<'a> {
     }
 
     /// Reads the partitions. Without enough bytes, waits and reads again. Returns also the throttle time.
-    async fn answers(self) -> (Vec<FetchedPartition>, i32) {
+    async fn answers(mut self, skipping: Option<Skipping<'_>>) -> (Vec<FetchedPartition>, i32) {
         let first = self.read(None);
+        if let Some(skipping) = &skipping {
+            self.skip_idle(&first, skipping);
+        }
         let is_enough = self.max_wait_ms <= 0 || first.bytes >= self.min_bytes || first.urgent;
         let is_empty = self.parts.iter().all(|part| matches!(part.target, Target::Unknown(_)));
-        if is_enough || is_empty {
+        if is_enough || (is_empty && skipping.is_none()) {
             return (self.into_responses(first), 0);
         }
         let memory = self.replicas.common.request_memory_of(&self.context.connection);
@@ -312,7 +321,7 @@ impl<'a> Fetch<'a> {
             return (self.into_responses(first), throttle_ms);
         };
         let gather = Gather::new(self.min_bytes - first.bytes);
-        let places = self.wait_for_bytes(&first, &gather);
+        let places = self.wait_for_bytes(&first, &gather, skipping.as_ref());
         let now = self.context.now.mono;
         let wait_ms = match &self.follower {
             Some(_) => self.replicas.follower_waits.begin(gather.clone(), self.max_wait_ms, now),
@@ -325,6 +334,16 @@ impl<'a> Fetch<'a> {
         drop((deadline, places));
         let second = self.read(Some(&first));
         (self.into_responses(second), 0)
+    }
+
+    fn skip_idle(&mut self, first: &Reading, skipping: &Skipping<'_>) {
+        for (Part { key, target, .. }, found) in self.parts.iter_mut().zip(&first.found) {
+            if let (Target::Here(partition), Ok(found)) = (&*target, found)
+                && skipping.skips(key, partition, found)
+            {
+                *target = Target::Idle;
+            }
+        }
     }
 
     /// Reads all partitions in order until the response is full. The first batch is always complete.
@@ -370,6 +389,7 @@ impl<'a> Fetch<'a> {
                     found.map_err(|error| self.doubt(error, partition, &read))
                 }
                 Target::NotReadable(error) | Target::Unknown(error) => Err(*error),
+                Target::Idle => Err(ErrorCode::None),
             };
             match &found {
                 Ok(found) => {
@@ -428,19 +448,27 @@ impl<'a> Fetch<'a> {
         }
     }
 
-    fn wait_for_bytes(&self, reading: &Reading, gather: &Arc<Gather>) -> FetchPlaces {
+    fn wait_for_bytes(
+        &self,
+        reading: &Reading,
+        gather: &Arc<Gather>,
+        skipping: Option<&Skipping<'_>>,
+    ) -> FetchPlaces {
         let mut places = FetchPlaces::default();
         let mut wakes = Wakes::default();
         let found = reading.found.iter().zip(&reading.reads).zip(&self.parts).enumerate();
         for (at, ((found, read), part)) in found {
             let (Ok(found), Target::Here(partition)) = (found, &part.target) else { continue };
-            if reading.throttled.contains(&at) {
+            if reading.throttled.binary_search(&at).is_ok() {
                 continue;
             }
             let sleeper = Sleeper { gather: gather.clone(), part: at as u32 };
             let read = Read { max_bytes: part.fetch.max_bytes.max(0) as u32, ..*read };
             let slot = partition.wait_for_bytes(&read, found, sleeper, &mut wakes);
             places.push(partition.clone(), slot);
+        }
+        if let Some(skipping) = skipping {
+            skipping.interrupt_on_change(gather, &mut wakes);
         }
         wakes.wake_all();
         places
@@ -449,7 +477,8 @@ impl<'a> Fetch<'a> {
     fn into_responses(self, reading: Reading) -> Vec<FetchedPartition> {
         // Unknown partitions come last, as in Kafka.
         let (mut responses, mut unknown) = (Vec::with_capacity(self.parts.len()), Vec::new());
-        for (part, found) in self.parts.into_iter().zip(reading.found) {
+        let answered = self.parts.into_iter().zip(reading.found);
+        for (part, found) in answered.filter(|(part, _)| !matches!(part.target, Target::Idle)) {
             let is_known = !matches!(part.target, Target::Unknown(_));
             let response = FetchedPartition::new(self.context.api_version, part, found);
             if is_known { responses.push(response) } else { unknown.push(response) }

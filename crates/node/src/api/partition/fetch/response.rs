@@ -78,7 +78,7 @@ impl FetchedPartition {
         }
         let target = match target {
             Target::Here(partition) => Some(partition),
-            Target::NotReadable(_) => None,
+            Target::NotReadable(_) | Target::Idle => None,
             Target::Unknown(_) => {
                 // Kafka makes these responses elsewhere, and leaves the list at its default.
                 data.aborted_transactions = Some(Vec::new());
