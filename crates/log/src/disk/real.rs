@@ -84,7 +84,7 @@ impl Disk for RealDisk {
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
-        fs::remove_file(path)
+        super::removal::remove_file(path)
     }
 
     fn remove_dir(&self, dir: &Path) -> io::Result<()> {
