@@ -189,6 +189,9 @@ impl Undecoded {
     }
 }
 
+/// Initial size of the buffer of a response. Most responses fit, and need only this allocation.
+const RESPONSE_BYTES_FIRST: usize = 512;
+
 /// Encodes a response: size, header, body, with the records as gaps.
 pub fn encode<M: Message>(
     key: ApiKey,
@@ -196,7 +199,7 @@ pub fn encode<M: Message>(
     correlation_id: i32,
     mut response: Response<M>,
 ) -> RequestOutcome {
-    let mut writer = Writer::new();
+    let mut writer = Writer::with_capacity(RESPONSE_BYTES_FIRST);
     writer.i32(0);
     let header = ResponseHeader { correlation_id };
     let encoded = header

@@ -9,6 +9,8 @@
 //! The response to an unknown version is in version 0, with UNSUPPORTED_VERSION and the versions of this API. The pipeline
 //! sends it, because it cannot decode the body.
 
+use std::sync::OnceLock;
+
 use klamm_base::ErrorCode;
 use klamm_metadata::feature::KRAFT_VERSION;
 use klamm_wire::api_versions::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
@@ -93,7 +95,9 @@ fn is_software(text: &str) -> bool {
 }
 
 fn advertised(role: ListenerRole) -> Vec<ApiVersion> {
-    TABLE.iter().filter(|api| api.listeners.serve(role)).map(|api| row(api, role)).collect()
+    static ROWS: [OnceLock<Vec<ApiVersion>>; 2] = [OnceLock::new(), OnceLock::new()];
+    let rows = || TABLE.iter().filter(|api| api.listeners.serve(role)).map(|api| row(api, role)).collect();
+    ROWS[usize::from(role == ListenerRole::Broker)].get_or_init(rows).clone()
 }
 
 fn row(api: &Api, role: ListenerRole) -> ApiVersion {
