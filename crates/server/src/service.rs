@@ -9,18 +9,20 @@ use klamm_wire::ApiKey;
 
 use crate::handler::{Answering, Peer, RequestKind, Service};
 use crate::metrics::requests::{Begun, Meter};
+use crate::scheduling::partner::ShardKind;
 use crate::scheduling::request_threads::RequestThreads;
 use crate::work::Work;
 
 pub struct NodeService {
     work: Arc<Work>,
+    kind: ShardKind,
     meter: Meter,
     request_threads: RequestThreads,
 }
 
 impl NodeService {
-    pub fn new(work: Arc<Work>, meter: Meter, request_threads: RequestThreads) -> Self {
-        NodeService { work, meter, request_threads }
+    pub fn new(work: Arc<Work>, kind: ShardKind, meter: Meter, request_threads: RequestThreads) -> Self {
+        NodeService { work, kind, meter, request_threads }
     }
 }
 
@@ -34,10 +36,10 @@ impl Service for NodeService {
         let begun = Begun { kind, bytes: frame.len(), at: now.mono, client: peer.address, is_of_node };
         let answering = self.work.node.handle(&peer.connection, frame, now);
         if class == RequestClass::Short {
-            return Box::pin(meter.measure(begun, clock, answering));
+            return Box::pin(meter.measure(begun, clock, Box::pin(answering)));
         }
         let answering = self.request_threads.answer(class, peer.address.ip(), kind, answering);
-        Box::pin(meter.measure(begun, clock, answering))
+        Box::pin(meter.measure(begun, clock, Box::pin(answering)))
     }
 
     /// Produce requests append in the order in which they begin and then wait, so several in flight share one write
@@ -47,7 +49,7 @@ impl Service for NodeService {
     }
 
     fn end_of_turn(&self) {
-        self.work.served();
+        self.work.served(self.kind);
     }
 
     fn closed(&self, peer: &Peer) {

@@ -1,9 +1,10 @@
 //! One thread with its own runtime, which serves a part of the connections.
 //!
-//! A connection stays on its shard, so its state needs no locks. A shard stops when its inbox is closed: its
-//! connections read no more requests, send the pending responses and close; requests that still wait after a
-//! short time are dropped.
+//! A connection is on one shard at a time, so its state needs no locks. It may move to the shard's [`Partner`]. A shard
+//! stops when its inbox is closed: its connections read no more requests, send the pending responses and close;
+//! requests that still wait after a short time are dropped.
 
+use std::cell::RefCell;
 use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -14,16 +15,18 @@ use std::time::Duration;
 use klamm_node::ListenerRole;
 use klamm_transport::Detached;
 use klamm_transport::tls::HandshakeQueue;
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{UnboundedReceiver, WeakUnboundedSender, unbounded_channel};
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 
 use crate::admission::Ticket;
 use crate::connection::handshake::TlsListener;
-use crate::connection::{Connection, ConnectionLimits, Shared, closed, evict};
+use crate::connection::{Connection, ConnectionLimits, End, Moving, Shared, closed, evict};
 use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
+use crate::scheduling::partner::{Partner, Running, ShardKind};
 use crate::scheduling::pool::Pools;
+use crate::scheduling::run_queue::note_rest;
 
 /// Maximum time that a stopping shard waits for pending responses. Fetches may wait longer than that, but their clients
 /// continue with the next leader.
@@ -39,11 +42,34 @@ pub struct Accepted {
     pub limits: ConnectionLimits,
 }
 
-/// The handle that the listeners have of a shard.
+/// What arrives in the inbox of a shard.
+enum Arrival {
+    Accepted(Accepted),
+    Moved(Box<(Moving, Client)>),
+}
+
+/// What a connection keeps from its beginning to its end.
+struct Client {
+    peer: Peer,
+    limits: ConnectionLimits,
+    /// Dropped before `live` is decremented.
+    _ticket: Ticket,
+    _live: Live,
+}
+
+/// Counts a connection until dropped, also when its task panics.
+struct Live(Arc<Counts>);
+
+impl Drop for Live {
+    fn drop(&mut self) {
+        self.0.live.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// The handle that the listeners have of a pair of shards.
 pub struct Shard {
-    inbox: UnboundedSender<Accepted>,
+    running: Running<Arrival>,
     counts: Arc<Counts>,
-    thread: JoinHandle<()>,
 }
 
 #[derive(Default)]
@@ -55,21 +81,20 @@ struct Counts {
 }
 
 impl Shard {
-    /// Starts the thread. `make_service` runs on it.
+    /// Starts the first shard of a pair. `make_service` runs on the thread of each.
     pub fn start<S: Service>(
         number: usize,
         pools: BySender<Arc<Pools>>,
-        make_service: impl FnOnce() -> S + Send + 'static,
+        make_service: impl Fn(ShardKind) -> S + Send + Sync + 'static,
     ) -> io::Result<Shard> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_io().enable_time().build()?;
-        let (inbox, arrivals) = unbounded_channel();
         let counts = Arc::new(Counts::default());
-        let counted = counts.clone();
-        let thread = std::thread::Builder::new().name(format!("klamm-shard-{number}")).spawn(move || {
-            let service = Rc::new(make_service());
-            LocalSet::new().block_on(&runtime, serve(arrivals, service, pools, counted));
+        let pair =
+            Arc::new(Pair { number, pools, counts: counts.clone(), make_service: Box::new(make_service) });
+        let running = pair.clone().spawn(ShardKind::Small, |inbox| {
+            let start = move || pair.clone().spawn(ShardKind::Bulk, |_| Partner::Small(inbox.clone()));
+            Partner::Unstarted(Box::new(start))
         })?;
-        Ok(Shard { inbox, counts, thread })
+        Ok(Shard { running, counts })
     }
 
     /// Connections given to this shard that have not ended.
@@ -86,39 +111,81 @@ impl Shard {
         self.counts.live.fetch_add(1, Ordering::Relaxed);
         self.counts.given.fetch_add(1, Ordering::Relaxed);
         // A shard that is gone has panicked outside any request; the connection then closes by being dropped.
-        let _ = self.inbox.send(accepted);
+        let _ = self.running.inbox.send(Arrival::Accepted(accepted));
     }
 
     /// Tells the shard to stop and gives its thread, which ends soon.
     pub fn stop(self) -> JoinHandle<()> {
-        self.thread
+        self.running.thread
+    }
+}
+
+/// What both shards of a pair have in common.
+struct Pair<S> {
+    number: usize,
+    pools: BySender<Arc<Pools>>,
+    counts: Arc<Counts>,
+    make_service: Box<dyn Fn(ShardKind) -> S + Send + Sync>,
+}
+
+impl<S: Service> Pair<S> {
+    /// Starts a shard. `partner` gets its inbox.
+    fn spawn(
+        self: Arc<Self>,
+        kind: ShardKind,
+        partner: impl FnOnce(WeakUnboundedSender<Arrival>) -> Partner<Arrival>,
+    ) -> io::Result<Running<Arrival>> {
+        let mut runtime = tokio::runtime::Builder::new_current_thread();
+        let runtime = runtime.enable_io().enable_time().on_thread_park(note_rest).build()?;
+        let (inbox, arrivals) = unbounded_channel();
+        let partner = partner(inbox.downgrade());
+        let name = if kind == ShardKind::Bulk { "bulk" } else { "shard" };
+        let thread = std::thread::Builder::new().name(format!("klamm-{name}-{}", self.number));
+        let thread = thread.spawn(move || {
+            let bulk = LocalSet::new().block_on(&runtime, serve(arrivals, &self, kind, partner));
+            // A panic has been logged.
+            let _ = bulk.map(JoinHandle::join);
+        })?;
+        Ok(Running { inbox, thread })
     }
 }
 
 /// What the tasks of a shard's connections use.
 struct State<S> {
     service: Rc<S>,
+    kind: ShardKind,
+    partner: RefCell<Partner<Arrival>>,
     shared: BySender<Rc<Shared>>,
     /// Of the broker's listeners, then of the controller's: voters do not wait behind clients.
     handshakes: [HandshakeQueue; 2],
     counts: Arc<Counts>,
 }
 
+/// Returns the thread of the bulk shard, if this shard has started one.
 async fn serve<S: Service>(
-    mut arrivals: UnboundedReceiver<Accepted>,
-    service: Rc<S>,
-    pools: BySender<Arc<Pools>>,
-    counts: Arc<Counts>,
-) {
-    let shared = BySender { clients: share(pools.clients), nodes: share(pools.nodes) };
-    let state = Rc::new(State { service, shared, handshakes: Default::default(), counts });
-    while let Some(accepted) = arrivals.recv().await {
-        state.counts.given.fetch_sub(1, Ordering::Relaxed);
-        tokio::task::spawn_local(run(accepted, state.clone()));
+    mut arrivals: UnboundedReceiver<Arrival>,
+    pair: &Pair<S>,
+    kind: ShardKind,
+    partner: Partner<Arrival>,
+) -> Option<JoinHandle<()>> {
+    let state = Rc::new(State {
+        service: Rc::new((pair.make_service)(kind)),
+        kind,
+        partner: RefCell::new(partner),
+        shared: BySender {
+            clients: share(pair.pools.clients.clone()),
+            nodes: share(pair.pools.nodes.clone()),
+        },
+        handshakes: Default::default(),
+        counts: pair.counts.clone(),
+    });
+    while let Some(arrival) = arrivals.recv().await {
+        tokio::task::spawn_local(run(arrival, state.clone()));
     }
-    let shared = &state.shared;
+    let (bulk, shared) = (state.partner.borrow_mut().stop(), &state.shared);
     let stop = async { tokio::join!(shared.clients.stop(), shared.nodes.stop()) };
     let _ = tokio::time::timeout(DRAIN_MAX, stop).await;
+    bulk
 }
 
 /// State for connections with these memory limits, with its tasks.
@@ -130,31 +197,53 @@ fn share(pools: Arc<Pools>) -> Rc<Shared> {
     shared
 }
 
-/// Runs a connection to its end, also when its task panics.
-async fn run<S: Service>(accepted: Accepted, state: Rc<State<S>>) {
-    struct Leave(Arc<Counts>);
-    impl Drop for Leave {
-        fn drop(&mut self) {
-            self.0.live.fetch_sub(1, Ordering::Relaxed);
+/// Runs a connection until it ends or moves.
+async fn run<S: Service>(arrival: Arrival, state: Rc<State<S>>) {
+    let Some((mut connection, client)) = state.open(arrival).await else { return };
+    let end = loop {
+        match (&mut connection).await {
+            End::Misplaced => {}
+            end => break end,
+        }
+        if let Some(inbox) = state.partner.borrow_mut().inbox() {
+            // As in `Shard::give`.
+            let _ = inbox.send(Arrival::Moved(Box::new((connection.leave(), client))));
+            return;
+        }
+        connection.stay();
+    };
+    drop(connection);
+    closed::report(&client.peer, &end);
+    state.service.closed(&client.peer);
+}
+
+impl<S: Service> State<S> {
+    /// `None` if the connection has ended, which has been logged.
+    async fn open(&self, arrival: Arrival) -> Option<(Connection<S>, Client)> {
+        match arrival {
+            Arrival::Accepted(accepted) => self.accept(accepted).await,
+            Arrival::Moved(moved) => {
+                let ((moving, client), here) = (*moved, (self.service.clone(), self.kind));
+                Some((
+                    Connection::arrive(moving, client.peer.clone(), here, &self.shared, client.limits),
+                    client,
+                ))
+            }
         }
     }
-    let _leave = Leave(state.counts.clone());
-    // The ticket is dropped before `live` is decremented.
-    let Accepted { socket, peer, tls, ticket: _ticket, limits } = accepted;
-    let deadline = Instant::now() + limits.authentication_max;
-    let mut socket = match socket.attach() {
-        Ok(socket) => socket,
-        Err(error) => return closed::report_lost(&peer, &error),
-    };
-    if let Some(tls) = tls {
-        let queue = &state.handshakes[usize::from(peer.connection.role == ListenerRole::Controller)];
-        // Boxed, so that the task of a connection does not keep the size of a handshake.
-        let Some(encrypted) = Box::pin(tls.accept(socket, &peer, queue, deadline)).await else { return };
-        socket = encrypted;
+
+    async fn accept(&self, accepted: Accepted) -> Option<(Connection<S>, Client)> {
+        self.counts.given.fetch_sub(1, Ordering::Relaxed);
+        let Accepted { socket, peer, tls, ticket, limits } = accepted;
+        let client = Client { peer: peer.clone(), limits, _ticket: ticket, _live: Live(self.counts.clone()) };
+        let deadline = Instant::now() + limits.authentication_max;
+        let mut socket = socket.attach().inspect_err(|error| closed::report_lost(&peer, error)).ok()?;
+        if let Some(tls) = tls {
+            let queue = &self.handshakes[usize::from(peer.connection.role == ListenerRole::Controller)];
+            // Boxed, so that the task of a connection does not keep the size of a handshake.
+            socket = Box::pin(tls.accept(socket, &peer, queue, deadline)).await?;
+        }
+        let connection = Connection::new(socket, peer, self.service.clone(), &self.shared, limits);
+        Some((connection.authenticated_by(deadline), client))
     }
-    let end = Connection::new(socket, peer.clone(), state.service.clone(), &state.shared, limits)
-        .authenticated_by(deadline)
-        .await;
-    closed::report(&peer, &end);
-    state.service.closed(&peer);
 }

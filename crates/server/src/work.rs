@@ -2,8 +2,8 @@
 //!
 //! | Thread | Does |
 //! |---|---|
-//! | a shard | writes appended records to the page cache, its own and those appended meanwhile |
-//! | `klamm-writer-N` | syncs of one log directory, and its writes after a shard has written for [`WRITING_MAX`]; measures its space for the console |
+//! | a shard | writes appended records to the page cache, its own and those appended meanwhile; large batches only if it is a bulk shard |
+//! | `klamm-writer-N` | syncs of one log directory, and the writes that shards leave; measures its space for the console |
 //! | `klamm-append-N` | only with several `log.dirs`: the writes of one of them, instead of shards and other shared threads, which a hanging disk would stop |
 //! | `klamm-background` | the quorum, new metadata, coordinators being loaded, transaction markers |
 //! | `klamm-storage` | flushes of rolled segments, checkpoints, retention, removal, moves |
@@ -31,10 +31,14 @@ use crate::counting::Histogram;
 use crate::handler::RequestKind;
 use crate::node_events;
 use crate::panics::{in_handler, in_owned_state};
+use crate::scheduling::partner::ShardKind;
 use crate::scheduling::priority::lower_priority;
 
 /// Maximum time that a shard writes appended records, in microseconds: its connections wait meanwhile.
 const WRITING_MAX: u64 = 500;
+
+/// The same for bulk shards. Enough for a request with a thousand batches, which costs more on two threads.
+const BULK_WRITING_MAX: u64 = 10_000;
 
 /// Pause before old records are written that another thread has kept waiting.
 const BUSY_PAUSE: Duration = Duration::from_micros(100);
@@ -144,17 +148,17 @@ impl Work {
         self.wake(|threads| &threads.writers[dir]);
     }
 
-    /// Called after a request of a client or another node, and after a copy of new records.
-    pub fn served(&self) {
+    /// Called after a request of a client or another node, and after a copy of new records, which counts as bulk.
+    pub fn served(&self, kind: ShardKind) {
         if !self.has_served.load(Ordering::Relaxed) {
             self.has_served.store(true, Ordering::Relaxed);
         }
-        self.look_after();
+        self.look_after_writes(if kind == ShardKind::Bulk { Writes::Urgent } else { Writes::Small });
     }
 
     /// Runs the pending work of the node or wakes the threads for it. Called after calls into the node.
     pub fn look_after(&self) {
-        self.look_after_writes(Writes::Urgent);
+        self.look_after_writes(Writes::Small);
     }
 
     fn look_after_writes(&self, writes: Writes) {
@@ -192,7 +196,10 @@ impl Work {
     /// Writes on this thread, unless others depend on it while the disk hangs.
     fn write_or_wake(&self, dir: usize, writes: Writes) -> bool {
         let appender = self.threads.get().and_then(|threads| threads.appenders.get(dir));
-        if !self.node.write_work(dir, if appender.is_some() { Writes::All } else { writes }) {
+        if !self.node.write_work(
+            dir,
+            if appender.is_some() || writes == Writes::All { Writes::All } else { Writes::Urgent },
+        ) {
             return false;
         }
         let is_main = self.main.get() == Some(&thread::current().id());
@@ -200,7 +207,14 @@ impl Work {
             // The main thread appends mostly metadata, which needs a sync too.
             _ if is_main => self.wake(|threads| &threads.writers[dir]),
             Some(appender) => appender.unpark(),
-            None => return self.write(dir, writes),
+            None if writes == Writes::Small => {
+                let wrote = self.write(dir, writes, WRITING_MAX);
+                if self.node.write_work(dir, Writes::Large) {
+                    self.wake(|threads| &threads.writers[dir]);
+                }
+                return wrote;
+            }
+            None => return self.write(dir, writes, BULK_WRITING_MAX),
         }
         false
     }
@@ -208,22 +222,22 @@ impl Work {
     fn append_turn(&self, dir: usize) -> bool {
         let turn =
             |writes| self.node.write_work(dir, writes) && self.node.write_turn(dir, writes, self.clock.now());
-        turn(Writes::Urgent) || turn(Writes::All)
+        (turn(Writes::Small) | turn(Writes::Large)) || turn(Writes::All)
     }
 
     /// Writes appended records of a log directory. Logs that other threads are writing are left to them, and after
-    /// [`WRITING_MAX`] all that are urgent to the directory's writer thread.
-    fn write(&self, dir: usize, writes: Writes) -> bool {
+    /// `micros_max` all that are urgent to the directory's writer thread.
+    fn write(&self, dir: usize, writes: Writes, micros_max: u64) -> bool {
         let (mut since, mut wrote) = (None, false);
         while self.node.write_work(dir, writes) {
             let now = self.clock.now();
-            let is_over = now.mono.micros_since(*since.get_or_insert(now.mono)) > WRITING_MAX;
-            if is_over && writes == Writes::Urgent {
+            let is_over = now.mono.micros_since(*since.get_or_insert(now.mono)) > micros_max;
+            if is_over && writes != Writes::All {
                 self.wake(|threads| &threads.writers[dir]);
                 break;
             }
             if !self.node.write_turn(dir, writes, now) {
-                if writes == Writes::Urgent {
+                if writes != Writes::All {
                     break;
                 }
                 // The writer's thread begins a segment of another log that copies old records. It leaves these to the
@@ -283,7 +297,7 @@ impl Work {
                 self.phase.notify_waiters();
                 self.look_after();
             }
-            Traffic::Replication => self.served(),
+            Traffic::Replication => self.served(ShardKind::Bulk),
         }
     }
 
@@ -360,7 +374,7 @@ impl Work {
         if let Some(errand) = errand {
             errand();
         }
-        self.write(dir, Writes::Urgent) | self.sync_turn(dir)
+        self.write(dir, Writes::Urgent, WRITING_MAX) | self.sync_turn(dir)
     }
 
     /// Runs parts of requests until the server stops. A panic fails the request, as on a shard.

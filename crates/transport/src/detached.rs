@@ -1,6 +1,7 @@
 //! A connection without a runtime, which can move to another thread.
 
 use std::io;
+use std::os::fd::AsFd;
 
 use tokio::net::TcpStream;
 
@@ -27,5 +28,18 @@ impl Stream {
     /// The runtime cannot release the socket, or the connection is encrypted already.
     pub fn detach(self) -> io::Result<Detached> {
         Ok(Detached { tcp: self.into_tcp()?.into_std()? })
+    }
+
+    /// Moves a connection of another runtime, also an encrypted one, to the runtime of this thread.
+    ///
+    /// # Errors
+    /// The process has no free file descriptor, or the runtime cannot observe the socket. The connection still works
+    /// as long as the other runtime does.
+    pub fn reattach(&mut self) -> io::Result<()> {
+        // A copy stands in while the original descriptor changes the runtime.
+        let copy = TcpStream::from_std(self.tcp().as_fd().try_clone_to_owned()?.into())?;
+        let original = std::mem::replace(self.tcp_mut(), copy).into_std()?;
+        *self.tcp_mut() = TcpStream::from_std(original)?;
+        Ok(())
     }
 }

@@ -65,10 +65,17 @@ impl Stream {
         }
     }
 
-    fn tcp(&self) -> &TcpStream {
+    pub(crate) fn tcp(&self) -> &TcpStream {
         match &self.0 {
             Kind::Plain(tcp) => tcp,
             Kind::Tls(tls) => &tls.tcp,
+        }
+    }
+
+    pub(crate) fn tcp_mut(&mut self) -> &mut TcpStream {
+        match &mut self.0 {
+            Kind::Plain(tcp) => tcp,
+            Kind::Tls(tls) => &mut tls.tcp,
         }
     }
 

@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 
 use klamm_base::owned::{Mutex, MutexGuard};
 
+use super::lane::write_queue_for;
 use crate::disk::OpenMode;
 use crate::epochs::EpochEntry;
 use crate::fault::{DiskFault, DiskOp, LogFault};
@@ -25,7 +26,7 @@ pub type LogQueueKey = (u64, u32);
 pub struct LogQueue {
     key: LogQueueKey,
     is_replaced: AtomicBool,
-    catches_up: AtomicBool,
+    write_queue: AtomicU8,
     home: Arc<LogHome>,
     /// `None` for the metadata log, which Kafka reads before it notices a write-ahead log.
     wal: Option<Arc<Wal>>,
@@ -83,7 +84,7 @@ impl LogQueue {
         LogQueue {
             key,
             is_replaced: AtomicBool::new(false),
-            catches_up: AtomicBool::new(false),
+            write_queue: AtomicU8::new(write_queue_for(key.0, 0, false)),
             home,
             wal,
             unsynced: Mutex::new(unsynced),
@@ -105,15 +106,13 @@ impl LogQueue {
         self.key
     }
 
-    /// Whether the log has old records to copy. Set only while all that was appended is written: the write queue depends on it.
-    pub fn set_catches_up(&self, catches_up: bool) {
-        if self.catches_up() != catches_up {
-            self.catches_up.store(catches_up, Ordering::Release);
-        }
+    /// Chooses the write queue for the next batch. Call it only while all that was appended is written.
+    pub fn choose_write_queue(&self, batch_bytes: usize, catches_up: bool) {
+        self.write_queue.store(write_queue_for(self.key.0, batch_bytes, catches_up), Ordering::Release);
     }
 
-    pub fn catches_up(&self) -> bool {
-        self.catches_up.load(Ordering::Acquire)
+    pub fn write_queue(&self) -> usize {
+        self.write_queue.load(Ordering::Acquire).into()
     }
 
     /// What is queued has no meaning any more: the log was truncated, or its directory given up.

@@ -14,12 +14,13 @@
 //!
 //! Each log belongs to one of a few write queues ([`WriteQueue`]). One thread at a time writes the logs of a queue, which
 //! keeps the order inside a log. Several queues are written at the same time, because the kernel may block a thread that
-//! writes (dirty pages, a block of the journal), and one core copies less than clients can send. Logs that copy old records
-//! have their own queue, and [`Writes::Urgent`] turns leave it to the thread that copies.
+//! writes (dirty pages, a block of the journal), and one core copies less than clients can send. Small batches, large ones
+//! and old records that a replica copies have separate queues (`lane`).
 //!
 //! After a failed write or sync the log is offline: nothing is written to its files again, its queued ops fail, and
 //! its ends do not change.
 
+mod lane;
 mod log_queue;
 mod sync;
 mod turn;
@@ -32,6 +33,8 @@ use std::sync::atomic::AtomicUsize;
 use bytes::Bytes;
 use klamm_base::owned::Mutex;
 
+pub use self::lane::Writes;
+use self::lane::{CATCH_UP, WRITE_QUEUES};
 pub(crate) use self::log_queue::{LogQueue, Roll};
 use self::sync::{SyncTurns, Syncs};
 use self::write_queue::WriteQueue;
@@ -110,20 +113,6 @@ pub struct Done<T> {
     pub progress: Progress,
 }
 
-/// What a turn writes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Writes {
-    All,
-    /// All except old records that a replica copies ([`AppendOrigin::CatchUp`](crate::AppendOrigin::CatchUp)).
-    Urgent,
-}
-
-/// Maximum number of concurrent writers per log directory.
-const WRITE_QUEUES: usize = 9;
-
-/// The write queue of logs that copy old records.
-const CATCH_UP: usize = WRITE_QUEUES - 1;
-
 /// The writer of one log directory; `T` names the owner of a log (an `Arc` of the partition, say).
 pub struct Writer<T> {
     submitted: Mutex<Submitted<T>>,
@@ -195,6 +184,11 @@ impl<T: Clone> Writer<T> {
         match writes {
             Writes::All => !submitted.ops.is_empty(),
             Writes::Urgent => submitted.urgent > 0,
+            Writes::Small | Writes::Large => {
+                let is_included =
+                    |(op, _): &(WriteOp, T)| writes.includes(op.is_urgent(), write_queue_of(op));
+                submitted.urgent > 0 && submitted.ops.iter().any(is_included)
+            }
         }
     }
 
@@ -214,7 +208,7 @@ impl<T: Clone> Writer<T> {
         for at in 0..submitted.ops.len() {
             let op = &submitted.ops[at].0;
             let number = write_queue_of(op);
-            if is_busy[number] || (writes == Writes::Urgent && !op.is_urgent()) {
+            if is_busy[number] || !writes.includes(op.is_urgent(), number) {
                 continue;
             }
             if let Some(mut write_queue) = self.write_queues[number].try_lock() {
@@ -271,10 +265,7 @@ impl WriteOp {
 }
 
 fn write_queue_of(op: &WriteOp) -> usize {
-    match op.log_queue.catches_up() {
-        true => CATCH_UP,
-        false => (op.log_queue.key().0 % CATCH_UP as u64) as usize,
-    }
+    op.log_queue.write_queue()
 }
 
 #[cfg(test)]

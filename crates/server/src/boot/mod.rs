@@ -119,7 +119,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     }
     let (work, disk_threads) = Work::start(node, clock).map_err(no_thread)?;
     let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get());
-    let pools = pools(&settings.sockets, cores);
+    let pools = pools(&settings.sockets, 2 * cores);
     let looked_after = work.clone();
     let (request_threads, answering) =
         RequestThreads::start(&pools, move || looked_after.look_after()).map_err(no_thread)?;
@@ -390,23 +390,23 @@ fn pools(sockets: &SocketSettings, shards: usize) -> BySender<Arc<Pools>> {
     }
 }
 
-/// Starts one shard for each core, with its metrics.
+/// Starts a pair of shards for each core, with the metrics of each shard.
 fn start_shards(
     work: &Arc<Work>,
     pools: &BySender<Arc<Pools>>,
     request_threads: RequestThreads,
     cores: usize,
 ) -> Result<(Vec<Shard>, Vec<Arc<RequestFigures>>), ServerFault> {
-    (0..cores)
-        .map(|number| {
-            let (work, request_threads) = (work.clone(), request_threads.clone());
-            let figures: Arc<RequestFigures> = Arc::default();
-            let meter = Meter::new(figures.clone());
-            Shard::start(number, pools.clone(), move || NodeService::new(work, meter, request_threads))
-                .map(|shard| (shard, figures))
-                .map_err(no_thread)
-        })
-        .collect()
+    let figures: Vec<[Arc<RequestFigures>; 2]> = (0..cores).map(|_| Default::default()).collect();
+    let start = |(number, figures): (usize, &[Arc<RequestFigures>; 2])| {
+        let (work, threads, meters) =
+            (work.clone(), request_threads.clone(), figures.clone().map(Meter::new));
+        let service =
+            move |kind| NodeService::new(work.clone(), kind, meters[kind as usize].clone(), threads.clone());
+        Shard::start(number, pools.clone(), service).map_err(no_thread)
+    };
+    let shards = figures.iter().enumerate().map(start).collect::<Result<_, _>>()?;
+    Ok((shards, figures.into_flattened()))
 }
 
 fn open_http(http: BoundHttp, tasks: &mut JoinSet<()>, subject: &Subject) -> Result<(), ServerFault> {

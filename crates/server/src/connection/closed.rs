@@ -25,7 +25,7 @@ pub fn report(peer: &Peer, end: &End) {
         return crate::sasl::report(peer, &failure);
     }
     match end {
-        End::Client | End::Stopped | End::Panic => {}
+        End::Client | End::Stopped | End::Misplaced | End::Panic => {}
         End::NotAuthenticated => {
             warn_of(peer, "the client has not authenticated itself within klamm.authentication.max.ms")
         }

@@ -31,6 +31,8 @@ const IDLE_PART: usize = 64;
 /// Runs until the shard stops.
 pub async fn evict(shared: Rc<Shared>) {
     let mut seen = 0;
+    // A bulk shard starts later than the others. Earlier reports are not about its connections.
+    shared.pools.full_scope_after(&mut seen);
     loop {
         shared.short.notified().await;
         loop {

@@ -11,7 +11,7 @@
 //! * [`wakeup`] – the waker of the responses
 //! * [`limits`] – limits of one connection; [`times`] – its timeouts
 //! * [`memory_use`] – memory use of one connection; [`eviction`] – closes connections when memory is short
-//! * [`shared`] – what connections of a shard share
+//! * [`shared`] – what connections of a shard share; [`placement`] – when a connection moves to another shard
 //!
 //! `scheduling` has the order of the connections on a busy shard, and the memory limits.
 
@@ -23,6 +23,7 @@ mod in_flight;
 mod limits;
 mod memory_use;
 mod outgoing;
+mod placement;
 mod receive;
 mod shared;
 #[cfg(test)]
@@ -44,6 +45,7 @@ use klamm_node::CloseReason;
 
 use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
+use crate::scheduling::partner::ShardKind;
 use crate::scheduling::run_queue::TURN_MAX;
 
 pub use eviction::evict;
@@ -51,8 +53,10 @@ use in_flight::InFlight;
 pub use limits::ConnectionLimits;
 use memory_use::MemoryUse;
 use outgoing::Outgoing;
+use placement::Placement;
 use receive::Receive;
 pub use receive::{FrameFault, Protocol};
+use shared::Entered;
 pub use shared::Shared;
 use times::{Moment, Times};
 use wakeup::Wakeup;
@@ -85,10 +89,20 @@ pub enum End {
     Io(io::Error),
     /// The server stops, and all responses are sent.
     Stopped,
+    /// The connection belongs on the other shard of the pair, and all responses are sent. Continue with
+    /// [`Connection::leave`] or [`Connection::stay`].
+    Misplaced,
+}
+
+/// What a connection takes along to another shard.
+pub struct Moving {
+    socket: Stream,
+    receive: Receive,
 }
 
 /// The task of one connection.
 pub struct Connection<S> {
+    entered: Entered,
     socket: Stream,
     peer: Peer,
     service: Rc<S>,
@@ -104,6 +118,7 @@ pub struct Connection<S> {
     /// Set when nothing more is read; the connection ends when the responses to earlier requests are sent.
     closing: Option<End>,
     times: Times,
+    placement: Placement,
 }
 
 impl<S: Service> Connection<S> {
@@ -118,9 +133,11 @@ impl<S: Service> Connection<S> {
         let shared_by_nodes = shared.nodes.clone();
         let shared = shared.of(peer.connection.is_of_node()).clone();
         let responses_waker = Waker::from(wakeup.clone());
+        let memory_use = shared.enter(wakeup, Some(&peer.connection), now);
         Connection {
+            entered: Entered(shared.clone(), memory_use.clone()),
             socket,
-            memory_use: shared.enter(wakeup, Some(&peer.connection), now),
+            memory_use,
             peer,
             service,
             responses_waker,
@@ -132,7 +149,32 @@ impl<S: Service> Connection<S> {
             outgoing: Outgoing::new(limits.send_buffer_bytes),
             closing: None,
             times: Times::new(&limits, now),
+            placement: Placement::on(ShardKind::Small),
         }
+    }
+
+    /// Continues a connection of the other shard on this one, which is of the kind `here`.
+    pub fn arrive(
+        Moving { mut socket, receive }: Moving,
+        peer: Peer,
+        (service, here): (Rc<S>, ShardKind),
+        shared: &BySender<Rc<Shared>>,
+        limits: ConnectionLimits,
+    ) -> Self {
+        // If this fails, the other shard passes on the events of the socket.
+        let _ = socket.reattach();
+        let mut connection = Connection::new(socket, peer, service, shared, limits);
+        connection.times.note_request();
+        Connection { receive, placement: Placement::on(here), ..connection }
+    }
+
+    pub fn leave(self) -> Moving {
+        Moving { socket: self.socket, receive: self.receive }
+    }
+
+    /// The connection does not move any more.
+    pub fn stay(&mut self) {
+        self.placement = Placement::default();
     }
 
     /// If the client has yet to authenticate itself: limits its frames until it has, and its time to `deadline`.
@@ -148,7 +190,7 @@ impl<S: Service> Connection<S> {
     fn join_nodes(&mut self) {
         let wakeup = self.memory_use.wakeup.clone();
         let memory_use = self.shared_by_nodes.enter(wakeup, Some(&self.peer.connection), Instant::now());
-        self.shared.leave(&self.memory_use);
+        self.entered = Entered(self.shared_by_nodes.clone(), memory_use.clone());
         self.shared = self.shared_by_nodes.clone();
         self.memory_use = memory_use;
     }
@@ -190,7 +232,8 @@ impl<S: Service> Future for Connection<S> {
             this.join_nodes();
         }
         let begin = Instant::now();
-        let is_behind = !this.outgoing.is_empty() || this.receive.peek().is_some();
+        let is_bulk = this.placement.is_bulk();
+        let is_behind = !is_bulk && (!this.outgoing.is_empty() || this.receive.peek().is_some());
         if !this.shared.run_queue.begin_turn(&this.memory_use.entry, is_behind, begin, cx) {
             return Poll::Pending;
         }
@@ -201,6 +244,9 @@ impl<S: Service> Future for Connection<S> {
         let took =
             cpu.map_or_else(|| begin.elapsed().min(TURN_MAX), |before| cpu_time().saturating_sub(before));
         this.shared.run_queue.end_turn(&this.memory_use.entry, begin, took);
+        if is_bulk {
+            this.memory_use.entry.limit_bulk_usage();
+        }
         polled
     }
 }
@@ -209,12 +255,6 @@ impl<S: Service> Future for Connection<S> {
 fn cpu_time() -> Duration {
     let used = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     Duration::try_from(used).unwrap_or_default()
-}
-
-impl<S> Drop for Connection<S> {
-    fn drop(&mut self) {
-        self.shared.leave(&self.memory_use);
-    }
 }
 
 #[cfg(test)]

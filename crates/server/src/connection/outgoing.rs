@@ -21,10 +21,12 @@ use klamm_transport::{BufferSizes, Stream};
 /// (docs/adr/0004-sizes-of-io.md).
 pub const SENDFILE_BYTES_MIN: u32 = 128 * 1024;
 
-/// Send buffer in the kernel for connections that receive such slices: uses a twentieth less CPU than Kafka's 100
-/// KiB. With a much larger one the data is evicted from the CPU cache before it is read
-/// (docs/adr/0004-sizes-of-io.md).
-const WIDE_BUFFER_BYTES: usize = 256 * 1024;
+/// Send buffer in the kernel for connections that receive such slices: most responses fit into it, and need
+/// one call (docs/adr/0004-sizes-of-io.md). It refers to the page cache, and has no copy of the records.
+const WIDE_BUFFER_BYTES: usize = 2 * 1024 * 1024;
+
+/// The same on encrypted connections. With a much larger one the data is evicted from the CPU cache before it is read.
+const WIDE_ENCRYPTED_BUFFER_BYTES: usize = 256 * 1024;
 
 /// Maximum bytes of one gathered write, exceeded by at most one piece.
 const GATHERED_BYTES_MAX: usize = 512 * 1024;
@@ -38,10 +40,12 @@ const LEAN_ENCRYPTED_BYTES_MAX: usize = 16 * 1024;
 /// Maximum number of pieces of one gathered write.
 const GATHERED_PIECES_MAX: usize = 64;
 
-/// Maximum bytes sent in one turn: what consumers fetch of a partition, sent in a quarter of a millisecond. Also the
-/// maximum of one sendfile call, which would otherwise send the whole slice to a client that reads as fast as the
-/// server writes.
-const TURN_BYTES_MAX: usize = 1024 * 1024;
+/// Maximum bytes sent in one turn, which takes less than a millisecond. Also the maximum of one sendfile call, which
+/// would otherwise send the whole slice to a client that reads as fast as the server writes.
+const TURN_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// The same on encrypted connections.
+const ENCRYPTED_TURN_BYTES_MAX: usize = 1024 * 1024;
 
 /// Part of a response, in memory or in a file.
 enum Piece {
@@ -111,8 +115,9 @@ impl Outgoing {
         sent: &mut usize,
         cx: &mut Context<'_>,
     ) -> Poll<io::Result<()>> {
+        let turn_bytes = if socket.is_encrypted() { ENCRYPTED_TURN_BYTES_MAX } else { TURN_BYTES_MAX };
         while !self.pieces.is_empty() {
-            let most = TURN_BYTES_MAX.saturating_sub(*sent);
+            let most = turn_bytes.saturating_sub(*sent);
             if most == 0 {
                 cx.waker().wake_by_ref();
                 return Poll::Pending;
@@ -132,12 +137,10 @@ impl Outgoing {
         self.read_small_slices(socket.sends_files())?;
         let is_large = matches!(self.pieces.front(), Some(Piece::File(_)))
             || (socket.is_encrypted() && self.memory_bytes >= ENCRYPTED_BYTES_MAX);
-        if is_large
-            && !self.is_lean
-            && self.socket_buffer_bytes.is_some_and(|bytes| bytes < WIDE_BUFFER_BYTES)
-        {
-            socket.set_buffer_sizes(BufferSizes { send: Some(WIDE_BUFFER_BYTES), receive: None })?;
-            self.socket_buffer_bytes = Some(WIDE_BUFFER_BYTES);
+        let wide = if socket.is_encrypted() { WIDE_ENCRYPTED_BUFFER_BYTES } else { WIDE_BUFFER_BYTES };
+        if is_large && !self.is_lean && self.socket_buffer_bytes.is_some_and(|bytes| bytes < wide) {
+            socket.set_buffer_sizes(BufferSizes { send: Some(wide), receive: None })?;
+            self.socket_buffer_bytes = Some(wide);
         }
         match self.pieces.front_mut() {
             Some(Piece::File(slice)) => {

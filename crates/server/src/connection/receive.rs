@@ -140,6 +140,11 @@ impl Receive {
         }
     }
 
+    /// The same, with 0 for a size that has not arrived or is invalid.
+    pub fn announced_bytes(&self) -> usize {
+        self.announced().ok().flatten().unwrap_or(0)
+    }
+
     /// The next frame without its size if it is complete. Of a frame with an invalid size, the bytes that have arrived.
     pub fn peek(&self) -> Option<&[u8]> {
         let bytes = &self.buffer.bytes[..];

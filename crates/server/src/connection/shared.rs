@@ -29,6 +29,15 @@ pub struct Shared {
     empty: Notify,
 }
 
+/// Removes a connection from its shard when dropped.
+pub struct Entered(pub Rc<Shared>, pub Rc<MemoryUse>);
+
+impl Drop for Entered {
+    fn drop(&mut self) {
+        self.0.leave(&self.1);
+    }
+}
+
 impl Shared {
     pub fn new(pools: Arc<Pools>) -> Shared {
         Shared {

@@ -167,7 +167,16 @@ impl<S: Service> Connection<S> {
     }
 
     fn may_read(&self) -> bool {
-        self.closing.is_none() && !self.times.is_muted() && !self.shared.is_stopping()
+        self.closing.is_none() && !self.times.is_muted() && !self.shared.is_stopping() && !self.must_move()
+    }
+
+    /// Not while responses are unsent, because the client may read them only after it has sent its request. Not behind
+    /// a request other than Produce either, which may wait for minutes.
+    fn must_move(&self) -> bool {
+        self.placement.is_wrong()
+            && self.outgoing.is_empty()
+            && self.in_flight.admits(true)
+            && !self.times.awaits_authentication()
     }
 
     /// Whether the limits allow one more request.
@@ -201,9 +210,10 @@ impl<S: Service> Connection<S> {
                     if reply.throttle_ms > 0 {
                         self.times.mute(Duration::from_millis(reply.throttle_ms.into()));
                     }
+                    self.placement.note_response(reply.len_on_wire());
                     self.outgoing.push(reply);
                 }
-                RequestOutcome::NoReply => {}
+                RequestOutcome::NoReply => self.placement.note_response(0),
                 RequestOutcome::Throttled { throttle_ms } => {
                     self.times.mute(Duration::from_millis(throttle_ms.into()))
                 }
@@ -254,6 +264,7 @@ impl<S: Service> Connection<S> {
         match self.closing.take() {
             Some(end) => Err(end),
             None if self.shared.is_stopping() => Err(End::Stopped),
+            None if self.must_move() && !self.times.is_muted() => Err(End::Misplaced),
             None => Ok(()),
         }
     }
@@ -284,6 +295,7 @@ impl<S: Service> Connection<S> {
             Poll::Ready(Ok(bytes)) => {
                 done.reads += 1;
                 done.read_bytes += bytes;
+                self.placement.note_size(self.receive.announced_bytes() as u64);
                 Ok(true)
             }
             Poll::Ready(Err(error)) => Err(End::Io(error)),

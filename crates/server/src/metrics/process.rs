@@ -9,8 +9,8 @@ use klamm_base::Mono;
 
 use super::text::Text;
 
-/// Prefix of the names of threads whose idle time is shown; a number follows.
-const SHARD_THREAD: &str = "klamm-shard-";
+/// Prefixes of the names of threads whose idle time is shown; the number of their pair follows.
+const SHARD_THREADS: [&str; 2] = ["klamm-shard-", "klamm-bulk-"];
 /// Of /proc (`USER_HZ`), on every machine that matters.
 const TICKS_PER_SECOND: f64 = 100.0;
 /// Of /proc/self/io, which Kafka shows too.
@@ -84,16 +84,19 @@ impl Process {
     }
 }
 
-/// By number of the shard.
+/// The sum for each pair of shards, by its number.
 fn shards_ran() -> BTreeMap<usize, u64> {
     let tasks = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
     let of_task = |task: fs::DirEntry| {
         let name = fs::read_to_string(task.path().join("comm")).ok()?;
-        let shard = name.trim_end().strip_prefix(SHARD_THREAD)?.parse().ok()?;
+        let shard =
+            SHARD_THREADS.iter().find_map(|prefix| name.trim_end().strip_prefix(prefix))?.parse().ok()?;
         let times = fs::read_to_string(task.path().join("schedstat")).ok()?;
-        Some((shard, times.split(' ').next()?.parse().ok()?))
+        Some((shard, times.split(' ').next()?.parse::<u64>().ok()?))
     };
-    tasks.filter_map(of_task).collect()
+    let mut sums = BTreeMap::new();
+    tasks.filter_map(of_task).for_each(|(shard, ran)| *sums.entry(shard).or_default() += ran);
+    sums
 }
 
 /// When the machine began, in seconds since 1970.

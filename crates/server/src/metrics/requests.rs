@@ -15,7 +15,7 @@
 
 use std::future::poll_fn;
 use std::net::SocketAddr;
-use std::pin::pin;
+use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
 
 use klamm_base::Mono;
@@ -186,16 +186,16 @@ impl Meter {
         Meter(figures)
     }
 
-    /// Awaits the response to a request and counts it.
+    /// Awaits the response to a request and counts it. `answering` is boxed because it has kilobytes, which this future
+    /// would contain twice.
     pub async fn measure(
         self,
         begun: Begun,
         clock: Clock,
-        answering: impl Future<Output = RequestOutcome>,
+        mut answering: Pin<Box<impl Future<Output = RequestOutcome>>>,
     ) -> RequestOutcome {
         self.0.in_flight.add(1);
         let mut in_flight = InFlight { meter: self, place: None };
-        let mut answering = pin!(answering);
         let mut first_step = None;
         let mut answered = begun.at;
         let response = poll_fn(|cx| {
@@ -268,7 +268,7 @@ mod tests {
         let clock = Clock::start();
         let begun = |bytes| Begun { bytes, at: clock.mono(), ..begun(PRODUCE, false) };
         let waiting = || waiting::by_kind(std::iter::once(&figures.waiting)).len();
-        let mut measured = Box::pin(meter.clone().measure(begun(100), clock, response));
+        let mut measured = Box::pin(meter.clone().measure(begun(100), clock, Box::pin(response)));
         let cx = &mut Context::from_waker(Waker::noop());
         assert!(measured.as_mut().poll(cx).is_pending());
         assert_eq!((figures.in_flight.get(), waiting()), (1, 1));
@@ -284,7 +284,7 @@ mod tests {
         throttle.add(&api.throttle);
         assert!((1_875.0..2_125.0).contains(&throttle.quantile(0.5)));
         // A connection that ends drops its requests.
-        let mut dropped = Box::pin(meter.measure(begun(1), clock, std::future::pending()));
+        let mut dropped = Box::pin(meter.measure(begun(1), clock, Box::pin(std::future::pending())));
         assert!(dropped.as_mut().poll(cx).is_pending());
         assert_eq!((figures.in_flight.get(), waiting()), (1, 1));
         drop(dropped);

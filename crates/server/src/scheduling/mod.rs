@@ -14,6 +14,8 @@
 //! validation of batches that decompress to many bytes or are recompressed, and searches for a timestamp
 //! (`node/slow_work`).
 //!
+//! Connections with requests or responses of 128 KiB or more have their own shards ([`partner`]).
+//!
 //! A request waits at these places, in this order:
 //!
 //! | Where | Behind | At most |
@@ -32,6 +34,7 @@
 //! listener count as connections of nodes. On a listener that clients use too, a connection belongs to a follower from
 //! its first Fetch on. An Envelope has a client's request inside, and is in the class `Long`.
 
+pub mod partner;
 pub mod pool;
 pub mod priority;
 pub mod request_threads;

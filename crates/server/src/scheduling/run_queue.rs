@@ -5,7 +5,7 @@
 //!
 //! | Shard | A turn begins |
 //! |---|---|
-//! | calm: no connection is queued, and turns took less than [`LAP_MAX`] in the current [`WINDOW`] | at once |
+//! | calm: no connection is queued, and turns took less than [`LAP_MAX`] in the current [`WINDOW`] or since the shard had nothing to do | at once |
 //! | busy | from the queue. Every lap calls the connections that have used the least, until [`LAP_MAX`] is used |
 //!
 //! So a client with few requests waits for about one lap, however many others have much to do. Those share the rest,
@@ -13,6 +13,10 @@
 //! begins, need throughput rather than short waits, and count as if they had used eight times as much ([`BEHIND`]).
 //! Without that, each of some hundred such connections would use so little that they came before a client with few
 //! requests.
+//!
+//! On a bulk shard nearly all connections have much to do. There, unfinished work does not count, and the sums end at
+//! [`BULK_USED_MAX`], so that busy connections simply alternate. Otherwise one would wait while another one makes up
+//! for a pause of its client.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -43,8 +47,21 @@ const HALF_LIFE: Duration = Duration::from_secs(1);
 /// because a thousand of them may come at once.
 const USED_FIRST: Duration = Duration::from_millis(100);
 
+/// Maximum of the used time on a bulk shard.
+const BULK_USED_MAX: Duration = Duration::from_millis(5);
+
 /// Weight of connections with unfinished work, as a power of two.
 const BEHIND: i64 = 3;
+
+thread_local! {
+    /// How often the shard had nothing to do.
+    static RESTS: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Called when this thread has served all connections that were ready, and is about to wait for others.
+pub fn note_rest() {
+    RESTS.set(RESTS.get() + 1);
+}
 
 /// Processor time that a connection has used.
 #[derive(Clone, Copy, Debug)]
@@ -99,6 +116,12 @@ impl Entry {
         self.state.get() != State::NotQueued
     }
 
+    /// Called after a turn on a bulk shard.
+    pub fn limit_bulk_usage(&self) {
+        let usage = self.usage.get();
+        self.usage.set(Usage { seconds: usage.seconds.min(BULK_USED_MAX.as_secs_f64()), ..usage });
+    }
+
     /// The connection has ended.
     pub fn leave(&self) {
         self.waker.set(None);
@@ -114,6 +137,8 @@ pub struct RunQueue {
     arrived: Notify,
     /// Begin of the current [`WINDOW`], and the time of the turns since then.
     window: Cell<(Instant, Duration)>,
+    /// The value of [`RESTS`] in that window.
+    rests: Cell<u64>,
     /// Time of the turns in the current lap.
     lap: Cell<Duration>,
 }
@@ -126,6 +151,7 @@ impl RunQueue {
             queued: Cell::new(0),
             arrived: Notify::new(),
             window: Cell::new((now, Duration::ZERO)),
+            rests: Cell::new(RESTS.get()),
             lap: Cell::default(),
         }
     }
@@ -176,7 +202,8 @@ impl RunQueue {
             return false;
         }
         let (since, used) = self.window.get();
-        if now.saturating_duration_since(since) >= WINDOW {
+        let has_rested = self.rests.replace(RESTS.get()) != RESTS.get();
+        if has_rested || now.saturating_duration_since(since) >= WINDOW {
             self.window.set((now, Duration::ZERO));
             return true;
         }
@@ -293,6 +320,30 @@ mod tests {
         world.expect_calls(&[&light, &newcomer, &heavy]);
         assert!([&light, &newcomer, &heavy].iter().all(|entry| world.begins(entry)));
         world.expect_calls(&[]);
+    }
+
+    #[test]
+    fn a_shard_that_had_nothing_to_do_is_calm() {
+        let mut world = World::new();
+        let [first, second] = [world.entry(0), world.entry(0)];
+        world.be_busy();
+        note_rest();
+        assert!(world.begins(&first));
+        world.spend(&first, 300);
+        assert!(!world.begins(&second));
+    }
+
+    #[test]
+    fn busy_connections_of_a_bulk_shard_alternate() {
+        let mut world = World::new();
+        let [much, less, little] = [world.entry(900_000), world.entry(50_000), world.entry(0)];
+        for entry in [&much, &less, &little] {
+            world.spend(entry, 1_000);
+            entry.limit_bulk_usage();
+        }
+        world.be_busy();
+        assert!(![&less, &much, &little].iter().any(|entry| world.begins(entry)));
+        world.expect_calls(&[&little, &much, &less]);
     }
 
     #[test]

@@ -229,7 +229,11 @@ impl Server {
             };
             let (request_threads, long_threads) =
                 RequestThreads::start(&pools, look_after).expect("two threads");
-            let service = move || TestService { stage: service_stage, file, request_threads };
+            let service = move |_| TestService {
+                stage: service_stage.clone(),
+                file: file.clone(),
+                request_threads: request_threads.clone(),
+            };
             let shards = Rc::new(vec![Shard::start(0, pools.clone(), service).expect("a thread")]);
             let runtime =
                 tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime");

@@ -58,7 +58,8 @@ impl Readings {
             cpu_cores_used: process
                 .cpu_seconds
                 .map(|cpu| (cpu - before.cpu_seconds) / now.seconds_since(&before)),
-            cpu_cores: observed.requests.len(),
+            // Each core has a pair of shards.
+            cpu_cores: observed.requests.len() / 2,
             open_files: process.open_fds,
             open_files_max: process.max_fds,
         }

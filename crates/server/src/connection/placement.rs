@@ -1,0 +1,51 @@
+//! On which shard of a pair a connection belongs (`scheduling/partner`).
+//!
+//! | After | It belongs on |
+//! |---|---|
+//! | the size field of a large request, or a large response | the bulk shard |
+//! | [`SMALL_IN_A_ROW`] responses without either | the shard for small requests |
+//!
+//! A connection on the wrong shard begins no requests, and moves when the earlier ones are answered.
+
+use crate::scheduling::partner::ShardKind;
+
+/// Minimum size of large requests and responses.
+const LARGE_BYTES_MIN: u64 = 128 * 1024;
+
+/// A move costs as much as a few small requests.
+const SMALL_IN_A_ROW: u8 = 32;
+
+/// The default is a connection that never moves.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Placement {
+    here: Option<ShardKind>,
+    /// Number of small responses until the connection belongs on the shard for small requests.
+    small_left: u8,
+}
+
+impl Placement {
+    /// For a connection that has just arrived on this shard.
+    pub fn on(here: ShardKind) -> Placement {
+        Placement { here: Some(here), small_left: if here == ShardKind::Bulk { SMALL_IN_A_ROW } else { 0 } }
+    }
+
+    pub fn is_bulk(self) -> bool {
+        self.here == Some(ShardKind::Bulk)
+    }
+
+    pub fn is_wrong(self) -> bool {
+        self.here.is_some() && self.is_bulk() != (self.small_left > 0)
+    }
+
+    /// Notes the size of a request or response.
+    pub fn note_size(&mut self, bytes: u64) {
+        if bytes >= LARGE_BYTES_MIN {
+            self.small_left = SMALL_IN_A_ROW;
+        }
+    }
+
+    pub fn note_response(&mut self, bytes: u64) {
+        self.small_left = self.small_left.saturating_sub(1);
+        self.note_size(bytes);
+    }
+}
