@@ -18,13 +18,9 @@ use std::sync::Arc;
 
 use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
-use klamm_base::{Now, TopicIdPartition, TopicPartition, Uuid};
+use klamm_base::{Now, TopicIdPartition, TopicPartition};
 use klamm_config::TopicConfig;
-use klamm_log::format::partition_metadata;
-use klamm_log::home::read_file;
-use klamm_log::{
-    Checkpoint, DirKind, Log, LogFault, LogSummaries, Malformed, OpenLog, PartitionDir, Recovery,
-};
+use klamm_log::{Checkpoint, DirKind, Log, LogFault, LogSummaries, OpenLog, PartitionDir, Recovery};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::TopicImage;
 use klamm_replica::Acknowledge;
@@ -143,6 +139,8 @@ impl Opening<'_> {
             }
             match dir.kind {
                 DirKind::Delete => {
+                    // It may outlast this process. What it contains is of no interest, even if it is damaged.
+                    let _ = log_dir.remove_unsynced_topic_id(&dir);
                     self.disposal.later(self.now.mono, self.directory.clone(), dir);
                 }
                 DirKind::Live if dir.topic_partition != metadata_partition() => live.push(dir),
@@ -247,7 +245,8 @@ impl Opening<'_> {
         let summary = self.directory.log_dir.identify(&mut dir, summaries)?;
         let (broker, dir, name) = (self.broker, &dir, &dir.topic_partition);
         let Some(topic) = known_topic(dir, self.image, broker.common.node_id) else {
-            self.check_is_nameless(dir)?;
+            // Fails for a damaged topic id: setting the directory aside would remove its records.
+            self.directory.log_dir.remove_unsynced_topic_id(dir)?;
             self.set_aside(dir, false)?;
             return Ok(None);
         };
@@ -280,23 +279,6 @@ impl Opening<'_> {
         // A crash may have left the high watermark behind the log start, which has another checkpoint.
         let high_watermark = of(&checkpoints.high_watermarks).max(log.ends().log_start);
         Ok(Some(Opened { topic: topic.name.clone(), id, config, log, high_watermark }))
-    }
-
-    /// Refuses a directory with a damaged topic id. Setting it aside would remove its records.
-    fn check_is_nameless(&self, dir: &PartitionDir) -> Result<(), LogFault> {
-        if dir.topic_id.is_some() {
-            return Ok(());
-        }
-        let log_dir = &self.directory.log_dir;
-        let path = log_dir.path().join(&dir.name).join(partition_metadata::FILE_NAME);
-        let found = read_file(&**log_dir.disk(), &path, partition_metadata::MAX_BYTES)?.unwrap_or_default();
-        // After a power cut, a file that was never synced is empty, cut off, or filled with zeros.
-        let is_cut_off = found.len() < partition_metadata::encode(Uuid::ZERO).len();
-        let was_never_synced = is_cut_off || found.iter().all(|byte| *byte == 0);
-        match was_never_synced {
-            true => Ok(()),
-            false => Err(LogFault::malformed(path, Malformed::MissingKey("topic_id"))),
-        }
     }
 
     /// Whether another directory has the log that counts. Then the replica was created again while one of the two was
