@@ -8,6 +8,7 @@
 //! their connections → disk threads end → the node writes checkpoints and clean-shutdown markers, and unlocks the
 //! directories.
 
+mod heap;
 mod space;
 
 use std::io;
@@ -216,12 +217,14 @@ async fn start_broker(work: &Work, settings: &Settings) -> Result<(), StartFault
     let node_id = settings.identity.node_id;
     let timeout_ms = settings.lifecycle.initial_registration_timeout_ms;
     let timeout = Duration::from_millis(timeout_ms.max(0).unsigned_abs().into());
+    heap::trim();
     let mut reached = std::pin::pin!(work.reached(Phase::Running));
     let (begin, mut logged) = (Instant::now(), None);
     loop {
         let left = Some(timeout.saturating_sub(begin.elapsed())).filter(|left| !left.is_zero());
         let pause = left.map_or(WAITING_LOG_DELAY, |left| left.min(WAITING_LOG_DELAY));
         if let Ok(reached) = tokio::time::timeout(pause, &mut reached).await {
+            heap::trim();
             return reached;
         }
         let Some(why) = work.node.registration_fault() else { continue };

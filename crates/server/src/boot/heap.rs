@@ -1,0 +1,14 @@
+//! Returns freed memory to the system. glibc keeps it for the thread that allocated it, and the threads of the start do not
+//! need it again: with many partitions that would be a quarter of the node's memory.
+
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[expect(unsafe_code, reason = "declares a function of glibc that has no preconditions")]
+pub fn trim() {
+    unsafe extern "C" {
+        safe fn malloc_trim(pad: usize) -> std::ffi::c_int;
+    }
+    malloc_trim(0);
+}
+
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+pub fn trim() {}
