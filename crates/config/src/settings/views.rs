@@ -125,7 +125,7 @@ pub struct LogSettings {
     pub segments_max: i32,
     /// Free space of one of `dirs` below which producers are refused.
     pub reserve_bytes: i64,
-    /// Duration of a write or sync after which its directory counts as stalled.
+    /// Time without a finished write or sync after which a directory counts as stalled.
     pub stall_ms: i64,
     /// Time before the first run of the periodic tasks.
     pub initial_task_delay_ms: i64,

@@ -41,7 +41,7 @@ pub(super) const ROWS: &[Definition] = &[
     long("klamm.log.dir.stall.ms", 10_000)
         .at_least(1)
         .cluster()
-        .works("Duration of a write or sync after which its log directory counts as stalled."),
+        .works("Time without a finished write or sync after which a log directory counts as stalled."),
     int("klamm.max.open.files", 4_096).at_least(16).works(
         "Maximum number of open log files in all log directories; reduced if there are few file descriptors.",
     ),
