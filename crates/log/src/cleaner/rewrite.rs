@@ -24,9 +24,6 @@ use crate::segment::scan::BatchHead;
 /// Size of one write.
 const WRITE_BYTES: usize = 1 << 20;
 
-/// Number of bytes after which a new segment is synced. Syncs of appends wait behind all that the disk has to write.
-const SYNC_BYTES: u64 = 8 << 20;
-
 /// Neighbouring segments that together fit into one (Kafka: `Cleaner.groupSegmentsBySize`). `end` is the end offset of the
 /// last segment.
 pub fn groups(
@@ -246,13 +243,8 @@ impl Target<'_> {
         let fault = |source| DiskFault::new(DiskOp::Write, self.segment.path(FileKind::Log), source);
         self.rewrite.check_space(self.pending.len()).map_err(fault)?;
         self.file.write_at(&self.pending, self.written).map_err(fault)?;
-        let synced_parts = self.written / SYNC_BYTES;
         self.written += self.pending.len() as u64;
         self.pending.clear();
-        if self.written / SYNC_BYTES > synced_parts {
-            let fault = |source| DiskFault::new(DiskOp::Sync, self.segment.path(FileKind::Log), source);
-            self.file.sync_data().map_err(fault)?;
-        }
         Ok(())
     }
 
