@@ -16,6 +16,7 @@ pub mod sim;
 mod syncs;
 
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::os::fd::BorrowedFd;
 use std::path::Path;
 use std::sync::Arc;
@@ -132,6 +133,9 @@ pub trait DiskFile: Send + Sync {
 
     /// As `sync_data`, with all attributes (fsync).
     fn sync_all(&self) -> io::Result<()>;
+
+    /// Asks the kernel to begin writing these bytes to the disk, without waiting. The next sync reports errors.
+    fn begin_write_back(&self, _bytes: Range<u32>) {}
 
     /// Cuts the file or extends it with zeros.
     fn set_len(&self, len: u64) -> io::Result<()>;

@@ -160,6 +160,24 @@ impl DiskFile for RealFile {
         self.1.run(|| self.0.sync_all())
     }
 
+    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+    #[expect(
+        unsafe_code,
+        reason = "rustix lacks this system call, which takes only a descriptor and numbers"
+    )]
+    fn begin_write_back(&self, bytes: std::ops::Range<u32>) {
+        const SYNC_FILE_RANGE_WRITE: u32 = 2;
+        unsafe extern "C" {
+            safe fn sync_file_range(fd: BorrowedFd<'_>, offset: i64, len: i64, flags: u32) -> i32;
+        }
+        sync_file_range(
+            self.0.as_fd(),
+            bytes.start.into(),
+            (bytes.end - bytes.start).into(),
+            SYNC_FILE_RANGE_WRITE,
+        );
+    }
+
     fn set_len(&self, len: u64) -> io::Result<()> {
         self.0.set_len(len)
     }

@@ -37,7 +37,7 @@ use crate::format::write_ahead::DIR_NAME;
 use crate::home::sync_dir;
 use crate::segment::Segment;
 
-/// Size at which a file is sealed. It limits the unsynced bytes of segments, whose write-back delays other syncs.
+/// Size at which a file is sealed. It limits the work of a checkpoint and of a replay.
 const FILE_BYTES: usize = 32 << 20;
 
 /// Maximum number of files. When all are sealed, appends sync their segments until the checkpoint has ended.
@@ -130,6 +130,7 @@ impl Wal {
         }
         let Some(file) = current.as_mut().filter(|_| self.note_segments(group)) else { return Ok(false) };
         file.append(&group.entries)?;
+        group.begin_write_back();
         if file.position() >= self.file_bytes.load(Ordering::Relaxed) {
             self.seal(current);
             self.is_checkpoint_due.store(true, Ordering::Release);
