@@ -209,6 +209,16 @@ fn start_tasks(tasks: &mut JoinSet<()>, work: &Arc<Work>, security: &NodeSecurit
     tasks.spawn_local(security.sasl().maintain());
 }
 
+/// The metadata is loaded, then the logs are opened, then the image is applied. Each step leaves freed memory.
+async fn reach_running(work: &Work) -> Result<(), StartFault> {
+    heap::trim();
+    for phase in [Phase::Unfencing, Phase::Running] {
+        work.reached(phase).await?;
+        heap::trim();
+    }
+    Ok(())
+}
+
 /// Waits until the broker runs, and logs why it is not registered when that takes long.
 ///
 /// # Errors
@@ -217,14 +227,12 @@ async fn start_broker(work: &Work, settings: &Settings) -> Result<(), StartFault
     let node_id = settings.identity.node_id;
     let timeout_ms = settings.lifecycle.initial_registration_timeout_ms;
     let timeout = Duration::from_millis(timeout_ms.max(0).unsigned_abs().into());
-    heap::trim();
-    let mut reached = std::pin::pin!(work.reached(Phase::Running));
+    let mut reached = std::pin::pin!(reach_running(work));
     let (begin, mut logged) = (Instant::now(), None);
     loop {
         let left = Some(timeout.saturating_sub(begin.elapsed())).filter(|left| !left.is_zero());
         let pause = left.map_or(WAITING_LOG_DELAY, |left| left.min(WAITING_LOG_DELAY));
         if let Ok(reached) = tokio::time::timeout(pause, &mut reached).await {
-            heap::trim();
             return reached;
         }
         let Some(why) = work.node.registration_fault() else { continue };
