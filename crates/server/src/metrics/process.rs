@@ -177,7 +177,7 @@ mod tests {
         let mut process = Process::default();
         process.look(Mono(0));
         process.shards_ran = BTreeMap::from([(0, 0)]);
-        let spin = std::thread::Builder::new().name(format!("{SHARD_THREAD}0"));
+        let spin = std::thread::Builder::new().name(format!("{}0", SHARD_THREADS[0]));
         let (stop, stopped) = std::sync::mpsc::channel::<()>();
         let thread = spin.spawn(move || stopped.recv().is_err()).expect("a thread");
         while shards_ran().is_empty() {
