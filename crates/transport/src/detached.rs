@@ -36,7 +36,7 @@ impl Stream {
     /// The process has no free file descriptor, or the runtime cannot observe the socket. The connection still works
     /// as long as the other runtime does.
     pub fn reattach(&mut self) -> io::Result<()> {
-        // A copy stands in while the original descriptor changes the runtime.
+        // The stream has a copy while the original descriptor moves to this runtime.
         let copy = TcpStream::from_std(self.tcp().as_fd().try_clone_to_owned()?.into())?;
         let original = std::mem::replace(self.tcp_mut(), copy).into_std()?;
         *self.tcp_mut() = TcpStream::from_std(original)?;

@@ -1,7 +1,6 @@
 //! File systems: this crate accesses files only through these two traits.
 //!
-//! * [`real`] – the operating system's files; `removal` – frees large ones in steps. No other module of this crate uses
-//!   `std::fs`.
+//! * [`real`] – the operating system's files; the only module of this crate that uses `std::fs`.
 //! * `sim` (feature `sim`) – a disk in memory that can lose what was not synced.
 //! * `syncs` – a sync of an open file is not tried again after it has failed.
 //!
@@ -10,7 +9,6 @@
 //! dirty pages.
 
 pub mod real;
-mod removal;
 #[cfg(any(test, feature = "sim"))]
 pub mod sim;
 mod syncs;

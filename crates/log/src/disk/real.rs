@@ -1,5 +1,7 @@
 //! The operating system's files.
 
+mod removal;
+
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, IoSlice};
 use std::os::fd::{AsFd, BorrowedFd};
@@ -84,7 +86,7 @@ impl Disk for RealDisk {
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
-        super::removal::remove_file(path)
+        removal::remove_file(path)
     }
 
     fn remove_dir(&self, dir: &Path) -> io::Result<()> {

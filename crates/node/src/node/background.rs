@@ -69,9 +69,19 @@ fn cluster_turn(node: &Node, now: Now) -> bool {
     node.groups_turn(now)
         | node.transactions_turn(now)
         | node.repeat_turn(now)
-        | node.producers_turn()
+        | producers_turn(node)
         | node.upkeep_turn(now)
         | node.job_turn(Worker::Background, now)
+}
+
+/// Removes producers from memory when there are too many; false when there are not.
+fn producers_turn(node: &Node) -> bool {
+    let partitions = &node.broker.replicas.partitions;
+    let has_too_many = partitions.has_too_many_producers();
+    if has_too_many {
+        partitions.bound_producers();
+    }
+    has_too_many
 }
 
 fn storage_turn(node: &Node, now: Now) -> bool {

@@ -145,15 +145,6 @@ impl Node {
         true
     }
 
-    /// Removes producers from memory when there are too many; false when there are not.
-    pub(super) fn producers_turn(&self) -> bool {
-        let has_too_many = self.broker.replicas.partitions.has_too_many_producers();
-        if has_too_many {
-            self.broker.replicas.partitions.bound_producers();
-        }
-        has_too_many
-    }
-
     /// Writes a metadata snapshot and deletes old ones; false when neither is due.
     pub(super) fn upkeep_turn(&self, now: Now) -> bool {
         let raft = &self.broker.metadata.raft;

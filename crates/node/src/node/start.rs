@@ -78,6 +78,9 @@ impl Node {
         let (cut, start) = (loaded.cut.take(), loaded.start.clone());
         let not_applied = not_applied(loaded.images.latest(), &settings);
         let node = Node::assemble(&directories, settings.clone(), loaded, clock, rng, now);
+        for Unusable { dir, fault } in &directories.unusable {
+            node.broker.common.log(DiskEvent::Offline { dir: dir.clone(), fault: fault.clone() });
+        }
         if let Some(truncation) = cut {
             let dir = directories.metadata.path().to_owned();
             node.broker.common.log(StorageEvent::Cut { dir, partition: metadata_partition(), truncation });
@@ -171,9 +174,6 @@ impl Node {
             resignations: AtomicUsize::new(0),
         };
         let broker = Broker { common, metadata, replicas, coordinators };
-        for Unusable { dir, fault } in &directories.unusable {
-            broker.common.log(DiskEvent::Offline { dir: dir.clone(), fault: fault.clone() });
-        }
         Node {
             broker: Arc::new(broker),
             directories: directories.all.clone(),

@@ -24,7 +24,7 @@ const IO_WORDS: [&str; 9] = [
 const ADDRESSES: [&str; 4] =
     ["std::net::IpAddr", "std::net::Ipv4Addr", "std::net::Ipv6Addr", "std::net::SocketAddr"];
 
-/// The only file that uses the file system.
+/// The only module that uses the file system.
 const EXCEPTION: &str = "crates/log/src/disk/real.rs";
 
 /// Paths that no shipped code uses.
@@ -70,7 +70,9 @@ pub fn check(package: &Crate, modules: &[Module]) -> Findings {
         if !module.test {
             findings.extend(find(module, &module.text.shipped, &UNEXPLAINED));
         }
-        if is_pure(&package.name) && !module.test && module.file != Path::new(EXCEPTION) {
+        let is_exception =
+            module.file.with_extension("").starts_with(Path::new(EXCEPTION).with_extension(""));
+        if is_pure(&package.name) && !module.test && !is_exception {
             findings.extend(find(module, &module.text.shipped, &IO_WORDS));
             findings.extend(find_in_groups(module));
         }

@@ -5,7 +5,7 @@ use std::fmt;
 use klamm_base::ErrorCode;
 use klamm_wire::ApiKey;
 
-use super::Severity;
+use super::line::Severity;
 use crate::host::fault::NODE_REMEDY;
 
 /// See the module.

@@ -4,7 +4,7 @@ use std::fmt;
 
 use klamm_base::TopicPartition;
 
-use super::Severity;
+use super::line::Severity;
 use crate::host::fault::CoordinatorLogFault;
 
 /// See the module.

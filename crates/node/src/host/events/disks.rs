@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use klamm_base::TopicPartition;
 use klamm_log::LogFault;
 
-use super::Severity;
+use super::line::Severity;
 
 /// See the module.
 #[derive(Clone, Debug)]

@@ -7,7 +7,7 @@ use klamm_log::{LogFault, SnapshotId};
 use klamm_metadata::{DeadBroker, NotApplied, UncleanElection};
 use klamm_raft::ReplicaKey;
 
-use super::{PARTITIONS_SHOWN, Severity};
+use super::line::{PARTITIONS_SHOWN, Severity};
 use crate::host::fault::RegistrationFault;
 
 /// See the module.

@@ -6,7 +6,8 @@
 pub mod authorizer;
 pub mod coordinators;
 pub mod disks;
-pub mod metadata;
+pub mod line;
+mod metadata;
 pub mod requests;
 pub mod storage;
 
@@ -20,24 +21,15 @@ use klamm_base::owned::Mutex;
 pub use authorizer::AuthorizerEvent;
 pub use coordinators::CoordinatorEvent;
 pub use disks::DiskEvent;
+pub use line::Severity;
 pub use metadata::MetadataEvent;
 pub use requests::RequestEvent;
 pub use storage::StorageEvent;
 
 /// Maximum number of events that wait for the server. Further ones are dropped.
 const WAITING_MAX: usize = 1_000;
-/// Maximum number of partitions that one line names.
-const PARTITIONS_SHOWN: usize = 100;
 /// Minimum time between two equal lines that requests of clients cause.
 const REPETITION_MS: i64 = 60_000;
-
-/// How urgently an operator has to know about an event.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Severity {
-    Info,
-    Warn,
-    Error,
-}
 
 /// A line for the log.
 #[derive(Clone, Debug)]

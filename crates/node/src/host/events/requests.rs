@@ -4,7 +4,7 @@ use std::fmt;
 
 use klamm_base::ErrorCode;
 
-use super::Severity;
+use super::line::Severity;
 
 /// See the module.
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use klamm_base::TopicPartition;
 use klamm_log::{AppendError, LogFault, Replayed, Truncation};
 
-use super::{PARTITIONS_SHOWN, Severity};
+use super::line::{PARTITIONS_SHOWN, Severity};
 
 /// See the module.
 #[derive(Clone, Debug)]

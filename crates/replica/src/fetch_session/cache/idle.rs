@@ -17,7 +17,7 @@ const ALWAYS_READ: usize = 500;
 
 impl FetchSessionCache {
     /// Called before [`FetchSessionCache::begin`], with the session id and epoch of the request. Returns whether the session
-    /// skips idle partitions, and adds so many of them to this fetch that each is read once in `period_ms`.
+    /// skips idle partitions, and adds enough of them to this fetch so that each is read once in `period_ms`.
     pub fn refresh_idle(&mut self, (id, epoch): (i32, i32), now_ms: u64, period_ms: u64) -> bool {
         let Some(session) = self.sessions.get_mut(&id).filter(|session| session.epoch == epoch) else {
             return false;
