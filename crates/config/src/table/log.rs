@@ -33,7 +33,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("default.replication.factor", 1).works("Replication factor of topics that are created without one."),
     boolean("delete.topic.enable", true).works("Whether topics may be deleted."),
     string("klamm.durability", "os").one_of(DURABILITY).cluster().works(
-        "When records are acknowledged: `os` from the page cache, `commit` once they are on disk. A topic can override it.",
+        "When records are acknowledged: `os` from the page cache, `commit` once they are on disk.",
     ),
     long("klamm.log.dir.reserve.bytes", 1 << 30).at_least(0).cluster().works(
         "Free space of a log directory below which producers are refused; at most a twentieth of the file system.",
