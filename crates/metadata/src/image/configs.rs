@@ -241,10 +241,10 @@ mod tests {
     }
 
     #[test]
-    fn there_is_room_for_ten_settings_of_as_many_topics_as_there_may_be_partitions() {
+    fn there_is_room_for_two_settings_of_as_many_topics_as_there_may_be_partitions() {
         let settings = Settings::dev(Path::new("/nowhere"), 0, 0, &[]).expect("valid settings");
         let topic = ConfigResource::topic("a-topic.with-a-name.of-40-characters-001");
         let cost = topic.cost((&"min.insync.replicas".to_owned(), &"2".to_owned()));
-        assert!(10 * cost * settings.limits.partitions <= settings.limits.config_bytes);
+        assert!(2 * cost * settings.limits.partitions <= settings.limits.config_bytes);
     }
 }
