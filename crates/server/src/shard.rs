@@ -44,7 +44,7 @@ pub struct Accepted {
 
 /// What arrives in the inbox of a shard.
 enum Arrival {
-    Accepted(Accepted),
+    Accepted(Box<Accepted>),
     Moved(Box<(Moving, Client)>),
 }
 
@@ -111,7 +111,7 @@ impl Shard {
         self.counts.live.fetch_add(1, Ordering::Relaxed);
         self.counts.given.fetch_add(1, Ordering::Relaxed);
         // A shard that is gone has panicked outside any request; the connection then closes by being dropped.
-        let _ = self.running.inbox.send(Arrival::Accepted(accepted));
+        let _ = self.running.inbox.send(Arrival::Accepted(Box::new(accepted)));
     }
 
     /// Tells the shard to stop and gives its thread, which ends soon.
@@ -221,7 +221,7 @@ impl<S: Service> State<S> {
     /// `None` if the connection has ended, which has been logged.
     async fn open(&self, arrival: Arrival) -> Option<(Connection<S>, Client)> {
         match arrival {
-            Arrival::Accepted(accepted) => self.accept(accepted).await,
+            Arrival::Accepted(accepted) => self.accept(*accepted).await,
             Arrival::Moved(moved) => {
                 let ((moving, client), here) = (*moved, (self.service.clone(), self.kind));
                 Some((
