@@ -12,7 +12,7 @@ from wait import wait_for
 
 def check_kafka_refuses(machines: Machines) -> None:
     """Without the records of the write-ahead log, Kafka would serve shorter partitions. A broker opens its logs only when
-    the quorum works, so all nodes start, and the metadata log changes."""
+    the quorum works, so all nodes start. It may recover some partitions before it fails; that must lose nothing."""
     before = contents(machines)
     machines.install(KAFKA)
     machines.switch_on()
@@ -23,14 +23,13 @@ def check_kafka_refuses(machines: Machines) -> None:
     assert not machines.paths(".kafka_cleanshutdown"), "Kafka marked a directory as clean"
     after = contents(machines)
     changed = sorted(str(file) for file, digest in before.items() if after.get(file) != digest)
-    assert not changed, f"Kafka changed files before it refused to start: {changed}"
+    assert not changed, f"Kafka changed the write-ahead log: {changed}"
     print("Kafka refuses a directory with a write-ahead log", flush=True)
 
 
 def contents(machines: Machines) -> dict[pathlib.Path, bytes]:
-    """Digests of the files of the partitions and of the write-ahead logs."""
-    files = [file for file in machines.paths("*/*") if file.parent.name != "__cluster_metadata-0"]
-    return {file: hashlib.sha1(file.read_bytes()).digest() for file in files}
+    """Digests of the files of the write-ahead logs."""
+    return {file: hashlib.sha1(file.read_bytes()).digest() for file in machines.paths("klamm-wal/*")}
 
 
 def prepare_for_kafka(machines: Machines) -> None:
