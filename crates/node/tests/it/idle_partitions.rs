@@ -164,10 +164,12 @@ fn a_follower_stays_in_the_isr_of_a_partition_that_has_been_idle_for_long() {
     for _ in 0..20 {
         assert_eq!(follower.fetch(&[]), []);
     }
-    let produced = follower.produce(7);
+    // The last one: each fetch reads at least one idle partition, beginning with the first.
+    let last = PARTITIONS - 1;
+    let produced = follower.produce(last);
     // ISRs are checked every 15 s.
     (0..4).for_each(|_| follower.pass(4_000));
     assert!(follower.sim.is_waiting(produced.task), "the record is acknowledged without the follower");
-    follower.fetch(&[(7, 1)]);
+    follower.fetch(&[(last, 1)]);
     assert!(!follower.sim.is_waiting(produced.task));
 }
