@@ -131,7 +131,7 @@ impl Follower {
 #[test]
 fn the_follower_gets_each_change_of_an_idle_partition_at_once() {
     let mut follower = Follower::new();
-    // The last partition, whose turn to be read does not come during the test.
+    // The periodic refresh does not reach the last partition during this test.
     let last = PARTITIONS - 1;
     let told = follower.after(|follower| _ = follower.produce(last));
     assert!(matches!(&told[..], [it] if it.partition_index == last && it.high_watermark == 0), "{told:?}");
