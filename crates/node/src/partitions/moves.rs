@@ -1,7 +1,7 @@
 //! Replicas that move between the log directories of this broker (Kafka: `ReplicaAlterLogDirsManager`, KIP-113).
 //!
 //! ```text
-//! AlterReplicaLogDirs ─► wanted ─► background thread: the copy follows the log ─► no role for some milliseconds
+//! AlterReplicaLogDirs ─► wanted ─► storage thread: the copy follows the log ─► no role for some milliseconds
 //!   ─► the copy gets the partition's name ─► a new Partition takes its role ─► the old directory is deleted
 //! ```
 //! A restart begins the copy again. When a process ends between the last two steps, both directories have the partition's name
@@ -30,7 +30,7 @@ pub struct Wanted {
 /// See the module.
 pub struct Moves {
     wanted: Mutex<BTreeMap<TopicIdPartition, Wanted>>,
-    /// Used by the background thread only.
+    /// Used by the storage thread only.
     pub(crate) copies: Mutex<BTreeMap<TopicIdPartition, Copy>>,
     /// Directories of moves that an earlier process has begun.
     left: Mutex<Vec<(Arc<Directory>, PartitionDir)>>,
