@@ -78,9 +78,11 @@ impl Step {
             Run::Check(check) => {
                 let findings = check(repo);
                 findings.iter().for_each(|finding| eprintln!("{finding}"));
-                match findings.len() {
-                    0 => Outcome::Passed,
-                    count => Outcome::Failed(format!("{count} findings")),
+                // The summary names one, because the beginning of a long output may be cut off.
+                match &findings[..] {
+                    [] => Outcome::Passed,
+                    [only] => Outcome::Failed(only.clone()),
+                    [first, others @ ..] => Outcome::Failed(format!("{first}, and {} more", others.len())),
                 }
             }
             Run::Suite { folder, arguments, variables } => {

@@ -19,7 +19,7 @@
 //!
 //! `- unit test:` instead of `- test:` names a test in the crate's source.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::Findings;
 use crate::repo::Repo;
@@ -59,9 +59,12 @@ pub fn all(repo: &Repo) -> Result<Vec<Plant>, Findings> {
     for file in repo.files.iter().filter(|file| file.ends_with("tests/planted.md")) {
         let package = file.iter().nth(1).map(|name| format!("klamm-{}", name.display())).unwrap_or_default();
         let text = repo.text(file).unwrap_or_default();
+        let folder = file.ancestors().nth(2).unwrap_or(file);
+        let [unit_tests, tests] = ["src", "tests"].map(|part| source_of(repo, &folder.join(part)));
         for section in text.split("\n## ").skip(1) {
             let name = section.lines().next().unwrap_or_default();
-            match parse(section, &package).and_then(|plant| placed(repo, plant)) {
+            let plant = parse(section, &package).and_then(|plant| placed(repo, plant));
+            match plant.and_then(|plant| with_test(plant, &unit_tests, &tests)) {
                 Ok(plant) => plants.push(plant),
                 Err(why) => findings.push(format!("{}: {name}: {why}", file.display())),
             }
@@ -104,6 +107,21 @@ fn placed(repo: &Repo, plant: Plant) -> Result<Plant, String> {
     }
 }
 
+/// All Rust code in a folder.
+fn source_of(repo: &Repo, folder: &Path) -> String {
+    let is_code = |file: &&PathBuf| file.starts_with(folder) && file.extension().is_some_and(|it| it == "rs");
+    repo.files.iter().filter(is_code).filter_map(|file| repo.text(file)).collect()
+}
+
+/// Checks that the code of the test program has all names of the filter. Only a run shows that it matches a test.
+fn with_test(plant: Plant, unit_tests: &str, tests: &str) -> Result<Plant, String> {
+    let (folder, source) = if plant.program == "--lib" { ("src", unit_tests) } else { ("tests", tests) };
+    match plant.test.split("::").find(|name| !source.contains(name)) {
+        Some(name) => Err(format!("the test's name has {name}, which is not in the folder {folder}")),
+        None => Ok(plant),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -121,6 +139,13 @@ mod tests {
         assert_eq!((&*plant.find, &*plant.replace), ("fn placed(\n", "fn lost(\n"));
         assert!(parse("a-bug\n- file: `x`\n```rust\none\n```\n", "klamm-log").is_err());
         assert!(parse(&SECTION.replace("- test", "- tests"), "klamm-log").is_err());
+    }
+
+    #[test]
+    fn a_unit_test_that_is_listed_as_another_test_is_reported() {
+        let check = |section: &str| with_test(parse(section, "klamm-log")?, "fn it() {}", "fn other() {}");
+        assert!(check(SECTION).is_err());
+        assert!(check(&SECTION.replace("- test", "- unit test")).is_ok());
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! without a bug. Then each bug is put into a copy of the workspace under `target/planted`, which has a target folder of its
 //! own ([`copy`]): the copy must compile, and the named test must fail.
 //!
-//! A test of this crate checks that the code of every bug is still there.
+//! A test of this crate checks that the code and the test of every bug are still there.
 
 mod copy;
 mod list;
