@@ -427,10 +427,15 @@ impl LogDir {
     /// [`LogDir::remove_deleted`] removes the content. New checkpoints must follow: the old ones still contain the partition,
     /// and the sync of a checkpoint makes the new name durable.
     pub fn mark_deleted(&self, log: GivenUp, unique: Uuid) -> Result<PartitionDir, LogFault> {
-        let name = partition_dir_name::marked_name(&log.topic_partition, DirKind::Delete, unique);
+        self.mark_log(log, DirKind::Delete, unique)
+    }
+
+    /// The same with any suffix.
+    pub fn mark_log(&self, log: GivenUp, kind: DirKind, unique: Uuid) -> Result<PartitionDir, LogFault> {
+        let name = partition_dir_name::marked_name(&log.topic_partition, kind, unique);
         log.move_to(self.path.join(&name))?;
         let GivenUp { topic_partition, topic_id, .. } = log;
-        Ok(PartitionDir { name, topic_partition, kind: DirKind::Delete, topic_id })
+        Ok(PartitionDir { name, topic_partition, kind, topic_id })
     }
 
     /// Renames a directory without an open log, for instance to `-stray` when the metadata does not have its partition.

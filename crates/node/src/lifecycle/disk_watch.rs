@@ -2,7 +2,7 @@
 //!
 //! It never touches a disk. While all is well it has no timer: it runs with heartbeats and other periodic tasks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -27,10 +27,18 @@ const UNREADABLE_MS: i64 = 300_000;
 /// See the module.
 pub struct DiskWatch {
     directories: Vec<(Arc<Directory>, Seen)>,
-    /// Partitions whose failed read was logged, with the time.
-    unreadable: BTreeMap<TopicIdPartition, Mono>,
+    unreadable: Unreadable,
     last: Mono,
     next: Mono,
+}
+
+/// Partitions in which a read has failed.
+#[derive(Default)]
+struct Unreadable {
+    /// With the time of the line in the log.
+    logged: BTreeMap<TopicIdPartition, Mono>,
+    /// Each is repaired at most once, because every repair leaves a copy on a disk that may be failing.
+    repaired: BTreeSet<TopicIdPartition>,
 }
 
 /// A directory at the last check.
@@ -50,7 +58,7 @@ impl DiskWatch {
             directory.measure();
         }
         let directories = directories.iter().map(|directory| (directory.clone(), Seen::default())).collect();
-        DiskWatch { directories, unreadable: BTreeMap::new(), last: now, next: Mono::NEVER }
+        DiskWatch { directories, unreadable: Unreadable::default(), last: now, next: Mono::NEVER }
     }
 
     pub fn next_due(&self) -> Mono {
@@ -64,7 +72,7 @@ impl DiskWatch {
             return reports;
         }
         (self.last, self.next) = (now, Mono::NEVER);
-        self.unreadable.retain(|_, at| now < at.plus_ms(UNREADABLE_MS));
+        self.unreadable.logged.retain(|_, at| now < at.plus_ms(UNREADABLE_MS));
         for (directory, seen) in self.directories.iter_mut().filter(|(it, _)| !it.is_offline()) {
             let check = Check { broker, directory, now };
             self.next = self.next.min(check.space(seen)).min(check.turns(seen, &mut reports, wakes));
@@ -133,7 +141,7 @@ impl Check<'_> {
         self.broker.replicas.fetchers.all_changed();
     }
 
-    fn reads(&self, logged: &mut BTreeMap<TopicIdPartition, Mono>, reports: &mut Vec<Misplaced>) {
+    fn reads(&self, Unreadable { logged, repaired }: &mut Unreadable, reports: &mut Vec<Misplaced>) {
         let failed = std::mem::take(&mut *self.directory.failed_reads.lock());
         for (id, fault) in failed {
             let partition = self.broker.replicas.partitions.by_id(id.topic_id, id.partition);
@@ -143,7 +151,10 @@ impl Check<'_> {
             self.broker.common.log(DiskEvent::Unreadable { dir, partition: partition.name(), fault });
             let leaves =
                 |replica: Replica<'_>| replica.registration.leader == replica.node_id && replica.may_leave();
-            reports.extend(self.report(&partition, |replica| leaves(replica).then_some(LOST)));
+            if let Some(report) = self.report(&partition, |replica| leaves(replica).then_some(LOST)) {
+                partition.is_damaged.store(repaired.insert(id), Ordering::Release);
+                reports.push(report);
+            }
         }
     }
 

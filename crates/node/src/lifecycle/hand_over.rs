@@ -14,12 +14,18 @@
 //!
 //! The last row is for a replica that was the last member after all. The controller elects before it applies the new
 //! directory, so only the second report makes it the leader.
+//!
+//! A leader that could not be read is replaced by an empty replica when it has handed over. Its files are kept, because
+//! the other replicas may be damaged too. This must precede its first fetch, after which the new leader may add it to the
+//! ISR at any time.
+
+use std::sync::atomic::Ordering;
 
 use klamm_base::Uuid;
 use klamm_metadata::directory_id::LOST;
 use klamm_metadata::image::PartitionRegistration;
 
-use crate::partitions::Partition;
+use crate::partitions::{Claim, Partition, placement};
 
 /// A replica of this broker with its partition's metadata.
 #[derive(Clone, Copy)]
@@ -48,6 +54,20 @@ impl Replica<'_> {
         let is_true = directory == self.partition.directory.id && !self.partition.is_stalled();
         let is_assigned = self.registration.replicas.contains(&self.node_id);
         is_true && is_assigned && (!self.is_known() || !self.registration.has_leader())
+    }
+
+    /// Whether the replica must be replaced now. Decides only once, when another broker has become the leader.
+    pub fn take_repair(self) -> bool {
+        let Replica { node_id, partition, registration } = self;
+        let has_room =
+            || partition.directory.space.has_room(partition.size_in_bytes() as usize, Claim::Records);
+        registration.leader != node_id
+            && partition.is_damaged.swap(false, Ordering::AcqRel)
+            && partition.leader_epoch().is_ok()
+            && registration.has_leader()
+            && !placement::is_electable(registration, node_id)
+            && !partition.directory.is_offline()
+            && has_room()
     }
 
     pub fn may_leave(self) -> bool {

@@ -6,12 +6,13 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition, TopicPartition, Uuid};
-use klamm_log::{LogFault, OpenLog};
+use klamm_log::{DirKind, LogFault, OpenLog};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{PartitionRegistration, TopicImage};
 use klamm_replica::{Acknowledge, FollowerTerm, LeaderTerm};
 
 use crate::broker::Broker;
+use crate::host::events::DiskEvent;
 use crate::lifecycle::hand_over::Replica;
 use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::partitions::disposal::Disposal;
@@ -128,6 +129,10 @@ impl<'a> Applying<'a> {
                 if partition.directory.is_offline() && placement::is_dispensable(registration, node_id) =>
             {
                 self.remove(topic.id, |removed| removed == index, wakes);
+                self.create(topic, index, registration)
+            }
+            Some(partition) if (Replica { node_id, partition: &partition, registration }).take_repair() => {
+                self.set_aside(&partition, wakes);
                 self.create(topic, index, registration)
             }
             Some(partition) => Some(partition),
@@ -337,7 +342,7 @@ impl<'a> Applying<'a> {
             self.broker.replicas.fetchers.forget(partition.id);
             let unique = random_uuid(&mut self.broker.common.host.rng.clone());
             let directory = partition.directory.clone();
-            match partition.delete(unique, wakes) {
+            match partition.give_up(DirKind::Delete, unique, wakes) {
                 Ok(Some(left)) => {
                     self.note_deleted_in(&directory);
                     let due = self.now.mono.plus_ms(partition.config().file_delete_delay_ms);
@@ -346,6 +351,29 @@ impl<'a> Applying<'a> {
                 Ok(None) => {}
                 Err(fault) => self.aftermath.faults.push(DirectoryFault { directory, fault }),
             }
+        }
+    }
+
+    /// Renames a damaged log to `-stray`, and plans an empty one in its directory.
+    fn set_aside(&mut self, partition: &Partition, wakes: &mut Wakes) {
+        let (broker, id, directory) = (self.broker, partition.id, partition.directory.clone());
+        broker.replicas.partitions.remove(id.topic_id, |index| index == id.partition);
+        broker.replicas.fetchers.forget(id);
+        match partition.give_up(DirKind::Stray, random_uuid(&mut broker.common.host.rng.clone()), wakes) {
+            Ok(Some(stray)) => {
+                let dir = directory.path().to_owned();
+                broker.common.log(DiskEvent::CopiedAgain {
+                    dir,
+                    partition: partition.name(),
+                    kept: stray.name,
+                });
+                self.note_deleted_in(&directory);
+                self.forget_deleted();
+                broker.replicas.planned.postpone(id);
+                broker.replicas.planned.choose(partition.name(), directory, usize::MAX);
+            }
+            Ok(None) => {}
+            Err(fault) => self.aftermath.faults.push(DirectoryFault { directory, fault }),
         }
     }
 

@@ -160,7 +160,7 @@ impl Node {
         let unique = random_uuid(&mut broker.common.host.rng.clone());
         let directory = source.directory.clone();
         // Durable before the copy takes records: after a power cut, the old directory must not look like the log.
-        let deleted = source.delete(unique, wakes).and_then(|left| {
+        let deleted = source.give_up(DirKind::Delete, unique, wakes).and_then(|left| {
             let due = now.mono.plus_ms(source.config().file_delete_delay_ms);
             left.into_iter().for_each(|left| self.publisher.disposal.later(due, directory.clone(), left));
             directory.log_dir.sync_dir()

@@ -7,7 +7,7 @@ use klamm_base::owned::{Mutex, MutexGuard, RwLock};
 use klamm_base::{ErrorCode, Mono, TopicIdPartition, TopicPartition, Uuid};
 use klamm_config::TopicConfig;
 use klamm_config::topic::Durability;
-use klamm_log::{Log, LogFault, LogOffset, PartitionDir};
+use klamm_log::{DirKind, Log, LogFault, LogOffset, PartitionDir};
 use klamm_replica::{
     Acknowledge, FollowerTerm, LeaderTerm, LogOffsetMetadata, NewBytes, PartitionState, Released, Role,
     VisibleEnds,
@@ -43,6 +43,8 @@ pub struct Partition {
     config: RwLock<Arc<TopicConfig>>,
     pub(super) state: Mutex<State>,
     is_starved: AtomicBool,
+    /// A read of the leader has failed; see `lifecycle/hand_over`.
+    pub is_damaged: AtomicBool,
     /// The cleaner must end its work on this log: the node stops, or the log has to be truncated.
     pub(super) must_end_cleaning: AtomicBool,
     /// The log has the warning about timestamps in the future.
@@ -126,6 +128,7 @@ impl Partition {
             config: RwLock::new(config),
             state: Mutex::new(State::new(log, replica, acknowledge)),
             is_starved: AtomicBool::new(false),
+            is_damaged: AtomicBool::new(false),
             must_end_cleaning: AtomicBool::new(false),
             has_future_warning: AtomicBool::new(false),
             counters: Counters::default(),
@@ -180,9 +183,14 @@ impl Partition {
         state.check_watch(wakes);
     }
 
-    /// The topic is deleted, or this broker is no longer a replica: gives up the log and renames its directory, unless the
-    /// directory has failed.
-    pub fn delete(&self, unique: Uuid, wakes: &mut Wakes) -> Result<Option<PartitionDir>, LogFault> {
+    /// The topic is deleted, this broker is no longer a replica, or the log is damaged: gives up the log and renames its
+    /// directory, unless the directory has failed.
+    pub fn give_up(
+        &self,
+        kind: DirKind,
+        unique: Uuid,
+        wakes: &mut Wakes,
+    ) -> Result<Option<PartitionDir>, LogFault> {
         let given_up = {
             let mut state = self.lock();
             state.deleted = true;
@@ -193,7 +201,7 @@ impl Partition {
             }
             state.log.give_up()
         };
-        self.directory.log_dir.mark_deleted(given_up, unique).map(Some)
+        self.directory.log_dir.mark_log(given_up, kind, unique).map(Some)
     }
 
     /// Called by the cleaner only, which has one thread.

@@ -24,9 +24,13 @@ use super::Directory;
 /// Whether the log of a replica holds no committed records, as far as the metadata knows, and no directory was ever
 /// reported for it. If it does exist in an offline directory, another one can replace it.
 pub fn is_dispensable(registration: &PartitionRegistration, node_id: i32) -> bool {
+    !is_electable(registration, node_id) && registration.directory(node_id) == Some(directory_id::UNASSIGNED)
+}
+
+/// Whether the controller relies on a replica to have all committed records.
+pub fn is_electable(registration: &PartitionRegistration, node_id: i32) -> bool {
     let PartitionRegistration { isr, elr, last_known_elr, .. } = registration;
-    let is_complete = [isr, elr, last_known_elr].iter().any(|members| members.contains(&node_id));
-    !is_complete && registration.directory(node_id) == Some(directory_id::UNASSIGNED)
+    [isr, elr, last_known_elr].iter().any(|members| members.contains(&node_id))
 }
 
 /// Whether a configured directory has failed, or could not be used at the start.

@@ -109,7 +109,7 @@ impl Cluster {
     }
 
     /// Sends a request whose response does not matter.
-    fn send_to_broker<Q: Request>(&mut self, to: i32, version: i16, request: Q) {
+    pub(super) fn send_to_broker<Q: Request>(&mut self, to: i32, version: i16, request: Q) {
         let requests::ClientRequest { key, body, .. } = requests::send(to, version, request);
         let caller = Caller::Node(to, Recipient::Discard);
         let role = ListenerRole::Broker;

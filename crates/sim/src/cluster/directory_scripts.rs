@@ -1,5 +1,7 @@
 //! Scripts about brokers with several log directories.
 
+use std::path::Path;
+
 use klamm_log::disk::sim::Faults;
 use klamm_metadata::directory_id::LOST;
 use klamm_metadata::image::PartitionRegistration;
@@ -7,6 +9,7 @@ use klamm_metadata::image::PartitionRegistration;
 use super::Cluster;
 use super::member::DIRECTORIES;
 use super::network::{Delays, End};
+use super::requests::fetch;
 use super::streams::{PARTITIONS, TOPIC};
 
 /// A replica of a broker that does not lead the partition.
@@ -68,6 +71,24 @@ impl Cluster {
     fn hang(&mut self, node: i32) {
         let directory = self.directory_of(node, 0).expect("the broker has a replica");
         self.machine(node).hanging = DIRECTORIES.iter().position(|other| *other == directory);
+    }
+
+    /// Overwrites the leader's replica of partition 0, and reads it. Returns that broker when another one leads.
+    fn damage_leader(&mut self) -> i32 {
+        let leader = self.registration(0).leader;
+        let files = self.machines[&leader].replica(&format!("{TOPIC}-0"));
+        for segment in files.keys().filter(|path| path.extension().is_some_and(|it| it == "log")) {
+            self.machines[&leader].disk.corrupt(segment, |bytes| bytes.fill(0));
+        }
+        self.send_to_broker(leader, 12, fetch(TOPIC, 0, 1, -1));
+        self.run_until(|cluster| cluster.registration(0).leader != leader);
+        leader
+    }
+
+    fn stray_segments(&self, node: i32) -> usize {
+        let files = DIRECTORIES.iter().flat_map(|dir| self.machines[&node].disk.image(Path::new(dir)));
+        let paths = files.map(|(path, _)| path.display().to_string());
+        paths.filter(|path| path.contains("-stray/") && path.ends_with(".log")).count()
     }
 
     fn wait_for_full_isr(&mut self) {
@@ -169,5 +190,39 @@ fn a_follower_on_a_full_disk_leaves_the_isr_and_returns() {
     cluster.run_until(|cluster| !cluster.registration(0).isr.contains(&follower));
     cluster.machine(follower).disk.set_faults(Faults::default());
     cluster.wait_for_full_isr();
+    cluster.recover();
+}
+
+#[test]
+fn a_damaged_leader_hands_over_and_is_copied_again() {
+    let mut cluster = Cluster::idle(1);
+    let damaged = cluster.damage_leader();
+    cluster.wait_for_full_isr();
+    assert!(cluster.stray_segments(damaged) > 0);
+    cluster.check_logs();
+}
+
+#[test]
+fn a_damaged_replica_that_the_controller_may_elect_is_kept() {
+    let mut cluster = Cluster::idle(1);
+    let PartitionRegistration { leader, replicas, .. } = cluster.registration(0);
+    let other = *replicas.iter().find(|id| **id != leader).expect("three replicas");
+    // The ISR is too small without the leader, which therefore stays eligible.
+    cluster.reassign_and_wait(0, &[leader, other]);
+    assert_eq!(cluster.damage_leader(), leader);
+    cluster.wait_for_full_isr();
+    assert_eq!(cluster.stray_segments(leader), 0);
+}
+
+#[test]
+fn an_active_controller_whose_disk_hangs_is_replaced() {
+    let mut cluster = Cluster::combined(1, std::env::var_os("KLAMM_SIM_EVENTS").is_some());
+    cluster.network.delays = Delays::default();
+    cluster.let_pass(1_000);
+    let (_, active) = cluster.elections.last();
+    cluster.hang(active);
+    cluster.run_until(|cluster| cluster.elections.last().1 != active);
+    cluster.run_until(|cluster| !cluster.registration(0).isr.contains(&active));
+    cluster.machine(active).hanging = None;
     cluster.recover();
 }

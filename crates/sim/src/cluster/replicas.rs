@@ -92,9 +92,10 @@ impl Replicas {
 }
 
 /// Whether a broker may have replaced its replica by an empty one: it was removed and added again, or it is out of sync
-/// and its directory failed before the controller heard of it.
+/// and either was damaged, or its directory failed before the controller heard of it.
 fn may_begin_again(partition: &PartitionRegistration, node: i32) -> bool {
-    let is_unplaced = partition.directory(node) == Some(directory_id::UNASSIGNED);
+    let is_unplaced =
+        matches!(partition.directory(node), Some(directory_id::UNASSIGNED | directory_id::LOST));
     let is_counted_on = partition.isr.contains(&node) || partition.elr.contains(&node);
     partition.adding_replicas.contains(&node) || (is_unplaced && !is_counted_on)
 }

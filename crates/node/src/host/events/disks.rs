@@ -46,6 +46,12 @@ pub enum DiskEvent {
         partition: TopicPartition,
         fault: LogFault,
     },
+    /// Such a replica was replaced by an empty one. `kept` is the new name of its directory.
+    CopiedAgain {
+        dir: PathBuf,
+        partition: TopicPartition,
+        kept: String,
+    },
 }
 
 impl DiskEvent {
@@ -58,9 +64,10 @@ impl DiskEvent {
     pub fn severity(&self) -> Severity {
         match self {
             DiskEvent::Offline { .. } | DiskEvent::Unreadable { .. } => Severity::Error,
-            DiskEvent::Postponed { .. } | DiskEvent::Full { .. } | DiskEvent::Stalled { .. } => {
-                Severity::Warn
-            }
+            DiskEvent::Postponed { .. }
+            | DiskEvent::Full { .. }
+            | DiskEvent::Stalled { .. }
+            | DiskEvent::CopiedAgain { .. } => Severity::Warn,
             DiskEvent::HasSpace { .. } | DiskEvent::Resumed { .. } => Severity::Info,
         }
     }
@@ -104,8 +111,14 @@ impl fmt::Display for DiskEvent {
             DiskEvent::Unreadable { dir, partition, fault } => write!(
                 f,
                 "{partition} in log directory {} cannot be read: {fault}; check the disk. If other replicas are in \
-                 sync, one of them takes over: then stop this node, remove the partition's directory, and start \
-                 the node to copy it again",
+                 sync, one of them takes over. Unless this node then copies the partition again by itself, stop \
+                 it, remove the partition's directory, and start it",
+                dir.display()
+            ),
+            DiskEvent::CopiedAgain { dir, partition, kept } => write!(
+                f,
+                "{partition} in log directory {} is copied again from its leader; delete the damaged replica {kept} \
+                 when the new one is in sync",
                 dir.display()
             ),
         }

@@ -4,6 +4,7 @@
 //! | State of the replica | Response |
 //! |---|---|
 //! | its epoch is not the leader's, or this node is not the leader | an error, and the leader |
+//! | any, while the leader's disk is stalled and there are other voters | an error, so that these elect another leader |
 //! | its log has records that the leader's log does not have | the last common epoch, and its end offset |
 //! | its log is empty, or ends below the leader's log start | the id of the newest snapshot |
 //! | otherwise | records, committed or not, and the high watermark |
@@ -182,6 +183,9 @@ impl State {
             () if epoch < own => Err(ErrorCode::FencedLeaderEpoch),
             () if epoch > own => Err(ErrorCode::UnknownLeaderEpoch),
             () if !self.quorum.is_leader() => Err(ErrorCode::NotLeaderOrFollower),
+            () if self.log.directory().is_stalled() && self.quorum.voters().len() > 1 => {
+                Err(ErrorCode::KafkaStorageError)
+            }
             () => Ok(()),
         }
     }
