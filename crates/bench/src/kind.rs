@@ -11,7 +11,9 @@ use crate::kafka;
 
 const CLUSTER_ID: &str = "5L6g3nShT-eMCtK--X86sw";
 /// Kafka keeps deleted topics for a minute by default, and Linux would write them to the disk during the turns of others.
-const DELETE_SOON: &str = "log.segment.delete.delay.ms=100\nlog.initial.task.delay.ms=100\n";
+const DELETE_SOON: [&str; 2] = ["log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=100"];
+/// Name of the log directory in a node's directory.
+pub const DATA: &str = "data";
 /// Maximum number of controllers.
 const VOTERS: usize = 3;
 
@@ -82,7 +84,10 @@ impl Kind {
                 let mut command = Command::new(binary);
                 match place.needs_file() {
                     true => command.arg("serve").arg(place.file()),
-                    false => command.args(["dev", "--port", &port, "--dir"]).arg(place.dir),
+                    false => {
+                        command.args(["dev", "--port", &port, "--dir"]).arg(place.dir.join(DATA));
+                        command.args(DELETE_SOON.iter().flat_map(|setting| ["--override", setting]))
+                    }
                 };
                 command
             }
@@ -118,9 +123,10 @@ impl Place<'_> {
         format!(
             "process.roles={roles}\nnode.id={}\ncontroller.quorum.voters={voters}\n\
              listeners={protocol}://127.0.0.1:{port}{listeners}\ncontroller.listener.names=CONTROLLER\n\
-             offsets.topic.replication.factor=1\n{DELETE_SOON}log.dirs={}\n{tls}",
+             offsets.topic.replication.factor=1\n{}\nlog.dirs={}\n{tls}",
             self.index + 1,
-            self.dir.join("data").display()
+            DELETE_SOON.join("\n"),
+            self.dir.join(DATA).display()
         )
     }
 }

@@ -13,6 +13,8 @@ use crate::server::Server;
 /// Processor time, for each node, that Kafka has used before it is measured.
 const WARM_CPU_SECONDS: f64 = 30.0;
 
+const FLUSH: Setting = ("flush.messages", "1");
+
 /// A column of the table: a server, and how its topics are configured.
 #[derive(Clone, Copy)]
 struct Column {
@@ -33,12 +35,17 @@ impl Contest {
     /// With `is_durable`, Klamm's topics are durable, and Kafka gets a second column in which its topics are too.
     pub fn new(servers: Vec<Server>, is_durable: bool, effort: Effort) -> Contest {
         let column = |(server, it): (usize, &Server)| {
-            let setting = (is_durable && it.name() == "klamm").then_some(("klamm.durability", "commit"));
-            Column { name: it.name(), server, setting }
+            let setting = match it.name() {
+                "klamm" => Some(("klamm.durability", "commit")),
+                // Every release knows it.
+                "before" => Some(FLUSH),
+                _ => None,
+            };
+            Column { name: it.name(), server, setting: setting.filter(|_| is_durable) }
         };
         let mut columns: Vec<Column> = servers.iter().enumerate().map(column).collect();
         if let Some(server) = servers.iter().position(|server| is_durable && server.is_kafka()) {
-            columns.push(Column { name: "kafka-flush", server, setting: Some(("flush.messages", "1")) });
+            columns.push(Column { name: "kafka-flush", server, setting: Some(FLUSH) });
         }
         Contest { servers, columns, effort, turns: 0 }
     }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::certificate::Certificate;
-use crate::kind::{Kind, Place};
+use crate::kind::{DATA, Kind, Place};
 use crate::load::connection::Connection;
 use crate::load::requests::ping;
 
@@ -20,6 +20,8 @@ use crate::load::requests::ping;
 const TICKS_PER_SECOND: f64 = 100.0;
 /// Maximum time from the start of a process to its first response; Kafka takes several seconds.
 const START_MAX: Duration = Duration::from_secs(60);
+/// Maximum time until the files of a deleted topic are gone.
+const REMOVAL_MAX: Duration = Duration::from_secs(120);
 /// Linux takes none of these for outgoing connections, so they stay free while a node is down.
 const PORTS: Range<u16> = 10_000..20_000;
 
@@ -155,6 +157,25 @@ impl Server {
         let dir = self.nodes[index].dir.clone();
         self.nodes[index].process = self.spawn(&self.place(&ports, index, &dir))?;
         self.wait_for(index)
+    }
+
+    /// Waits until no node has files of a deleted topic. Otherwise the next turn would be charged with their removal.
+    pub fn wait_for_removal(&self, topic: &str) -> io::Result<()> {
+        let is_of_topic = |entry: fs::DirEntry| {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let partition = name.strip_prefix(topic).and_then(|rest| rest.strip_prefix('-'));
+            partition.is_some_and(|rest| rest.starts_with(|first: char| first.is_ascii_digit()))
+        };
+        // The minimal broker has no such directory.
+        let entries = |node: &Node| fs::read_dir(node.dir.join(DATA)).into_iter().flatten().flatten();
+        let began = Instant::now();
+        while self.nodes.iter().flat_map(entries).any(is_of_topic) {
+            if began.elapsed() > REMOVAL_MAX {
+                return Err(io::Error::other(format!("the files of {topic} are not removed")));
+            }
+            thread::sleep(Duration::from_millis(20));
+        }
+        Ok(())
     }
 
     /// Processor time of all nodes, user and system.

@@ -46,7 +46,7 @@ pub fn busy_disk(turn: &mut Turn<'_>) -> io::Result<Figures> {
             |is_done| paced::acknowledgements(leader, &paced_topic, &record, pace, is_done),
         )
     })?;
-    turn.connect()?.delete(&paced_topic)?;
+    turn.delete(&paced_topic)?;
     let (p50, p99) = (percentile(&mut latencies, 50), percentile(&mut latencies, 99));
     Ok(vec![("s/GB", produced.seconds_per_gigabyte()), ("p50 ms", p50), ("p99 ms", p99)])
 }
@@ -73,7 +73,7 @@ pub fn catch_up(turn: &mut Turn<'_>) -> io::Result<Figures> {
     let (copying, sent) = beside(|| copy(turn, missing), meanwhile)?;
     let during = sent.into_iter().filter(|(sent, _)| copying.contains(sent));
     let mut during: Vec<Duration> = during.map(|(_, latency)| latency).collect();
-    [turn.topic, &paced_topic].into_iter().try_for_each(|topic| turn.connect()?.delete(topic))?;
+    [turn.topic, &paced_topic].into_iter().try_for_each(|topic| turn.delete(topic))?;
     let took = copying.end.duration_since(copying.start).as_secs_f64();
     let (before, during) = (percentile(&mut before, 99), percentile(&mut during, 99));
     Ok(vec![("s/GB", took / gigabytes), ("p99 ms before", before), ("p99 ms", during)])

@@ -99,9 +99,8 @@ pub fn transactions(turn: &mut Turn<'_>) -> io::Result<Figures> {
 }
 
 pub fn group(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let mut connection = turn.connect()?;
-    connection.create(turn.topic, MEMBERS, 1, turn.setting)?;
+    turn.connect()?.create(turn.topic, MEMBERS, 1, turn.setting)?;
     let (cpu, wall) = turn.costs(1.0, || members::join(turn.server.port(), turn.topic, MEMBERS))?;
-    connection.delete(turn.topic)?;
+    turn.delete(turn.topic)?;
     Ok(vec![("CPU s", cpu), ("s", wall)])
 }

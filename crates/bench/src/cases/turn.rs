@@ -34,6 +34,11 @@ impl Turn<'_> {
         self.connect()?.create(topic, partitions, self.server.ports().len(), self.setting)
     }
 
+    pub fn delete(&self, topic: &str) -> io::Result<()> {
+        self.connect()?.delete(topic)?;
+        self.server.wait_for_removal(topic)
+    }
+
     /// Runs `work` with the ports of the leaders of the turn's topic.
     pub fn with_topic<T>(
         &self,
@@ -41,7 +46,7 @@ impl Turn<'_> {
         work: impl FnOnce(&[u16]) -> io::Result<T>,
     ) -> io::Result<T> {
         let done = work(&self.create(self.topic, partitions)?)?;
-        self.connect()?.delete(self.topic)?;
+        self.delete(self.topic)?;
         Ok(done)
     }
 
