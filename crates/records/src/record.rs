@@ -172,7 +172,7 @@ pub(crate) struct RecordShape {
 
 impl RecordShape {
     /// As [`RecordBody::parse`], but passes over key, value and headers: the same records are sound.
-    #[inline]
+    #[inline(always)]
     pub fn parse(bytes: &[u8]) -> Option<RecordShape> {
         let mut fields = Fields::new(bytes);
         fields.byte()?;
@@ -182,20 +182,20 @@ impl RecordShape {
         let has_value = fields.skip_nullable()?;
         let headers = fields.varint()?;
         if headers != 0 {
-            skip_headers(&mut fields, headers)?;
+            fields = skip_headers(fields, headers)?;
         }
         fields.is_at_end().then_some(RecordShape { timestamp_delta, offset_delta, has_key, has_value })
     }
 }
 
 #[inline(never)]
-fn skip_headers(fields: &mut Fields<'_>, count: i32) -> Option<()> {
+fn skip_headers(mut fields: Fields<'_>, count: i32) -> Option<Fields<'_>> {
     for _ in 0..usize::try_from(count).ok()? {
         let key_len = usize::try_from(fields.varint()?).ok()?;
         fields.skip(key_len)?;
         fields.skip_nullable()?;
     }
-    Some(())
+    Some(fields)
 }
 
 /// Appends a record: its length, which is `body_size`, and its body. The caller has checked that all

@@ -99,19 +99,7 @@ impl<'a> Fields<'a> {
         if second < 0x80 {
             return Some(raw | u32::from(second) << 7);
         }
-        self.long_varint(raw | u32::from(second & 0x7f) << 7)
-    }
-
-    #[inline(never)]
-    fn long_varint(&mut self, mut raw: u32) -> Option<u32> {
-        for shift in [14, 21, 28] {
-            let byte = self.byte()?;
-            raw |= u32::from(byte & 0x7f) << shift;
-            if byte < 0x80 {
-                return Some(raw);
-            }
-        }
-        None
+        self.long(u64::from(raw | u32::from(second & 0x7f) << 7), u32::BITS).map(|raw| raw as u32)
     }
 
     /// Continues an int64 behind its first byte.
@@ -122,16 +110,25 @@ impl<'a> Fields<'a> {
         if second < 0x80 {
             return Some(raw | u64::from(second) << 7);
         }
-        self.long_varlong(raw | u64::from(second & 0x7f) << 7)
+        self.long(raw | u64::from(second & 0x7f) << 7, u64::BITS)
     }
 
+    /// Continues a number of this width behind its second byte.
+    #[inline]
+    fn long(&mut self, raw: u64, bits: u32) -> Option<u64> {
+        let (raw, at) = self.read_long(raw, bits)?;
+        self.at = at;
+        Some(raw)
+    }
+
+    /// Takes a copy and returns the new position, so that callers can keep their fields in registers.
     #[inline(never)]
-    fn long_varlong(&mut self, mut raw: u64) -> Option<u64> {
-        for shift in [14, 21, 28, 35, 42, 49, 56, 63] {
+    fn read_long(mut self, mut raw: u64, bits: u32) -> Option<(u64, usize)> {
+        for shift in (14..bits).step_by(7) {
             let byte = self.byte()?;
             raw |= u64::from(byte & 0x7f) << shift;
             if byte < 0x80 {
-                return Some(raw);
+                return Some((raw, self.at));
             }
         }
         None

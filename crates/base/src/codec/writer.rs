@@ -4,7 +4,7 @@
 use super::error::EncodeError;
 use super::value::{Form, Nullable, Value};
 use crate::Uuid;
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::{Bytes, BytesMut};
 
 /// Where encoded values go.
 pub trait Sink: Sized {
@@ -211,7 +211,7 @@ impl Writer {
 impl Sink for Writer {
     #[inline]
     fn put(&mut self, bytes: &[u8]) {
-        self.buf.put_slice(bytes);
+        self.buf.extend_from_slice(bytes);
     }
 
     fn gap(&mut self, len: u32) {
