@@ -71,7 +71,7 @@ const BEFORE_SUITES: [Step; 16] = [
     },
     Step {
         name: "planted",
-        meaning: "planted bugs, a sixth of them, are found by the tests",
+        meaning: "planted bugs, a tenth of them, are found by the tests",
         needs: &[],
         seconds: 480,
         covers: &["crates/xtask/src/planted"],

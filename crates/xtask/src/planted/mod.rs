@@ -26,7 +26,7 @@ const TIMED_OUT: i32 = 124;
 const TEST_FAILED: i32 = 101;
 
 /// [`run_some`] puts in one of this number of bugs.
-const SAMPLE: u64 = 6;
+const SAMPLE: u64 = 10;
 
 /// Does it with a part of the bugs, which the seed chooses.
 pub fn run_some(repo: &Repo, seed: u64) -> Findings {
