@@ -189,6 +189,8 @@ fn a_block_of_producer_ids_that_the_controller_loses_is_not_used() {
 fn a_starting_broker_deletes_topics_that_are_deleted_after_it_has_opened_its_partitions() {
     let mut cluster = Cluster::started(1);
     cluster.reach(Goal::Create { name: "t".to_owned(), partitions: 6, syncs: true }, BROKER);
+    let has_replica = |cluster: &Cluster, n| !cluster.machines[&BROKER].replica(&format!("t-{n}")).is_empty();
+    cluster.run_until(|cluster| (0..6).any(|n| has_replica(cluster, n)));
     cluster.kill(BROKER);
     // The response that unfences the broker arrives after the deletion.
     cluster.network.delays.slow_channel = Some((Channel::Lifecycle, 200));
