@@ -1,7 +1,8 @@
 //! Runs the cases on the servers, which take turns in each round.
 
 use std::io;
-use std::time::Instant;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use crate::cases::effort::Effort;
 use crate::cases::turn::Turn;
@@ -12,6 +13,9 @@ use crate::server::Server;
 
 /// Processor time, for each node, that Kafka has used before it is measured.
 const WARM_CPU_SECONDS: f64 = 30.0;
+
+/// Time without load before the memory is measured.
+const REST: Duration = Duration::from_secs(3);
 
 const FLUSH: Setting = ("flush.messages", "1");
 
@@ -62,6 +66,7 @@ impl Contest {
             (1..=last).try_for_each(|round| self.round(case, round, Some(&mut report)))?;
             eprintln!("bench: {} took {:.0?}", case.name, began.elapsed());
         }
+        thread::sleep(REST);
         let memory = self.columns.iter().map(|column| self.servers[column.server].memory_mb());
         report.memory = memory.collect::<io::Result<_>>()?;
         Ok(report)

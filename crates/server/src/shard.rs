@@ -23,6 +23,7 @@ use crate::admission::Ticket;
 use crate::connection::handshake::TlsListener;
 use crate::connection::{Connection, ConnectionLimits, End, Moving, Shared, closed, evict};
 use crate::handler::{Peer, Service};
+use crate::heap;
 use crate::scheduling::BySender;
 use crate::scheduling::partner::{Partner, Running, ShardKind};
 use crate::scheduling::pool::Pools;
@@ -173,8 +174,8 @@ async fn serve<S: Service>(
         kind,
         partner: RefCell::new(partner),
         shared: BySender {
-            clients: share(pair.pools.clients.clone()),
-            nodes: share(pair.pools.nodes.clone()),
+            clients: share(pair.pools.clients.clone(), kind),
+            nodes: share(pair.pools.nodes.clone(), kind),
         },
         handshakes: Default::default(),
         counts: pair.counts.clone(),
@@ -189,11 +190,15 @@ async fn serve<S: Service>(
 }
 
 /// State for connections with these memory limits, with its tasks.
-fn share(pools: Arc<Pools>) -> Rc<Shared> {
+fn share(pools: Arc<Pools>, kind: ShardKind) -> Rc<Shared> {
     let shared = Rc::new(Shared::new(pools));
     tokio::task::spawn_local(evict(shared.clone()));
     let queued = shared.clone();
     tokio::task::spawn_local(async move { queued.run_queue.run().await });
+    if kind == ShardKind::Bulk {
+        let unused = shared.clone();
+        tokio::task::spawn_local(async move { unused.free_when_unused(heap::trim).await });
+    }
     shared
 }
 

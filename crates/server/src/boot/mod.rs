@@ -8,7 +8,6 @@
 //! their connections → disk threads end → the node writes checkpoints and clean-shutdown markers, and unlocks the
 //! directories.
 
-mod heap;
 mod space;
 
 use std::io;
@@ -33,6 +32,7 @@ use crate::console::BoundConsole;
 use crate::controlled_shutdown::{LIFECYCLE_LOGGER, WAITING_LOG_DELAY, leave_cluster};
 use crate::descriptors::raise_limit;
 use crate::fault::ServerFault;
+use crate::heap;
 use crate::http::{BoundHttp, Subject};
 use crate::limits::admission;
 use crate::listener::{Acceptor, Bound, Listener, accept, bind, machine_name};

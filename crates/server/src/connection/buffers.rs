@@ -73,6 +73,10 @@ impl Buffers {
             kept.push(buffer);
         }
     }
+
+    pub fn clear(&self) {
+        self.kept.borrow_mut().clear();
+    }
 }
 
 #[cfg(test)]

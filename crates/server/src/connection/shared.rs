@@ -5,15 +5,19 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::sync::Notify;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::buffers::Buffers;
 use super::memory_use::{MemoryUse, Want};
 use super::wakeup::Wakeup;
 use crate::scheduling::pool::{Account, Pools};
 use crate::scheduling::run_queue::RunQueue;
+
+/// Time without connections after which [`Shared::free_when_unused`] frees the buffers.
+const UNUSED_FOR: Duration = Duration::from_secs(2);
 
 /// State that connections of a shard share.
 pub struct Shared {
@@ -26,7 +30,9 @@ pub struct Shared {
     responses: Account,
     stopping: Cell<bool>,
     connections: RefCell<BTreeMap<u64, Rc<MemoryUse>>>,
+    /// Notified when the last connection has left: for the stop, and for the task that frees buffers.
     empty: Notify,
+    unused: Notify,
 }
 
 /// Removes a connection from its shard when dropped.
@@ -50,6 +56,7 @@ impl Shared {
             stopping: Cell::new(false),
             connections: RefCell::default(),
             empty: Notify::new(),
+            unused: Notify::new(),
         }
     }
 
@@ -78,6 +85,7 @@ impl Shared {
         connections.remove(&memory_use.id);
         if connections.is_empty() {
             self.empty.notify_one();
+            self.unused.notify_one();
         }
     }
 
@@ -107,6 +115,18 @@ impl Shared {
         self.connections.borrow().values().cloned().collect()
     }
 
+    /// Frees the buffers and calls `freed` whenever the last connection has been gone for a while. Never returns.
+    pub async fn free_when_unused(&self, freed: impl Fn()) {
+        loop {
+            self.unused.notified().await;
+            while timeout(UNUSED_FOR, self.unused.notified()).await.is_ok() {}
+            if self.connections.borrow().is_empty() {
+                self.buffers.clear();
+                freed();
+            }
+        }
+    }
+
     /// Makes all connections end, and waits until they have.
     pub async fn stop(&self) {
         self.stopping.set(true);
@@ -114,5 +134,37 @@ impl Shared {
         while !self.connections.borrow().is_empty() {
             self.empty.notified().await;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::sleep;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn buffers_are_freed_once_when_the_last_connection_has_been_gone_for_a_while() {
+        let (shared, freed) = (Shared::new(Pools::new(1 << 20, 1 << 20, 1)), Cell::new(0));
+        let enter = || shared.enter(Wakeup::new(), None, Instant::now());
+        let connections = async {
+            let mut buffer = shared.buffers.take();
+            buffer.ensure(1_000);
+            shared.buffers.put(buffer);
+            for _ in 0..3 {
+                shared.leave(&enter());
+                sleep(UNUSED_FOR * 3 / 4).await;
+            }
+            let last = enter();
+            sleep(UNUSED_FOR * 2).await;
+            assert_eq!(freed.get(), 0);
+            shared.leave(&last);
+            sleep(UNUSED_FOR * 3).await;
+        };
+        tokio::select! {
+            () = connections => {}
+            () = shared.free_when_unused(|| freed.set(freed.get() + 1)) => {}
+        }
+        assert_eq!((freed.get(), shared.buffers.take().allocated()), (1, 0));
     }
 }
