@@ -81,6 +81,14 @@ impl Disposal {
         if state.is_full() { *due } else { (*due).max(state.began.plus_ms(PAUSE_MS)) }
     }
 
+    /// Moves all directories ahead of the deleted segments.
+    pub fn put_folders_first(&self) {
+        let waiting = &mut self.0.lock().waiting;
+        let folders = waiting.extract_if(.., |_, (_, waste)| matches!(waste, Waste::Folder(_)));
+        let folders: Vec<_> = folders.map(|((_, added), entry)| ((Mono::ZERO, added), entry)).collect();
+        waiting.extend(folders);
+    }
+
     /// Notes the time from which the next pause counts.
     pub fn begin(&self, now: Mono) {
         self.0.lock().began = now;

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use klamm_log::disk::sim::{Loss, SimDisk};
-use klamm_sim::calls::{create_topic, delete_topic, produce_to, read_all};
+use klamm_sim::calls::{create_topic, delete_records, delete_topic, produce_to, read_all};
 use klamm_sim::{Client, SimNode};
 
 use crate::directories::{THREE, folders, three};
@@ -129,4 +129,27 @@ fn many_folders_are_deleted_one_after_the_other() {
         seen.push(left(&sim));
     }
     assert_eq!(seen, [90, 80, 80, 70]);
+}
+
+#[test]
+fn a_stop_removes_deleted_topics_before_deleted_segments() {
+    let mut sim = SimNode::started(1, &[]);
+    let mut client = Client::new(&sim);
+    create_topic(&mut sim, &mut client, "trimmed", 20, &SYNCED);
+    create_topic(&mut sim, &mut client, "t", 1, &[]);
+    for partition in 0..20 {
+        for _ in 0..2 {
+            assert_eq!(produce_to(&mut sim, &mut client, "trimmed", partition, &[&"x".repeat(150)]), 0);
+        }
+        assert_eq!(delete_records(&mut sim, &mut client, "trimmed", partition, 1), 1);
+    }
+    let count = |sim: &SimNode, suffix: &str| {
+        let files = sim.machine.disk.image(Path::new("/data"));
+        files.keys().filter(|path| path.to_string_lossy().contains(suffix)).count()
+    };
+    sim.advance(31_000);
+    sim.background();
+    delete_topic(&mut sim, &mut client, "t");
+    sim.stop();
+    assert!(count(&sim, ".log.deleted") > 0 && count(&sim, "-delete/") == 0);
 }
