@@ -20,7 +20,9 @@ use crate::process::{Client, Node, klamm};
 const SETTINGS: [&str; 3] =
     ["log.retention.hours=-1", "offsets.retention.minutes=2147483647", "log.index.size.max.bytes=4096"];
 
-const COMMITS: [&str; 2] = ["45321f9", "f45c891"];
+const COMMITS: [&str; 3] = ["45321f9", "f45c891", "6e7eea0"];
+/// The commits from this index on have a write-ahead log.
+const FIRST_WITH_WAL: usize = 2;
 
 fn archives(commit: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/earlier/data").join(commit)
@@ -34,6 +36,11 @@ fn a_directory_of_a_stopped_node_is_complete() {
 #[test]
 fn a_directory_of_a_killed_node_is_complete() {
     COMMITS.iter().for_each(|commit| check_directory(commit, "killed"));
+}
+
+#[test]
+fn records_that_only_the_write_ahead_log_has_come_back() {
+    COMMITS[FIRST_WITH_WAL..].iter().for_each(|commit| check_directory(commit, "power-failure"));
 }
 
 fn check_directory(commit: &str, name: &str) {

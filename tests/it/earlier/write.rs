@@ -56,6 +56,21 @@ fn write() {
     writer.node.signal("KILL");
     writer.node.wait();
     pack(dir, "killed");
+
+    let writer = Writer::start(dir);
+    writer.run("kafka-topics --create --topic durable --config klamm.durability=commit");
+    // The first append syncs its segment, the later ones only the write-ahead log.
+    writer.produce("durable", "none", 0..10);
+    let segment = fs::File::options().write(true).open(dir.join("durable-0/00000000000000000000.log"));
+    let segment = segment.expect("a segment");
+    let synced = segment.metadata().expect("its size").len();
+    writer.produce("durable", "none", 10..20);
+    writer.produce("durable", "lz4", 20..30);
+    writer.keep_answers("power-failure");
+    writer.node.signal("KILL");
+    writer.node.wait();
+    segment.set_len(synced).expect("a file that is open for writing");
+    pack(dir, "power-failure");
 }
 
 impl Writer {
