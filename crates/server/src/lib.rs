@@ -19,8 +19,7 @@
 //! * `registry` – runs the Schema Registry, beside a broker or alone; `console` – runs the web console
 //! * `node_events` – log lines about events in the node; `thread_dump` – threads and requests in progress, at SIGQUIT;
 //!   `activity` – where threads record them
-//! * `clock`, `random`, `signals`, `descriptors`, `heap` – time, random numbers, signals, the limit of open files, and
-//!   freed memory
+//! * `clock`, `random`, `signals`, `descriptors` – time, random numbers, signals and the limit of open files
 
 mod activity;
 pub mod admission;
@@ -33,7 +32,6 @@ mod counting;
 mod descriptors;
 pub mod fault;
 pub mod handler;
-mod heap;
 mod http;
 mod limits;
 pub mod listener;
