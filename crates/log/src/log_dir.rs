@@ -430,8 +430,9 @@ impl LogDir {
         self.mark_log(log, DirKind::Delete, unique)
     }
 
-    /// The same with any suffix.
+    /// The same with another suffix, such as `-stray`.
     pub fn mark_log(&self, log: GivenUp, kind: DirKind, unique: Uuid) -> Result<PartitionDir, LogFault> {
+        assert!(kind != DirKind::Live, "{} would be renamed to a live directory", log.topic_partition);
         let name = partition_dir_name::marked_name(&log.topic_partition, kind, unique);
         log.move_to(self.path.join(&name))?;
         let GivenUp { topic_partition, topic_id, .. } = log;
