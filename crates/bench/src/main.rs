@@ -43,7 +43,7 @@ const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
   --tls             clients use TLS 1.3. The minimal broker has no TLS: give --kafka or --before too. Not with
                     --nodes or --ci
   --durable         Klamm's topics have klamm.durability=commit. With --kafka, it is compared with Kafka's defaults
-                    and with flush.messages=1. Not with --tls or --ci
+                    and with flush.messages=1, which the topics of --before have too. Not with --tls or --ci
   --cases A,B,...   cases to run (default: all)
   --rounds N        number of rounds (default: 5, with --ci or --tls 3)
   --write FILE      replace a table of a page, between the lines <!-- table, nodes: N --> and <!-- end of table -->;
