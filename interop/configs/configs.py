@@ -44,7 +44,9 @@ class Mask:
     """Replaces what differs between two equal brokers: folders, ports, ids."""
 
     def __init__(self, folder, port):
-        self.texts = [(str(folder), "<dir>"), (str(port), "<port>"), (str(port + 1), "<controller port>")]
+        # A port follows a colon. Its digits can also be the value of another setting, or a part of one.
+        self.patterns = [(re.escape(str(folder)), "<dir>"), (rf":{port}\b", ":<port>"),
+                         (rf":{port + 1}\b", ":<controller port>")]
 
     def masked(self, value, key=None):
         if isinstance(value, dict):
@@ -59,8 +61,8 @@ class Mask:
         if isinstance(value, uuid.UUID):
             return "<id>" if value.int else "<no id>"
         if isinstance(value, str):
-            for text, name in self.texts:
-                value = value.replace(text, name)
+            for pattern, name in self.patterns:
+                value = re.sub(pattern, name, value)
         return value
 
 
