@@ -10,6 +10,7 @@ import functools
 import time
 from collections.abc import Callable
 
+import damaged
 import failing
 import full
 import hanging
@@ -33,6 +34,7 @@ def klamm_cases() -> Cases:
         "ext4 fills up": functools.partial(full.filled_by_producers, "ext4"),
         "xfs fills up": functools.partial(full.filled_by_producers, "xfs"),
         "the last byte": full.filled_by_another_program,
+        "bits flip": damaged.scrubbed,
         **failing_cases("klamm"),
     }
 

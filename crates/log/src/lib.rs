@@ -72,6 +72,7 @@ pub use offset::{LogEnds, LogOffset};
 pub use producer::{Beginning, ProducerEntry, ProducerError, ProducerTally, Verification};
 pub use recovery::{OpenLog, Recovery, Truncation};
 pub use view::read::{AbortedTransaction, FileSlice, LogRead};
+pub use view::scrub::{Scrub, Scrubbed};
 pub use view::timestamp::TimestampOffset;
 pub use view::{LogView, ReadError};
 pub use wal::replay::Replayed;

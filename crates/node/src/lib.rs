@@ -50,7 +50,7 @@ pub use metadata::raft_client::quorum::QuorumView;
 pub use node::{
     Background, BrokerFigures, ClusterFigures, Condition, DirectoryFigures, Failover, GroupOffset,
     GroupsFigures, LoadTimes, Node, NodeFigures, NodeOptions, PartitionFigures, PartitionName,
-    RegistrationState, ReplicaSync, RuntimeFigures, Services, SessionFigures, TopicFigures,
+    RegistrationState, ReplicaSync, RuntimeFigures, ScrubCounts, Services, SessionFigures, TopicFigures,
     TransactionsFigures,
 };
 pub use partitions::{FollowerFigures, LogFigures, TopicCounts};

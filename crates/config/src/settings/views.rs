@@ -127,6 +127,10 @@ pub struct LogSettings {
     pub reserve_bytes: i64,
     /// Time without a finished write or sync after which a directory counts as stalled.
     pub stall_ms: i64,
+    /// Rate at which the scrubber reads each of `dirs`; 0 disables it.
+    pub scrub_bytes_per_second: i64,
+    /// Pause between two passes of the scrubber.
+    pub scrub_interval_ms: i64,
     /// Time before the first run of the periodic tasks.
     pub initial_task_delay_ms: i64,
     pub recovery_point_checkpoint_interval_ms: i32,
@@ -182,6 +186,8 @@ impl LogSettings {
             open_files_max: values.int("klamm.max.open.files"),
             reserve_bytes: values.long("klamm.log.dir.reserve.bytes"),
             stall_ms: values.long("klamm.log.dir.stall.ms"),
+            scrub_bytes_per_second: values.long("klamm.log.scrub.bytes.per.second"),
+            scrub_interval_ms: values.long("klamm.log.scrub.interval.ms"),
             initial_task_delay_ms: values.long("log.initial.task.delay.ms"),
             recovery_point_checkpoint_interval_ms: values.int("log.flush.offset.checkpoint.interval.ms"),
             log_start_checkpoint_interval_ms: values.int("log.flush.start.offset.checkpoint.interval.ms"),

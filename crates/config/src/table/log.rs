@@ -42,6 +42,12 @@ pub(super) const ROWS: &[Definition] = &[
         .at_least(1)
         .cluster()
         .works("Time without a finished write or sync after which a log directory counts as stalled."),
+    long("klamm.log.scrub.bytes.per.second", 4 << 20).at_least(0).cluster().works(
+        "Rate at which each log directory is read in the background to find damaged batches; 0 disables this.",
+    ),
+    long("klamm.log.scrub.interval.ms", 604_800_000).at_least(1).works(
+        "Pause between two searches for damaged batches. The first begins at most an hour after the start.",
+    ),
     int("klamm.max.open.files", 4_096).at_least(16).works(
         "Maximum number of open log files in all log directories; reduced if there are few file descriptors.",
     ),

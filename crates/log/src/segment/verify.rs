@@ -85,15 +85,19 @@ impl Segment {
         let Some(end) = self.verified.unchecked(position, position.saturating_add(len)) else {
             return Ok(len);
         };
-        match self.verify(position..end, limit, below) {
-            (_, None) => Ok(len),
-            (good, Some(_)) if good > position => Ok(good - position),
-            (_, Some(fault)) => Err(fault),
+        let (good, bad) = self.verify(position..end, limit, below);
+        if good > position {
+            self.verified.note(position..good);
+        }
+        match bad {
+            None => Ok(len),
+            Some(_) if good > position => Ok(good - position),
+            Some(fault) => Err(fault),
         }
     }
 
     /// Checks batches until one reaches the range's end; returns the end of the good ones, and the fault of the next one.
-    fn verify(&self, range: Range<u32>, limit: u32, below: i64) -> (u32, Option<LogFault>) {
+    pub(crate) fn verify(&self, range: Range<u32>, limit: u32, below: i64) -> (u32, Option<LogFault>) {
         let (mut good, mut last) = (range.start, None::<BatchHead>);
         let mut bad = None;
         // One batch more than requested: its offset shows whether that of the last one is correct.
@@ -115,11 +119,7 @@ impl Segment {
             }
             Ok(bad.is_none())
         });
-        let bad = bad.or(walked.err().filter(|_| good < range.end));
-        if good > range.start {
-            self.verified.note(range.start..good);
-        }
-        (good, bad)
+        (good, bad.or(walked.err().filter(|_| good < range.end)))
     }
 
     fn check_batch(&self, head: &BatchHead, below: i64) -> Result<(), LogFault> {

@@ -4,9 +4,11 @@
 //! * [`read`] – file slices from an offset on.
 //! * [`timestamp`] – offsets by time.
 //! * [`retention`] – which segments may be deleted.
+//! * [`scrub`] – a check of all batches.
 
 pub mod read;
 pub mod retention;
+pub mod scrub;
 #[cfg(test)]
 mod tests;
 pub mod timestamp;
@@ -73,6 +75,11 @@ impl LogView {
     /// Index of the segment that holds `offset`, if any begins at or below it.
     pub(crate) fn segment_index(&self, offset: i64) -> Option<usize> {
         self.segments.partition_point(|segment| segment.base_offset() <= offset).checked_sub(1)
+    }
+
+    /// An offset that no batch of the segment with this index reaches.
+    fn offset_after(&self, index: usize) -> i64 {
+        self.segments.get(index + 1).map_or(self.written.offset, |next| next.base_offset())
     }
 
     /// Bytes of a segment that lie below `upper`, whose place is known; 0 when the segment begins behind it.

@@ -82,8 +82,7 @@ impl LogView {
                 return Ok(LogRead { start, slice: None, first_batch_incomplete: true });
             }
             let len = max_bytes.max(head.size).min(limit - head.position);
-            let below = self.segments.get(index + 1).map_or(log_end, |next| next.base_offset());
-            let len = segment.verified_len(&head, len, limit, below)?;
+            let len = segment.verified_len(&head, len, limit, self.offset_after(index))?;
             let slice = slice(segment, head.position, len)?;
             return Ok(LogRead { start, slice: Some(slice), first_batch_incomplete: false });
         }

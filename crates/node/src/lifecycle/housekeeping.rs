@@ -5,6 +5,11 @@ use klamm_base::Mono;
 use klamm_config::Settings;
 use klamm_log::Checkpoint;
 
+use super::scrubber::TURN_PAUSE_MS;
+
+/// Maximum time from the start to the first pass of the scrubber, which lets replicas catch up first.
+const FIRST_SCRUB_MS: i64 = 3_600_000;
+
 /// A periodic task that needs the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Job {
@@ -20,6 +25,8 @@ pub enum Job {
     ExpireOffsets,
     /// Compacts the dirtiest log of each directory, then deletes old segments of compacted logs.
     Clean,
+    /// Checks some batches of each directory.
+    Scrub,
     /// Removes deleted segments and the directories of deleted partitions.
     RemoveDeleted,
 }
@@ -36,7 +43,7 @@ pub enum Worker {
 impl Job {
     fn worker(self) -> Worker {
         match self {
-            Job::Clean => Worker::Cleaner,
+            Job::Clean | Job::Scrub => Worker::Cleaner,
             Job::Checkpoint(_) | Job::Retain | Job::RemoveDeleted => Worker::Storage,
             Job::ExpireProducers | Job::CheckIsrs | Job::Flush | Job::ExpireOffsets => Worker::Background,
         }
@@ -81,6 +88,8 @@ impl Housekeeping {
             (Job::ExpireProducers, expiry_ms, expiry_ms),
             (Job::CheckIsrs, isrs_ms, isrs_ms),
             (Job::ExpireOffsets, offsets_ms, offsets_ms),
+            // Before compaction, which may always be due.
+            (Job::Scrub, settings.scrub_interval_ms.min(FIRST_SCRUB_MS), settings.scrub_interval_ms),
             (Job::Clean, after, settings.cleaner_backoff_ms),
         ];
         let chore = |(job, first_ms, interval_ms): (Job, i64, i64)| Chore {
@@ -120,9 +129,14 @@ impl Housekeeping {
         takes_removal.then_some(Job::RemoveDeleted)
     }
 
-    /// Makes a job due again at once, because it has more to do. Removal is scheduled by its own queue.
-    pub fn again(&mut self, job: Job) {
-        self.chores.iter_mut().filter(|chore| chore.job == job).for_each(|chore| chore.is_due = true);
+    /// Makes a job due again, because it has more to do. Removal is scheduled by its own queue.
+    pub fn again(&mut self, job: Job, now: Mono) {
+        for chore in self.chores.iter_mut().filter(|chore| chore.job == job) {
+            match job {
+                Job::Scrub => chore.next = now.plus_ms(TURN_PAUSE_MS),
+                _ => chore.is_due = true,
+            }
+        }
     }
 
     /// When [`Housekeeping::advance`] has something to mark.
@@ -161,7 +175,7 @@ mod tests {
         assert_eq!(housekeeping.take(Worker::Cleaner), Some(Job::Clean));
         assert!(!housekeeping.has_job(Worker::Cleaner));
         assert_eq!(housekeeping.take(Worker::Background), Some(Job::Flush));
-        housekeeping.again(Job::Clean);
+        housekeeping.again(Job::Clean, Mono(10_000));
         assert_eq!(housekeeping.take(Worker::Storage), Some(Job::RemoveDeleted));
         assert!(!housekeeping.has_job(Worker::Background) && housekeeping.has_job(Worker::Cleaner));
     }

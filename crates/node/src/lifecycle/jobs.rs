@@ -11,6 +11,7 @@ use klamm_log::{LogFault, MapSize};
 use crate::broker::Broker;
 use crate::host::events::StorageEvent;
 use crate::lifecycle::housekeeping::Job;
+use crate::lifecycle::scrubber::Scrubber;
 use crate::partitions::disposal::{AT_A_TIME, Disposal};
 use crate::partitions::{Directory, Partition, checkpoints, cleaning, log_start};
 use crate::waiting::gather::Wakes;
@@ -29,6 +30,7 @@ pub fn work_off(
     job: Job,
     broker: &Broker,
     disposal: &Disposal,
+    scrubber: &Scrubber,
     now: Now,
     wakes: &mut Wakes,
 ) -> Result<bool, Failed> {
@@ -73,6 +75,7 @@ pub fn work_off(
                 retain(directory, &partitions, is_due, broker, disposal, now, wakes)?;
             }
         }
+        Job::Scrub => has_more = scrubber.turn(broker, now),
         Job::RemoveDeleted => {
             disposal.begin(now.mono);
             for _ in 0..AT_A_TIME {

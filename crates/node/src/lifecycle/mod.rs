@@ -3,7 +3,7 @@
 //! * [`boot`] – the steps of a start
 //! * [`registration`] – registration and heartbeats
 //! * [`publisher`] – applies a new image in a fixed order; [`replicas`] – its partitions; `topic_configs` – their settings
-//! * [`housekeeping`], [`jobs`] – periodic disk work
+//! * [`housekeeping`], [`jobs`] – periodic disk work; [`scrubber`] – the search for damaged batches
 //! * [`disk_watch`] – full, stalled and unreadable disks; [`hand_over`] – how their replicas leave the ISR
 
 pub mod boot;
@@ -14,4 +14,5 @@ pub mod jobs;
 pub mod publisher;
 pub mod registration;
 pub mod replicas;
+pub mod scrubber;
 mod topic_configs;

@@ -71,13 +71,13 @@ impl Node {
         Background::Cluster.turn(self, now) | Background::Storage.turn(self, now)
     }
 
-    /// True while logs may need compaction. It becomes due in [`Node::advance`] only.
+    /// True while logs may need compaction or scrubbing. It becomes due in [`Node::advance`] only.
     pub fn cleaner_work(&self) -> bool {
         self.housekeeping.lock().has_job(Worker::Cleaner)
     }
 
-    /// Compacts at most one log of each directory; false when none was due. May take minutes, so it needs a thread of its
-    /// own; [`Node::prepare_stop`] ends it early.
+    /// Compacts at most one log of each directory, or scrubs some batches; false when neither was due. May take minutes,
+    /// so it needs a thread of its own; [`Node::prepare_stop`] ends it early.
     pub fn cleaner_turn(&self, now: Now) -> bool {
         self.job_turn(Worker::Cleaner, now)
     }
@@ -86,9 +86,9 @@ impl Node {
     pub(super) fn job_turn(&self, worker: Worker, now: Now) -> bool {
         let Some(job) = self.housekeeping.lock().take(worker) else { return false };
         let mut wakes = Wakes::default();
-        match jobs::work_off(job, &self.broker, &self.publisher.disposal, now, &mut wakes) {
+        match jobs::work_off(job, &self.broker, &self.publisher.disposal, &self.scrubber, now, &mut wakes) {
             Ok(false) => {}
-            Ok(true) => self.housekeeping.lock().again(job),
+            Ok(true) => self.housekeeping.lock().again(job, now.mono),
             Err((directory, fault)) => self.directory_failed(&directory, fault, &mut wakes),
         }
         wakes.wake_all();

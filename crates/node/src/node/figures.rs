@@ -12,6 +12,7 @@ use super::Node;
 use crate::broker::Broker;
 pub use crate::coordinators::{GroupOffset, GroupsFigures, LoadTimes, RuntimeFigures, TransactionsFigures};
 use crate::host::peers::FetcherId;
+pub use crate::lifecycle::scrubber::ScrubCounts;
 use crate::metadata::raft_client::quorum::QuorumView;
 use crate::partitions::{Directory, LogFigures, TopicCounts};
 use crate::replication::isr_changes::IsrCounts;
@@ -30,6 +31,7 @@ pub struct NodeFigures {
     pub counts: TopicCounts,
     pub sessions: SessionFigures,
     pub isr_changes: IsrCounts,
+    pub scrubbed: ScrubCounts,
     pub groups: GroupsFigures,
     pub transactions: TransactionsFigures,
 }
@@ -146,6 +148,7 @@ impl Node {
             counts,
             sessions: session_figures(broker),
             isr_changes: broker.replicas.isr_changes.counts(),
+            scrubbed: self.scrubber.counts(),
             groups: broker.coordinators.groups.figures(groups_max),
             transactions: broker.coordinators.transactions.figures(),
         }

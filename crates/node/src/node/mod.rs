@@ -38,8 +38,8 @@ pub use end_offsets::PartitionName;
 pub use failover::Failover;
 pub use figures::{
     BrokerFigures, ClusterFigures, Condition, DirectoryFigures, GroupOffset, GroupsFigures, LoadTimes,
-    NodeFigures, PartitionFigures, RegistrationState, RuntimeFigures, SessionFigures, TopicFigures,
-    TransactionsFigures,
+    NodeFigures, PartitionFigures, RegistrationState, RuntimeFigures, ScrubCounts, SessionFigures,
+    TopicFigures, TransactionsFigures,
 };
 pub use in_sync::ReplicaSync;
 
@@ -74,6 +74,7 @@ use crate::lifecycle::publisher::Publisher;
 use crate::lifecycle::registration::Lifecycle;
 use crate::lifecycle::registration::assignments::Assignments;
 use crate::lifecycle::registration::controller_registration::ControllerRegistration;
+use crate::lifecycle::scrubber::Scrubber;
 use crate::partitions::Directory;
 pub use services::Services;
 use start::Starting;
@@ -100,6 +101,7 @@ pub struct Node {
     lifecycle: Mutex<Lifecycle>,
     housekeeping: Mutex<Housekeeping>,
     disk_watch: Mutex<DiskWatch>,
+    scrubber: Scrubber,
     /// When [`Node::advance`] has something to do besides ending long polls, in microseconds.
     next_chore: AtomicU64,
     /// A heartbeat must be sent before the next one is due.

@@ -37,6 +37,7 @@ use crate::lifecycle::registration::assignments::Assignments;
 use crate::lifecycle::registration::controller_registration::ControllerRegistration;
 use crate::lifecycle::registration::{Lifecycle, Phase};
 use crate::lifecycle::replicas::DirectoryFault;
+use crate::lifecycle::scrubber::Scrubber;
 use crate::metadata::controller::QuorumController;
 use crate::metadata::controller_channel::ControllerChannel;
 use crate::metadata::fetcher::{MetadataFetcher, Replica};
@@ -143,17 +144,7 @@ impl Node {
             image: ImageCell::new(Arc::default()),
             settings: RwLock::new(settings.clone()),
             access: access(&settings, &events),
-            host: Host {
-                peers,
-                timers: Timers::new(),
-                clock,
-                rng,
-                events,
-                loggers: Arc::default(),
-                slow_work: SlowWorkQueue::default(),
-                schema_lookups: Arc::default(),
-                settings_check: OnceLock::new(),
-            },
+            host: host(peers, clock, rng, events),
             is_stopping: AtomicBool::new(false),
         });
         let coordinators = Arc::new(Coordinators {
@@ -180,6 +171,7 @@ impl Node {
             lifecycle: Mutex::new(Lifecycle::new(&settings, incarnation_id)),
             housekeeping: Mutex::new(Housekeeping::new(&settings, now.mono)),
             disk_watch: Mutex::new(DiskWatch::new(&directories.all, &settings, now.mono)),
+            scrubber: Scrubber::default(),
             publisher: Publisher { disposal: Disposal::default(), is_serving: AtomicBool::new(false) },
             next_chore: AtomicU64::new(0),
             must_heartbeat: AtomicBool::new(false),
@@ -316,6 +308,20 @@ fn replica_manager(
             decompressed_max: settings.limits.decompressed_batch,
             rewritten_max: settings.limits.rewritten_batch,
         },
+    }
+}
+
+fn host(peers: Arc<Peers>, clock: Box<dyn WallClock>, rng: SharedRng, events: Arc<EventLog>) -> Host {
+    Host {
+        peers,
+        timers: Timers::new(),
+        clock,
+        rng,
+        events,
+        loggers: Arc::default(),
+        slow_work: SlowWorkQueue::default(),
+        schema_lookups: Arc::default(),
+        settings_check: OnceLock::new(),
     }
 }
 

@@ -7,7 +7,7 @@ use klamm_base::owned::{Mutex, MutexGuard, RwLock};
 use klamm_base::{ErrorCode, Mono, TopicIdPartition, TopicPartition, Uuid};
 use klamm_config::TopicConfig;
 use klamm_config::topic::Durability;
-use klamm_log::{DirKind, Log, LogFault, LogOffset, PartitionDir};
+use klamm_log::{DirKind, Log, LogFault, LogOffset, LogView, PartitionDir};
 use klamm_replica::{
     Acknowledge, FollowerTerm, LeaderTerm, LogOffsetMetadata, NewBytes, PartitionState, Released, Role,
     VisibleEnds,
@@ -264,6 +264,12 @@ impl Partition {
             log_start: ends.log_start.max(state.claimed_start),
             high_watermark: state.replica.high_watermark().offset,
         })
+    }
+
+    /// All written batches, whichever broker leads; `None` when the log was given up or has failed.
+    pub fn view(&self) -> Option<LogView> {
+        let state = self.lock();
+        state.check_log().is_ok().then(|| state.log.view())
     }
 
     /// Bytes of all segments.

@@ -33,6 +33,7 @@ mod restarts;
 mod sasl;
 mod scheduling;
 mod schema_ids;
+mod scrubbing;
 mod sessions;
 mod topics;
 mod transactional_producer;

@@ -170,6 +170,12 @@ fn write_directories(text: &mut Text, figures: &NodeFigures) {
         "Log directories whose writes or syncs do not end.",
         stalled,
     );
+    text.total("klamm_log_scrubbed_bytes", "Bytes that the scrubber has checked.", figures.scrubbed.bytes);
+    text.total(
+        "klamm_log_scrub_errors",
+        "Damaged segments that the scrubber has found, counted in each pass.",
+        figures.scrubbed.damaged_segments,
+    );
 }
 
 /// Directories that get no new partitions.
