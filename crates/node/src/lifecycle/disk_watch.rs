@@ -16,7 +16,7 @@ use super::replicas::Misplaced;
 use crate::broker::Broker;
 use crate::host::events::DiskEvent;
 use crate::partitions::directory::CHECK_MS;
-use crate::partitions::{Directory, Partition};
+use crate::partitions::{Directory, Partition, in_directory};
 use crate::waiting::gather::Wakes;
 
 /// Interval at which a full directory is measured.
@@ -131,7 +131,7 @@ impl Check<'_> {
 
     fn stall_changed(&self, reports: &mut Vec<Misplaced>, wakes: &mut Wakes) {
         let partitions = self.broker.replicas.partitions.all();
-        for partition in partitions.iter().filter(|it| Arc::ptr_eq(&it.directory, self.directory)) {
+        for partition in in_directory(&partitions, self.directory) {
             if partition.is_stalled() {
                 // They hold memory for requests, and later responses of their connections.
                 partition.time_out_appends(wakes);

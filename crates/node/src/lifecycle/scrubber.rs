@@ -10,7 +10,7 @@ use klamm_base::owned::Mutex;
 use klamm_log::{Scrub, Scrubbed};
 
 use crate::broker::Broker;
-use crate::partitions::{Directory, Partition};
+use crate::partitions::{Directory, Partition, in_directory};
 
 /// Pause between two turns of a pass. Each turn reads the bytes of one second.
 pub const TURN_PAUSE_MS: i64 = 1_000;
@@ -81,8 +81,7 @@ impl Scrubber {
 
 impl Pass {
     fn new(directory: &Arc<Directory>, partitions: &[Arc<Partition>], now: Now) -> Pass {
-        let here = partitions.iter().filter(|partition| Arc::ptr_eq(&partition.directory, directory));
-        let mut waiting: Vec<_> = here.map(Arc::downgrade).collect();
+        let mut waiting: Vec<_> = in_directory(partitions, directory).map(Arc::downgrade).collect();
         // The first partition varies, because restarts may end every pass early.
         let first = (now.wall_ms.unsigned_abs() as usize).checked_rem(waiting.len()).unwrap_or(0);
         waiting.rotate_left(first);

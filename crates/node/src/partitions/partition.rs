@@ -360,7 +360,7 @@ impl State {
 }
 
 /// The partitions whose logs are in a directory.
-pub(super) fn in_directory<'a>(
+pub fn in_directory<'a>(
     partitions: &'a [Arc<Partition>],
     directory: &'a Arc<Directory>,
 ) -> impl Iterator<Item = &'a Arc<Partition>> {
