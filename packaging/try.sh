@@ -4,7 +4,7 @@
 #   packaging/try.sh                        all ways
 #   packaging/try.sh archive debian         some of them
 #
-# The packages must be in target/package: cargo xtask package
+# Uses the packages in target/package (cargo xtask package). If there are none, it makes them from the release build.
 source "$(dirname "${BASH_SOURCE[0]}")/../interop/lib/env.sh"
 
 target=${CARGO_TARGET_DIR:-$repo/target}
@@ -24,6 +24,10 @@ finish() {
   wait
   ((status == 0)) || cat "$work/log" >&2 || true
   rm -rf "$work"
+}
+
+need_packages() {
+  compgen -G "$target/package/klamm_*.deb" >/dev/null || (cd "$repo" && cargo xtask package release)
 }
 
 # free_ports N: prints N free ports.
@@ -67,6 +71,7 @@ configured() {
 }
 
 try_archive() {
+  need_packages
   tar -xzf "$target"/package/klamm-*-linux-*.tar.gz -C "$work"
   [[ $("$work/klamm/bin/kafka-topics.sh" --version) == 4.4.0 ]]
   serves "$work/klamm/bin/klamm"
@@ -75,6 +80,7 @@ try_archive() {
 
 try_debian() {
   command -v dpkg >/dev/null || { echo "left out: dpkg is not installed"; return; }
+  need_packages
   local root=$work/debian package
   package=$(echo "$target"/package/klamm_*.deb)
   if [[ $(id -u) == 0 ]]; then
@@ -100,6 +106,7 @@ try_container() {
     echo "left out: no mount namespace here"
     return
   fi
+  need_packages
   local file=$repo/packaging/container/Containerfile root=$work/image host broker controller
   mkdir -p "$root"/{dev,etc,home,opt,proc,tmp,usr,var/lib}
   chmod 1777 "$root/tmp"
