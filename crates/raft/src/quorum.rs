@@ -14,7 +14,8 @@
 //! Prospective  election timeout, or a majority would not       Follower of the last leader, or Unattached
 //! Prospective  the leader answers that could not be reached    Follower
 //! Candidate    a majority has voted for it                     Leader
-//! Candidate    election timeout                                Prospective
+//! Candidate    election timeout, or soon after it has lost     Prospective
+//!              the first vote to replace an unreachable leader
 //! Leader       a majority has not fetched for a while          Resigned
 //! Leader       Shutdown; its own removal is committed          Resigned
 //! Resigned     election timeout                                Unattached, epoch + 1

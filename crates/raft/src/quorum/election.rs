@@ -13,6 +13,9 @@ use crate::{Action, OffsetAndEpoch, ReplicaKey, ToControllers};
 const ASK_AGAIN_MS: i64 = 100;
 /// Maximum time after which a voter that cannot reach the leader asks for votes. Random, so that not all ask at once.
 const UNREACHABLE_MS: u64 = 100;
+/// Interval at which the candidates of a split vote ask for votes again, in the order of their ids. The first waits too,
+/// because a winner may still announce itself.
+const TURN_MS: i64 = 100;
 
 /// Responses to a nominee, by voter.
 #[derive(Clone, Debug, Default)]
@@ -216,9 +219,27 @@ impl Quorum {
             }
             Role::Prospective { .. } if has_lost => Some(self.lose_pre_vote(now)),
             Role::Candidate { .. } if has_won => Some(self.become_leader(now)),
+            // The votes may be split. Only this election ends early, so that slow voters can finish the next one.
+            Role::Candidate { .. } if self.is_unreachable && self.possible_votes() < majority => {
+                self.deadline = self.deadline.min(now.plus_ms(self.turn() * TURN_MS));
+                None
+            }
             // A candidate that has lost waits for the leader, or for the end of its time.
             _ => None,
         }
+    }
+
+    /// Number of votes that this nominee has or may still get, if the lost leader does not answer.
+    fn possible_votes(&self) -> usize {
+        let may_grant =
+            |id: &i32| self.votes.answers.get(id).copied().unwrap_or(self.lost_leader != Some(*id));
+        self.voters().voter_ids().filter(may_grant).count()
+    }
+
+    /// Position of this voter among all but the lost leader, from 1 on.
+    fn turn(&self) -> i64 {
+        let counts = |id: &i32| *id <= self.local.key.id && self.lost_leader != Some(*id);
+        self.voters().voter_ids().filter(counts).count() as i64
     }
 
     fn count(&self, is_granted: bool) -> usize {

@@ -444,6 +444,26 @@ fn a_follower_that_cannot_reach_the_leader_stands_when_the_leader_refuses_its_qu
 }
 
 #[test]
+fn only_the_first_split_vote_after_an_unreachable_leader_ends_early() {
+    let vote = |epoch, is_pre_vote, is_granted| Event::Voted { voter_id: 3, epoch, is_pre_vote, is_granted };
+    let timeout = Mono::ZERO.plus_ms(Timeouts::default().election_ms);
+    let mut quorum = without_leader();
+    for event in [would_vote(3), Event::Unreachable { voter_id: 2 }] {
+        quorum.tell(event).expect("served");
+    }
+    assert!(quorum.deadline >= timeout, "voter 3 has not answered");
+    quorum.tell(vote(5, false, false)).expect("served");
+    assert_eq!(quorum.deadline, Mono::ZERO.plus_ms(100));
+
+    quorum.step(Event::Tick, quorum.deadline).expect("served");
+    for event in [vote(5, true, true), vote(6, false, false)] {
+        quorum.tell(event).expect("served");
+    }
+    assert_eq!(quorum.role(), Role::Candidate { epoch: 6 });
+    assert!(quorum.deadline >= timeout);
+}
+
+#[test]
 fn a_follower_that_could_not_reach_the_leader_follows_it_again_when_it_answers() {
     for response in [Event::LeaderAnswered { epoch: 4, leader_id: 2 }, Event::LeaderResponded] {
         let mut quorum = without_leader();

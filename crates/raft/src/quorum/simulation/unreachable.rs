@@ -56,3 +56,20 @@ fn a_leader_whose_process_has_ended_is_replaced_at_once() {
     }
     assert!(replaced * 10 >= SEEDS * 9, "{replaced} of {SEEDS} leaders replaced within {REPLACED_MS} ms");
 }
+
+#[test]
+fn a_split_vote_delays_the_replacement_by_less_than_an_election_timeout() {
+    let mut splits = 0;
+    for seed in 0..SEEDS {
+        let (mut world, leader) = healthy(seed);
+        let epoch = world.controller(leader).quorum.epoch();
+        world.controller(leader).dead_until = Some(Mono::NEVER);
+        refuse_all(&mut world, leader);
+        // The machines pause, so that all followers ask for votes at the same time.
+        world.now = world.now.plus_ms(100);
+        world.run_until(world.now.plus_ms(3 * REPLACED_MS));
+        let next = world.leader().unwrap_or_else(|| panic!("seed {seed}: no leader"));
+        splits += u64::from(world.controller(next).quorum.epoch() > epoch + 1);
+    }
+    assert!(splits > 0, "no vote was split");
+}
