@@ -19,6 +19,7 @@ need_python
 alone fetch_tests
 if [[ " $* " == *" --kafka "* ]]; then
   need_kafka_broker
+  need_kafka_tools
 else
   need_klamm
 fi
