@@ -11,7 +11,7 @@ use std::path::PathBuf;
 /// Steps that run for each commit.
 const ALWAYS: [&str; 7] = ["fmt", "tidy", "shape", "clippy", "lint", "test", "build"];
 /// Usual duration of the chosen steps in seconds. The rest of the maximum of an hour is for installations and slow machines.
-const BUDGET: u32 = 35 * 60;
+const BUDGET: u32 = 47 * 60;
 /// Folders that most suites use.
 const SHARED: [&str; 3] = ["interop/lib", "interop/broker", "interop/tools"];
 
