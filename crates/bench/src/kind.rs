@@ -11,7 +11,9 @@ use crate::kafka;
 
 const CLUSTER_ID: &str = "5L6g3nShT-eMCtK--X86sw";
 /// Kafka keeps deleted topics for a minute by default, and Linux would write them to the disk during the turns of others.
-const DELETE_SOON: [&str; 2] = ["log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=100"];
+/// Its cleaner looks for work only every 15 s.
+const SHORT_DELAYS: [&str; 3] =
+    ["log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=100", "log.cleaner.backoff.ms=500"];
 /// Name of the log directory in a node's directory.
 pub const DATA: &str = "data";
 /// Maximum number of controllers.
@@ -86,7 +88,7 @@ impl Kind {
                     true => command.arg("serve").arg(place.file()),
                     false => {
                         command.args(["dev", "--port", &port, "--dir"]).arg(place.dir.join(DATA));
-                        command.args(DELETE_SOON.iter().flat_map(|setting| ["--override", setting]))
+                        command.args(SHORT_DELAYS.iter().flat_map(|setting| ["--override", setting]))
                     }
                 };
                 command
@@ -125,7 +127,7 @@ impl Place<'_> {
              listeners={protocol}://127.0.0.1:{port}{listeners}\ncontroller.listener.names=CONTROLLER\n\
              offsets.topic.replication.factor=1\n{}\nlog.dirs={}\n{tls}",
             self.index + 1,
-            DELETE_SOON.join("\n"),
+            SHORT_DELAYS.join("\n"),
             self.dir.join(DATA).display()
         )
     }

@@ -26,7 +26,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use cases::effort::Effort;
-use cases::{CASES, Case, DURABLE_CASES, TLS_CASES};
+use cases::{CASES, Case, DURABLE_CASES, HOUSEKEEPING_CASES, TLS_CASES};
 use certificate::Certificate;
 use kind::Kind;
 use report::Report;
@@ -99,7 +99,8 @@ fn usage() -> String {
     let (one, several, tls, durable) = (names(1), names(3), TLS_CASES.join(", "), DURABLE_CASES.join(", "));
     format!(
         "{USAGE}\n\ncases with one node: {one}\nwith several: {several}\nwith --tls: {tls}\nwith --durable: {durable}\n\
-         with these two, --cases may name the others too"
+         with these two, --cases may name the others too\n\
+         compaction and deletion need --before, or --durable with --kafka"
     )
 }
 
@@ -157,20 +158,25 @@ fn options(arguments: &[String]) -> Option<Options> {
 
 /// Adds the defaults that depend on other options. None if the options contradict each other.
 fn complete(mut options: Options) -> Option<Options> {
+    let has_floor =
+        options.before.is_none() && !(options.kafka.is_some() && (options.durable || options.tls));
+    let (nodes, tls) = (options.nodes, options.tls);
+    let fits =
+        |case: &&Case| case.on.fits(nodes, tls) && !(has_floor && HOUSEKEEPING_CASES.contains(&case.name));
     if options.cases.is_empty() {
         let is_default = |case: &&Case| match options {
             Options { tls: true, .. } => TLS_CASES.contains(&case.name),
             Options { durable: true, .. } if !DURABLE_CASES.contains(&case.name) => false,
             // Its figures are not limited, and it writes gigabytes.
             Options { ci: true, .. } if case.name == "busy-disk" => false,
-            _ => case.on.fits(options.nodes, false),
+            _ => fits(case),
         };
         options.cases = CASES.iter().filter(is_default).collect();
     }
     if options.rounds == 0 {
         options.rounds = if options.ci || options.tls { 3 } else { 5 };
     }
-    let fits = options.cases.iter().all(|case| case.on.fits(options.nodes, options.tls));
+    let fits = options.cases.iter().all(fits);
     let conflicts =
         options.tls && (options.nodes > 1 || options.ci) || options.durable && (options.tls || options.ci);
     (fits && !conflicts).then_some(options)

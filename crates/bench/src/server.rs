@@ -178,6 +178,11 @@ impl Server {
         Ok(())
     }
 
+    /// The oldest segment of a topic's first partition on the first node.
+    pub fn first_segment(&self, topic: &str) -> PathBuf {
+        self.nodes[0].dir.join(DATA).join(format!("{topic}-0/{:020}.log", 0))
+    }
+
     /// Processor time of all nodes, user and system.
     pub fn cpu_seconds(&self) -> io::Result<f64> {
         self.nodes.iter().map(|node| cpu_seconds(&node.process)).sum()

@@ -36,19 +36,26 @@ pub fn end_to_end(turn: &mut Turn<'_>) -> io::Result<Figures> {
 
 /// Measures the acknowledgements of small records while other producers write large batches at full speed.
 pub fn busy_disk(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    let (batch, record, paced_topic) = (filled(1024, 1 << 20), filled(1024, 0), paced_topic(turn));
+    let batch = filled(1024, 1 << 20);
     let amount = Amount { times: turn.times(&batch) * BUSY_FACTOR, within: turn.effort.produce_max };
-    let (leader, (pace, _)) = (turn.create(&paced_topic, 1)?[0], pace(turn));
-    begin(leader, &paced_topic)?;
     let (produced, mut latencies) = turn.with_topic(FLOWS, |leaders| {
-        beside(
-            || flow::produce_to_each(leaders, turn.topic, &batch, amount),
-            |is_done| paced::acknowledgements(leader, &paced_topic, &record, pace, is_done),
-        )
+        with_small_records(turn, || flow::produce_to_each(leaders, turn.topic, &batch, amount))
     })?;
-    turn.delete(&paced_topic)?;
     let (p50, p99) = (percentile(&mut latencies, 50), percentile(&mut latencies, 99));
     Ok(vec![("s/GB", produced.seconds_per_gigabyte()), ("p50 ms", p50), ("p99 ms", p99)])
+}
+
+/// Runs `work`, and returns the times until small records of another topic are acknowledged meanwhile.
+pub fn with_small_records<T>(
+    turn: &Turn<'_>,
+    work: impl FnOnce() -> io::Result<T>,
+) -> io::Result<(T, Vec<Duration>)> {
+    let (record, topic, (pace, _)) = (filled(1024, 0), paced_topic(turn), pace(turn));
+    let leader = turn.create(&topic, 1)?[0];
+    begin(leader, &topic)?;
+    let done = beside(work, |is_done| paced::acknowledgements(leader, &topic, &record, pace, is_done))?;
+    turn.delete(&topic)?;
+    Ok(done)
 }
 
 /// Stops a node while data is written, and measures how long it takes to copy them when it is back. Meanwhile records of

@@ -1,10 +1,11 @@
 //! The table of measurements. Each case deletes the topics that it creates.
 //!
-//! * [`throughput`], [`latency`], [`failures`] – the cases
+//! * [`throughput`], [`latency`], [`housekeeping`], [`failures`] – the cases
 //! * [`turn`] – what a case gets; [`effort`] – how much work it does
 
 pub mod effort;
 mod failures;
+mod housekeeping;
 mod latency;
 mod throughput;
 pub mod turn;
@@ -58,7 +59,7 @@ const fn case(name: &'static str, on: On, rounds: Rounds, run: Run) -> Case {
     Case { name, on, rounds, run }
 }
 
-pub const CASES: [Case; 17] = [
+pub const CASES: [Case; 19] = [
     // First, because it restarts the server.
     case("start", On::OneNode, Rounds::Cold, failures::start),
     case("produce-all", On::Cluster, Rounds::Warm, throughput::produce_to_all),
@@ -71,6 +72,8 @@ pub const CASES: [Case; 17] = [
     case("spread-1000", On::OneNode, Rounds::Warm, throughput::spread),
     case("e2e", On::Any, Rounds::Warm, latency::end_to_end),
     case("busy-disk", On::OneNode, Rounds::Warm, latency::busy_disk),
+    case("compaction", On::OneNode, Rounds::Warm, housekeeping::compaction),
+    case("deletion", On::OneNode, Rounds::Warm, housekeeping::deletion),
     case("handshakes", On::Tls, Rounds::Warm, throughput::handshakes),
     case("transactions", On::Cluster, Rounds::Warm, throughput::transactions),
     case("group-1000", On::Cluster, Rounds::Warm, throughput::group),
@@ -84,4 +87,7 @@ pub const WARM_UP: Run = |turn| throughput::produce(turn, 1024, 16 << 10);
 
 /// The cases that run with TLS, and with durable topics, unless others are named.
 pub const TLS_CASES: [&str; 5] = ["produce-16k", "produce-1m", "consume-16k", "e2e", "handshakes"];
-pub const DURABLE_CASES: [&str; 4] = ["produce-16k", "produce-1m", "spread-1000", "e2e"];
+pub const DURABLE_CASES: [&str; 6] =
+    ["produce-16k", "produce-1m", "spread-1000", "e2e", "compaction", "deletion"];
+/// The cases that the minimal broker cannot run.
+pub const HOUSEKEEPING_CASES: [&str; 2] = ["compaction", "deletion"];

@@ -99,7 +99,7 @@ pub fn transactions(turn: &mut Turn<'_>) -> io::Result<Figures> {
 }
 
 pub fn group(turn: &mut Turn<'_>) -> io::Result<Figures> {
-    turn.connect()?.create(turn.topic, MEMBERS, 1, turn.setting)?;
+    turn.connect()?.create(turn.topic, MEMBERS, 1, turn.setting.as_slice())?;
     let (cpu, wall) = turn.costs(1.0, || members::join(turn.server.port(), turn.topic, MEMBERS))?;
     turn.delete(turn.topic)?;
     Ok(vec![("CPU s", cpu), ("s", wall)])

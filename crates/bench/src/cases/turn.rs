@@ -31,7 +31,7 @@ impl Turn<'_> {
 
     /// Creates a topic with a replica on each node. Returns the ports of the leaders.
     pub fn create(&self, topic: &str, partitions: usize) -> io::Result<Vec<u16>> {
-        self.connect()?.create(topic, partitions, self.server.ports().len(), self.setting)
+        self.connect()?.create(topic, partitions, self.server.ports().len(), self.setting.as_slice())
     }
 
     pub fn delete(&self, topic: &str) -> io::Result<()> {

@@ -1,5 +1,8 @@
 //! Record batches, built once and sent again and again.
 
+use std::ops::Range;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
 /// Bytes of records of one batch on the wire, and how many records.
@@ -13,8 +16,7 @@ pub struct Batch {
 pub fn filled(record: usize, batch: usize) -> Batch {
     let mut builder = BatchBuilder::new(BatchOptions::default());
     let value: Vec<u8> = (0..record).map(|at| (at * 31 % 251) as u8).collect();
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    let now_ms = now.map_or(0, |age| age.as_millis() as i64);
+    let now_ms = wall_ms();
     let mut records = 0;
     // A record of a batch has a few bytes besides its value.
     while records == 0 || builder.uncompressed_size() + record + 16 <= batch {
@@ -22,6 +24,20 @@ pub fn filled(record: usize, batch: usize) -> Batch {
         records += 1;
     }
     Batch { bytes: builder.build(&mut Scratch::default()).to_vec(), records }
+}
+
+/// A batch with a value of 1 KiB for each key, and with timestamps of this age.
+pub fn keyed(keys: Range<usize>, age: Duration) -> Batch {
+    let (mut builder, records) = (BatchBuilder::new(BatchOptions::default()), keys.len());
+    let timestamp = wall_ms() - age.as_millis() as i64;
+    for key in keys.map(usize::to_be_bytes) {
+        builder.append(timestamp, Some(&key), Some(&[b'v'; 1024]), &[]).expect("the batch is small");
+    }
+    Batch { bytes: builder.build(&mut Scratch::default()).to_vec(), records }
+}
+
+fn wall_ms() -> i64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_millis() as i64)
 }
 
 #[cfg(test)]

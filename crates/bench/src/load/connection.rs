@@ -87,13 +87,13 @@ impl Connection {
         topic: &str,
         partitions: usize,
         replicas: usize,
-        setting: Option<Setting>,
+        settings: &[Setting],
     ) -> io::Result<Vec<u16>> {
         let mut put = request(api::CREATE_TOPICS);
         put.i32(1).text(topic).i32(partitions as i32).i16(replicas as i16).i32(0);
         // Frees the disk space of deleted topics at once.
-        put.i32(1 + i32::from(setting.is_some())).text("file.delete.delay.ms").text("0");
-        if let Some((name, value)) = setting {
+        put.i32(1 + settings.len() as i32).text("file.delete.delay.ms").text("0");
+        for (name, value) in settings {
             put.text(name).text(value);
         }
         put.i32(30_000).i8(0);
