@@ -254,6 +254,7 @@ impl Target<'_> {
         }
         self.segment.set_modified(modified_ms)?;
         let fault = |source| DiskFault::new(DiskOp::Sync, self.segment.path(FileKind::Log), source);
+        self.file.write_back_in_steps().map_err(fault)?;
         self.file.sync_all().map_err(fault)?;
         self.segment.set_size(self.written as u32);
         self.segment.index_finish()?;

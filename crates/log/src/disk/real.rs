@@ -1,6 +1,8 @@
 //! The operating system's files.
 
 mod removal;
+#[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+mod write_back;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, IoSlice};
@@ -163,21 +165,14 @@ impl DiskFile for RealFile {
     }
 
     #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
-    #[expect(
-        unsafe_code,
-        reason = "rustix lacks this system call, which takes only a descriptor and numbers"
-    )]
     fn begin_write_back(&self, bytes: std::ops::Range<u32>) {
-        const SYNC_FILE_RANGE_WRITE: u32 = 2;
-        unsafe extern "C" {
-            safe fn sync_file_range(fd: BorrowedFd<'_>, offset: i64, len: i64, flags: u32) -> i32;
-        }
-        sync_file_range(
-            self.0.as_fd(),
-            bytes.start.into(),
-            (bytes.end - bytes.start).into(),
-            SYNC_FILE_RANGE_WRITE,
-        );
+        write_back::begin(&self.0, bytes);
+    }
+
+    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+    fn write_back_in_steps(&self) -> io::Result<()> {
+        let len = self.len()?;
+        self.1.run(|| write_back::in_steps(&self.0, len))
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {

@@ -184,10 +184,19 @@ impl Segment {
     /// [`LogFault`]: after a failed sync the log is offline, and the file is not synced again. The kernel reports lost pages
     /// only once, so another sync would succeed without them.
     pub fn sync(&self) -> Result<(), LogFault> {
+        self.sync_with(|file| file.sync_data())
+    }
+
+    /// As [`Segment::sync`]. It takes longer, but delays other syncs less.
+    pub fn sync_in_steps(&self) -> Result<(), LogFault> {
+        self.sync_with(|file| file.write_back_in_steps().and_then(|()| file.sync_data()))
+    }
+
+    fn sync_with(&self, sync: impl FnOnce(&dyn DiskFile) -> std::io::Result<()>) -> Result<(), LogFault> {
         let file = self.file(OpenMode::Read)?;
         let mut has_failed = self.has_failed_sync.lock();
         self.check_sync(*has_failed)?;
-        file.sync_data().map_err(|source| {
+        sync(&*file).map_err(|source| {
             let fault = LogFault::from(DiskFault::new(DiskOp::Sync, self.path(FileKind::Log), source));
             self.home.fail(fault.clone());
             *has_failed = true;

@@ -179,6 +179,11 @@ impl Wal {
         state.in_sealed.push(Arc::new(logged));
     }
 
+    /// Whether the directory has had small durable appends since it was opened.
+    pub(crate) fn is_in_use(&self) -> bool {
+        self.state.lock().files > 0
+    }
+
     /// Whether sealed files wait for [`Wal::checkpoint`]. One atomic read.
     pub fn is_checkpoint_due(&self) -> bool {
         self.is_checkpoint_due.load(Ordering::Acquire)

@@ -219,7 +219,7 @@ impl LogQueue {
             written.map(|touched| touched.segment.clone()).collect()
         };
         for segment in &segments {
-            self.sync_segment(segment)?;
+            self.sync_segment(segment, Segment::sync)?;
         }
         self.sync_names()
     }
@@ -322,8 +322,9 @@ impl LogQueue {
     /// Syncs touched segments up to a base offset, with their index files.
     fn finish_segments(&self, up_to: i64) -> Result<(), LogFault> {
         let segments = self.touched_up_to(up_to);
+        let has_commits = self.wal.as_ref().is_some_and(|wal| wal.is_in_use());
         for segment in &segments {
-            self.sync_segment(segment)?;
+            self.sync_segment(segment, if has_commits { Segment::sync_in_steps } else { Segment::sync })?;
             segment.write_aborted(true)?;
             segment.write_index_files(true)?;
         }
@@ -333,12 +334,16 @@ impl LogQueue {
         Ok(())
     }
 
-    fn sync_segment(&self, segment: &Arc<Segment>) -> Result<(), LogFault> {
+    fn sync_segment(
+        &self,
+        segment: &Arc<Segment>,
+        sync: fn(&Segment) -> Result<(), LogFault>,
+    ) -> Result<(), LogFault> {
         // Without a descriptor, the segment must remain unsynced.
         let _open = segment.file(OpenMode::ReadWrite)?;
         // Taken back before the sync: what is written meanwhile needs the next one.
         self.note_synced(segment);
-        segment.sync()
+        sync(segment)
     }
 
     fn note_synced(&self, segment: &Arc<Segment>) {

@@ -8,11 +8,14 @@ use std::path::Path;
 
 /// Number of bytes that are freed at a time. A multiple of the largest pages, so no page is changed that a socket still
 /// has to send.
-const STEP_BYTES: u64 = 8 << 20;
+const STEP_BYTES: u64 = 2 << 20;
+
+/// Maximum size of a file that is freed at once.
+const LARGE_BYTES: u64 = 8 << 20;
 
 /// Removes the name first, so that a crash leaves no shortened file. Readers of a large file then find its end early.
 pub fn remove_file(path: &Path) -> io::Result<()> {
-    let is_large = fs::symlink_metadata(path).is_ok_and(|found| found.is_file() && found.len() > STEP_BYTES);
+    let is_large = fs::symlink_metadata(path).is_ok_and(|found| found.is_file() && found.len() > LARGE_BYTES);
     let file = is_large.then(|| File::options().write(true).open(path).ok()).flatten();
     fs::remove_file(path)?;
     // After an error, closing the file frees the rest.
@@ -37,7 +40,7 @@ mod tests {
     fn a_large_file_is_shortened_only_when_its_last_name_is_removed() {
         let dir = tempfile::TempDir::new().unwrap();
         let [name, hard, symbolic] = ["name", "hard", "symbolic"].map(|name| dir.path().join(name));
-        let (file, len) = (File::create(&name).unwrap(), 2 * STEP_BYTES + 1);
+        let (file, len) = (File::create(&name).unwrap(), LARGE_BYTES + 1);
         file.set_len(len).unwrap();
         fs::hard_link(&name, &hard).unwrap();
         std::os::unix::fs::symlink(&name, &symbolic).unwrap();
