@@ -2,7 +2,7 @@
 
     run.sh                       nodes of Klamm
     run.sh --kafka               a node of Kafka, in the cases of failing.py
-    run.sh --kafka-controller    brokers of Klamm hand over under Kafka's controller
+    run.sh --kafka-controller    brokers of Klamm hand over and repair their replicas under Kafka's controller
 """
 import argparse
 import concurrent.futures
@@ -14,7 +14,7 @@ import damaged
 import failing
 import full
 import hanging
-from nodes import KAFKA, KLAMM
+from nodes import KAFKA, KLAMM, Program
 
 Cases = dict[str, Callable[[], None]]
 
@@ -27,14 +27,21 @@ def failing_cases(who: str) -> Cases:
     }
 
 
+def cluster_cases(controller: Program) -> Cases:
+    return {
+        "hand-over": functools.partial(hanging.hand_over, controller),
+        "bits flip": functools.partial(damaged.scrubbed, controller),
+        "damage after a clean stop": functools.partial(damaged.while_stopped, controller),
+    }
+
+
 def klamm_cases() -> Cases:
     return {
-        "hand-over": functools.partial(hanging.hand_over, KLAMM),
+        **cluster_cases(KLAMM),
         "xfs hangs": functools.partial(hanging.one_of_two, "xfs"),
         "ext4 fills up": functools.partial(full.filled_by_producers, "ext4"),
         "xfs fills up": functools.partial(full.filled_by_producers, "xfs"),
         "the last byte": full.filled_by_another_program,
-        "bits flip": damaged.scrubbed,
         **failing_cases("klamm"),
     }
 
@@ -53,7 +60,7 @@ def main() -> None:
     arguments = parser.parse_args()
     cases = failing_cases("jvm") if arguments.kafka else klamm_cases()
     if arguments.kafka_controller:
-        cases = {"hand-over": functools.partial(hanging.hand_over, KAFKA)}
+        cases = cluster_cases(KAFKA)
     # The cases mostly wait.
     with concurrent.futures.ThreadPoolExecutor(1 if arguments.kafka else 3) as pool:
         for done in [pool.submit(run, name, case) for name, case in cases.items() if arguments.only in (None, name)]:

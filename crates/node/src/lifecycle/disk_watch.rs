@@ -2,16 +2,15 @@
 //!
 //! It never touches a disk. While all is well it has no timer: it runs with heartbeats and other periodic tasks.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use klamm_base::{Mono, TopicIdPartition, Uuid};
+use klamm_base::Mono;
 use klamm_config::Settings;
 use klamm_log::Writes;
-use klamm_metadata::directory_id::LOST;
 
 use super::hand_over::Replica;
+use super::repairs::Repairs;
 use super::replicas::Misplaced;
 use crate::broker::Broker;
 use crate::host::events::DiskEvent;
@@ -21,24 +20,13 @@ use crate::waiting::gather::Wakes;
 
 /// Interval at which a full directory is measured.
 const FULL_CHECK_MS: i64 = 1_000;
-/// Minimum time between two hand-overs of a partition after failed reads: the other replicas may be damaged too.
-const UNREADABLE_MS: i64 = 300_000;
 
 /// See the module.
 pub struct DiskWatch {
     directories: Vec<(Arc<Directory>, Seen)>,
-    unreadable: Unreadable,
+    repairs: Repairs,
     last: Mono,
     next: Mono,
-}
-
-/// Partitions in which a read has failed.
-#[derive(Default)]
-struct Unreadable {
-    /// With the time of the line in the log.
-    logged: BTreeMap<TopicIdPartition, Mono>,
-    /// Each is repaired at most once, because every repair leaves a copy on a disk that may be failing.
-    repaired: BTreeSet<TopicIdPartition>,
 }
 
 /// A directory at the last check.
@@ -58,7 +46,7 @@ impl DiskWatch {
             directory.measure();
         }
         let directories = directories.iter().map(|directory| (directory.clone(), Seen::default())).collect();
-        DiskWatch { directories, unreadable: Unreadable::default(), last: now, next: Mono::NEVER }
+        DiskWatch { directories, repairs: Repairs::default(), last: now, next: Mono::NEVER }
     }
 
     pub fn next_due(&self) -> Mono {
@@ -72,12 +60,12 @@ impl DiskWatch {
             return reports;
         }
         (self.last, self.next) = (now, Mono::NEVER);
-        self.unreadable.logged.retain(|_, at| now < at.plus_ms(UNREADABLE_MS));
         for (directory, seen) in self.directories.iter_mut().filter(|(it, _)| !it.is_offline()) {
             let check = Check { broker, directory, now };
             self.next = self.next.min(check.space(seen)).min(check.turns(seen, &mut reports, wakes));
-            check.reads(&mut self.unreadable, &mut reports);
+            self.repairs.note_failed_reads(broker, directory, now);
         }
+        self.next = self.next.min(self.repairs.advance(broker, now, &mut reports));
         reports
     }
 }
@@ -136,36 +124,15 @@ impl Check<'_> {
                 // They hold memory for requests, and later responses of their connections.
                 partition.time_out_appends(wakes);
             }
-            reports.extend(self.report(partition, |replica| replica.to_report(None)));
+            reports.extend(self.report(partition));
         }
         self.broker.replicas.fetchers.all_changed();
     }
 
-    fn reads(&self, Unreadable { logged, repaired }: &mut Unreadable, reports: &mut Vec<Misplaced>) {
-        let failed = std::mem::take(&mut *self.directory.failed_reads.lock());
-        for (id, fault) in failed {
-            let partition = self.broker.replicas.partitions.by_id(id.topic_id, id.partition);
-            let Some(partition) = partition.filter(|_| !logged.contains_key(&id)) else { continue };
-            logged.insert(id, self.now);
-            let dir = self.directory.path().to_owned();
-            self.broker.common.log(DiskEvent::Unreadable { dir, partition: partition.name(), fault });
-            let leaves =
-                |replica: Replica<'_>| replica.registration.leader == replica.node_id && replica.may_leave();
-            if let Some(report) = self.report(&partition, |replica| leaves(replica).then_some(LOST)) {
-                partition.is_damaged.store(repaired.insert(id), Ordering::Release);
-                reports.push(report);
-            }
-        }
-    }
-
-    fn report(
-        &self,
-        partition: &Partition,
-        what: impl FnOnce(Replica<'_>) -> Option<Uuid>,
-    ) -> Option<Misplaced> {
+    fn report(&self, partition: &Partition) -> Option<Misplaced> {
         let (image, node_id) = (self.broker.common.image.get(), self.broker.common.node_id);
         let registration = image.topics.partition(partition.topic_id(), partition.id.partition)?;
-        let directory = what(Replica { node_id, partition, registration })?;
+        let directory = Replica { node_id, partition, registration }.to_report(None)?;
         let is_supported = image.record_options().metadata_version.is_directory_assignment_supported();
         is_supported.then_some(Misplaced { partition: partition.id, directory, is_repeated: false })
     }

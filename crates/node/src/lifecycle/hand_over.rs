@@ -7,19 +7,13 @@
 //! | The replica | Reported |
 //! |---|---|
 //! | is stalled, and the ISR has it and another member | LOST |
-//! | leads, could not be read, and the ISR has another member | LOST, once |
+//! | could not be read, and the ISR has another member | LOST, see [`super::repairs`] |
 //! | is stalled otherwise | nothing: without another member it keeps the leadership |
 //! | is not stalled, and the metadata has another directory | its directory; it joins the ISR as any follower does |
 //! | has just got its directory back, and there is no leader | its directory again |
 //!
 //! The last row is for a replica that was the last member after all. The controller elects before it applies the new
 //! directory, so only the second report makes it the leader.
-//!
-//! A leader that could not be read is replaced by an empty replica when it has handed over. Its files are kept, because
-//! the other replicas may be damaged too. This must precede its first fetch, after which the new leader may add it to the
-//! ISR at any time.
-
-use std::sync::atomic::Ordering;
 
 use klamm_base::Uuid;
 use klamm_metadata::directory_id::LOST;
@@ -56,18 +50,26 @@ impl Replica<'_> {
         is_true && is_assigned && (!self.is_known() || !self.registration.has_leader())
     }
 
-    /// Whether the replica must be replaced now. Decides only once, when another broker has become the leader.
+    /// Whether a damaged replica must be replaced by an empty one now. Decides once, when the metadata has it as LOST.
     pub fn take_repair(self) -> bool {
         let Replica { node_id, partition, registration } = self;
-        let has_room =
-            || partition.directory.space.has_room(partition.size_in_bytes() as usize, Claim::Records);
-        registration.leader != node_id
-            && partition.is_damaged.swap(false, Ordering::AcqRel)
-            && partition.leader_epoch().is_ok()
-            && registration.has_leader()
-            && !placement::is_electable(registration, node_id)
+        if registration.directory(node_id) != Some(LOST) {
+            return false;
+        }
+        partition.end_leaving(self.is_replaceable() && !placement::is_electable(registration, node_id))
+    }
+
+    /// Whether all other replicas are in sync and suffice for producers, and there is space for a second copy. The old
+    /// files are kept, because the other replicas may be damaged too.
+    pub fn is_replaceable(self) -> bool {
+        let Replica { node_id, partition, registration } = self;
+        let others = registration.isr.iter().filter(|id| **id != node_id).count();
+        registration.has_leader()
+            && others + 1 == registration.replicas.len()
+            && others as i32 >= partition.config().min_insync_replicas
             && !partition.directory.is_offline()
-            && has_room()
+            && !partition.directory.is_stalled()
+            && partition.directory.space.has_room(partition.size_in_bytes() as usize, Claim::Records)
     }
 
     pub fn may_leave(self) -> bool {

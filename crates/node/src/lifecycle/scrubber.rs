@@ -1,6 +1,6 @@
 //! Reads all replicas at a limited rate, to find damage while other replicas still have the records.
 //!
-//! Damage counts as a failed read: see [`super::disk_watch`].
+//! Damage counts as a failed read: see [`super::repairs`].
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};

@@ -206,8 +206,8 @@ impl Node {
         let Some(Starting { directories, markers, workers }) = self.starting.lock().take() else { return };
         let disposal = &self.publisher.disposal;
         let opened = partitions::open(&directories, &markers, &self.broker, disposal, &*workers, now);
-        let failed = match opened {
-            Ok(failed) => failed,
+        let partitions::Findings { failed, has_lost_records } = match opened {
+            Ok(findings) => findings,
             Err(fault) => {
                 *self.start_fault.lock() = Some(fault);
                 return;
@@ -219,6 +219,10 @@ impl Node {
             self.directory_failed(&directory, fault, &mut wakes);
         }
         wakes.wake_all();
+        if has_lost_records {
+            let incarnation_id = random_uuid(&mut self.broker.common.host.rng.clone());
+            self.lifecycle.lock().register_as_unclean(incarnation_id);
+        }
         self.has_open_logs.store(true, Ordering::Release);
         self.lifecycle.lock().recovered(some_failed, now.mono);
     }

@@ -14,13 +14,13 @@ use klamm_log::{AppendContext, AppendError, AppendOrigin, Appended, DeletedSegme
 use klamm_records::{AnyBatch, BatchFault, BatchHeader};
 use klamm_replica::{Acknowledge, FetchedOffsets, FollowerAction, LeaderResponse, LocalLog, Role, Step};
 
-use super::partition::{Counters, State, acknowledged_end, tell};
+use super::partition::{Counters, Repair, State, acknowledged_end, tell};
 use super::{Claim, LogOwner, Partition};
 use crate::waiting::gather::Wakes;
 
 /// Pause while the cleaner ends its work on a log that must be truncated.
 const CLEANER_PAUSE_MS: i64 = 20;
-/// Pause while the log directory is stalled.
+/// Pause while the log directory is stalled, or a damaged replica leaves the ISR.
 const STALLED_PAUSE_MS: i64 = 500;
 
 /// What a follower asks its leader, and when.
@@ -116,7 +116,9 @@ impl Partition {
         match state.replica.next_step(now, &Local(&state.log)) {
             _ if state.deleted || follower.term().leader.is_none() => NextStep::None,
             // Each fetch could bring the replica back into the ISR.
-            _ if self.directory.stalls(state.acknowledge) => NextStep::At(now.plus_ms(STALLED_PAUSE_MS)),
+            _ if self.directory.stalls(state.acknowledge) || state.repair != Repair::None => {
+                NextStep::At(now.plus_ms(STALLED_PAUSE_MS))
+            }
             Some(step) => NextStep::Due { step, log_start, lag },
             None if state.has_unacknowledged() => NextStep::WhenWritten { lag },
             None => follower.retry_at().filter(|at| *at > now).map_or(NextStep::None, NextStep::At),

@@ -54,7 +54,7 @@ pub use following::{Copying, FromLeader, NextStep, Truncated, Truncation};
 pub use log_config::log_config;
 pub use log_start::Deletion;
 pub use offsets::{FoundOffset, ListOffset, OffsetSpec};
-pub use partition::{Partition, Sleeper, acknowledge, in_directory};
+pub use partition::{Partition, Repair, Sleeper, acknowledge, in_directory};
 pub use planned::PlannedReplicas;
 pub use producers::ProducersBound;
 pub use read::{FetchPlaces, PartitionRead, Read};

@@ -43,8 +43,6 @@ pub struct Partition {
     config: RwLock<Arc<TopicConfig>>,
     pub(super) state: Mutex<State>,
     is_starved: AtomicBool,
-    /// A read of the leader has failed; see `lifecycle/hand_over`.
-    pub is_damaged: AtomicBool,
     /// The cleaner must end its work on this log: the node stops, or the log has to be truncated.
     pub(super) must_end_cleaning: AtomicBool,
     /// The log has the warning about timestamps in the future.
@@ -71,6 +69,16 @@ pub(super) struct State {
     pub deleted: bool,
     /// Set while fetches of followers skip the partition.
     pub watch: Option<Box<Watch>>,
+    pub repair: Repair,
+}
+
+/// How far a damaged replica has left the ISR; see `lifecycle/repairs`. It fetches only with `None`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Repair {
+    None,
+    Paused,
+    Leaving { may_replace: bool },
+    Replaced,
 }
 
 /// Counters of a partition (Kafka: `BrokerTopicMetrics`).
@@ -128,7 +136,6 @@ impl Partition {
             config: RwLock::new(config),
             state: Mutex::new(State::new(log, replica, acknowledge)),
             is_starved: AtomicBool::new(false),
-            is_damaged: AtomicBool::new(false),
             must_end_cleaning: AtomicBool::new(false),
             has_future_warning: AtomicBool::new(false),
             counters: Counters::default(),
@@ -229,6 +236,27 @@ impl Partition {
         self.is_starved.load(Ordering::Acquire)
     }
 
+    pub fn repair(&self) -> Repair {
+        self.lock().repair
+    }
+
+    /// Has no effect on a replica that is being replaced.
+    pub fn set_repair(&self, repair: Repair) {
+        let mut state = self.lock();
+        if state.repair != Repair::Replaced {
+            state.repair = repair;
+        }
+    }
+
+    /// The replica has left the ISR. Returns whether the caller must replace it.
+    pub fn end_leaving(&self, is_replaceable: bool) -> bool {
+        let mut state = self.lock();
+        if let Repair::Leaving { may_replace } = state.repair {
+            state.repair = if may_replace && is_replaceable { Repair::Replaced } else { Repair::None };
+        }
+        state.repair == Repair::Replaced
+    }
+
     /// The cleaner is still busy with the log's files.
     pub fn keeps_segments(&self) -> bool {
         self.lock().keeps_segments
@@ -315,6 +343,7 @@ impl State {
             keeps_segments: false,
             deleted: false,
             watch: None,
+            repair: Repair::None,
         }
     }
 

@@ -38,6 +38,10 @@ pub struct Fetcher {
     /// ListOffsets in flight.
     offsets: Vec<(Arc<Partition>, Step)>,
     is_in_flight: bool,
+    /// The request that was in flight at [`Fetcher::begin_draining`] has not ended.
+    is_draining: bool,
+    /// End of the pause after the last request without a valid response.
+    last_failure: Option<Mono>,
     /// No request before this time.
     next: Mono,
 }
@@ -59,6 +63,8 @@ impl Fetcher {
             paused: BTreeSet::new(),
             offsets: Vec::new(),
             is_in_flight: false,
+            is_draining: false,
+            last_failure: None,
             next: Mono::ZERO,
         }
     }
@@ -80,6 +86,20 @@ impl Fetcher {
 
     pub fn is_in_flight(&self) -> bool {
         self.is_in_flight
+    }
+
+    /// Takes note that a partition has paused, and of the request in flight.
+    pub fn begin_draining(&mut self, id: TopicIdPartition) {
+        self.changed.insert(id);
+        self.is_draining = self.is_in_flight;
+    }
+
+    pub fn is_draining(&self) -> bool {
+        self.is_draining
+    }
+
+    pub fn last_failure(&self) -> Option<Mono> {
+        self.last_failure
     }
 
     pub fn has_misplaced(&self) -> bool {
@@ -201,7 +221,7 @@ impl Fetcher {
 
     /// The parts of a response are applied to their partitions.
     pub fn applied(&mut self, ids: impl IntoIterator<Item = TopicIdPartition>) {
-        self.is_in_flight = false;
+        (self.is_in_flight, self.is_draining) = (false, false);
         self.changed.extend(ids);
     }
 
@@ -210,8 +230,8 @@ impl Fetcher {
         self.session.failed();
         let offsets = self.take_offsets();
         self.changed.extend(offsets.iter().map(|(partition, _)| partition.id));
-        self.is_in_flight = false;
-        self.next = next;
+        (self.is_in_flight, self.is_draining) = (false, false);
+        (self.next, self.last_failure) = (next, Some(next));
     }
 }
 

@@ -115,6 +115,20 @@ impl Fetchers {
         self.table.lock().fetchers.values_mut().for_each(Fetcher::all_changed);
     }
 
+    /// A partition has paused. [`Fetchers::is_drained`] tells when the requests that may contain it have ended.
+    pub fn begin_draining(&self, id: TopicIdPartition) {
+        self.table.lock().with_leader_of(id).for_each(|fetcher| fetcher.begin_draining(id));
+    }
+
+    pub fn is_drained(&self, id: TopicIdPartition) -> bool {
+        self.table.lock().with_leader_of(id).all(|fetcher| !fetcher.is_draining())
+    }
+
+    /// The latest [`Fetcher::last_failure`] of the fetchers for the leader of a partition.
+    pub fn last_failure(&self, id: TopicIdPartition) -> Option<Mono> {
+        self.table.lock().with_leader_of(id).filter_map(|fetcher| fetcher.last_failure()).max()
+    }
+
     /// Whether this broker follows any partition. One atomic read.
     pub fn is_following(&self) -> bool {
         self.is_following.load(Ordering::Acquire)
@@ -207,6 +221,12 @@ impl Table {
     fn forget(&mut self, id: TopicIdPartition) {
         let fetcher = self.followed.remove(&id).and_then(|fetcher| self.fetchers.get_mut(&fetcher));
         fetcher.into_iter().for_each(|fetcher| fetcher.forget(id));
+    }
+
+    /// All fetchers for the leader of a partition, which may have moved between them.
+    fn with_leader_of(&mut self, id: TopicIdPartition) -> impl Iterator<Item = &mut Fetcher> {
+        let leader = self.followed.get(&id).map(|fetcher| fetcher.leader);
+        self.fetchers.iter_mut().filter(move |(id, _)| Some(id.leader) == leader).map(|(_, fetcher)| fetcher)
     }
 
     /// Moves partitions between the fetchers of a pair. False when there were none.

@@ -73,14 +73,23 @@ impl Cluster {
         self.machine(node).hanging = DIRECTORIES.iter().position(|other| *other == directory);
     }
 
-    /// Overwrites the leader's replica of partition 0, and reads it. Returns that broker when another one leads.
+    /// Overwrites the beginning of a broker's replica of partition 0, and reads it.
+    fn damage(&mut self, node: i32) {
+        let files = self.machines[&node].replica(&format!("{TOPIC}-0"));
+        let first = files.keys().find(|path| path.extension().is_some_and(|it| it == "log"));
+        self.machines[&node].disk.corrupt(first.expect("there are records"), |bytes| bytes.fill(0));
+        self.send_to_broker(node, 12, fetch(TOPIC, 0, 1, -1));
+    }
+
+    fn followers(&self) -> Vec<i32> {
+        let PartitionRegistration { leader, replicas, .. } = self.registration(0);
+        replicas.into_iter().filter(|id| *id != leader).collect()
+    }
+
+    /// Returns the damaged broker when another one leads.
     fn damage_leader(&mut self) -> i32 {
         let leader = self.registration(0).leader;
-        let files = self.machines[&leader].replica(&format!("{TOPIC}-0"));
-        for segment in files.keys().filter(|path| path.extension().is_some_and(|it| it == "log")) {
-            self.machines[&leader].disk.corrupt(segment, |bytes| bytes.fill(0));
-        }
-        self.send_to_broker(leader, 12, fetch(TOPIC, 0, 1, -1));
+        self.damage(leader);
         self.run_until(|cluster| cluster.registration(0).leader != leader);
         leader
     }
@@ -199,6 +208,39 @@ fn a_damaged_leader_hands_over_and_is_copied_again() {
     let damaged = cluster.damage_leader();
     cluster.wait_for_full_isr();
     assert!(cluster.stray_segments(damaged) > 0);
+    cluster.check_logs();
+}
+
+#[test]
+fn a_damaged_follower_is_copied_again_and_is_never_in_the_isr_while_empty() {
+    for seed in 1..=4 {
+        let mut cluster = Cluster::idle(seed);
+        let (leader, follower) = (cluster.registration(0).leader, cluster.followers()[0]);
+        cluster.let_pass(5_000);
+        // A fetch of the complete replica reaches the leader late.
+        cluster.network.cut(End::Node(follower), End::Node(leader), cluster.now.mono.plus_ms(1_400));
+        cluster.let_pass(100 * seed as i64);
+        cluster.damage(follower);
+        cluster.run_until(|cluster| cluster.stray_segments(follower) > 0);
+        cluster.wait_for_full_isr();
+        cluster.check_logs();
+    }
+}
+
+#[test]
+fn a_repair_waits_until_the_other_replicas_are_in_sync() {
+    let mut cluster = Cluster::idle(1);
+    let [damaged, absent] = cluster.followers()[..] else { panic!("three replicas") };
+    // The controller fences it.
+    cluster.network.cut(End::Node(absent), End::Node(1), cluster.now.mono.plus_ms(60_000));
+    cluster.run_until(|cluster| !cluster.registration(0).isr.contains(&absent));
+    let before = cluster.registration(0);
+    cluster.damage(damaged);
+    cluster.let_pass(6_000);
+    assert_eq!(cluster.registration(0), before);
+    cluster.network.restore_links();
+    cluster.run_until(|cluster| cluster.stray_segments(damaged) > 0);
+    cluster.wait_for_full_isr();
     cluster.check_logs();
 }
 

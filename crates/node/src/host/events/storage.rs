@@ -23,6 +23,8 @@ pub enum StorageEvent {
     Cut { dir: PathBuf, partition: TopicPartition, truncation: Truncation },
     /// Segments behind the end of a log were dropped.
     Dropped { dir: PathBuf, partition: TopicPartition, segments: u32 },
+    /// A replica that is eligible as a leader does not reach the end that it had at the clean shutdown.
+    LostRecords { partition: TopicPartition, end: i64 },
     /// Retention has taken old segments out of logs of this directory; their files go soon.
     Retained { dir: PathBuf, logs: usize, bytes: u64 },
     /// Compaction cannot read or rewrite a batch, and skips the log until the next start.
@@ -45,6 +47,7 @@ impl StorageEvent {
             | StorageEvent::CheckpointReset { .. }
             | StorageEvent::Cut { .. }
             | StorageEvent::Dropped { .. }
+            | StorageEvent::LostRecords { .. }
             | StorageEvent::Uncleanable { .. }
             | StorageEvent::NotCopied { .. }
             | StorageEvent::NotMoved { .. }
@@ -64,6 +67,7 @@ impl StorageEvent {
             StorageEvent::Stray { .. }
             | StorageEvent::Replaced { .. }
             | StorageEvent::CheckpointReset { .. }
+            | StorageEvent::LostRecords { .. }
             | StorageEvent::Replayed { .. }
             | StorageEvent::Retained { .. } => "kafka.log.LogManager",
             StorageEvent::Cut { .. } | StorageEvent::Dropped { .. } => "kafka.log.LogLoader",
@@ -107,6 +111,12 @@ impl fmt::Display for StorageEvent {
                 let dir = dir.display();
                 write!(f, "{partition} in {dir}: deleted {segments} segments after the end of the log")
             }
+            StorageEvent::LostRecords { partition, end } => write!(
+                f,
+                "{partition} has lost records below offset {end} since the clean shutdown; check the disk. The broker \
+                 registers again as after a crash, so that a complete replica leads; this may take \
+                 broker.session.timeout.ms"
+            ),
             StorageEvent::Retained { dir, logs, bytes } => {
                 write!(f, "retention in {}: deleted {bytes} bytes of {logs} logs", dir.display())
             }
@@ -122,13 +132,7 @@ impl fmt::Display for StorageEvent {
                      offset {offset} on"
                 )
             }
-            StorageEvent::NotCreated { replicas } => {
-                f.write_str("replicas are not created, because no log directory is left for them or their logs may be in one that is offline:")?;
-                for partition in replicas.iter().take(PARTITIONS_SHOWN) {
-                    write!(f, " {partition},")?;
-                }
-                write!(f, " {} in total", replicas.len())
-            }
+            StorageEvent::NotCreated { replicas } => write_not_created(f, replicas),
             StorageEvent::FutureTimestamp { partition, timestamp_ms } => write!(
                 f,
                 "{partition} has records with timestamps in the future, up to {timestamp_ms} ms since 1970. Until then, retention by time keeps them and all later records, and min.compaction.lag.ms prevents their compaction. See message.timestamp.after.max.ms."
@@ -138,4 +142,12 @@ impl fmt::Display for StorageEvent {
             }
         }
     }
+}
+
+fn write_not_created(f: &mut fmt::Formatter<'_>, replicas: &[TopicPartition]) -> fmt::Result {
+    f.write_str("replicas are not created, because no log directory is left for them or their logs may be in one that is offline:")?;
+    for partition in replicas.iter().take(PARTITIONS_SHOWN) {
+        write!(f, " {partition},")?;
+    }
+    write!(f, " {} in total", replicas.len())
 }

@@ -42,7 +42,14 @@ use crate::partitions::{Directory, Partition, acknowledge, checkpoints, log_conf
 const LOGS_PER_THREAD: usize = 5_000;
 const THREADS_FOR_READS_MAX: usize = 16;
 
-/// Opens and recovers every partition that the image knows; returns the directories that failed meanwhile.
+/// What the controller must know before it unfences the broker.
+pub struct Findings {
+    pub failed: Vec<DirectoryFault>,
+    /// A replica that the controller may elect has lost records since the clean shutdown.
+    pub has_lost_records: bool,
+}
+
+/// Opens and recovers every partition that the image knows.
 pub fn open(
     directories: &Directories,
     markers: &Markers,
@@ -50,12 +57,12 @@ pub fn open(
     disposal: &Disposal,
     workers: &dyn Workers,
     now: Now,
-) -> Result<Vec<DirectoryFault>, StartFault> {
-    let (mut failed, image) = (Vec::new(), broker.common.image.get());
+) -> Result<Findings, StartFault> {
+    let (mut failed, mut short, image) = (Vec::new(), Vec::new(), broker.common.image.get());
     for (directory, clean) in directories.data().iter().zip(&markers.clean) {
         let opening = Opening { directory, clean: *clean, broker, image: &image, disposal, now };
         match opening.open_all(markers.previous_broker_epoch, workers) {
-            Ok(()) => {}
+            Ok(found) => short.extend(found),
             Err(Refused::Fault(fault)) if can_go_on(directories, directory, &fault) => {
                 failed.push(DirectoryFault { directory: directory.clone(), fault });
             }
@@ -68,7 +75,22 @@ pub fn open(
     {
         return Err(start_fault(directory.path(), fault));
     }
-    Ok(failed)
+    // A missing log may have been moved to a directory that was opened later.
+    short.retain(|(name, end)| lacks_records(broker, &image, name, *end));
+    let has_lost_records = !short.is_empty();
+    for (partition, end) in short {
+        broker.common.log(StorageEvent::LostRecords { partition, end });
+    }
+    Ok(Findings { failed, has_lost_records })
+}
+
+/// Whether a replica is eligible as a leader, although it is missing or does not reach `end` and others may be complete.
+fn lacks_records(broker: &Broker, image: &MetadataImage, name: &TopicPartition, end: i64) -> bool {
+    let Some(topic) = image.topics.by_name(&name.topic) else { return false };
+    let registration = topic.partition(name.partition).filter(|it| it.replicas.len() > 1);
+    let found = || broker.replicas.partitions.by_id(topic.id, name.partition);
+    registration.is_some_and(|it| it.elr.contains(&broker.common.node_id))
+        && found().map_or(0, |it| it.log_ends().written.offset) < end
 }
 
 /// The node starts without a directory only after a fault of its disk, and only if the metadata log is elsewhere.
@@ -125,7 +147,12 @@ struct Opening<'a> {
 }
 
 impl Opening<'_> {
-    fn open_all(&self, previous_broker_epoch: i64, workers: &dyn Workers) -> Result<(), Refused> {
+    /// Returns the replicas that [lack records](lacks_records), with the offsets up to which they were synced.
+    fn open_all(
+        &self,
+        previous_broker_epoch: i64,
+        workers: &dyn Workers,
+    ) -> Result<Vec<(TopicPartition, i64)>, Refused> {
         let log_dir = &self.directory.log_dir;
         if let Some(replayed) = log_dir.replayed() {
             self.broker.common.log(StorageEvent::Replayed { dir: log_dir.path().to_owned(), replayed });
@@ -150,7 +177,8 @@ impl Opening<'_> {
         }
         self.open_each(live, (&checkpoints, &summaries), workers)?;
         self.drop_old_names(&checkpoints)?;
-        Ok(())
+        let synced = checkpoints.recovery_points.into_iter();
+        Ok(synced.filter(|(name, end)| lacks_records(self.broker, self.image, name, *end)).collect())
     }
 
     /// Opens logs in parallel, one on each worker.

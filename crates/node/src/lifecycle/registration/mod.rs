@@ -145,7 +145,7 @@ impl Lifecycle {
         let requested = match self.phase {
             Phase::Stopped => return None,
             Phase::ControlledShutdown => RequestedState::ShutDown,
-            Phase::Unfencing if std::mem::take(&mut self.must_report_failures) => {
+            Phase::Unfencing if self.is_registered && std::mem::take(&mut self.must_report_failures) => {
                 self.is_heartbeat_pending = true;
                 RequestedState::Fenced
             }
@@ -245,6 +245,14 @@ impl Lifecycle {
         self.is_registered = false;
         self.previous_epoch = -1;
         self.heartbeat_at_once(now);
+    }
+
+    /// Withdraws the claim of a clean shutdown, because a log lacks records. Only the registration of a new incarnation
+    /// can do that; the controller accepts it when the session of this one has expired. Until then there is no broker
+    /// epoch, so a stop leaves no valid marker either.
+    pub fn register_as_unclean(&mut self, incarnation_id: Uuid) {
+        self.incarnation.id = incarnation_id;
+        (self.is_registered, self.broker_epoch, self.previous_epoch) = (false, -1, -1);
     }
 
     /// Makes the next heartbeat due now, or as soon as the request in flight has ended.
@@ -425,6 +433,24 @@ mod tests {
         lifecycle.request_failed(ms(10));
         assert_eq!(heartbeat(&mut lifecycle, ms(2_010), (true, false)), Some(RequestedState::Fenced));
         assert_eq!(heartbeat(&mut lifecycle, ms(2_010), (true, false)), Some(RequestedState::Unfenced));
+    }
+
+    #[test]
+    fn a_broker_that_has_lost_records_registers_again_before_it_is_unfenced() {
+        let mut lifecycle = starting();
+        register(&mut lifecycle, ms(0));
+        lifecycle.phase = Phase::Recovery;
+        lifecycle.register_as_unclean(Uuid([8; 16]));
+        lifecycle.recovered(true, ms(10));
+        assert_eq!(
+            lifecycle.next_request(ms(10)),
+            Some(LifecycleRequest::Registration { previous_epoch: -1 })
+        );
+        lifecycle.request_failed(ms(10));
+        assert_eq!(lifecycle.broker_epoch(), -1);
+        register(&mut lifecycle, ms(2_010));
+        assert_eq!(heartbeat(&mut lifecycle, ms(2_020), (true, false)), Some(RequestedState::Fenced));
+        assert_eq!(heartbeat(&mut lifecycle, ms(2_020), (true, false)), Some(RequestedState::Unfenced));
     }
 
     #[test]
