@@ -12,6 +12,8 @@ from broker import Broker, running
 from records import STORAGE_ERROR, TOPIC
 from wait import wait_for
 
+SEGMENT_BYTES = 8 << 20
+
 
 def flood(broker: Broker, partition: int) -> None:
     """Writes as fast as possible, with many large requests in flight, up to the first error."""
@@ -32,14 +34,16 @@ def commit_offset(broker: Broker) -> None:
 
 
 def filled_by_producers(kind: str) -> None:
-    with running(kind, config={"segment.bytes": str(8 << 20)}) as broker:
+    with running(kind, config={"segment.bytes": str(SEGMENT_BYTES)}) as broker:
         records = broker.records
         for partition, disk in zip((broker.good, broker.bad), broker.disks):
             assert records.write(partition, 10) is None
             flood(broker, partition)
             broker.wait_for_line(f"log directory {disk.path} is full")
             usage = shutil.disk_usage(disk.path)
-            assert usage.total / 40 < usage.free, usage
+            reserve = usage.total / 20
+            # With the last batch, XFS may allocate about as much again as the segment has.
+            assert reserve - usage.free < (SEGMENT_BYTES + (1 << 20) if kind == "xfs" else reserve / 2), usage
         commit_offset(broker)
         records.check_kept(broker.bad)
         broker.node.kill()
