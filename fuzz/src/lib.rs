@@ -1,7 +1,7 @@
 //! Fuzz targets for all parsers of data from connections, disks and command lines.
 //!
 //! A target is a function of bytes that must not panic, must not exceed its memory limit, and must pass its own
-//! assertions. Its seeds are made from data that Kafka has written (`interop/golden`, the crates' golden files) and
+//! assertions. Its seeds are made from data that Kafka has written (`interop/protocol/golden`, the crates' golden files) and
 //! from data that Klamm writes.
 //!
 //! - [`allocation`]: counts memory, and limits it

@@ -106,11 +106,11 @@ jars() {
 }
 
 need_kafka_tools() {
-  [[ -e $INTEROP_TOOLS/.done ]] || alone jars "$interop/tools/pom.xml" "$INTEROP_TOOLS"
+  [[ -e $INTEROP_TOOLS/.done ]] || alone jars "$interop/lib/kafka-tools/pom.xml" "$INTEROP_TOOLS"
 }
 
 need_kafka_broker() {
-  [[ -e $INTEROP_BROKER/.done ]] || alone jars "$interop/broker/pom.xml" "$INTEROP_BROKER"
+  [[ -e $INTEROP_BROKER/.done ]] || alone jars "$interop/lib/kafka-broker/pom.xml" "$INTEROP_BROKER"
 }
 
 # with_loop_devices SCRIPT ARGUMENT...: runs a script that uses loop_disk.py, in a mount namespace that ends with it.

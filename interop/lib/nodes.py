@@ -122,7 +122,7 @@ class Node:
         if not self.program.jars:
             return [os.environ["KLAMM_BIN"], "serve", str(self.properties)]
         return ["java", *self.program.options, *self.variables.get("KAFKA_OPTS", "").split(),
-                f"-Dlog4j2.configurationFile={INTEROP}/broker/log4j2.xml", f"-Dbroker.log={self.log_file}",
+                f"-Dlog4j2.configurationFile={INTEROP}/lib/kafka-broker/log4j2.xml", f"-Dbroker.log={self.log_file}",
                 "-cp", f"{os.environ[self.program.jars]}/*", "kafka.Kafka", str(self.properties)]
 
     def launch(self) -> None:

@@ -1,4 +1,4 @@
-//! `klamm prepare-for-kafka` after a crash. `interop/power` has real power failures, and Kafka.
+//! `klamm prepare-for-kafka` after a crash. `interop/storage/power` has real power failures, and Kafka.
 
 use std::fs::{self, File};
 use std::io::Write;

@@ -29,7 +29,7 @@ pub fn tool(jars: &Path, dir: &Path, class: &str) -> Command {
 
 fn java(jars: &Path, dir: &Path, options: &[&str]) -> Command {
     let mut java = Command::new("java");
-    let logging = concat!(env!("CARGO_MANIFEST_DIR"), "/../../interop/broker/log4j2.xml");
+    let logging = concat!(env!("CARGO_MANIFEST_DIR"), "/../../interop/lib/kafka-broker/log4j2.xml");
     java.args(options).arg(format!("-Dlog4j2.configurationFile={logging}"));
     java.arg(format!("-Dbroker.log={}", dir.join("broker.log").display()));
     java.arg("-cp").arg(jars.join("*"));

@@ -1,4 +1,4 @@
-//! Compares decisions with those of Kafka's `StandardAuthorizer`, which interop/authorization/RandomAcls.java has written
+//! Compares decisions with those of Kafka's `StandardAuthorizer`, which interop/security/authorization/RandomAcls.java has written
 //! to a file: `KLAMM_ACL_DECISIONS`, or the sample in `data`. Its lines have fields separated by tabs:
 //!
 //! ```text

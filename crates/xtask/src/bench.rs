@@ -42,7 +42,7 @@ fn measure(repo: &Repo, options: &[&str]) -> io::Result<()> {
 
 /// The folder with the jars of Kafka's broker, fetched if necessary.
 fn kafka_jars(repo: &Repo) -> io::Result<String> {
-    let mut fetch = Command::new(repo.root.join("interop/broker/fetch.sh"));
+    let mut fetch = Command::new(repo.root.join("interop/lib/kafka-broker/fetch.sh"));
     let fetched = fetch.stderr(Stdio::inherit()).output()?;
     match fetched.status.success() {
         true => Ok(String::from_utf8_lossy(&fetched.stdout).trim_end().to_owned()),

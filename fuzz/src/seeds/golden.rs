@@ -1,4 +1,4 @@
-//! The golden messages of `interop/golden`: what Kafka's classes wrote for chosen values.
+//! The golden messages of `interop/protocol/golden`: what Kafka's classes wrote for chosen values.
 
 use crate::seeds::files;
 use flate2::read::GzDecoder;
@@ -24,7 +24,7 @@ pub struct Golden {
 /// # Panics
 /// When the file is not what the golden suite writes.
 pub fn read(file: &str) -> Vec<Golden> {
-    let packed = files::read(&format!("interop/golden/data/{file}"));
+    let packed = files::read(&format!("interop/protocol/golden/data/{file}"));
     let mut text = String::new();
     GzDecoder::new(&packed[..]).read_to_string(&mut text).expect("golden data is gzip");
     text.lines().filter_map(parse).collect()

@@ -1,6 +1,6 @@
 //! Where a corpus begins: bytes that Kafka has written, as this repository keeps them for its tests.
 //!
-//! - [`golden`]: messages and records of `interop/golden`, in every version
+//! - [`golden`]: messages and records of `interop/protocol/golden`, in every version
 //! - [`files`]: files in the rooms' folders of test data
 //! - `tls/`: certificates and stores that OpenSSL 3.0 has written; their key protects nothing
 

@@ -1,4 +1,4 @@
-//! JSON Schema and Protobuf. The console tools, which interop/serializers compares with Confluent's, write the same bytes.
+//! JSON Schema and Protobuf. The console tools, which interop/schemas/serializers compares with Confluent's, write the same bytes.
 
 use klamm_client::registry::{
     self, JsonSchemaDeserializer, JsonSchemaSerializer, ProtobufDeserializer, ProtobufSerializer, Schema,

@@ -1,4 +1,4 @@
-//! The bytes of keys and values. `interop/rustclient` compares them with Java's serializers.
+//! The bytes of keys and values. `interop/clients/rustclient` compares them with Java's serializers.
 
 use std::fmt::Debug;
 

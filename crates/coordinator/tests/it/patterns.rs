@@ -1,8 +1,8 @@
-//! Regular expressions against the responses of re2j, which `interop/golden` records.
+//! Regular expressions against the responses of re2j, which `interop/protocol/golden` records.
 
 use klamm_coordinator::re2::{Alphabet, Pattern};
 
-const ANSWERS: &str = include_str!("../../../../interop/golden/data/patterns.txt");
+const ANSWERS: &str = include_str!("../../../../interop/protocol/golden/data/patterns.txt");
 
 /// The texts that an expression matches, as in the recorded line.
 fn answer(expression: &str, texts: &[&str], alphabet: Alphabet) -> String {

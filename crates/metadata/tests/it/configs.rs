@@ -1,5 +1,5 @@
 //! IncrementalAlterConfigs and AlterConfigs: records, answers, and what holds after any sequence of them. The
-//! messages of refusals are held against Kafka's by the suite `interop/configs`.
+//! messages of refusals are held against Kafka's by the suite `interop/protocol/configs`.
 
 use std::collections::BTreeMap;
 

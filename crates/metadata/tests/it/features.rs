@@ -1,4 +1,4 @@
-//! Finalized levels go up and down. What is refused, and how, the responses of Kafka in interop/answers tell.
+//! Finalized levels go up and down. What is refused, and how, the responses of Kafka in interop/protocol/answers tell.
 
 use klamm_base::ErrorCode;
 use klamm_metadata::bootstrap::{Format, FormatQuorum};

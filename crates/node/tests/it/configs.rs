@@ -1,5 +1,5 @@
 //! Settings that change while it runs: they count from the response on, and are told with where they come from. Kafka's
-//! answers, field by field, are the business of the suite `interop/configs`.
+//! answers, field by field, are the business of the suite `interop/protocol/configs`.
 
 use klamm_base::ErrorCode;
 use klamm_node::{ListenerRole, LogLevel};

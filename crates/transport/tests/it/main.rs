@@ -1,4 +1,4 @@
-//! TLS between two ends in this process, with certificates that the tests generate. `interop/tls` has the stores and
+//! TLS between two ends in this process, with certificates that the tests generate. `interop/security/tls` has the stores and
 //! clients of other programs.
 
 mod certificates;

@@ -13,7 +13,7 @@ const ALWAYS: [&str; 7] = ["fmt", "tidy", "shape", "clippy", "lint", "test", "bu
 /// Usual duration of the chosen steps in seconds. The rest of the maximum of an hour is for installations and slow machines.
 const BUDGET: u32 = 47 * 60;
 /// Folders that most suites use.
-const SHARED: [&str; 3] = ["interop/lib", "interop/broker", "interop/tools"];
+const SHARED: [&str; 1] = ["interop/lib"];
 
 /// Why a step runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,7 +105,7 @@ mod tests {
         &["crates/node/src/lib.rs", "crates/wire/src/lib.rs"],
         &["crates/coordinator/src/lib.rs", "crates/log/src/lib.rs"],
         &["interop/lib/env.sh"],
-        &["interop/quorum/run.sh", "crates/console/src/lib.rs"],
+        &["interop/cluster/quorum/run.sh", "crates/console/src/lib.rs"],
     ];
 
     #[test]
@@ -136,7 +136,8 @@ mod tests {
     #[test]
     fn a_changed_suite_runs_in_all_its_forms() {
         for commit in 0..20 {
-            let chosen = chosen(&["interop/clients/clients.py", "interop/cli/cli.py"], commit);
+            let chosen =
+                chosen(&["interop/clients/matrix/clients.py", "interop/operations/cli/cli.py"], commit);
             for name in ["clients", "clients-cluster", "cli"] {
                 assert!(chosen.contains(&(name, Reason::Always)), "{name} {commit}");
             }

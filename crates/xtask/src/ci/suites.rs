@@ -16,7 +16,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven],
         seconds: 5,
         covers: &["crates/wire", "crates/wire-derive", "crates/metadata/src/records"],
-        run: Run::Suite { folder: "golden", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "protocol/golden", arguments: &[], variables: &[] },
     },
     Step {
         name: "answers",
@@ -24,7 +24,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 11,
         covers: &["crates/node/src/api", "crates/metadata", "crates/coordinator"],
-        run: Run::Suite { folder: "answers", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "protocol/answers", arguments: &[], variables: &[] },
     },
     Step {
         name: "configs",
@@ -32,7 +32,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 14,
         covers: &["crates/config", "crates/node/src/api/config"],
-        run: Run::Suite { folder: "configs", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "protocol/configs", arguments: &[], variables: &[] },
     },
     Step {
         name: "metrics",
@@ -40,7 +40,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 3,
         covers: &["crates/server/src/metrics", "crates/server/src/http"],
-        run: Run::Suite { folder: "metrics", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "operations/metrics", arguments: &[], variables: &[] },
     },
     Step {
         name: "dumplog",
@@ -48,7 +48,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 42,
         covers: &["crates/log", "crates/raft", "crates/metadata"],
-        run: Run::Suite { folder: "dumplog", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "storage/dumplog", arguments: &[], variables: &[] },
     },
     Step {
         name: "faults",
@@ -56,7 +56,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Mkfs, Need::Klamm],
         seconds: 34,
         covers: &["crates/log", "crates/node/src/partitions"],
-        run: Run::Suite { folder: "faults", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "storage/faults", arguments: &[], variables: &[] },
     },
     Step {
         name: "logdirs",
@@ -69,7 +69,7 @@ pub const SUITES: [Step; 49] = [
             "crates/node/src/partitions",
             "crates/node/src/replication",
         ],
-        run: Run::Suite { folder: "logdirs", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "storage/logdirs", arguments: &[], variables: &[] },
     },
     Step {
         name: "hostile",
@@ -77,7 +77,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 94,
         covers: &["crates/server", "crates/base"],
-        run: Run::Suite { folder: "hostile", arguments: &["--ci"], variables: &[] },
+        run: Run::Suite { folder: "protocol/hostile", arguments: &["--ci"], variables: &[] },
     },
     Step {
         name: "tls",
@@ -85,7 +85,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 15,
         covers: &["crates/transport"],
-        run: Run::Suite { folder: "tls", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "security/tls", arguments: &[], variables: &[] },
     },
     Step {
         name: "security",
@@ -93,7 +93,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 220,
         covers: &["crates/security", "crates/transport"],
-        run: Run::Suite { folder: "security", arguments: &["--part", "clients"], variables: &[] },
+        run: Run::Suite { folder: "security/logins", arguments: &["--part", "clients"], variables: &[] },
     },
     Step {
         name: "security-clusters",
@@ -101,7 +101,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 170,
         covers: &["crates/security", "crates/transport"],
-        run: Run::Suite { folder: "security", arguments: &["--part", "clusters"], variables: &[] },
+        run: Run::Suite { folder: "security/logins", arguments: &["--part", "clusters"], variables: &[] },
     },
     Step {
         name: "kerberos",
@@ -109,7 +109,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Kerberos],
         seconds: 330,
         covers: &["crates/gssapi"],
-        run: Run::Suite { folder: "kerberos", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "security/kerberos", arguments: &[], variables: &[] },
     },
     Step {
         name: "authorization",
@@ -117,7 +117,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 90,
         covers: &["crates/security/src/acl", "crates/node/src/api", "crates/node/src/broker"],
-        run: Run::Suite { folder: "authorization", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "security/authorization", arguments: &[], variables: &[] },
     },
     Step {
         name: "quotas",
@@ -125,7 +125,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 80,
         covers: &["crates/security/src/quota"],
-        run: Run::Suite { folder: "quotas", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "security/quotas", arguments: &[], variables: &[] },
     },
     Step {
         name: "course",
@@ -133,7 +133,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 300,
         covers: &["examples/wikimedia"],
-        run: Run::Suite { folder: "course", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "applications/course", arguments: &[], variables: &[] },
     },
     Step {
         name: "registry",
@@ -141,7 +141,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 90,
         covers: &["crates/registry", "crates/http", "crates/server/src/registry"],
-        run: Run::Suite { folder: "registry", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "schemas/registry", arguments: &[], variables: &[] },
     },
     Step {
         name: "schemarules",
@@ -149,7 +149,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 60,
         covers: &["crates/schema"],
-        run: Run::Suite { folder: "schemarules", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "schemas/rules", arguments: &[], variables: &[] },
     },
     Step {
         name: "serializers",
@@ -157,7 +157,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 30,
         covers: &["crates/schema", "crates/registry", "crates/client-core/src/registry"],
-        run: Run::Suite { folder: "serializers", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "schemas/serializers", arguments: &[], variables: &[] },
     },
     Step {
         name: "validation",
@@ -165,7 +165,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 20,
         covers: &["crates/node/src/waiting/schema_lookups", "crates/server/src/registry"],
-        run: Run::Suite { folder: "validation", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "schemas/validation", arguments: &[], variables: &[] },
     },
     Step {
         name: "console",
@@ -173,7 +173,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Node, Need::Chromium, Need::Klamm],
         seconds: 240,
         covers: &["crates/console", "crates/operations", "crates/server/src/console"],
-        run: Run::Suite { folder: "console", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "operations/console", arguments: &[], variables: &[] },
     },
     Step {
         name: "kill9",
@@ -181,7 +181,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 34,
         covers: &["crates/log", "crates/coordinator"],
-        run: Run::Suite { folder: "kill9", arguments: &["--cycles", "8"], variables: &[] },
+        run: Run::Suite { folder: "storage/kill9", arguments: &["--cycles", "8"], variables: &[] },
     },
     Step {
         name: "power",
@@ -189,15 +189,21 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Mkfs, Need::Klamm],
         seconds: 20,
         covers: &["crates/log", "crates/replica"],
-        run: Run::Suite { folder: "power", arguments: &["--cycles", "4"], variables: &[] },
+        run: Run::Suite { folder: "storage/power", arguments: &["--cycles", "4"], variables: &[] },
     },
     Step {
         name: "bothways",
         meaning: "Klamm and Kafka open each other's data directories",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 219,
-        covers: &["crates/log", "crates/records", "crates/coordinator", "crates/metadata", "interop/answers"],
-        run: Run::Suite { folder: "bothways", arguments: &["--quick"], variables: &[] },
+        covers: &[
+            "crates/log",
+            "crates/records",
+            "crates/coordinator",
+            "crates/metadata",
+            "interop/protocol/answers",
+        ],
+        run: Run::Suite { folder: "storage/bothways", arguments: &["--quick"], variables: &[] },
     },
     Step {
         name: "compaction",
@@ -205,7 +211,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 61,
         covers: &["crates/log/src/cleaner", "crates/records"],
-        run: Run::Suite { folder: "compaction", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "storage/compaction", arguments: &[], variables: &[] },
     },
     Step {
         name: "cli",
@@ -214,7 +220,7 @@ pub const SUITES: [Step; 49] = [
         seconds: 447,
         covers: &["crates/tools"],
         run: Run::Suite {
-            folder: "cli",
+            folder: "operations/cli",
             arguments: &["--ways", "ours-klamm,ours-jvm/3,jvm-klamm/6,jvm-jvm/12"],
             variables: &[],
         },
@@ -225,7 +231,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 92,
         covers: &["crates/log", "crates/client-core"],
-        run: Run::Suite { folder: "soak", arguments: &["--smoke"], variables: &[] },
+        run: Run::Suite { folder: "cluster/soak", arguments: &["--smoke"], variables: &[] },
     },
     Step {
         name: "cluster",
@@ -233,7 +239,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 114,
         covers: &["crates/replica", "crates/metadata", "crates/node/src/replication"],
-        run: Run::Suite { folder: "cluster", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "cluster/mixed", arguments: &[], variables: &[] },
     },
     Step {
         name: "quorum",
@@ -241,7 +247,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 220,
         covers: &["crates/raft", "crates/node/src/metadata"],
-        run: Run::Suite { folder: "quorum", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "cluster/quorum", arguments: &[], variables: &[] },
     },
     Step {
         name: "migration",
@@ -249,15 +255,20 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 180,
         covers: &["crates/raft", "crates/replica", "crates/metadata"],
-        run: Run::Suite { folder: "migration", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "cluster/migration", arguments: &[], variables: &[] },
     },
     Step {
         name: "failover",
         meaning: "the Rust client and the console tools do no worse than Java's while brokers fail",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 240,
-        covers: &["crates/client", "crates/client-core", "crates/tools/src/commands", "interop/rustclient"],
-        run: Run::Suite { folder: "failover", arguments: &["--ci"], variables: UNOPTIMISED },
+        covers: &[
+            "crates/client",
+            "crates/client-core",
+            "crates/tools/src/commands",
+            "interop/clients/rustclient",
+        ],
+        run: Run::Suite { folder: "clients/failover", arguments: &["--ci"], variables: UNOPTIMISED },
     },
     Step {
         name: "rustclient",
@@ -265,7 +276,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 200,
         covers: &["crates/client", "crates/client-core"],
-        run: Run::Suite { folder: "rustclient", arguments: &[], variables: UNOPTIMISED },
+        run: Run::Suite { folder: "clients/rustclient", arguments: &[], variables: UNOPTIMISED },
     },
     Step {
         name: "clientbench",
@@ -274,7 +285,7 @@ pub const SUITES: [Step; 49] = [
         seconds: 180,
         covers: &[],
         run: Run::Suite {
-            folder: "clientbench",
+            folder: "clients/clientbench",
             arguments: &["--rounds", "1", "--scale", "0.1", "--cases", "small", "large-tls"],
             variables: UNOPTIMISED,
         },
@@ -286,7 +297,7 @@ pub const SUITES: [Step; 49] = [
         seconds: 133,
         covers: &["crates/replica", "crates/node/src/replication"],
         run: Run::Suite {
-            folder: "history",
+            folder: "cluster/history",
             arguments: &["--nodes", "klamm,kafka,klamm,klamm", "--seconds", "120", "--seed", "4"],
             variables: &[],
         },
@@ -297,7 +308,11 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 90,
         covers: &["crates/coordinator", "crates/node/src/coordinators"],
-        run: Run::Suite { folder: "streams", arguments: &["--kafka", "--kill", "--secure"], variables: &[] },
+        run: Run::Suite {
+            folder: "applications/streams",
+            arguments: &["--kafka", "--kill", "--secure"],
+            variables: &[],
+        },
     },
     Step {
         name: "connect",
@@ -305,7 +320,11 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 125,
         covers: &["crates/coordinator", "crates/node/src/coordinators"],
-        run: Run::Suite { folder: "connect", arguments: &["--kafka", "--kill", "--secure"], variables: &[] },
+        run: Run::Suite {
+            folder: "applications/connect",
+            arguments: &["--kafka", "--kill", "--secure"],
+            variables: &[],
+        },
     },
     Step {
         name: "exactlyonce",
@@ -314,7 +333,7 @@ pub const SUITES: [Step; 49] = [
         seconds: 38,
         covers: &["crates/client", "crates/client-core", "crates/node/src/coordinators"],
         run: Run::Suite {
-            folder: "exactlyonce",
+            folder: "clients/exactlyonce",
             arguments: &["--records", "20000", "--seconds", "20"],
             variables: &[],
         },
@@ -325,7 +344,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 25,
         covers: &["crates/coordinator", "crates/node/src/api"],
-        run: Run::Suite { folder: "kafkapython", arguments: &["--named"], variables: &[] },
+        run: Run::Suite { folder: "clients/kafkapython", arguments: &["--named"], variables: &[] },
     },
     Step {
         name: "franzgo",
@@ -333,7 +352,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Go, Need::Klamm],
         seconds: 76,
         covers: &["crates/coordinator", "crates/node/src/api/group"],
-        run: Run::Suite { folder: "franzgo", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "clients/franzgo", arguments: &[], variables: &[] },
     },
     Step {
         name: "sarama",
@@ -341,7 +360,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Go, Need::Klamm],
         seconds: 60,
         covers: &["crates/security/src/quota"],
-        run: Run::Suite { folder: "sarama", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "clients/sarama", arguments: &[], variables: &[] },
     },
     Step {
         name: "clients",
@@ -349,7 +368,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 114,
         covers: &["crates/coordinator", "crates/records"],
-        run: Run::Suite { folder: "clients", arguments: &[], variables: &[] },
+        run: Run::Suite { folder: "clients/matrix", arguments: &[], variables: &[] },
     },
     Step {
         name: "librdkafka",
@@ -357,7 +376,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
         seconds: 171,
         covers: &["crates/coordinator", "crates/node/src/api"],
-        run: Run::Suite { folder: "librdkafka", arguments: &["--ci", "--jobs", "4"], variables: &[] },
+        run: Run::Suite { folder: "clients/librdkafka", arguments: &["--ci", "--jobs", "4"], variables: &[] },
     },
     Step {
         name: "flights",
@@ -365,7 +384,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 30,
         covers: &["crates/records"],
-        run: Run::Suite { folder: "flights", arguments: &["--quick"], variables: &[] },
+        run: Run::Suite { folder: "clients/flights", arguments: &["--quick"], variables: &[] },
     },
     Step {
         name: "clients-cluster",
@@ -373,7 +392,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 174,
         covers: &["crates/coordinator", "crates/replica"],
-        run: Run::Suite { folder: "clients", arguments: &["--codecs", "lz4"], variables: ON_CLUSTER },
+        run: Run::Suite { folder: "clients/matrix", arguments: &["--codecs", "lz4"], variables: ON_CLUSTER },
     },
     Step {
         name: "librdkafka-cluster",
@@ -382,7 +401,7 @@ pub const SUITES: [Step; 49] = [
         seconds: 307,
         covers: &["crates/replica", "crates/node/src/api"],
         run: Run::Suite {
-            folder: "librdkafka",
+            folder: "clients/librdkafka",
             arguments: &["0098", "0101", "0103", "0107", "0111"],
             variables: ON_CLUSTER,
         },
@@ -394,7 +413,7 @@ pub const SUITES: [Step; 49] = [
         seconds: 44,
         covers: &["crates/coordinator", "crates/node/src/api/group"],
         run: Run::Suite {
-            folder: "librdkafka",
+            folder: "clients/librdkafka",
             arguments: &[
                 "--protocol",
                 "consumer",
@@ -419,7 +438,7 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Python, Need::Klamm],
         seconds: 45,
         covers: &["crates/server/src/connection", "crates/transport"],
-        run: Run::Suite { folder: "hostile", arguments: &["--secure", "--ci"], variables: &[] },
+        run: Run::Suite { folder: "protocol/hostile", arguments: &["--secure", "--ci"], variables: &[] },
     },
     Step {
         name: "history-secure",
@@ -428,7 +447,7 @@ pub const SUITES: [Step; 49] = [
         seconds: 110,
         covers: &["crates/client-core/src/connection"],
         run: Run::Suite {
-            folder: "history",
+            folder: "cluster/history",
             arguments: &["--secure", "--nodes", "klamm,kafka,klamm,klamm", "--seconds", "90", "--seed", "4"],
             variables: &[],
         },
@@ -439,7 +458,11 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
         seconds: 35,
         covers: &["crates/security/src/sasl"],
-        run: Run::Suite { folder: "librdkafka", arguments: &["--secure", "--jobs", "5"], variables: &[] },
+        run: Run::Suite {
+            folder: "clients/librdkafka",
+            arguments: &["--secure", "--jobs", "5"],
+            variables: &[],
+        },
     },
     Step {
         name: "librdkafka-tls",
@@ -447,6 +470,6 @@ pub const SUITES: [Step; 49] = [
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
         seconds: 35,
         covers: &["crates/transport"],
-        run: Run::Suite { folder: "librdkafka", arguments: &["--tls"], variables: &[] },
+        run: Run::Suite { folder: "clients/librdkafka", arguments: &["--tls"], variables: &[] },
     },
 ];

@@ -162,7 +162,11 @@ mod tests {
         let repo = Repo::open();
         let suites = repo.files.iter().filter_map(|file| {
             let parts: Vec<_> = file.iter().filter_map(|part| part.to_str()).collect();
-            if let ["interop", name, "run.sh"] = parts[..] { Some(name.to_owned()) } else { None }
+            if let ["interop", group, name, "run.sh"] = parts[..] {
+                Some(format!("{group}/{name}"))
+            } else {
+                None
+            }
         });
         let steps = all().iter().filter_map(Step::suite).map(str::to_owned).collect();
         assert_eq!(suites.collect::<BTreeSet<_>>(), steps);

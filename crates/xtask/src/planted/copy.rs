@@ -45,7 +45,9 @@ impl Copy {
 
 /// Whether builds and tests read a file.
 fn is_needed(file: &Path) -> bool {
-    [".cargo", "crates", "src", "tests", "interop/golden/data"].iter().any(|folder| file.starts_with(folder))
+    [".cargo", "crates", "src", "tests", "interop/protocol/golden/data"]
+        .iter()
+        .any(|folder| file.starts_with(folder))
         || !has_parent(file)
 }
 

@@ -70,7 +70,7 @@ fn report_plants(kafka: &[Definition], klamm: &[Definition]) -> Findings {
 
 /// The folder with Kafka's jars and the definitions out of them.
 fn fetch(repo: &Repo) -> Result<PathBuf, String> {
-    let script = repo.root.join("interop/golden/fetch.sh");
+    let script = repo.root.join("interop/protocol/golden/fetch.sh");
     let output = Command::new(&script).stdin(Stdio::null()).stderr(Stdio::inherit()).output();
     let output = output.map_err(|e| format!("schemas: {}: {e}", script.display()))?;
     if !output.status.success() {

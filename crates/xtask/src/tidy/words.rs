@@ -60,8 +60,11 @@ const TRANSLATED: [(&str, &str); 19] = [
 ];
 
 /// Places where these words are data: the list above, and names in requests whose responses were recorded.
-const DATA: [&str; 3] =
-    ["crates/xtask/src/tidy/words.rs", "interop/answers/questions", "interop/configs/questions"];
+const DATA: [&str; 3] = [
+    "crates/xtask/src/tidy/words.rs",
+    "interop/protocol/answers/questions",
+    "interop/protocol/configs/questions",
+];
 
 pub fn check(package: &Crate, modules: &[Module]) -> Findings {
     let mut findings = Findings::new();

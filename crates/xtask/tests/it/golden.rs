@@ -48,7 +48,7 @@ impl Vector {
 /// The lines of one file.
 pub fn lines(file: &str) -> Vec<Value> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("xtask lies two folders deep");
-    let path = root.join("interop/golden/data").join(file);
+    let path = root.join("interop/protocol/golden/data").join(file);
     let file = File::open(&path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
     let lines = BufReader::new(GzDecoder::new(file)).lines();
     lines.map(|line| serde_json::from_str(&line.expect("a line of text")).expect("a line of JSON")).collect()

@@ -1,4 +1,4 @@
-//! Klamm's codec against bytes that Kafka 4.4.0's own classes made; see `interop/golden/data`.
+//! Klamm's codec against bytes that Kafka 4.4.0's own classes made; see `interop/protocol/golden/data`.
 
 mod cases;
 mod framing;

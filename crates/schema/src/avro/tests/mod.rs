@@ -1,4 +1,4 @@
-//! Tests of Avro. interop/schemarules compares texts and verdicts with those of Java.
+//! Tests of Avro. interop/schemas/rules compares texts and verdicts with those of Java.
 
 mod compatibility;
 mod data;

@@ -1,4 +1,4 @@
-//! Tests of JSON Schema. interop/schemarules checks verdicts with Python's validator.
+//! Tests of JSON Schema. interop/schemas/rules checks verdicts with Python's validator.
 
 mod compatibility;
 mod limits;

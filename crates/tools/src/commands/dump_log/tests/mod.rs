@@ -1,4 +1,4 @@
-//! Files that the scenarios of `interop/cli` do not have: of transactions and old formats, and broken ones.
+//! Files that the scenarios of `interop/operations/cli` do not have: of transactions and old formats, and broken ones.
 
 mod contents;
 mod indexes;

@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# The example wikimedia with a real OpenSearch, while its parts are killed; see course.py.
+source "$(dirname "$0")/../../lib/env.sh"
+export OPENSEARCH_PREFIX=$INTEROP_WORK/opensearch
+
+install_opensearch() {
+  fetch "$repo/examples/wikimedia/opensearch.sh" install "$OPENSEARCH_PREFIX"
+}
+
+if [[ ! -e $OPENSEARCH_PREFIX/.installed ]]; then
+  command -v micromamba >/dev/null || cannot_run "micromamba is not installed; it installs OpenSearch from conda-forge"
+  alone install_opensearch
+fi
+command -v openssl >/dev/null || cannot_run "openssl is not installed"
+((EUID != 0)) || command -v setpriv >/dev/null || cannot_run "setpriv is not installed; OpenSearch does not run as root"
+need_python
+need_klamm
+[[ -n ${EXAMPLE:-} ]] || (cd "$repo" && cargo build --release --example wikimedia)
+export EXAMPLE=${EXAMPLE:-$repo/target/release/examples/wikimedia}
+python "$interop/applications/course/course.py" "$@"

@@ -1,9 +1,0 @@
-#!/usr/bin/env bash
-# Client quotas and delegation tokens; see quotas.py.
-source "$(dirname "$0")/../lib/env.sh"
-need_python
-need_kafka_tools
-need_kafka_broker
-[[ " $* " == *" --kafka "* || " $* " == *" --record "* ]] || need_klamm
-export PYTHONPATH=$PYTHONPATH:$interop/answers
-python "$interop/quotas/quotas.py" "$@"
