@@ -9,15 +9,13 @@
 //! ```
 //!
 //! Lowest first:
-//! * [`fault`] – faults; `first_fault` – that which has taken a log offline. [`disk`] – real and simulated file systems.
-//! * [`format`] – the bytes of every kind of file.
-//! * [`files`] – the limit of open descriptors. [`segment_count`] – the limit of segments. [`home`] – directory and state
-//!   of a log. [`segment`] – one file of the log with its indexes.
+//! * [`fault`] – faults. [`disk`] – real and simulated file systems. [`format`] – the bytes of every kind of file.
+//! * [`files`] – open files and their limits. [`segment`] – one file of the log with its indexes.
 //! * [`producer`] – idempotent and transactional producers. [`epochs`] – leader epochs.
 //! * [`wal`] – the write-ahead log of a directory.
-//! * [`writer`] – the writer of a directory. `producer_load` – the producer state at an offset. [`view`] – reading.
+//! * [`writer`] – the writer of a directory. [`view`] – reading.
 //! * [`log`] – one partition. [`cleaner`] – compaction.
-//! * [`recovery`] – loading. [`log_dir`], [`metadata_dir`] – whole directories. [`summaries`] – fast starts with many logs.
+//! * [`recovery`] – loading. [`directory`] – whole directories.
 //!
 //! Not in this crate: sockets, async, threads, clocks, RPC types, group or cluster logic. Time and
 //! random numbers are arguments. Calls block on the disk, except appending and submitting.
@@ -28,35 +26,30 @@
 
 pub mod cleaner;
 pub mod config;
+pub mod directory;
 pub mod disk;
 pub mod epochs;
 pub mod fault;
 pub mod files;
-mod first_fault;
 pub mod format;
-pub mod home;
 pub mod log;
-pub mod log_dir;
-pub mod metadata_dir;
 pub mod offset;
 pub mod producer;
-mod producer_load;
 pub mod recovery;
 pub mod segment;
-pub mod segment_count;
-pub mod summaries;
 #[cfg(test)]
 mod testing;
-mod topic_id;
 pub mod view;
 pub mod wal;
 pub mod writer;
 
 pub use cleaner::{CleanRules, Cleanable, Cleaned, Cleaning, Groups, MapSize};
 pub use config::LogConfig;
+pub use directory::log_dir::{Checkpoint, LogDir, PartitionDir, Shutdown};
+pub use directory::metadata_dir::MetadataDir;
 pub use disk::{Disk, DiskFile, DiskSpace};
 pub use fault::{DiskFault, DiskOp, LogFault, Malformed};
-pub use files::FileSource;
+pub use files::cache::FileSource;
 pub use format::log_summaries::{LogSummaries, LogSummary};
 pub use format::meta_properties::MetaProperties;
 pub use format::partition_dir_name::DirKind;
@@ -66,8 +59,6 @@ pub use log::Log;
 pub use log::append::{AppendContext, AppendError, AppendOrigin, Appended};
 pub use log::close::GivenUp;
 pub use log::retention::DeletedSegments;
-pub use log_dir::{Checkpoint, LogDir, PartitionDir, Shutdown};
-pub use metadata_dir::MetadataDir;
 pub use offset::{LogEnds, LogOffset};
 pub use producer::{Beginning, ProducerEntry, ProducerError, ProducerTally, Verification};
 pub use recovery::{OpenLog, Recovery, Truncation};

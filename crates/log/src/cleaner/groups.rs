@@ -14,8 +14,8 @@ use super::transactions::{self, CleanedTransactions};
 use super::{Abort, CleanRules, Cleanable, Cleaning};
 use crate::disk::EntryKind;
 use crate::fault::{DiskFault, LogFault};
+use crate::files::log_files::{LogHome, names_of};
 use crate::format::file_name::Suffix;
-use crate::home::{LogHome, names_of};
 use crate::segment::Segment;
 
 /// A round after its keys are read.

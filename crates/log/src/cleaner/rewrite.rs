@@ -16,8 +16,8 @@ use super::transactions::CleanedTransactions;
 use super::{Abort, LastRecord, batch_in, read_batch};
 use crate::disk::{DiskFile, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::log_files::LogHome;
 use crate::format::file_name::{FileKind, Suffix};
-use crate::home::LogHome;
 use crate::segment::Segment;
 use crate::segment::scan::BatchHead;
 

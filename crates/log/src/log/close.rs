@@ -9,8 +9,8 @@ use super::Log;
 use crate::disk::OpenMode;
 use crate::epochs::EpochEntry;
 use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::log_files::replace_file;
 use crate::format::partition_metadata;
-use crate::home::replace_file;
 use crate::writer::LogQueue;
 
 /// The directory of a log whose partition was deleted.

@@ -11,6 +11,7 @@
 pub mod append;
 pub mod close;
 mod exchange;
+pub(crate) mod producer_load;
 mod repeats;
 pub mod retention;
 mod summary;
@@ -26,7 +27,7 @@ use klamm_records::BatchHeader;
 
 use crate::config::LogConfig;
 use crate::epochs::{EpochCache, EpochEntry};
-use crate::home::LogHome;
+use crate::files::log_files::LogHome;
 use crate::log::append::AppendError;
 use crate::log::syncs::SyncState;
 use crate::offset::{LogEnds, LogOffset};

@@ -15,8 +15,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use super::Log;
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::log_files::{LogHome, UNNUMBERED};
 use crate::format::file_name::{FileKind, FileName, Suffix};
-use crate::home::{LogHome, UNNUMBERED};
 use crate::segment::Segment;
 use crate::writer::{LogQueue, OpKind, WriteOp};
 

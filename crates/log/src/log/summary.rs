@@ -1,4 +1,4 @@
-//! The summary of a closed log: see [`summaries`](crate::summaries).
+//! The summary of a closed log: see [`summaries`](crate::directory::summaries).
 
 use super::Log;
 use crate::epochs::EpochEntry;

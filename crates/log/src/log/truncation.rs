@@ -13,10 +13,10 @@ use super::syncs::SyncState;
 use super::{ActiveSegment, Log, new_segment, roll_jitter};
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::log_files::LogHome;
 use crate::format::file_name::FileKind;
-use crate::home::LogHome;
+use crate::log::producer_load::ProducerLoad;
 use crate::offset::LogOffset;
-use crate::producer_load::ProducerLoad;
 use crate::segment::Segment;
 
 /// Where the last segment that stays is cut.

@@ -4,10 +4,10 @@ use klamm_records::BatchView;
 
 use super::Loading;
 use crate::fault::LogFault;
+use crate::files::log_files::write_file;
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::transaction_index::AbortedTxn;
-use crate::home::write_file;
-use crate::producer_load::{self, ProducerLoad};
+use crate::log::producer_load::{self, ProducerLoad};
 
 impl Loading {
     /// Brings the producer state to `end`.

@@ -1,4 +1,4 @@
-//! Loads a log from its summary instead of its files: see [`summaries`](crate::summaries).
+//! Loads a log from its summary instead of its files: see [`summaries`](crate::directory::summaries).
 
 use super::Loading;
 use crate::epochs::EpochCache;

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use crate::disk::{EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::log_files::{LogHome, names_of};
 use crate::format::file_name::{FileKind, FileName, Suffix};
-use crate::home::{LogHome, names_of};
 use crate::segment::scan::{HeaderScan, ScanFault};
 
 /// Suffix of deleted metadata snapshots; [`MetadataDir`](crate::MetadataDir) removes them.

@@ -11,10 +11,10 @@ use super::scan::{BatchHead, HeaderScan, ScanFault};
 use super::search::{search_offset, search_position, search_timestamp};
 use crate::disk::{DiskFile, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
+use crate::files::log_files::read_file;
 use crate::format::file_name::FileKind;
 use crate::format::offset_index::{self, OffsetEntry};
 use crate::format::time_index::{self, TimeEntry};
-use crate::home::read_file;
 
 /// Larger index files are refused: `segment.index.bytes` is an int32.
 const MAX_INDEX_BYTES: u64 = i32::MAX as u64;

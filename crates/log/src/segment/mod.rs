@@ -30,10 +30,10 @@ use self::transactions::Transactions;
 use self::verify::Verified;
 use crate::disk::{DiskFile, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault};
-use crate::files::FileSlot;
+use crate::files::cache::FileSlot;
+use crate::files::log_files::{LogHome, UNNUMBERED};
+use crate::files::segment_count::Counted;
 use crate::format::file_name::{FileKind, FileName, Suffix};
-use crate::home::{LogHome, UNNUMBERED};
-use crate::segment_count::Counted;
 
 /// See the module.
 pub struct Segment {

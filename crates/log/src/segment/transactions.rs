@@ -5,9 +5,9 @@ use klamm_records::BatchHeader;
 use super::Segment;
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
+use crate::files::log_files::read_file;
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::transaction_index::{self, AbortedTxn};
-use crate::home::read_file;
 
 /// See the module. Most segments hold none and have no file.
 #[derive(Debug)]

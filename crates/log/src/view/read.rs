@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{LogView, ReadError};
 use crate::disk::{DiskFile, OpenMode};
 use crate::fault::DiskFault;
-use crate::files::FileSource;
+use crate::files::cache::FileSource;
 use crate::format::transaction_index::AbortedTxn;
 use crate::offset::LogOffset;
 use crate::segment::Segment;

@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::disk::OpenMode;
+use crate::files::log_files::name_of;
 use crate::format::write_ahead::{self, Place};
-use crate::home::name_of;
 use crate::segment::Segment;
 
 /// Memory that an empty group keeps in any case.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::disk::Disk;
 use crate::fault::LogFault;
-use crate::home::{MANY_SYNCS, name_of, sync_dir, sync_file_systems};
+use crate::files::log_files::{MANY_SYNCS, name_of, sync_dir, sync_file_systems};
 use crate::segment::Segment;
 
 /// Segments by the name of their partition's directory.

@@ -32,9 +32,9 @@ pub(crate) use self::group::Group;
 use self::logged::Logged;
 use crate::disk::Disk;
 use crate::fault::{DiskFault, DiskOp, LogFault};
-use crate::first_fault::FirstFault;
+use crate::files::first_fault::FirstFault;
+use crate::files::log_files::sync_dir;
 use crate::format::write_ahead::DIR_NAME;
-use crate::home::sync_dir;
 use crate::segment::Segment;
 
 /// Size at which a file is sealed. It limits the work of a checkpoint and of a replay.

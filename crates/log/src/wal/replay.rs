@@ -10,9 +10,11 @@ use std::path::{Path, PathBuf};
 
 use crate::disk::{Disk, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
+use crate::files::log_files::{
+    MANY_SYNCS, dir_exists, names_of, read_file, remove_tree, sync_dir, sync_file_systems,
+};
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::write_ahead::{self, DIR_NAME, Entry};
-use crate::home::{MANY_SYNCS, dir_exists, names_of, read_file, remove_tree, sync_dir, sync_file_systems};
 
 /// What a replay has written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -10,9 +10,11 @@ use super::lane::write_queue_for;
 use crate::disk::OpenMode;
 use crate::epochs::EpochEntry;
 use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::log_files::{
+    LogHome, name_of, rename_temporary, replace_file, sync_dir, write_file, write_temporary,
+};
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::{leader_epoch_checkpoint, partition_metadata};
-use crate::home::{LogHome, name_of, rename_temporary, replace_file, sync_dir, write_file, write_temporary};
 use crate::offset::LogOffset;
 use crate::segment::Segment;
 use crate::wal::Wal;

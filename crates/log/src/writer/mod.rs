@@ -39,7 +39,7 @@ pub(crate) use self::log_queue::{LogQueue, Roll};
 use self::sync::{SyncTurns, Syncs};
 use self::write_queue::WriteQueue;
 use crate::fault::LogFault;
-use crate::first_fault::FirstFault;
+use crate::files::first_fault::FirstFault;
 use crate::offset::LogOffset;
 use crate::segment::Segment;
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::log_queue::LogQueueKey;
 use super::{Done, LogQueue, Writer};
 use crate::fault::LogFault;
-use crate::home::{MANY_SYNCS, sync_file_systems};
+use crate::files::log_files::{MANY_SYNCS, sync_file_systems};
 use crate::offset::LogOffset;
 use crate::segment::Segment;
 use crate::wal::Group;

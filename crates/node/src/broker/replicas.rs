@@ -12,7 +12,7 @@ use super::common::Common;
 use super::coordinators::Coordinators;
 use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, read};
 use crate::metadata::image::ImageView;
-use crate::partitions::moves::Moves;
+use crate::partitions::directory::moves::Moves;
 use crate::partitions::{BatchLimits, Directory, Partition, Partitions, PlannedReplicas};
 use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;

@@ -12,8 +12,10 @@ use crate::broker::Broker;
 use crate::host::events::StorageEvent;
 use crate::lifecycle::housekeeping::Job;
 use crate::lifecycle::scrubber::Scrubber;
-use crate::partitions::disposal::{AT_A_TIME, Disposal};
-use crate::partitions::{Directory, Partition, checkpoints, cleaning, log_start};
+use crate::partitions::directory::checkpoints;
+use crate::partitions::directory::deletion_queue::{AT_A_TIME, Disposal};
+use crate::partitions::maintenance::{cleaning, log_start};
+use crate::partitions::{Directory, Partition};
 use crate::waiting::gather::Wakes;
 
 /// A directory that failed, and why.

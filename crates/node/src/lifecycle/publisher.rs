@@ -13,7 +13,7 @@ use crate::broker::Broker;
 use crate::host::events::MetadataEvent;
 use crate::lifecycle::replicas::{Aftermath, Applying};
 use crate::lifecycle::topic_configs::TopicConfigs;
-use crate::partitions::disposal::Disposal;
+use crate::partitions::directory::deletion_queue::Disposal;
 use crate::partitions::log_config;
 use crate::waiting::gather::Wakes;
 

@@ -15,8 +15,9 @@ use crate::broker::Broker;
 use crate::host::events::DiskEvent;
 use crate::lifecycle::hand_over::Replica;
 use crate::lifecycle::topic_configs::TopicConfigs;
-use crate::partitions::disposal::Disposal;
-use crate::partitions::{Directory, Partition, acknowledge, checkpoints, log_config, placement};
+use crate::partitions::directory::deletion_queue::Disposal;
+use crate::partitions::directory::{checkpoints, placement};
+use crate::partitions::{Directory, Partition, acknowledge, log_config};
 use crate::waiting::gather::Wakes;
 
 /// A directory that failed while a partition was created or deleted in it.

@@ -9,8 +9,9 @@ use klamm_log::{DirKind, LogFault};
 use super::Node;
 use crate::host::events::StorageEvent;
 use crate::lifecycle::replicas::{Aftermath, Applying, DirectoryFault};
-use crate::partitions::moving::{Copied, Copy, must_wait};
-use crate::partitions::{Directory, Partition, checkpoints};
+use crate::partitions::directory::checkpoints;
+use crate::partitions::directory::moving::{Copied, Copy, must_wait};
+use crate::partitions::{Directory, Partition};
 use crate::waiting::gather::Wakes;
 
 /// Maximum number of steps that copy the last records, while the partition has no role.

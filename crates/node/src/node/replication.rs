@@ -11,7 +11,8 @@ use klamm_wire::ApiKey;
 use super::Node;
 use crate::host::events::StorageEvent;
 use crate::host::peers::{FetcherId, PeerResponse};
-use crate::partitions::{Copying, Directory, FromLeader, Truncated, Truncation, checkpoints};
+use crate::partitions::directory::checkpoints;
+use crate::partitions::{Copying, Directory, FromLeader, Truncated, Truncation};
 use crate::replication::fetchers::Part;
 use crate::waiting::gather::Wakes;
 

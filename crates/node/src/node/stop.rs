@@ -8,7 +8,7 @@ use klamm_raft::Event;
 
 use super::Node;
 use crate::host::fault::NodeFault;
-use crate::partitions::checkpoints;
+use crate::partitions::directory::checkpoints;
 use crate::waiting::gather::Wakes;
 
 /// Maximum number of deleted logs whose files a stop removes. Each may take the disk milliseconds; the next start removes

@@ -5,7 +5,7 @@
 //!
 //! What it breaks, in a sentence or two.
 //!
-//! - file: `crates/log/src/home.rs`
+//! - file: `crates/log/src/files/log_files.rs`
 //! - test: `crash::`
 //!
 //! ```rust

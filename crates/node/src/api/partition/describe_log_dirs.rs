@@ -20,7 +20,7 @@ use klamm_wire::{ApiKey, DescribeLogDirsRequest, DescribeLogDirsResponse};
 use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::broker::{Common, ReplicaManager};
-use crate::partitions::moves::Wanted;
+use crate::partitions::directory::moves::Wanted;
 use crate::partitions::{Directory, Partition};
 
 pub const API: Api = Api {

@@ -35,8 +35,9 @@ use crate::host::workers::Workers;
 use crate::lifecycle::replicas::DirectoryFault;
 use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
-use crate::partitions::disposal::Disposal;
-use crate::partitions::{Directory, Partition, acknowledge, checkpoints, log_config, placement};
+use crate::partitions::directory::deletion_queue::Disposal;
+use crate::partitions::directory::{checkpoints, placement};
+use crate::partitions::{Directory, Partition, acknowledge, log_config};
 
 /// Number of logs for each thread of a recovery, and the maximum number of these threads.
 const LOGS_PER_THREAD: usize = 5_000;

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use klamm_base::{Mono, Now, Uuid};
 use klamm_config::Settings;
+use klamm_log::directory::metadata_dir::read_bootstrap_checkpoint;
 use klamm_log::format::file_name::{FileKind, FileName};
 use klamm_log::{
     DiskFault, DiskOp, FileSlice, Log, LogConfig, LogFault, LogView, MetadataDir, OpenLog, PartitionDir,
-    ReadError, SnapshotId, Truncation, metadata_dir::read_bootstrap_checkpoint,
+    ReadError, SnapshotId, Truncation,
 };
 use klamm_metadata::ImageHistory;
 use klamm_metadata::bootstrap::BootstrapMetadata;

@@ -1,9 +1,18 @@
 //! One log directory: its identity, its one writer, and whether it is still good.
 //!
-//! * `space` – whether it is full; `turns` – whether it is slow or stalled
+//! * `space` – whether it is full; `stall_detector` – whether it is slow or stalled
+//! * [`checkpoints`] – its offset files; [`deletion_queue`] – removes deleted files
+//! * [`placement`] – in which directory a new log is created; [`planned`] – replicas that do not exist yet
+//! * [`moves`] – replicas that move between log directories; [`moving`] – copies one
 
+pub mod checkpoints;
+pub mod deletion_queue;
+pub mod moves;
+pub mod moving;
+pub mod placement;
+pub mod planned;
 mod space;
-mod turns;
+mod stall_detector;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,9 +26,9 @@ use klamm_replica::Acknowledge;
 
 pub use self::space::Claim;
 use self::space::Space;
-pub use self::turns::CHECK_MS;
-use self::turns::Turns;
 use super::Partition;
+pub use stall_detector::CHECK_MS;
+use stall_detector::Turns;
 
 /// Whose log a write belongs to.
 #[derive(Clone)]

@@ -101,7 +101,7 @@ mod tests {
     use klamm_coordinator::group::record::GroupRecord;
     use klamm_coordinator::group::records::offsets::{OffsetCommitKey, OffsetCommitValue};
     use klamm_log::disk::sim::SimDisk;
-    use klamm_log::home::write_file;
+    use klamm_log::files::log_files::write_file;
     use klamm_records::{BatchBuilder, BatchOptions};
 
     use super::*;

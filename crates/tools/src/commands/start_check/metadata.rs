@@ -3,10 +3,11 @@
 use std::fmt;
 use std::path::Path;
 
+use klamm_log::directory::metadata_dir;
 use klamm_log::disk::Disk;
+use klamm_log::files::log_files::{dir_exists, read_file};
 use klamm_log::format::snapshot_name::SnapshotFile;
-use klamm_log::home::{dir_exists, read_file};
-use klamm_log::{DiskFault, DiskOp, LogFault, SnapshotId, metadata_dir};
+use klamm_log::{DiskFault, DiskOp, LogFault, SnapshotId};
 use klamm_metadata::batch::{self, MetadataBatchFault};
 use klamm_metadata::image::Provenance;
 use klamm_metadata::snapshot::{self, SnapshotContent, SnapshotFault};
@@ -104,7 +105,7 @@ fn records(content: SnapshotContent) -> impl Iterator<Item = klamm_metadata::Met
 mod tests {
     use klamm_config::Settings;
     use klamm_log::disk::sim::SimDisk;
-    use klamm_log::home::write_file;
+    use klamm_log::files::log_files::write_file;
     use klamm_metadata::not_applied;
 
     use super::*;

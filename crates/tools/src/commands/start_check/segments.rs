@@ -125,7 +125,7 @@ fn batch_size(bytes: &[u8]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use klamm_log::disk::sim::SimDisk;
-    use klamm_log::home::write_file;
+    use klamm_log::files::log_files::write_file;
     use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
     use super::*;

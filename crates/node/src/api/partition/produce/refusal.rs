@@ -7,8 +7,8 @@ use klamm_records::{
 use klamm_wire::produce::{BatchIndexAndErrorMessage, PartitionProduceResponse};
 
 use crate::host::events::RequestEvent;
-use crate::partitions::append::REGISTRY_UNAVAILABLE;
-use crate::partitions::schema_ids::Subjects;
+use crate::partitions::leader::append::REGISTRY_UNAVAILABLE;
+use crate::partitions::leader::schema_ids::Subjects;
 use crate::partitions::{AppendFailure, Partition};
 
 const REWRITTEN_MAX: &str = "klamm.max.rewritten.batch.bytes";

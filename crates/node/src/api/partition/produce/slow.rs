@@ -9,8 +9,8 @@ use klamm_wire::ApiKey;
 
 use crate::broker::ReplicaManager;
 use crate::host::request::RequestContext;
-use crate::partitions::append::Ready;
-use crate::partitions::schema_ids::KnownSchemas;
+use crate::partitions::leader::append::Ready;
+use crate::partitions::leader::schema_ids::KnownSchemas;
 use crate::partitions::{AppendFailure, Partition, TransactionCheck};
 use crate::waiting::schema_lookups::{Answer, Asker};
 

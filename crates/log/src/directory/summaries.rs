@@ -13,14 +13,14 @@
 
 use std::path::Path;
 
+use crate::directory::log_dir::{LogDir, PartitionDir};
 use crate::disk::EntryKind;
 use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::log_files::{names_of, read_file, write_file};
 use crate::format::file_name::{FileName, Suffix};
 use crate::format::log_summaries::{self, FILE_NAME, LogSummaries, LogSummary, MAX_BYTES};
 use crate::format::partition_dir_name::live_name;
-use crate::home::{names_of, read_file, write_file};
 use crate::log::Log;
-use crate::log_dir::{LogDir, PartitionDir};
 
 impl LogDir {
     /// The summaries of the clean stop with this broker epoch. The file of any other stop is removed.

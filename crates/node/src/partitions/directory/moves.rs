@@ -16,7 +16,7 @@ use klamm_base::{Mono, TopicIdPartition};
 use klamm_log::PartitionDir;
 use klamm_replica::Throttle;
 
-use crate::partitions::moving::Copy;
+use crate::partitions::directory::moving::Copy;
 use crate::partitions::{Directory, Partition};
 
 /// A move that is not complete.

@@ -5,8 +5,8 @@ use klamm_base::ErrorCode;
 use klamm_log::{LogView, ReadError, TimestampOffset};
 use klamm_replica::ReadBound;
 
-use super::Partition;
 use super::read::fault_code;
+use crate::partitions::Partition;
 
 /// What ListOffsets may ask for (Kafka: `ListOffsetsRequest`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use klamm_base::{Now, TopicPartition};
 use klamm_log::{Checkpoint, CleanRules, Cleanable, Cleaned, DeletedSegments, LogFault, MapSize};
 
-use super::partition::{in_directory, log_offset};
-use super::{Directory, Partition};
 use crate::host::events::{EventLog, StorageEvent};
+use crate::partitions::partition::{in_directory, log_offset};
+use crate::partitions::{Directory, Partition};
 use crate::waiting::gather::Wakes;
 
 /// Settings and context of a round.

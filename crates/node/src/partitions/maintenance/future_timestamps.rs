@@ -6,8 +6,8 @@ use std::sync::atomic::Ordering;
 use klamm_base::Now;
 use klamm_log::LogView;
 
-use super::Partition;
 use crate::host::events::{EventLog, StorageEvent};
+use crate::partitions::Partition;
 
 /// Timestamps that are less far in the future cause no warning: the clocks of clients differ, and brokers accept such
 /// records by default (`message.timestamp.after.max.ms`).

@@ -13,9 +13,10 @@ use klamm_base::{ErrorCode, Now};
 use klamm_config::TopicConfig;
 use klamm_log::{Checkpoint, DeletedSegments, LogFault, ReadError};
 
-use super::partition::{State, in_directory, tell};
-use super::{Directory, LogOwner, Partition, Sleeper, checkpoints};
 use crate::host::events::EventLog;
+use crate::partitions::directory::checkpoints;
+use crate::partitions::partition::{State, in_directory, tell};
+use crate::partitions::{Directory, LogOwner, Partition, Sleeper};
 use crate::waiting::gather::Wakes;
 
 /// The offset in a DeleteRecords request that stands for the high watermark.

@@ -6,8 +6,8 @@ use klamm_base::ErrorCode;
 use klamm_log::{AbortedTransaction, FileSlice, LogFault, LogOffset, LogRead, LogView, ReadError};
 use klamm_replica::{FetchWaiter, FollowerFetch, LogOffsetMetadata, NewBytes, ReadBound};
 
-use super::partition::{Counters, State, log_offset, metadata};
-use super::{Partition, Sleeper};
+use crate::partitions::partition::{Counters, State, log_offset, metadata};
+use crate::partitions::{Partition, Sleeper};
 use crate::waiting::gather::Wakes;
 use crate::waiting::idle_partitions::Seen;
 
@@ -214,7 +214,7 @@ impl Partition {
 }
 
 /// The error code of a fault, which only concerns this partition.
-pub(super) fn fault_code(fault: &LogFault) -> ErrorCode {
+pub(crate) fn fault_code(fault: &LogFault) -> ErrorCode {
     match fault {
         LogFault::Malformed { .. } => ErrorCode::CorruptMessage,
         LogFault::Disk(_) | LogFault::Locked { .. } | LogFault::Offline { .. } => {

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use klamm_records::{BatchView, NO_PRODUCER_ID};
 
 use crate::fault::{LogFault, Malformed};
+use crate::files::log_files::read_counted_file;
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::producer_snapshot::{self, ProducerSnapshotEntry};
 use crate::format::transaction_index::AbortedTxn;
-use crate::home::read_counted_file;
 use crate::offset::LogOffset;
 use crate::producer::check::Strictness;
 use crate::producer::marker::read_marker;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::partition::State;
-use super::{LogOwner, Partition};
+use crate::partitions::partition::State;
+use crate::partitions::{LogOwner, Partition};
 
 impl Partition {
     /// Asks for a sync when the last one lies `flush.ms` back; time counts from the first look on.
@@ -22,7 +22,7 @@ impl Partition {
     }
 
     /// Asks for a sync of all that was appended.
-    pub(super) fn flush(self: &Arc<Self>, state: &mut State) {
+    pub(crate) fn flush(self: &Arc<Self>, state: &mut State) {
         if let Some(sync) = state.log.flush() {
             self.directory.writer.submit(sync, LogOwner::Partition(self.clone()));
         }

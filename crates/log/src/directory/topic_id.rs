@@ -2,10 +2,10 @@
 
 use klamm_base::Uuid;
 
+use crate::directory::log_dir::{LogDir, PartitionDir};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
+use crate::files::log_files::{read_file, sync_dir};
 use crate::format::partition_metadata;
-use crate::home::{read_file, sync_dir};
-use crate::log_dir::{LogDir, PartitionDir};
 
 impl LogDir {
     /// Removes a `partition.metadata` that was never synced, and that a power cut has left empty, cut off, or filled with

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use klamm_base::ErrorCode;
 use klamm_log::{ProducerEntry, ProducerTally};
 
-use super::Partition;
+use crate::partitions::Partition;
 
 /// The bound on the producers of all partitions (`klamm.max.producer.ids`).
 #[derive(Debug)]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use klamm_base::owned::Mutex;
 use klamm_base::{TopicIdPartition, TopicPartition, Uuid};
 
-use super::Directory;
+use crate::partitions::Directory;
 
 /// See the module. Lost when the process ends, as in Kafka.
 #[derive(Default)]

@@ -14,10 +14,10 @@ use klamm_records::{
 };
 use klamm_replica::{Acknowledge, Acks};
 
-use super::partition::{Counters, acknowledged_end};
 use super::schema_ids::{KnownSchemas, SchemaFailure};
-use super::{Claim, LogOwner, Partition, RefusedSequences, Sleeper, TransactionCheck};
 use crate::host::clock::WallClock;
+use crate::partitions::partition::{Counters, acknowledged_end};
+use crate::partitions::{Claim, LogOwner, Partition, RefusedSequences, Sleeper, TransactionCheck};
 use crate::waiting::gather::Wakes;
 use crate::waiting::slow_work::ShardBudget;
 

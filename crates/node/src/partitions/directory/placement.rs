@@ -19,7 +19,7 @@ use klamm_base::Uuid;
 use klamm_metadata::directory_id;
 use klamm_metadata::image::PartitionRegistration;
 
-use super::Directory;
+use crate::partitions::Directory;
 
 /// Whether the log of a replica holds no committed records, as far as the metadata knows, and no directory was ever
 /// reported for it. If it does exist in an offline directory, another one can replace it.

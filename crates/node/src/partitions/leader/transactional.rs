@@ -6,7 +6,7 @@ use klamm_base::{ErrorCode, Now};
 use klamm_log::{AppendError, Beginning, Log, Verification};
 use klamm_records::BatchHeader;
 
-use super::Partition;
+use crate::partitions::Partition;
 
 /// The check of one batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub enum TransactionCheck {
 }
 
 impl TransactionCheck {
-    pub(super) fn check(self, log: &Log, header: &BatchHeader) -> Result<(), AppendError> {
+    pub(crate) fn check(self, log: &Log, header: &BatchHeader) -> Result<(), AppendError> {
         match self {
             TransactionCheck::Nothing => Ok(()),
             TransactionCheck::IsOpen(verification) => log.check_verified(header, verification),

@@ -327,10 +327,11 @@ mod tests {
     use klamm_records::{BatchBuilder, BatchOptions, Scratch};
     use klamm_replica::ReadBound;
 
+    use super::super::Read;
     use super::super::test_partition::{self, NOW, follow, lead, partition, write};
-    use super::super::{Read, checkpoints};
     use super::*;
     use crate::partitions::TransactionCheck;
+    use crate::partitions::directory::checkpoints;
 
     /// A leader with one batch of one record in each of these epochs.
     fn leader(epochs: &[i32]) -> Arc<Partition> {

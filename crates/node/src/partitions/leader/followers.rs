@@ -3,8 +3,8 @@
 use klamm_base::ErrorCode;
 use klamm_replica::{FollowerFetch, IsrContext, IsrDecision, IsrProposal, LeaderChange};
 
-use super::Partition;
-use super::partition::{State, acknowledge, tell};
+use crate::partitions::Partition;
+use crate::partitions::partition::{State, acknowledge, tell};
 use crate::waiting::gather::Wakes;
 use crate::waiting::idle_partitions::{Seen, Watch};
 
@@ -83,7 +83,7 @@ impl Partition {
 
 impl State {
     /// Called after the role, the start or the end of the log may have changed.
-    pub(super) fn check_watch(&mut self, wakes: &mut Wakes) {
+    pub(crate) fn check_watch(&mut self, wakes: &mut Wakes) {
         let has_changed = |watch: &mut Box<Watch>| {
             let (log_start, log_end) = (self.log.ends().log_start, self.log.ends().written.offset);
             let leader = self.replica.leader(-1).ok();

@@ -13,8 +13,8 @@ use klamm_log::{AppendContext, AppendOrigin, Appended, LogEnds};
 use klamm_records::BatchHeader;
 use klamm_replica::{Acknowledge, Acks, Leader};
 
-use super::partition::State;
-use super::{Claim, LogOwner, Partition, TransactionCheck};
+use crate::partitions::partition::State;
+use crate::partitions::{Claim, LogOwner, Partition, TransactionCheck};
 
 impl Partition {
     /// Leader epoch in which the current leadership of this broker began; `None` while it does not lead.

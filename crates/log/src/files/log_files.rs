@@ -9,9 +9,9 @@ use klamm_base::owned::RwLock;
 
 use crate::disk::{Disk, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, is_out_of_descriptors};
-use crate::files::FileCache;
-use crate::first_fault::FirstFault;
-use crate::segment_count::SegmentCount;
+use crate::files::cache::FileCache;
+use crate::files::first_fault::FirstFault;
+use crate::files::segment_count::SegmentCount;
 
 /// Deletion number of segments whose offsets are not written again: their files are called `.deleted` without a number.
 pub const UNNUMBERED: u64 = 1;

@@ -7,22 +7,22 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use klamm_base::{TopicPartition, Uuid};
 
+use crate::directory::metadata_dir;
 use crate::disk::{Disk, DiskLock, DiskSpace, EntryKind};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
-use crate::files::FileCache;
+use crate::files::cache::FileCache;
+use crate::files::log_files::{
+    LogHome, dir_exists, name_of, names_of, read_counted_file, read_file, remove_tree, replace_file,
+    sync_dir, sync_file_systems, write_file,
+};
+use crate::files::segment_count::SegmentCount;
 use crate::format::log_summaries::LogSummary;
 use crate::format::meta_properties::{self, MetaProperties};
 use crate::format::partition_dir_name::{self, DirKind};
 use crate::format::{clean_shutdown, offset_checkpoint, partition_metadata, text_checkpoint, write_ahead};
-use crate::home::{
-    LogHome, dir_exists, name_of, names_of, read_counted_file, read_file, remove_tree, replace_file,
-    sync_dir, sync_file_systems, write_file,
-};
 use crate::log::Log;
 use crate::log::close::GivenUp;
-use crate::metadata_dir;
 use crate::recovery::{self, Identity, OpenLog, Recovery};
-use crate::segment_count::SegmentCount;
 use crate::wal::Wal;
 use crate::wal::replay::{Replayed, replay};
 

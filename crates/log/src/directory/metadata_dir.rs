@@ -7,10 +7,10 @@ use bytes::Bytes;
 
 use crate::disk::{Disk, DiskFile, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
-use crate::files::FileSource;
+use crate::files::cache::FileSource;
+use crate::files::log_files::{dir_exists, names_of, read_file, replace_file, write_file};
 use crate::format::quorum_state::{self, QuorumState};
 use crate::format::snapshot_name::{SnapshotFile, SnapshotId};
-use crate::home::{dir_exists, names_of, read_file, replace_file, write_file};
 use crate::view::read::FileSlice;
 
 /// Name of the metadata partition's directory.

@@ -8,9 +8,9 @@ use std::sync::atomic::Ordering;
 use klamm_base::TopicPartition;
 use klamm_log::{Checkpoint, LogFault};
 
-use super::directory::CHECKPOINTS;
-use super::partition::in_directory;
-use super::{Directory, Partition};
+use super::CHECKPOINTS;
+use crate::partitions::partition::in_directory;
+use crate::partitions::{Directory, Partition};
 
 /// Minimum number of logs in a directory for which summaries make the next start noticeably faster.
 const SUMMARIZED_LOGS: usize = 1_000;

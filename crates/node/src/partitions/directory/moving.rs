@@ -9,9 +9,9 @@ use klamm_log::{
     AppendContext, AppendOrigin, Appended, DiskFault, DiskOp, Log, LogFault, OpenLog, ReadError, Writer,
 };
 
-use super::following::batches_of;
-use super::partition::tell;
-use super::{Claim, Directory, Partition, log_config};
+use crate::partitions::follower::batches_of;
+use crate::partitions::partition::tell;
+use crate::partitions::{Claim, Directory, Partition, log_config};
 use crate::waiting::gather::Wakes;
 
 /// Maximum bytes that one step copies.
@@ -188,9 +188,9 @@ mod tests {
     use klamm_log::disk::sim::SimDisk;
     use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
-    use super::super::test_partition::{NOW, lead, partition, settings, write};
     use super::*;
     use crate::partitions::TransactionCheck;
+    use crate::partitions::test_partition::{NOW, lead, partition, settings, write};
 
     fn append(partition: &Arc<Partition>, value: &[u8]) {
         let mut builder = BatchBuilder::new(BatchOptions::default());

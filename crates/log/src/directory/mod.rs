@@ -1,0 +1,9 @@
+//! Whole directories.
+//!
+//! * [`log_dir`] – a log directory; [`summaries`] – fast starts with many logs; `topic_id` – unreadable topic ids
+//! * [`metadata_dir`] – the directory of the metadata partition
+
+pub mod log_dir;
+pub mod metadata_dir;
+pub mod summaries;
+mod topic_id;

@@ -1,0 +1,9 @@
+//! The files that logs use, and the limits on their number.
+//!
+//! * [`cache`] – the limit of open descriptors; [`segment_count`] – the limit of segments
+//! * [`log_files`] – directory and state of one log; `first_fault` – the fault that has taken it offline
+
+pub mod cache;
+pub(crate) mod first_fault;
+pub mod log_files;
+pub mod segment_count;

@@ -1,0 +1,17 @@
+//! What the leader of a partition does for clients, coordinators and followers.
+//!
+//! * [`append`], [`read`], [`offsets`], [`producers`] – requests of clients
+//! * [`refused`] – sequences of refused batches, so that later batches do not overtake them
+//! * [`schema_ids`] – validation of batches with the Schema Registry; [`transactional`] – checks of transactional batches
+//! * `coordinated` – appends and reads of coordinators
+//! * `followers` – the progress of followers, and the ISR
+
+pub mod append;
+mod coordinated;
+mod followers;
+pub mod offsets;
+pub mod producers;
+pub mod read;
+pub mod refused;
+pub mod schema_ids;
+pub mod transactional;
