@@ -14,8 +14,8 @@ use klamm_wire::{
     ApiKey, GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse, PushTelemetryRequest,
 };
 
-use crate::backoff::Backoff;
-use crate::clock::now_ms;
+use crate::runtime::backoff::Backoff;
+use crate::runtime::clock::now_ms;
 use crate::{ClientFault, Cluster, Connection};
 
 /// Pause while the client has no connection, and minimum time between two requests.

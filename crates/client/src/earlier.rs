@@ -66,7 +66,7 @@ pub mod group {
 }
 
 pub mod partitioner {
-    pub use klamm_client_core::partitioner::{
+    pub use klamm_client_core::producer::partitioner::{
         Partitioner, StickyPartition, choose_partition, murmur2, partition_by_crc32, partition_by_fnv1a,
         partition_for_key,
     };
@@ -91,7 +91,7 @@ pub mod properties {
 }
 
 pub mod request {
-    pub use klamm_client_core::request::Request;
+    pub use klamm_client_core::connection::request::Request;
 }
 
 pub mod security {
@@ -101,7 +101,7 @@ pub mod security {
 }
 
 pub mod versions {
-    pub use klamm_client_core::versions::ApiRanges;
+    pub use klamm_client_core::connection::versions::ApiRanges;
 }
 
 /// The engine's cluster.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_client_core::TopicPartition;
-use klamm_client_core::traffic;
+use klamm_client_core::connection::traffic;
 
 /// The state of a client at one moment. Counters only grow; compare two snapshots for rates.
 ///

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_client_core::concurrent::first_ok;
+use klamm_client_core::runtime::concurrent::first_ok;
 use klamm_client_core::{ClientFault, Cluster, ClusterOptions, Security, properties};
 use klamm_operations::{Fault, Result};
 

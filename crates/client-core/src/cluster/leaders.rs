@@ -6,7 +6,7 @@ use klamm_base::{ErrorCode, TopicPartition};
 use tokio::time::Instant;
 
 use super::Cluster;
-use crate::concurrent::join_all;
+use crate::runtime::concurrent::join_all;
 use crate::{ClientFault, Connection};
 
 /// The result of each partition.

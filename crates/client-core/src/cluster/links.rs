@@ -15,9 +15,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::{ClusterOptions, SILENT_AFTER};
-use crate::backoff::{Backoff, doubled};
+use crate::connection::traffic::Meters;
 use crate::connection::{Connector, Route};
-use crate::traffic::Meters;
+use crate::runtime::backoff::{Backoff, doubled};
 use crate::{Address, ClientFault, Connection, Security};
 
 /// Time after which [`ClusterOptions::on_unreachable`] learns that a broker has not answered yet at the address that it

@@ -26,10 +26,10 @@ pub use options::{ClusterOptions, OnUnreachable, Role};
 use topics::KnownTopics;
 pub use topics::{PartitionLeader, Topic, TopicsByName};
 
-use crate::clock::bounded;
-use crate::concurrent::first_ok;
 use crate::connection::Connector;
-use crate::traffic::Traffic;
+use crate::connection::traffic::Traffic;
+use crate::runtime::clock::bounded;
+use crate::runtime::concurrent::first_ok;
 use crate::{Address, ClientFault, Connection, Request, Security};
 
 /// Delay after which the next address is tried in parallel.

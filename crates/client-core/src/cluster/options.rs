@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::address::Address;
-use crate::backoff::Backoff;
-use crate::clock::bound;
 use crate::connection::ConnectionOptions;
 use crate::fault::ClientFault;
+use crate::runtime::backoff::Backoff;
+use crate::runtime::clock::bound;
 
 /// Kind of the nodes in the bootstrap list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

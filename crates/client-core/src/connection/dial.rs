@@ -11,9 +11,9 @@ use tokio::net::{TcpSocket, TcpStream};
 
 use super::options::ConnectionOptions;
 use crate::address::Address;
-use crate::authentication::AuthenticationFault;
-use crate::concurrent::first_ok;
 use crate::fault::ClientFault;
+use crate::fault::authentication::AuthenticationFault;
+use crate::runtime::concurrent::first_ok;
 use crate::security::tls::{self, TlsConnector};
 
 /// Delay after which the next IP address of a host is tried in parallel (RFC 8305).

@@ -11,8 +11,8 @@ use bytes::Bytes;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use crate::connection::traffic::Meter;
 use crate::fault::ClientFault;
-use crate::traffic::Meter;
 
 pub struct Exchange {
     state: Mutex<State>,

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 
 use super::dial::Transport;
 use super::frame::Frame;
-use crate::traffic::Meter;
+use crate::connection::traffic::Meter;
 
 /// Smaller pieces are copied together, because a transport may need a system call for each.
 const DIRECT_BYTES_MIN: usize = 64 << 10;

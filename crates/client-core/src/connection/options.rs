@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::clock::bound;
+use crate::runtime::clock::bound;
 
 /// Options of a connection.
 #[derive(Clone, Debug)]

@@ -15,12 +15,12 @@ use tokio::time::Instant;
 use super::frame;
 use super::line::Line;
 use crate::address::Address;
-use crate::authentication::AuthenticationFault;
-use crate::clock::bounded;
+use crate::connection::versions::ApiRanges;
 use crate::fault::ClientFault;
+use crate::fault::authentication::AuthenticationFault;
+use crate::runtime::clock::bounded;
 use crate::security::random::OsRng;
 use crate::security::sasl::Sasl;
-use crate::versions::ApiRanges;
 
 /// After version 0, the messages of a mechanism are sent without SaslAuthenticate, as before Kafka 1.0.
 const HANDSHAKE_VERSION: i16 = 1;

@@ -15,8 +15,8 @@ use super::offsets::IsolationLevel;
 use super::options::ConsumerOptions;
 use super::position::Ends;
 use super::session::{self, Plan, Session, Wanted};
-use crate::clock::millis;
 use crate::cluster::{ByPartition, Node};
+use crate::runtime::clock::millis;
 use crate::{Address, ClientFault, Connection};
 
 /// From this version on requests name topics by id.

@@ -43,8 +43,8 @@ pub use options::ConsumerOptions;
 pub use position::{Ends, OffsetReset, Progress, StartAt};
 pub use record::{ConsumedRecord, TimestampType};
 
-use crate::clock::{bound, bounded};
 use crate::cluster::TopicsByName;
+use crate::runtime::clock::{bound, bounded};
 use crate::{ClientFault, Cluster};
 use buffer::Buffer;
 use fetch::PartitionResponse;

@@ -17,7 +17,7 @@ use klamm_base::{TopicPartition, Uuid};
 use tokio::time::Instant;
 
 use super::offsets::OffsetSpec;
-use crate::clock::now_ms;
+use crate::runtime::clock::now_ms;
 
 /// Where reading begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

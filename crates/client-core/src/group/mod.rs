@@ -58,8 +58,8 @@ pub mod words {
     pub use super::consumer_protocol::*;
 }
 
-use crate::clock::{bound, bounded};
 use crate::consumer::{ConsumedRecord, ReadFault, StartAt};
+use crate::runtime::clock::{bound, bounded};
 use crate::{ClientFault, Consumer};
 use assignor::Strategy;
 use consumer::Reconciliation;

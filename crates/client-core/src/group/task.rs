@@ -2,7 +2,7 @@
 
 use tokio::task::JoinHandle;
 
-use crate::background;
+use crate::runtime::background;
 
 /// A background task, which is aborted when this is dropped.
 pub struct Task<T>(JoinHandle<T>);

@@ -23,7 +23,7 @@ use super::results::{Delivery, Failures, OnDelivery, Outcome};
 use super::sequences::ProducerId;
 use super::transactional::Transactional;
 use crate::Topic;
-use crate::backoff::Backoff;
+use crate::runtime::backoff::Backoff;
 
 /// All batches of a producer.
 pub struct Accumulator {

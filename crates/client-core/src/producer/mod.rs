@@ -18,6 +18,7 @@
 mod accumulator;
 mod batch;
 mod options;
+pub mod partitioner;
 mod placement;
 mod queue;
 mod ratio;
@@ -38,14 +39,14 @@ use klamm_records::Header;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
-pub use crate::partitioner::Partitioner;
+pub use crate::producer::partitioner::Partitioner;
 pub use options::{Acks, ProducerOptions};
 pub use queue::Counts;
 pub use record::{Delivered, NewRecord, ProduceFault, RecordRef};
 pub use results::{Delivery, OnDelivery};
 pub use transactions::{Operation, State, TransactionFault};
 
-use crate::clock::{Deadline, bound, now_ms};
+use crate::runtime::clock::{Deadline, bound, now_ms};
 use crate::{Cluster, Topic};
 use accumulator::{Accumulator, NeedsMemory, Placed};
 use queue::Which;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_records::Compression;
 
-use crate::partitioner::Partitioner;
+use crate::producer::partitioner::Partitioner;
 
 /// When the leader responds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use super::queue::Queue;
 use super::ratio::Ratio;
 use super::record::RecordRef;
 use crate::Topic;
-use crate::partitioner::{Partitioner, StickyPartition, choose_partition, partition_for_key};
+use crate::producer::partitioner::{Partitioner, StickyPartition, choose_partition, partition_for_key};
 
 #[derive(Default)]
 pub struct TopicQueues {

@@ -29,7 +29,7 @@ use super::record::{BATCH_OVERHEAD, ProduceFault};
 use super::results::Appended;
 use super::sequences::{ProducerId, Sequences};
 use crate::ClientFault;
-use crate::backoff::Backoff;
+use crate::runtime::backoff::Backoff;
 
 /// Number of batches of a producer that a broker recognises when they are sent again
 /// (Kafka: `ProducerStateEntry.NUM_BATCHES_TO_RETAIN`).

@@ -20,7 +20,7 @@ use klamm_base::lock::Mutex;
 use tokio::sync::watch;
 
 use super::fault::RegistryFault;
-use crate::background;
+use crate::runtime::background;
 
 /// Callers lose their value between the lookup and their next `get` only if this many others are added meanwhile.
 const CAPACITY_MIN: usize = 100;

@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::fault::{Cause, RegistryFault};
 use super::location::Location;
 use super::settings::{Settings, URL};
-use crate::backoff::Backoff;
+use crate::runtime::backoff::Backoff;
 use crate::security::{TlsConnector, tls};
 
 const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";
@@ -149,7 +149,7 @@ impl fmt::Debug for Rest {
 
 /// A timeout of 0 means none, as in Java.
 fn without_zero(timeout: Duration) -> Duration {
-    if timeout.is_zero() { crate::clock::bounded(Duration::MAX) } else { timeout }
+    if timeout.is_zero() { crate::runtime::clock::bounded(Duration::MAX) } else { timeout }
 }
 
 fn locations(settings: &Settings) -> Result<Vec<Location>, RegistryFault> {

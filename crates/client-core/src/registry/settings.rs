@@ -7,8 +7,8 @@ use std::time::Duration;
 use klamm_config::Properties;
 
 use super::fault::{Cause, RegistryFault};
-use crate::clock::bounded;
 use crate::properties;
+use crate::runtime::clock::bounded;
 
 const PREFIX: &str = "schema.registry.";
 pub const URL: &str = "schema.registry.url";

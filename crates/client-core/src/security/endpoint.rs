@@ -9,7 +9,7 @@ use klamm_transport::TlsConnector;
 use tokio::time::Instant;
 
 use super::fault::SecurityFault;
-use crate::clock::bounded;
+use crate::runtime::clock::bounded;
 
 pub const SETTING: &str = "sasl.oauthbearer.token.endpoint.url";
 /// Maximum length of what a fault quotes from a response.

@@ -33,7 +33,7 @@ pub(crate) mod tokens;
 use std::fmt;
 use std::sync::Arc;
 
-pub use crate::authentication::AuthenticationFault;
+pub use crate::fault::authentication::AuthenticationFault;
 #[cfg(not(feature = "sasl"))]
 pub(crate) use absent::*;
 pub use fault::SecurityFault;

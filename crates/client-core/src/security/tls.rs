@@ -13,8 +13,8 @@ use tokio::net::TcpStream;
 
 use super::fault::SecurityFault;
 use crate::address::Address;
-use crate::authentication::AuthenticationFault;
 use crate::fault::ClientFault;
+use crate::fault::authentication::AuthenticationFault;
 
 /// Reads the stores that `ssl.*` name.
 pub fn connector(properties: &Properties) -> Result<TlsConnector, SecurityFault> {

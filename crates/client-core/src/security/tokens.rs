@@ -15,9 +15,9 @@ use klamm_security::sasl::{BearerToken, Login, TokenSource};
 
 use super::endpoint::{Endpoint, SETTING};
 use super::fault::SecurityFault;
-use crate::authentication::AuthenticationFault;
-use crate::background;
-use crate::clock::now_ms;
+use crate::fault::authentication::AuthenticationFault;
+use crate::runtime::background;
+use crate::runtime::clock::now_ms;
 
 /// Maximum time for which a slow endpoint delays an authentication while the old token is valid. Well below the timeouts
 /// of the quorum's requests.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_client_core::partitioner::{partition_by_crc32, partition_by_fnv1a, partition_for_key};
+use klamm_client_core::producer::partitioner::{partition_by_crc32, partition_by_fnv1a, partition_for_key};
 
 use crate::error::{Error, Result};
 

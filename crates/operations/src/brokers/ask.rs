@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_client_core::concurrent::{first_ok, join_all};
+use klamm_client_core::runtime::concurrent::{first_ok, join_all};
 use klamm_client_core::{ClientFault, Cluster};
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -1,7 +1,7 @@
 //! The settings of one resource.
 
 use klamm_client_core::admin::configs::{DescribeConfigsResourceResult as Entry, Resource, ResourceType};
-use klamm_client_core::concurrent::first_ok;
+use klamm_client_core::runtime::concurrent::first_ok;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_wire::describe_configs::DescribeConfigsResource;
 use klamm_wire::{DescribeConfigsRequest, DescribeConfigsResponse};

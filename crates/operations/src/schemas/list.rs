@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use klamm_client_core::concurrent::join_all;
 use klamm_client_core::registry::{Registry, SubjectVersion};
+use klamm_client_core::runtime::concurrent::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

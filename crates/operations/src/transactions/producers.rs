@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_client_core::admin::transactions::{ProducerState, describe_producers};
-use klamm_client_core::concurrent::join_all;
+use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! Whether this user can use a topic and a group.
 
-use klamm_client_core::concurrent::join_all;
+use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Connection, ErrorCode};
 use klamm_wire::DescribeGroupsRequest;
 use klamm_wire::metadata::MetadataResponseTopic;

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use klamm_client_core::admin::configs::ResourceType;
-use klamm_client_core::concurrent::join_all;
+use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Address, Connection};
 use klamm_wire::metadata::MetadataResponseBroker;
 

@@ -16,7 +16,7 @@ mod visit;
 use std::time::Duration;
 
 use clap::Args;
-use klamm_client_core::concurrent::join_all;
+use klamm_client_core::runtime::concurrent::join_all;
 use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 

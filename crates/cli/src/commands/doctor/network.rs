@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use klamm_client_core::Address;
-use klamm_client_core::concurrent::join_all;
+use klamm_client_core::runtime::concurrent::join_all;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 

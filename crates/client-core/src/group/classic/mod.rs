@@ -15,7 +15,7 @@
 //! | any | [`Membership::leave`] | outside |
 //!
 //! A member that must join sends heartbeats until it does: the application may be busy for longer than the session
-//! timeout. Rounds and heartbeats run on the thread of [`background`](crate::background), for the same reason.
+//! timeout. Rounds and heartbeats run on the thread of [`background`](crate::runtime::background), for the same reason.
 //!
 //! - [`round`]: one JoinGroup and SyncGroup; [`heartbeats`]; [`status`]: what these find out
 

@@ -24,10 +24,10 @@ use klamm_wire::sync_group::SyncGroupRequestAssignment;
 use klamm_wire::{ApiKey, JoinGroupRequest, JoinGroupResponse, SyncGroupRequest, SyncGroupResponse};
 
 use super::status::Identity;
-use crate::clock::millis;
 use crate::group::GroupOptions;
 use crate::group::assignor::{Candidate, Layout, Strategy};
 use crate::group::consumer_protocol::{Subscription, decode_assignment, encode_assignment};
+use crate::runtime::clock::millis;
 use crate::{ClientFault, Cluster, Connection, CoordinatorType, Request};
 
 /// Time for the network, on top of the time that the coordinator waits for the other members.

@@ -31,8 +31,8 @@ use super::extensions::OnCommit;
 use super::membership::{Assigned, Change, Due};
 use super::task::Task;
 use super::watch::Topics;
-use crate::clock::millis;
 use crate::fault::Unsupported;
+use crate::runtime::clock::millis;
 use crate::{ClientFault, Cluster, Connection, CoordinatorType};
 use member::{Identity, Member, NOT_SUPPORTED, Pace};
 

@@ -7,7 +7,7 @@ use klamm_records::Scratch;
 
 use super::*;
 use crate::PartitionLeader;
-use crate::partitioner::Partitioner;
+use crate::producer::partitioner::Partitioner;
 use crate::producer::results::Appended;
 
 const BACKOFF: Backoff =

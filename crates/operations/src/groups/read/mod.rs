@@ -9,7 +9,7 @@ mod lag;
 mod members;
 mod offsets;
 
-use klamm_client_core::concurrent::join_all;
+use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Cluster, CoordinatorType, TopicPartition};
 
 use super::group::Group;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_client_core::admin::groups::committed_offsets;
-use klamm_client_core::concurrent::join_all;
+use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
 use klamm_wire::offset_fetch::{OffsetFetchRequestGroup, OffsetFetchResponseGroup};
 use klamm_wire::{ApiKey, OffsetFetchRequest};

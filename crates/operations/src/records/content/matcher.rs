@@ -1,7 +1,7 @@
 //! Selects records by key and filter.
 
 use klamm_client_core::consumer::ConsumedRecord;
-use klamm_client_core::partitioner::{partition_by_crc32, partition_by_fnv1a, partition_for_key};
+use klamm_client_core::producer::partitioner::{partition_by_crc32, partition_by_fnv1a, partition_for_key};
 
 use super::decode::{Decoder, Part};
 use super::filter::{Candidate, Field, Filter};

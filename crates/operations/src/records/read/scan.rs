@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::time::{Duration, Instant};
 
 use klamm_client_core::Cluster;
-use klamm_client_core::concurrent::join_all;
 use klamm_client_core::consumer::ConsumedRecord;
+use klamm_client_core::runtime::concurrent::join_all;
 
 use super::chunk::Chunk;
 use super::cursor::Cursor;

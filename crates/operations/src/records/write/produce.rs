@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_client_core::partitioner::partition_for_key;
+use klamm_client_core::producer::partitioner::partition_for_key;
 use klamm_client_core::registry::Registry;
 use klamm_client_core::{Cluster, Compression};
 use schemars::JsonSchema;

@@ -1,5 +1,7 @@
 //! Errors of requests to a cluster.
 
+pub(crate) mod authentication;
+
 use std::fmt;
 use std::io;
 use std::sync::Arc;
@@ -9,7 +11,7 @@ use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::ApiKey;
 
 use crate::Address;
-use crate::authentication::AuthenticationFault;
+use crate::fault::authentication::AuthenticationFault;
 
 /// Why a request has no response, or the response is an error.
 #[derive(Clone, Debug)]

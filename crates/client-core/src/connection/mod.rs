@@ -13,9 +13,12 @@ mod exchange;
 mod frame;
 mod line;
 mod options;
+pub mod request;
 #[cfg(feature = "sasl")]
 mod session;
 mod spare;
+pub mod traffic;
+pub mod versions;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
@@ -32,10 +35,10 @@ use tokio::time::Instant;
 pub use dial::{Connecting, Connector, Transport};
 pub use options::ConnectionOptions;
 
-use crate::clock::bounded;
+use crate::connection::traffic::Meter;
+use crate::connection::versions::ApiRanges;
 use crate::fault::Unsupported;
-use crate::traffic::Meter;
-use crate::versions::ApiRanges;
+use crate::runtime::clock::bounded;
 use crate::{Address, ClientFault, Request, Security};
 use driver::{Driver, Outgoing};
 use exchange::Exchange;
