@@ -95,11 +95,11 @@ pub mod request {
 }
 
 pub mod security {
-    #[cfg(feature = "sasl")]
-    pub use klamm_client_core::security::{Login, ScramHash};
     pub use klamm_client_core::security::{
         AuthenticationFault, Security, SecurityFault, TlsConnector, TlsOptions,
     };
+    #[cfg(feature = "sasl")]
+    pub use klamm_client_core::security::{Login, ScramHash};
 }
 
 pub mod versions {

@@ -4,7 +4,7 @@ use crate::Findings;
 use crate::repo::Repo;
 use std::path::PathBuf;
 
-const SETTINGS: &str = "docs/settings.md";
+const SETTINGS: &str = "docs/reference/settings.md";
 
 /// Writes the pages.
 pub fn write(repo: &Repo) -> Findings {

@@ -165,6 +165,6 @@ pub fn seeds() -> Vec<Vec<u8>> {
     ] {
         seeds.push([&[choice], text.as_bytes()].concat());
     }
-    seeds.push([&[1], &files::read("docs/settings.md")[..2000]].concat());
+    seeds.push([&[1], &files::read("docs/reference/settings.md")[..2000]].concat());
     seeds
 }

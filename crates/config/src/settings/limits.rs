@@ -2,7 +2,7 @@
 
 use super::values::Values;
 
-/// Maximum sizes in bytes, and maximum numbers. docs/bounds.md tells what happens beyond each.
+/// Maximum sizes in bytes, and maximum numbers. docs/reference/bounds.md tells what happens beyond each.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LimitSettings {
     /// Memory of one decoded request.

@@ -1,5 +1,5 @@
 //! Broker properties that Kafka does not have: limits on memory and state that clients can cause.
-//! docs/bounds.md lists all limits.
+//! docs/reference/bounds.md lists all limits.
 
 use crate::definition::{Bounds, Definition, int, long};
 

@@ -18,11 +18,11 @@ use klamm_node::Reply;
 use klamm_transport::{BufferSizes, Stream};
 
 /// Minimum size of slices sent by sendfile: below, one read and one write cost less than the extra system calls
-/// (docs/adr/0004-sizes-of-io.md).
+/// (docs/internals/adr/0004-sizes-of-io.md).
 pub const SENDFILE_BYTES_MIN: u32 = 128 * 1024;
 
 /// Send buffer in the kernel for connections that receive such slices: most responses fit into it, and need
-/// one call (docs/adr/0004-sizes-of-io.md). It refers to the page cache, and has no copy of the records.
+/// one call (docs/internals/adr/0004-sizes-of-io.md). It refers to the page cache, and has no copy of the records.
 const WIDE_BUFFER_BYTES: usize = 2 * 1024 * 1024;
 
 /// The same on encrypted connections. With a much larger one the data is evicted from the CPU cache before it is read.

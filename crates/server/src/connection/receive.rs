@@ -53,7 +53,7 @@ pub enum FrameSize {
 const WIDE_FRAME_BYTES_MIN: usize = 128 * 1024;
 
 /// With Kafka's 100 KiB, a frame of 1 MiB takes eight reads and as many wake-ups, and a quarter more CPU than with
-/// this size (docs/adr/0004-sizes-of-io.md).
+/// this size (docs/internals/adr/0004-sizes-of-io.md).
 const WIDE_BUFFER_BYTES: usize = 512 * 1024;
 
 /// An invalid frame size. The connection is closed.
