@@ -113,8 +113,10 @@ async fn members_that_are_not_consumers_are_shown() {
     };
     let cluster = Cluster::new(ClusterOptions::new(vec![Address::new("localhost", dev.node.port)]));
     // From version 4 on, a member has to join twice.
-    let joined = cluster
-        .ask_coordinator_at_most(CoordinatorType::Group, "workers", &request, 3, |joined| joined.error_code);
+    let joined =
+        cluster.send_to_coordinator_at_most(CoordinatorType::Group, "workers", &request, 3, |joined| {
+            joined.error_code
+        });
     let member_id = joined.await.unwrap().member_id;
     assert!(has_row(
         &dev.ok("group list --state rebalancing"),

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::task::Poll;
 use std::time::Duration;
 
-use klamm_http::{Dormant, Request};
+use klamm_http::{LazyListener, Request};
 use tokio::sync::oneshot;
 use tokio::task::{LocalSet, spawn_local};
 use tracing::error;
@@ -33,7 +33,7 @@ impl Console {
     /// # Errors
     /// The runtime cannot watch the sockets.
     pub fn start(options: Options, sockets: Vec<TcpListener>) -> io::Result<Console> {
-        let sockets = sockets.into_iter().map(Dormant::new).collect::<io::Result<Vec<_>>>()?;
+        let sockets = sockets.into_iter().map(LazyListener::new).collect::<io::Result<Vec<_>>>()?;
         let (stop, mut stopped) = oneshot::channel();
         tokio::spawn(async move {
             tokio::select! {
@@ -45,7 +45,7 @@ impl Console {
     }
 }
 
-async fn first_connection(sockets: &[Dormant]) {
+async fn first_connection(sockets: &[LazyListener]) {
     poll_fn(|cx| match sockets.iter().any(|socket| socket.poll_connection(cx).is_ready()) {
         true => Poll::Ready(()),
         false => Poll::Pending,
@@ -60,8 +60,8 @@ fn report(result: io::Result<()>) {
     }
 }
 
-fn spawn(options: Options, sockets: Vec<Dormant>, stopped: oneshot::Receiver<()>) -> io::Result<()> {
-    let sockets = sockets.into_iter().map(Dormant::into_std).collect::<io::Result<Vec<_>>>()?;
+fn spawn(options: Options, sockets: Vec<LazyListener>, stopped: oneshot::Receiver<()>) -> io::Result<()> {
+    let sockets = sockets.into_iter().map(LazyListener::into_std).collect::<io::Result<Vec<_>>>()?;
     let run = move || {
         let mut builder = tokio::runtime::Builder::new_current_thread();
         builder

@@ -9,7 +9,7 @@
 use std::sync::Arc;
 
 use klamm_security::sasl::kerberos::NameRules;
-use klamm_security::sasl::{Acceptor, Identity, Rejection, ServerExchange, ServerStep, Surroundings};
+use klamm_security::sasl::{Acceptor, Identity, Rejection, SaslContext, ServerExchange, ServerStep};
 
 use crate::ffi::{Context, Credential, NO_LAYER};
 
@@ -71,7 +71,7 @@ impl Exchange {
 }
 
 impl ServerExchange for Exchange {
-    fn step(&mut self, token: &[u8], _: &mut Surroundings<'_>) -> Result<ServerStep, Rejection> {
+    fn step(&mut self, token: &[u8], _: &mut SaslContext<'_>) -> Result<ServerStep, Rejection> {
         let challenge = match std::mem::replace(&mut self.state, State::Accepting) {
             State::Accepting => self.accept(token),
             State::Established { principal } => self.offer(principal),

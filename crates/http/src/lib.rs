@@ -5,23 +5,23 @@
 //! * [`head`] – parses method, target and header fields
 //! * [`message`] – requests and responses; `status` – their codes
 //! * `host`, `origin` – protect listeners from the pages of other sites
-//! * `dormant` – waits for the first connection
+//! * `lazy_listener` – waits for the first connection
 //! * [`client`] – a client for small documents, also over TLS
 //!
 //! Not supported by the server: HTTP/2, compression.
 
 pub mod client;
-mod dormant;
 pub mod head;
 mod host;
+mod lazy_listener;
 pub mod message;
 pub mod options;
 mod origin;
 pub mod server;
 mod status;
 
-pub use dormant::Dormant;
 pub use head::{Head, Method};
+pub use lazy_listener::LazyListener;
 pub use message::{Part, Peer, Reply, Request, Response, Status};
 pub use options::Options;
 pub use origin::{is_cross_site, is_cross_site_change};

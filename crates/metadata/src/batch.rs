@@ -15,7 +15,7 @@ use klamm_records::{
 use crate::record::{RecordFault, VersionedRecord};
 
 /// Most bytes of one batch; a reader of Kafka accepts no larger one.
-pub const MAX_BATCH_BYTES: usize = 8 * 1024 * 1024;
+pub const BATCH_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// Where a batch stands and when it was made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

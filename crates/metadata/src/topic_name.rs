@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// Longest legal name in characters; directory names need room for the partition number.
-pub const MAX_NAME_LENGTH: usize = 249;
+pub const NAME_LENGTH_MAX: usize = 249;
 
 /// The topic that holds the metadata log.
 pub const CLUSTER_METADATA: &str = "__cluster_metadata";
@@ -26,7 +26,7 @@ impl fmt::Display for TopicNameFault<'_> {
             }
             TopicNameFault::TooLong { name } => write!(
                 f,
-                "Topic name is invalid: the length of '{name}' is longer than the max allowed length {MAX_NAME_LENGTH}"
+                "Topic name is invalid: the length of '{name}' is longer than the max allowed length {NAME_LENGTH_MAX}"
             ),
             TopicNameFault::IllegalCharacter { name } => write!(
                 f,
@@ -41,7 +41,7 @@ pub fn validate(name: &str) -> Result<(), TopicNameFault<'_>> {
         Err(TopicNameFault::Empty)
     } else if name == "." || name == ".." {
         Err(TopicNameFault::Dots { name })
-    } else if name.encode_utf16().count() > MAX_NAME_LENGTH {
+    } else if name.encode_utf16().count() > NAME_LENGTH_MAX {
         Err(TopicNameFault::TooLong { name })
     } else if !name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-')) {
         Err(TopicNameFault::IllegalCharacter { name })
@@ -52,7 +52,7 @@ pub fn validate(name: &str) -> Result<(), TopicNameFault<'_>> {
 
 /// A name as a response may cite it for each of its partitions: what is too long for a topic is cut.
 pub(crate) fn cited(name: &str) -> &str {
-    &name[..name.floor_char_boundary(MAX_NAME_LENGTH)]
+    &name[..name.floor_char_boundary(NAME_LENGTH_MAX)]
 }
 
 pub fn has_collision_chars(name: &str) -> bool {

@@ -48,12 +48,12 @@ pub use klamm_metadata::{PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
 pub use lifecycle::registration::Phase;
 pub use metadata::raft_client::quorum::QuorumView;
 pub use node::{
-    Background, BrokerFigures, ClusterFigures, Condition, DirectoryFigures, Failover, GroupOffset,
-    GroupsFigures, LoadTimes, Node, NodeFigures, NodeOptions, PartitionFigures, PartitionName,
-    RegistrationState, ReplicaSync, RuntimeFigures, ScrubCounts, Services, SessionFigures, TopicFigures,
-    TransactionsFigures,
+    Background, BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
+    GroupsMetrics, LoadTimes, Node, NodeMetrics, NodeOptions, PartitionMetrics, PartitionName,
+    RegistrationState, ReplicaSync, RuntimeMetrics, ScrubCounts, Services, SessionMetrics, TopicMetrics,
+    TransactionsMetrics,
 };
-pub use partitions::{FollowerFigures, LogFigures, TopicCounts};
+pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};
 pub use replication::isr_changes::IsrCounts;
 pub use waiting::schema_lookups::{SchemaLookup, SchemaLookups};
 pub use waiting::slow_work::SlowWork;

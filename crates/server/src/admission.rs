@@ -66,7 +66,7 @@ pub trait BoundsNow: Send + Sync {
 
 /// Connection counts of all listeners.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct AdmissionFigures {
+pub struct AdmissionMetrics {
     /// Number of open connections.
     pub connections: usize,
     pub accepted: u64,
@@ -76,7 +76,7 @@ pub struct AdmissionFigures {
 
 /// Connection counts of one listener.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ListenerFigures {
+pub struct ListenerMetrics {
     pub name: Arc<str>,
     pub connections: usize,
     pub accepted: u64,
@@ -161,8 +161,8 @@ impl Admission {
         Gate { admission: self.clone(), listener, is_for_brokers }
     }
 
-    pub fn figures(&self) -> AdmissionFigures {
-        AdmissionFigures {
+    pub fn metrics(&self) -> AdmissionMetrics {
+        AdmissionMetrics {
             connections: self.counts.lock().all,
             accepted: self.accepted.load(Ordering::Relaxed),
             refused: self.refused.load(Ordering::Relaxed),
@@ -170,14 +170,14 @@ impl Admission {
     }
 
     /// Counts of each listener that has accepted or refused a connection, by name.
-    pub fn listeners(&self) -> Vec<ListenerFigures> {
-        let figures = |(name, here): (&Arc<str>, &OfListener)| ListenerFigures {
+    pub fn listeners(&self) -> Vec<ListenerMetrics> {
+        let metrics = |(name, here): (&Arc<str>, &OfListener)| ListenerMetrics {
             name: name.clone(),
             connections: here.connections,
             accepted: here.accepted,
             refused: here.refused,
         };
-        let mut listeners: Vec<_> = self.counts.lock().by_listener.iter().map(figures).collect();
+        let mut listeners: Vec<_> = self.counts.lock().by_listener.iter().map(metrics).collect();
         listeners.sort_by(|a, b| a.name.cmp(&b.name));
         listeners
     }
@@ -338,7 +338,7 @@ mod tests {
         assert!(gate.ticket(A).is_some());
         drop(two);
         assert!(admission.counts.lock().by_address.is_empty(), "addresses without connections are forgotten");
-        assert_eq!(admission.figures(), AdmissionFigures { connections: 0, accepted: 4, refused: 1 });
+        assert_eq!(admission.metrics(), AdmissionMetrics { connections: 0, accepted: 4, refused: 1 });
         let listeners = admission.listeners();
         assert_eq!(listeners.iter().map(|of| of.accepted).sum::<u64>(), 4);
         assert_eq!(listeners.iter().map(|of| of.refused).sum::<u64>(), 1);
@@ -359,7 +359,7 @@ mod tests {
             assert_eq!(Arc::strong_count(&socket), 1);
         });
         let refused = 2 * THROTTLED_MAX as u64;
-        assert_eq!(admission.figures(), AdmissionFigures { connections: 0, accepted: 0, refused });
+        assert_eq!(admission.metrics(), AdmissionMetrics { connections: 0, accepted: 0, refused });
     }
 
     #[test]
@@ -389,7 +389,7 @@ mod tests {
         while gate.wait(start).is_none() {
             assert!(gate.ticket(A).is_some());
         }
-        let burst = admission.figures().accepted;
+        let burst = admission.metrics().accepted;
         assert!((10..=12).contains(&burst), "{burst} at once");
         let wait = gate.wait(start).expect("too fast");
         assert!(wait <= Duration::from_millis(150), "{wait:?}");

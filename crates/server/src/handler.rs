@@ -56,7 +56,7 @@ impl fmt::Display for RequestKind {
 
 pub type Answering = Pin<Box<dyn Future<Output = RequestOutcome>>>;
 
-/// Processes the requests of a shard's connections.
+/// Processes the requests of a network thread's connections.
 pub trait Service: 'static {
     /// Begins to answer a frame. Nothing happens before the first poll.
     fn answer(&self, peer: &Peer, frame: Bytes) -> Answering;

@@ -6,7 +6,7 @@
 //! * [`listener`] – binds addresses and accepts connections
 //! * `security` – TLS and SASL of the listeners and of connections to other nodes; `sasl` – the mechanisms
 //! * [`admission`] – limits on connections; `limits` – their values from the settings
-//! * [`shard`] – a thread with its share of the connections
+//! * [`network_thread`] – a thread with its share of the connections
 //! * [`connection`] – receives frames of a client and sends responses in order
 //! * [`handler`] – the interface between a connection and the service that answers it; `service` – the node as that
 //!   service
@@ -37,6 +37,7 @@ mod limits;
 pub mod listener;
 pub mod logging;
 pub mod metrics;
+pub mod network_thread;
 mod node_events;
 pub mod panics;
 mod peers;
@@ -46,7 +47,6 @@ mod sasl;
 pub mod scheduling;
 mod security;
 mod service;
-pub mod shard;
 mod signals;
 mod thread_dump;
 mod work;

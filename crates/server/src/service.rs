@@ -1,4 +1,4 @@
-//! The node as the [`Service`] of a shard.
+//! The node as the [`Service`] of a network thread.
 
 use std::sync::Arc;
 
@@ -9,19 +9,19 @@ use klamm_wire::ApiKey;
 
 use crate::handler::{Answering, Peer, RequestKind, Service};
 use crate::metrics::requests::{Begun, Meter};
-use crate::scheduling::partner::ShardKind;
+use crate::scheduling::partner::ThreadKind;
 use crate::scheduling::request_threads::RequestThreads;
 use crate::work::Work;
 
 pub struct NodeService {
     work: Arc<Work>,
-    kind: ShardKind,
+    kind: ThreadKind,
     meter: Meter,
     request_threads: RequestThreads,
 }
 
 impl NodeService {
-    pub fn new(work: Arc<Work>, kind: ShardKind, meter: Meter, request_threads: RequestThreads) -> Self {
+    pub fn new(work: Arc<Work>, kind: ThreadKind, meter: Meter, request_threads: RequestThreads) -> Self {
         NodeService { work, kind, meter, request_threads }
     }
 }

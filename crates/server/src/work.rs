@@ -2,13 +2,13 @@
 //!
 //! | Thread | Does |
 //! |---|---|
-//! | a shard | writes appended records to the page cache, its own and those appended meanwhile; large batches only if it is a bulk shard |
-//! | `klamm-writer-N` | syncs of one log directory, and the writes that shards leave; measures its space for the console |
-//! | `klamm-append-N` | only with several `log.dirs`: the writes of one of them, instead of shards and other shared threads, which a hanging disk would stop |
+//! | a network thread | writes appended records to the page cache, its own and those appended meanwhile; large batches only if it is a bulk thread |
+//! | `klamm-writer-N` | syncs of one log directory, and the writes that threads leave; measures its space for the console |
+//! | `klamm-append-N` | only with several `log.dirs`: the writes of one of them, instead of network threads and other shared threads, which a hanging disk would stop |
 //! | `klamm-background` | the quorum, new metadata, coordinators being loaded, transaction markers |
 //! | `klamm-storage` | flushes of rolled segments, checkpoints, retention, removal, moves |
 //! | `klamm-cleaner` | compaction: one log may take minutes (Kafka: `log.cleaner.threads`) |
-//! | `klamm-slow-work` | parts of requests that would block a shard for too long |
+//! | `klamm-slow-work` | parts of requests that would block a network thread for too long |
 //! | `klamm-replication` | copies new records from other brokers; starts with the first partition that this broker follows |
 //! | `klamm-catch-up` | copies old records and writes them, with a lower priority; starts with the first replica that is behind |
 //! | the main thread | timers, all other requests to other nodes; it never writes, so heartbeats wait for no disk |
@@ -31,13 +31,13 @@ use crate::counting::Histogram;
 use crate::handler::RequestKind;
 use crate::node_events;
 use crate::panics::{in_handler, in_owned_state};
-use crate::scheduling::partner::ShardKind;
+use crate::scheduling::partner::ThreadKind;
 use crate::scheduling::priority::lower_priority;
 
-/// Maximum time that a shard writes appended records, in microseconds: its connections wait meanwhile.
+/// Maximum time that a network thread writes appended records, in microseconds: its connections wait meanwhile.
 const WRITING_MAX: u64 = 500;
 
-/// The same for bulk shards. Enough for a request with a thousand batches, which costs more on two threads.
+/// The same for bulk threads. Enough for a request with a thousand batches, which costs more on two threads.
 const BULK_WRITING_MAX: u64 = 10_000;
 
 /// Pause before old records are written that another thread has kept waiting.
@@ -69,7 +69,7 @@ pub struct Work {
 
 type Errand = Box<dyn FnOnce() + Send>;
 
-/// The threads of the table above that are not shards.
+/// The threads of the table above that are not network threads.
 struct Threads {
     writers: Vec<Thread>,
     /// Empty with one log directory for partitions.
@@ -149,11 +149,11 @@ impl Work {
     }
 
     /// Called after a request of a client or another node, and after a copy of new records, which counts as bulk.
-    pub fn served(&self, kind: ShardKind) {
+    pub fn served(&self, kind: ThreadKind) {
         if !self.has_served.load(Ordering::Relaxed) {
             self.has_served.store(true, Ordering::Relaxed);
         }
-        self.look_after_writes(if kind == ShardKind::Bulk { Writes::Urgent } else { Writes::Small });
+        self.look_after_writes(if kind == ThreadKind::Bulk { Writes::Urgent } else { Writes::Small });
     }
 
     /// Runs the pending work of the node or wakes the threads for it. Called after calls into the node.
@@ -297,7 +297,7 @@ impl Work {
                 self.phase.notify_waiters();
                 self.look_after();
             }
-            Traffic::Replication => self.served(ShardKind::Bulk),
+            Traffic::Replication => self.served(ThreadKind::Bulk),
         }
     }
 
@@ -377,7 +377,7 @@ impl Work {
         self.write(dir, Writes::Urgent, WRITING_MAX) | self.sync_turn(dir)
     }
 
-    /// Runs parts of requests until the server stops. A panic fails the request, as on a shard.
+    /// Runs parts of requests until the server stops. A panic fails the request, as on a network thread.
     fn run_slow_work(&self) {
         lower_priority();
         while !self.stopping.load(Ordering::Acquire) {

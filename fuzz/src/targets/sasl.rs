@@ -12,8 +12,8 @@ use klamm_security::sasl::kerberos::NameRules;
 use klamm_security::sasl::oauth::{KeySet, KeySource};
 use klamm_security::sasl::scram::Hash;
 use klamm_security::sasl::{
-    Accounts, BearerToken, Beginning, ClientStep, Handshake, Login, LoginFile, Mechanism, Progress, Provided,
-    SaslListener, ScramCredential, Session, Surroundings, TokenLogin, TokenSource, jaas,
+    Accounts, BearerToken, Beginning, ClientStep, Handshake, Login, LoginFile, Mechanism, Progress, SaslResources,
+    SaslListener, ScramCredential, Session, SaslContext, TokenLogin, TokenSource, jaas,
 };
 use klamm_transport::tls::PrincipalRules;
 
@@ -107,7 +107,7 @@ static LISTENERS: LazyLock<[Arc<SaslListener>; 2]> = LazyLock::new(|| {
     let sasl = Settings::dev(Path::new("/data"), 9092, 9093, &pairs).expect("valid settings").security.sasl;
     let keys = Arc::new(Keys(Arc::new(KeySet::parse(SIGNED.as_bytes()).expect("keys"))));
     ["A", "B"].map(|name| {
-        let provided = &mut Provided { login_file: None, key_source: &mut |_| keys.clone(), kerberos: None };
+        let provided = &mut SaslResources { login_file: None, key_source: &mut |_| keys.clone(), kerberos: None };
         Arc::new(
             SaslListener::new(&sasl.of_listener(name).expect("valid settings"), provided)
                 .expect("a listener"),
@@ -121,7 +121,7 @@ fn assert_is_one_line(logged: &str) {
 
 /// The user that a token authenticates.
 fn present(session: &mut Session, token: &[u8], now: Mono) -> Option<String> {
-    let around = &mut Surroundings { now_ms: NOW_MS, rng: &mut SeededRng::new(1), accounts: &AllUsers };
+    let around = &mut SaslContext { now_ms: NOW_MS, rng: &mut SeededRng::new(1), accounts: &AllUsers };
     match session.token(token, now, around) {
         Ok(Progress::Authenticated { identity, .. }) => Some(identity.name),
         Ok(Progress::Challenge(_)) => None,

@@ -10,7 +10,7 @@ use klamm_coordinator::txn::contract::{
     AddPartitions, EndTransaction, InitProducer, RefusedMarker, TransactionMarkers, TransactionResult,
     TransactionSettings, TransactionTask,
 };
-use klamm_coordinator::txn::figures::TransactionFigures;
+use klamm_coordinator::txn::metrics::TransactionMetrics;
 use klamm_coordinator::txn::record::TransactionRecord;
 use klamm_coordinator::txn::records::PartitionsSchema;
 use klamm_coordinator::txn::shard::TransactionShard;
@@ -94,9 +94,9 @@ fn live(mut shard: TransactionShard) {
             carry_out(&mut shard, result, now, false);
         }
     }
-    let mut figures = TransactionFigures::default();
-    shard.count(&mut figures);
-    assert_eq!(figures.ids.values().sum::<u64>(), shard.iter().count() as u64);
+    let mut metrics = TransactionMetrics::default();
+    shard.count(&mut metrics);
+    assert_eq!(metrics.ids.values().sum::<u64>(), shard.iter().count() as u64);
     drop(shard.unload(Vec::new()));
 }
 

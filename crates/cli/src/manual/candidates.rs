@@ -93,7 +93,7 @@ async fn live_names(kind: &str, words: &[String]) -> Option<Vec<String>> {
                 .collect(),
         );
     }
-    let all = cluster.ask_any(&MetadataRequest { topics: None, ..Default::default() }).await.ok()?;
+    let all = cluster.send_to_any(&MetadataRequest { topics: None, ..Default::default() }).await.ok()?;
     Some(all.topics.into_iter().filter_map(|topic| topic.name).collect())
 }
 

@@ -105,7 +105,7 @@ pub async fn describe_acls(
         operation: filter.operation,
         permission_type: filter.permission_type,
     };
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, response.error_message)?;
     let mut bindings = Vec::new();
     for resource in response.resources {
@@ -136,8 +136,8 @@ pub async fn create_acls(
         permission_type: entry.permission.code(),
     };
     let request = CreateAclsRequest { creations: acls.iter().map(creation).collect() };
-    let asked =
-        cluster.ask_quorum(&request, |response| response.results.first().map_or(0, |first| first.error_code));
+    let asked = cluster
+        .send_to_quorum(&request, |response| response.results.first().map_or(0, |first| first.error_code));
     let results = asked.await?.results.into_iter();
     one_each(
         results.map(|result| ClientFault::check(result.error_code, result.error_message)).collect(),
@@ -154,8 +154,9 @@ pub type Deleted = Result<Vec<AclBinding>, ClientFault>;
 /// [`ClientFault`] for the whole request.
 pub async fn delete_acls(cluster: &Cluster, filters: &[AclFilter<'_>]) -> Result<Vec<Deleted>, ClientFault> {
     let request = DeleteAclsRequest { filters: filters.iter().map(encoded).collect() };
-    let asked = cluster
-        .ask_quorum(&request, |response| response.filter_results.first().map_or(0, |first| first.error_code));
+    let asked = cluster.send_to_quorum(&request, |response| {
+        response.filter_results.first().map_or(0, |first| first.error_code)
+    });
     one_each(asked.await?.filter_results.into_iter().map(deleted).collect(), filters.len())
 }
 

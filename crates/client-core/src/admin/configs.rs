@@ -82,8 +82,8 @@ pub async fn describe_configs(
             include_documentation: false,
         };
         let response = match node_id {
-            Some(node_id) => cluster.ask_node(node_id, &request).await?,
-            None => cluster.ask_any(&request).await?,
+            Some(node_id) => cluster.send_to_node(node_id, &request).await?,
+            None => cluster.send_to_any(&request).await?,
         };
         for (resource, told) in resources.into_iter().zip(response.results) {
             let checked = ClientFault::check(told.error_code, told.error_message);
@@ -115,9 +115,9 @@ pub async fn alter_configs(
         };
         let error_of = |code: Option<i16>| code.unwrap_or(ErrorCode::None.code());
         let response = match node_id {
-            Some(node_id) => cluster.ask_node(node_id, &request).await?,
+            Some(node_id) => cluster.send_to_node(node_id, &request).await?,
             None => {
-                let ask = cluster.ask_controller(&request, |response| {
+                let ask = cluster.send_to_controller(&request, |response| {
                     error_of(response.responses.first().map(|told| told.error_code))
                 });
                 ask.await?
@@ -166,7 +166,7 @@ pub async fn list_config_resources(
             false => kinds.iter().map(|kind| *kind as i8).collect(),
         },
     };
-    let response = cluster.ask_any(&request).await?;
+    let response = cluster.send_to_any(&request).await?;
     ClientFault::check(response.error_code, None)?;
     let known = |code: i8| kinds.iter().copied().find(|kind| *kind as i8 == code);
     let resources = response

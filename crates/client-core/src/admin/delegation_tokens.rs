@@ -102,7 +102,7 @@ pub async fn create_token(cluster: &Cluster, token: &NewToken) -> Result<Delegat
     if let Some(Principal { principal_type, name }) = token.owner.clone() {
         (request.owner_principal_type, request.owner_principal_name) = (Some(principal_type), Some(name));
     }
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, None)?;
     let owner = principal(response.principal_type, response.principal_name);
     Ok(DelegationToken {
@@ -132,7 +132,7 @@ pub async fn renew_token(
 ) -> Result<i64, ClientFault> {
     let request =
         RenewDelegationTokenRequest { hmac: Bytes::copy_from_slice(hmac), renew_period_ms: millis(period) };
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, None).map(|()| response.expiry_timestamp_ms)
 }
 
@@ -147,7 +147,7 @@ pub async fn expire_token(
 ) -> Result<i64, ClientFault> {
     let hmac = Bytes::copy_from_slice(hmac);
     let request = ExpireDelegationTokenRequest { hmac, expiry_time_period_ms: millis(period) };
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, None).map(|()| response.expiry_timestamp_ms)
 }
 
@@ -165,7 +165,7 @@ pub async fn describe_tokens(
     };
     let request =
         DescribeDelegationTokenRequest { owners: owners.map(|owners| owners.iter().map(owner).collect()) };
-    let response = cluster.ask_any(&request).await?;
+    let response = cluster.send_to_any(&request).await?;
     ClientFault::check(response.error_code, None)?;
     Ok(response.tokens.into_iter().map(described).collect())
 }

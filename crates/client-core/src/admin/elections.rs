@@ -35,7 +35,7 @@ pub async fn elect_leaders(
         topic_partitions: partitions.map(by_topic),
         timeout_ms: i32::try_from(timeout_ms).unwrap_or(i32::MAX),
     };
-    let response = cluster.ask_any(&request).await?;
+    let response = cluster.send_to_any(&request).await?;
     ClientFault::check(response.error_code, None)?;
     let results = response.replica_election_results.into_iter().flat_map(|found| {
         let topic = found.topic;

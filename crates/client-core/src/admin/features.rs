@@ -37,11 +37,11 @@ pub async fn describe_features(cluster: &Cluster, node_id: Option<i32>) -> Resul
         ..ApiVersionsRequest::default()
     };
     let response = match node_id {
-        Some(node_id) => cluster.ask_node(node_id, &request).await?,
+        Some(node_id) => cluster.send_to_node(node_id, &request).await?,
         None if cluster.options().role == Role::Controllers => {
-            cluster.ask_controller(&request, |response| response.error_code).await?
+            cluster.send_to_controller(&request, |response| response.error_code).await?
         }
-        None => cluster.ask_any(&request).await?,
+        None => cluster.send_to_any(&request).await?,
     };
     ClientFault::check(response.error_code, None)?;
     let supported = response.supported_features.into_iter();
@@ -74,7 +74,7 @@ pub async fn update_features(
         feature_updates: updates.iter().map(update).collect(),
         validate_only,
     };
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, response.error_message)?;
     // Before version 2, each feature has its own result.
     response

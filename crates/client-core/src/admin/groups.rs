@@ -109,7 +109,7 @@ pub async fn delete_groups(
     for group_id in group_ids {
         let request = DeleteGroupsRequest { groups_names: vec![group_id.clone()] };
         let response = cluster
-            .ask_coordinator(CoordinatorType::Group, group_id, &request, |response| {
+            .send_to_coordinator(CoordinatorType::Group, group_id, &request, |response| {
                 response.results.first().map_or(0, |result| result.error_code)
             })
             .await;
@@ -190,7 +190,8 @@ pub async fn delete_offsets(
     }
     let request = OffsetDeleteRequest { group_id: group_id.to_owned(), topics };
     let kind = CoordinatorType::Group;
-    let response = cluster.ask_coordinator(kind, group_id, &request, |response| response.error_code).await?;
+    let response =
+        cluster.send_to_coordinator(kind, group_id, &request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, None)?;
     let mut codes = BTreeMap::new();
     for topic in response.topics {
@@ -220,7 +221,8 @@ pub async fn remove_member(
     let request =
         LeaveGroupRequest { group_id: group_id.to_owned(), member_id: String::new(), members: vec![member] };
     let kind = CoordinatorType::Group;
-    let response = cluster.ask_coordinator(kind, group_id, &request, |response| response.error_code).await?;
+    let response =
+        cluster.send_to_coordinator(kind, group_id, &request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, None)?;
     response.members.iter().try_for_each(|member| ClientFault::check(member.error_code, None))
 }

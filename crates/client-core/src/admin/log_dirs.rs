@@ -41,7 +41,7 @@ pub async fn describe_log_dirs(
     cluster: &Cluster,
     node_id: i32,
 ) -> Result<Vec<LogDirDescription>, ClientFault> {
-    let response = cluster.ask_node(node_id, &DescribeLogDirsRequest { topics: None }).await?;
+    let response = cluster.send_to_node(node_id, &DescribeLogDirsRequest { topics: None }).await?;
     if response.results.is_empty() {
         ClientFault::check(response.error_code, None)?;
         return Err(ClientFault::refused(ErrorCode::ClusterAuthorizationFailed));
@@ -128,7 +128,7 @@ pub async fn alter_replica_directories(
             topics: topics.into_iter().map(topic).collect(),
         };
         let request = AlterReplicaLogDirsRequest { dirs: directories.into_iter().map(directory).collect() };
-        for topic in cluster.ask_node(broker, &request).await?.results {
+        for topic in cluster.send_to_node(broker, &request).await?.results {
             for partition in topic.partitions {
                 let place = TopicPartition::new(topic.topic_name.as_str(), partition.partition_index);
                 results.insert((broker, place), ClientFault::check(partition.error_code, None));

@@ -45,7 +45,7 @@ pub async fn describe_cluster(
         include_fenced_brokers: include_fenced,
         ..DescribeClusterRequest::default()
     };
-    let response = cluster.ask_any(&request).await?;
+    let response = cluster.send_to_any(&request).await?;
     ClientFault::check(response.error_code, response.error_message)?;
     let nodes = response.brokers.into_iter().filter_map(|node| {
         let address = Address { host: node.host, port: u16::try_from(node.port).ok()? };
@@ -75,7 +75,7 @@ async fn describe_by_metadata(cluster: &Cluster) -> Result<ClusterDescription, C
 pub async fn unregister_broker(cluster: &Cluster, broker_id: i32) -> Result<(), ClientFault> {
     let request = UnregisterBrokerRequest { broker_id };
     let ask = || async {
-        let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+        let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
         ClientFault::check(response.error_code, response.error_message)
     };
     retry_timeouts(cluster, ask).await
@@ -88,7 +88,7 @@ pub async fn unregister_broker(cluster: &Cluster, broker_id: i32) -> Result<(), 
 pub async fn unregister_controller(cluster: &Cluster, controller_id: i32) -> Result<(), ClientFault> {
     let request = UnregisterControllerRequest { controller_id };
     let ask = || async {
-        let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+        let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
         ClientFault::check(response.error_code, response.error_message)
     };
     retry_timeouts(cluster, ask).await

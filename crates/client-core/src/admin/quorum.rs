@@ -40,7 +40,7 @@ pub async fn describe_quorum(cluster: &Cluster) -> Result<QuorumDescription, Cli
         let partition = answer.topics.first().and_then(|topic| topic.partitions.first());
         partition.map_or(answer.error_code, |partition| partition.error_code)
     };
-    let answer = cluster.ask_quorum(&DescribeQuorumRequest { topics: vec![topic] }, error_of).await?;
+    let answer = cluster.send_to_quorum(&DescribeQuorumRequest { topics: vec![topic] }, error_of).await?;
     ClientFault::check(answer.error_code, answer.error_message)?;
     let partition = answer.topics.into_iter().flat_map(|topic| topic.partitions).next().unwrap_or_default();
     ClientFault::check(partition.error_code, partition.error_message)?;
@@ -78,7 +78,7 @@ pub async fn add_voter(
         listeners: endpoints.iter().map(listener).collect(),
         ..AddRaftVoterRequest::default()
     };
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, response.error_message)
 }
 
@@ -88,6 +88,6 @@ pub async fn add_voter(
 /// [`ClientFault`]
 pub async fn remove_voter(cluster: &Cluster, id: i32, directory_id: Uuid) -> Result<(), ClientFault> {
     let request = RemoveRaftVoterRequest { cluster_id: None, voter_id: id, voter_directory_id: directory_id };
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, response.error_message)
 }

@@ -26,7 +26,7 @@ pub async fn describe_quotas(
 ) -> Result<Vec<DescribedQuotas>, ClientFault> {
     let components = filters.iter().map(component).collect();
     let request = DescribeClientQuotasRequest { components, strict: !filters.is_empty() };
-    let response = cluster.ask_any(&request).await?;
+    let response = cluster.send_to_any(&request).await?;
     ClientFault::check(response.error_code, response.error_message)?;
     Ok(response.entries.unwrap_or_default())
 }
@@ -51,8 +51,9 @@ pub async fn alter_quotas(
     validate_only: bool,
 ) -> Result<(), ClientFault> {
     let request = AlterClientQuotasRequest { entries: vec![EntryData { entity, ops }], validate_only };
-    let response = cluster
-        .ask_controller(&request, |response| response.entries.first().map_or(0, |entry| entry.error_code));
+    let response = cluster.send_to_controller(&request, |response| {
+        response.entries.first().map_or(0, |entry| entry.error_code)
+    });
     let mut entries = response.await?.entries.into_iter();
     entries.try_for_each(|entry| ClientFault::check(entry.error_code, entry.error_message))
 }

@@ -25,7 +25,7 @@ pub async fn list_reassignments(
     cluster: &Cluster,
 ) -> Result<BTreeMap<TopicPartition, Reassignment>, ClientFault> {
     let request = ListPartitionReassignmentsRequest { timeout_ms: timeout_ms(cluster), topics: None };
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, response.error_message)?;
     let partitions = response.topics.into_iter().flat_map(|topic| {
         let name = topic.name;
@@ -66,7 +66,7 @@ pub async fn alter_reassignments(
         allow_replication_factor_change: allow_other_factor,
         topics,
     };
-    let response = cluster.ask_quorum(&request, |response| response.error_code).await?;
+    let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, response.error_message)?;
     let results = response.responses.into_iter().flat_map(|topic| {
         let name = topic.name;

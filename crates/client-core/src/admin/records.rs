@@ -25,7 +25,7 @@ pub async fn delete_records(cluster: &Cluster, before: &BTreeMap<TopicPartition,
         }
         Ok(starts)
     };
-    cluster.ask_leaders(before.keys().cloned().collect(), ask).await
+    cluster.send_to_leaders(before.keys().cloned().collect(), ask).await
 }
 
 fn request(

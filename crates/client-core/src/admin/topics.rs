@@ -96,7 +96,7 @@ pub async fn describe_topics(
     };
     let mut found = BTreeMap::new();
     loop {
-        let response = cluster.ask_any(&request).await?;
+        let response = cluster.send_to_any(&request).await?;
         for topic in response.topics {
             add_described(&mut found, topic);
         }
@@ -203,7 +203,7 @@ pub async fn create_topics(
 ) -> Result<ByTopic<CreatableTopicResult>, ClientFault> {
     let request = CreateTopicsRequest { topics, timeout_ms: timeout_ms(cluster), validate_only };
     let error_of = |topics: &[CreatableTopicResult]| topics.first().map_or(0, |topic| topic.error_code);
-    let response = cluster.ask_controller(&request, |response| error_of(&response.topics)).await?;
+    let response = cluster.send_to_controller(&request, |response| error_of(&response.topics)).await?;
     let result = |topic: CreatableTopicResult| {
         let checked = ClientFault::check(topic.error_code, topic.error_message.clone());
         (topic.name.clone(), checked.map(|()| topic))
@@ -222,7 +222,7 @@ pub async fn create_partitions(
 ) -> Result<ByTopic<()>, ClientFault> {
     let request = CreatePartitionsRequest { topics, timeout_ms: timeout_ms(cluster), validate_only };
     let response = cluster
-        .ask_controller(&request, |response| response.results.first().map_or(0, |topic| topic.error_code))
+        .send_to_controller(&request, |response| response.results.first().map_or(0, |topic| topic.error_code))
         .await?;
     let results = response.results.into_iter();
     Ok(results.map(|topic| (topic.name, ClientFault::check(topic.error_code, topic.error_message))).collect())
@@ -243,7 +243,9 @@ pub async fn delete_topics(cluster: &Cluster, names: &[String]) -> Result<ByTopi
         timeout_ms: timeout_ms(cluster),
     };
     let response = cluster
-        .ask_controller(&request, |response| response.responses.first().map_or(0, |topic| topic.error_code))
+        .send_to_controller(&request, |response| {
+            response.responses.first().map_or(0, |topic| topic.error_code)
+        })
         .await?;
     let results = response.responses.into_iter();
     let named = results

@@ -89,7 +89,7 @@ pub async fn describe_transaction(
 ) -> Result<TransactionDescription, ClientFault> {
     let request = DescribeTransactionsRequest { transactional_ids: vec![transactional_id.to_owned()] };
     let kind = CoordinatorType::Transaction;
-    let response = cluster.ask_coordinator(kind, transactional_id, &request, |response| {
+    let response = cluster.send_to_coordinator(kind, transactional_id, &request, |response| {
         response.transaction_states.first().map_or(0, |state| state.error_code)
     });
     let states = response.await?.transaction_states;
@@ -119,8 +119,8 @@ pub async fn describe_producers(
     let ask = |connection: Connection, partitions: BTreeSet<TopicPartition>| async move {
         Ok(producers_of(connection.call(&producers_request(&partitions)).await?))
     };
-    let Some(broker) = broker else { return cluster.ask_leaders(partitions, ask).await };
-    let response = cluster.ask_node(broker, &producers_request(&partitions)).await;
+    let Some(broker) = broker else { return cluster.send_to_leaders(partitions, ask).await };
+    let response = cluster.send_to_node(broker, &producers_request(&partitions)).await;
     match response {
         Ok(response) => producers_of(response),
         Err(fault) => partitions.into_iter().map(|partition| (partition, Err(fault.clone()))).collect(),
@@ -175,7 +175,7 @@ pub async fn abort_transaction(cluster: &Cluster, open: &OpenTransaction) -> Res
         let result = ClientFault::check(marker_error(&response), None);
         Ok(partitions.into_iter().map(|partition| (partition, result.clone())).collect())
     };
-    let results = cluster.ask_leaders(BTreeSet::from([open.partition.clone()]), ask).await;
+    let results = cluster.send_to_leaders(BTreeSet::from([open.partition.clone()]), ask).await;
     results.into_values().collect()
 }
 

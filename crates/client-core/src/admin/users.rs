@@ -17,7 +17,7 @@ use crate::{ClientFault, Cluster};
 pub async fn describe_users(cluster: &Cluster, names: &[String]) -> Result<Vec<DescribedUser>, ClientFault> {
     let users: Vec<UserName> = names.iter().map(|name| UserName { name: name.clone() }).collect();
     let request = DescribeUserScramCredentialsRequest { users: (!users.is_empty()).then_some(users) };
-    let response = cluster.ask_any(&request).await?;
+    let response = cluster.send_to_any(&request).await?;
     ClientFault::check(response.error_code, response.error_message)?;
     Ok(response.results)
 }
@@ -44,8 +44,9 @@ pub async fn alter_user(
     upsertions: Vec<ScramCredentialUpsertion>,
 ) -> Result<(), ClientFault> {
     let request = AlterUserScramCredentialsRequest { deletions, upsertions };
-    let response = cluster
-        .ask_controller(&request, |response| response.results.first().map_or(0, |result| result.error_code));
+    let response = cluster.send_to_controller(&request, |response| {
+        response.results.first().map_or(0, |result| result.error_code)
+    });
     let mut results = response.await?.results.into_iter();
     results.try_for_each(|result| ClientFault::check(result.error_code, result.error_message))
 }

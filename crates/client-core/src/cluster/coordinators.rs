@@ -95,18 +95,18 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]; other error codes than those of a missing or moved coordinator are left to the caller.
-    pub async fn ask_coordinator<Q: Request>(
+    pub async fn send_to_coordinator<Q: Request>(
         &self,
         kind: CoordinatorType,
         key: &str,
         request: &Q,
         error_of: impl Fn(&Q::Response) -> i16,
     ) -> Result<Q::Response, ClientFault> {
-        self.ask_coordinator_at_most(kind, key, request, i16::MAX, error_of).await
+        self.send_to_coordinator_at_most(kind, key, request, i16::MAX, error_of).await
     }
 
-    /// As [`Cluster::ask_coordinator`], with no version above `version_max`.
-    pub async fn ask_coordinator_at_most<Q: Request>(
+    /// As [`Cluster::send_to_coordinator`], with no version above `version_max`.
+    pub async fn send_to_coordinator_at_most<Q: Request>(
         &self,
         kind: CoordinatorType,
         key: &str,

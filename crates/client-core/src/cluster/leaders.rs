@@ -18,7 +18,7 @@ impl Cluster {
     ///
     /// `ask` sends the request to one leader. A partition that is missing in its result gets UNKNOWN_SERVER_ERROR, so
     /// that the result of this function holds every partition.
-    pub async fn ask_leaders<T, F>(
+    pub async fn send_to_leaders<T, F>(
         &self,
         partitions: BTreeSet<TopicPartition>,
         ask: impl Fn(Connection, BTreeSet<TopicPartition>) -> F,
@@ -30,7 +30,7 @@ impl Cluster {
         let mut failures = 0;
         let (mut wanted, mut responses) = (partitions, BTreeMap::new());
         loop {
-            responses.append(&mut self.ask_leaders_once(&wanted, &ask).await);
+            responses.append(&mut self.send_to_leaders_once(&wanted, &ask).await);
             let is_retriable = |partition: &TopicPartition| match responses.get(partition) {
                 Some(Err(fault)) => fault.is_retriable(),
                 _ => false,
@@ -46,8 +46,8 @@ impl Cluster {
         }
     }
 
-    /// As [`Cluster::ask_leaders`], without retries.
-    pub(crate) async fn ask_leaders_once<T, F>(
+    /// As [`Cluster::send_to_leaders`], without retries.
+    pub(crate) async fn send_to_leaders_once<T, F>(
         &self,
         wanted: &BTreeSet<TopicPartition>,
         ask: impl Fn(Connection, BTreeSet<TopicPartition>) -> F,

@@ -6,6 +6,7 @@
 //! - [`leaders`]: requests that only the leaders of partitions answer
 
 mod coordinators;
+mod earlier_names;
 mod leaders;
 mod links;
 mod options;
@@ -314,7 +315,7 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]; error codes in the response are left to the caller.
-    pub async fn ask_any<Q: Request>(&self, request: &Q) -> Result<Q::Response, ClientFault> {
+    pub async fn send_to_any<Q: Request>(&self, request: &Q) -> Result<Q::Response, ClientFault> {
         self.retry(|| async { self.any().await?.call(request).await }).await
     }
 
@@ -322,7 +323,11 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]; error codes in the response are left to the caller.
-    pub async fn ask_node<Q: Request>(&self, node_id: i32, request: &Q) -> Result<Q::Response, ClientFault> {
+    pub async fn send_to_node<Q: Request>(
+        &self,
+        node_id: i32,
+        request: &Q,
+    ) -> Result<Q::Response, ClientFault> {
         self.retry(|| async { self.node(node_id).await?.call(request).await }).await
     }
 
@@ -332,7 +337,7 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]; all other error codes are left to the caller.
-    pub async fn ask_controller<Q: Request>(
+    pub async fn send_to_controller<Q: Request>(
         &self,
         request: &Q,
         error_of: impl Fn(&Q::Response) -> i16,
@@ -349,19 +354,19 @@ impl Cluster {
     }
 
     /// Sends a request that only the active controller answers: to any broker, which forwards it, or to the controller
-    /// itself if the bootstrap list names controllers. `error_of` as for [`Cluster::ask_controller`]. After a refusal
+    /// itself if the bootstrap list names controllers. `error_of` as for [`Cluster::send_to_controller`]. After a refusal
     /// the others are asked in turn: Kafka's brokers may forward to a former controller until it answers NOT_CONTROLLER, which
     /// it does not for changes of voters.
     ///
     /// # Errors
     /// [`ClientFault`]; all other error codes are left to the caller.
-    pub async fn ask_quorum<Q: Request>(
+    pub async fn send_to_quorum<Q: Request>(
         &self,
         request: &Q,
         error_of: impl Fn(&Q::Response) -> i16,
     ) -> Result<Q::Response, ClientFault> {
         if self.options().role == Role::Controllers {
-            return self.ask_controller(request, error_of).await;
+            return self.send_to_controller(request, error_of).await;
         }
         let refused = tokio::sync::Mutex::new(Vec::new());
         let ask = || async {

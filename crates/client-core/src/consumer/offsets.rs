@@ -81,7 +81,7 @@ pub async fn list_offsets(
         let spec = |partition| wanted.get(&partition).map(|spec| (partition, *spec));
         find(connection, partitions.into_iter().filter_map(spec).collect(), isolation_level, timeout_ms)
     };
-    cluster.ask_leaders(wanted.keys().cloned().collect(), ask).await
+    cluster.send_to_leaders(wanted.keys().cloned().collect(), ask).await
 }
 
 pub fn timeout_ms(cluster: &Cluster) -> i32 {

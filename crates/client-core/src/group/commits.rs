@@ -124,7 +124,7 @@ pub async fn commit(
         ..OffsetCommitRequest::default()
     };
     let response = cluster
-        .ask_coordinator_at_most(
+        .send_to_coordinator_at_most(
             CoordinatorType::Group,
             &request.group_id,
             &request,

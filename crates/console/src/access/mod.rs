@@ -4,10 +4,10 @@
 //! ends when its password is changed, its user deleted or its token expired.
 //!
 //! - `sessions`: cookies and their credentials; `users`: the users of valid credentials
-//! - `check`: asks the node about credentials; `guesses`: slows wrong ones down
+//! - `check`: asks the node about credentials; `login_throttle`: slows wrong ones down
 
 mod check;
-mod guesses;
+mod login_throttle;
 mod sessions;
 mod users;
 
@@ -20,7 +20,7 @@ use klamm_security::sasl::Credentials;
 
 use crate::options::Options;
 use crate::user::User;
-use guesses::Guesses;
+use login_throttle::LoginThrottle;
 use sessions::Sessions;
 pub use users::RECHECK_INTERVAL;
 use users::Users;
@@ -48,14 +48,14 @@ impl Sender {
 pub struct Access {
     options: Rc<Options>,
     sessions: Sessions,
-    guesses: Guesses,
+    guesses: LoginThrottle,
     pub users: Users,
 }
 
 impl Access {
     pub fn new(options: Rc<Options>) -> Access {
         let sessions = Sessions::new(options.listener.port, options.settings.session_lifetime);
-        Access { sessions, guesses: Guesses::default(), users: Users::new(options.clone()), options }
+        Access { sessions, guesses: LoginThrottle::default(), users: Users::new(options.clone()), options }
     }
 
     /// The cookie comes first, because a proxy may have its own use for `Authorization`.

@@ -6,7 +6,7 @@
 //! - [`records`]: the messages of `__transaction_state`; [`record`]: the same as values
 
 pub mod contract;
-pub mod figures;
+pub mod metrics;
 pub mod partitions;
 pub mod record;
 pub mod records;

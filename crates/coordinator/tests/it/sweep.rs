@@ -66,7 +66,7 @@ fn offsets_of_a_topic_go_a_piece_at_a_time() {
     let pieces = log.sweep(sweep);
     assert!(pieces.iter().all(|records| *records <= PIECE), "{pieces:?}");
     assert_eq!(pieces.iter().sum::<usize>(), GROUPS * PARTITIONS as usize);
-    assert_eq!(log.shard.figures().offsets, GROUPS as u64, "those of the other topic");
+    assert_eq!(log.shard.metrics().offsets, GROUPS as u64, "those of the other topic");
 }
 
 #[test]
@@ -78,5 +78,5 @@ fn old_offsets_go_a_piece_at_a_time_and_their_groups_behind_them() {
     assert!(pieces.iter().all(|records| *records <= PIECE), "{pieces:?}");
     assert_eq!(pieces.iter().sum::<usize>(), GROUPS * (PARTITIONS as usize + 2));
     assert!(log.shard.group_ids().is_empty());
-    assert_eq!(log.shard.figures().offset_expirations, GROUPS as u64 * (PARTITIONS as u64 + 1));
+    assert_eq!(log.shard.metrics().offset_expirations, GROUPS as u64 * (PARTITIONS as u64 + 1));
 }

@@ -14,7 +14,7 @@ use super::transactions::{self, CleanedTransactions};
 use super::{Abort, CleanRules, Cleanable, Cleaning};
 use crate::disk::EntryKind;
 use crate::fault::{DiskFault, LogFault};
-use crate::files::log_files::{LogHome, names_of};
+use crate::files::log_files::{LogFiles, names_of};
 use crate::format::file_name::Suffix;
 use crate::segment::Segment;
 
@@ -97,7 +97,7 @@ impl<'a> Groups<'a> {
 }
 
 /// Removes the files of the group that was being written.
-fn remove_cleaned(home: &LogHome) -> Result<(), DiskFault> {
+fn remove_cleaned(home: &LogFiles) -> Result<(), DiskFault> {
     let names = names_of(&**home.disk(), &home.dir(), EntryKind::File, |_| false)?;
     let mut cleaned = names.iter().filter(|name| name.ends_with(Suffix::Cleaned.as_str()));
     cleaned.try_for_each(|name| home.remove_file(name))

@@ -16,7 +16,7 @@ use super::transactions::CleanedTransactions;
 use super::{Abort, LastRecord, batch_in, read_batch};
 use crate::disk::{DiskFile, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault};
-use crate::files::log_files::LogHome;
+use crate::files::log_files::LogFiles;
 use crate::format::file_name::{FileKind, Suffix};
 use crate::segment::Segment;
 use crate::segment::scan::BatchHead;
@@ -61,7 +61,7 @@ pub fn groups(
 
 /// What decides which records stay.
 pub struct Rewrite<'a> {
-    pub home: &'a Arc<LogHome>,
+    pub home: &'a Arc<LogFiles>,
     pub keys: &'a DirtyKeys,
     pub limits: &'a Limits,
     pub producers: &'a BTreeMap<i64, LastRecord>,

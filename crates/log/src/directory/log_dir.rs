@@ -12,7 +12,7 @@ use crate::disk::{Disk, DiskLock, DiskSpace, EntryKind};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::files::cache::FileCache;
 use crate::files::log_files::{
-    LogHome, dir_exists, name_of, names_of, read_counted_file, read_file, remove_tree, replace_file,
+    LogFiles, dir_exists, name_of, names_of, read_counted_file, read_file, remove_tree, replace_file,
     sync_dir, sync_file_systems, write_file,
 };
 use crate::files::segment_count::SegmentCount;
@@ -152,7 +152,7 @@ impl LogDir {
     /// `None` when the directory was never formatted.
     pub fn meta_properties(&self) -> Result<Option<MetaProperties>, LogFault> {
         let path = self.path.join(meta_properties::FILE_NAME);
-        let Some(bytes) = read_file(&*self.disk, &path, meta_properties::MAX_BYTES)? else { return Ok(None) };
+        let Some(bytes) = read_file(&*self.disk, &path, meta_properties::BYTES_MAX)? else { return Ok(None) };
         meta_properties::decode(&bytes).map(Some).map_err(|why| LogFault::malformed(path, why))
     }
 
@@ -165,7 +165,7 @@ impl LogDir {
     /// loading counts as unclean.
     pub fn take_clean_shutdown(&self) -> Result<Shutdown, LogFault> {
         let path = self.path.join(clean_shutdown::FILE_NAME);
-        let broker_epoch = match read_file(&*self.disk, &path, clean_shutdown::MAX_BYTES) {
+        let broker_epoch = match read_file(&*self.disk, &path, clean_shutdown::BYTES_MAX) {
             Ok(None) => return Ok(Shutdown::Unclean),
             Ok(Some(bytes)) => clean_shutdown::decode(&bytes),
             Err(LogFault::Malformed { .. }) => None,
@@ -187,7 +187,7 @@ impl LogDir {
     /// Empty when the file is missing.
     pub fn read_checkpoint(&self, which: Checkpoint) -> Result<BTreeMap<TopicPartition, i64>, LogFault> {
         let path = self.path.join(which.file_name());
-        let bytes = read_file(&*self.disk, &path, text_checkpoint::MAX_BYTES)?.unwrap_or_default();
+        let bytes = read_file(&*self.disk, &path, text_checkpoint::BYTES_MAX)?.unwrap_or_default();
         offset_checkpoint::decode(&bytes).map_err(|why| LogFault::malformed(path, why))
     }
 
@@ -247,7 +247,7 @@ impl LogDir {
 
     fn read_topic_id(&self, dir: &str) -> Result<Result<Option<Uuid>, Malformed>, LogFault> {
         let path = self.path.join(dir).join(partition_metadata::FILE_NAME);
-        match read_counted_file(&*self.disk, &path, partition_metadata::MAX_BYTES) {
+        match read_counted_file(&*self.disk, &path, partition_metadata::BYTES_MAX) {
             Ok(Some(bytes)) => Ok(partition_metadata::decode(&bytes).map(Some)),
             Ok(None) => Ok(Ok(None)),
             Err(LogFault::Malformed { why, .. }) => Ok(Err(why)),
@@ -373,7 +373,7 @@ impl LogDir {
         let (files, segments) = self.shared_by(&path);
         self.wal.release(name_of(&path), |_| true)?;
         let wal = (!path.ends_with(metadata_dir::DIR_NAME)).then(|| self.wal.clone());
-        recovery::load(Arc::new(LogHome::new(files, segments, path)), wal, identity, open)
+        recovery::load(Arc::new(LogFiles::new(files, segments, path)), wal, identity, open)
     }
 
     /// The limits that a log shares with others. The metadata log has its own: the node ends when this log cannot open a

@@ -50,7 +50,7 @@ impl MetadataDir {
     /// The voter must stop when its state cannot be read: it could vote twice in an epoch.
     pub fn quorum_state(&self) -> Result<Option<QuorumState>, LogFault> {
         let path = self.path.join(quorum_state::FILE_NAME);
-        let Some(bytes) = read_file(&*self.disk, &path, quorum_state::MAX_BYTES)? else { return Ok(None) };
+        let Some(bytes) = read_file(&*self.disk, &path, quorum_state::BYTES_MAX)? else { return Ok(None) };
         quorum_state::decode(&bytes).map(Some).map_err(|why| LogFault::malformed(path, why))
     }
 

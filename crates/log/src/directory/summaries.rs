@@ -18,7 +18,7 @@ use crate::disk::EntryKind;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::{names_of, read_file, write_file};
 use crate::format::file_name::{FileName, Suffix};
-use crate::format::log_summaries::{self, FILE_NAME, LogSummaries, LogSummary, MAX_BYTES};
+use crate::format::log_summaries::{self, BYTES_MAX, FILE_NAME, LogSummaries, LogSummary};
 use crate::format::partition_dir_name::live_name;
 use crate::log::Log;
 
@@ -66,7 +66,7 @@ impl LogDir {
     }
 
     fn read_summaries(&self) -> Option<(i64, LogSummaries)> {
-        let bytes = read_file(&**self.disk(), &self.path().join(FILE_NAME), MAX_BYTES).ok()??;
+        let bytes = read_file(&**self.disk(), &self.path().join(FILE_NAME), BYTES_MAX).ok()??;
         log_summaries::decode(bytes.into())
     }
 

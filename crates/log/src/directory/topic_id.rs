@@ -20,7 +20,7 @@ impl LogDir {
         }
         let (disk, dir) = (&**self.disk(), self.path().join(&dir.name));
         let path = dir.join(partition_metadata::FILE_NAME);
-        let found = read_file(disk, &path, partition_metadata::MAX_BYTES)?;
+        let found = read_file(disk, &path, partition_metadata::BYTES_MAX)?;
         let Some(found) = found.filter(|found| partition_metadata::decode(found).is_err()) else {
             return Ok(());
         };

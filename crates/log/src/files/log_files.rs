@@ -21,7 +21,7 @@ pub const UNNUMBERED: u64 = 1;
 pub const MANY_SYNCS: usize = 256;
 
 /// See the module.
-pub struct LogHome {
+pub struct LogFiles {
     files: Arc<FileCache>,
     segments: Arc<SegmentCount>,
     /// The last deletion number of replaced segments.
@@ -34,9 +34,9 @@ pub struct LogHome {
     removed: AtomicBool,
 }
 
-impl LogHome {
-    pub fn new(files: Arc<FileCache>, segments: Arc<SegmentCount>, dir: PathBuf) -> LogHome {
-        LogHome {
+impl LogFiles {
+    pub fn new(files: Arc<FileCache>, segments: Arc<SegmentCount>, dir: PathBuf) -> LogFiles {
+        LogFiles {
             files,
             segments,
             replacements: AtomicU64::new(UNNUMBERED),

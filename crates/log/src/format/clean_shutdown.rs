@@ -9,7 +9,7 @@ use serde_json::Value;
 pub const FILE_NAME: &str = ".kafka_cleanshutdown";
 
 /// Longer content counts as unreadable.
-pub const MAX_BYTES: u64 = 4096;
+pub const BYTES_MAX: u64 = 4096;
 
 /// The broker epoch, if the content names one.
 pub fn decode(bytes: &[u8]) -> Option<i64> {

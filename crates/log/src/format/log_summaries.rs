@@ -21,7 +21,7 @@ use super::time_index::TimeEntry;
 pub const FILE_NAME: &str = "klamm-log-summaries";
 
 /// Larger files are ignored.
-pub const MAX_BYTES: u64 = 1 << 30;
+pub const BYTES_MAX: u64 = 1 << 30;
 
 const VERSION: i16 = 0;
 

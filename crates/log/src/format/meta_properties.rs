@@ -19,7 +19,7 @@ use crate::Malformed;
 pub const FILE_NAME: &str = "meta.properties";
 
 /// Larger files are refused.
-pub const MAX_BYTES: u64 = 64 << 10;
+pub const BYTES_MAX: u64 = 64 << 10;
 
 /// Content of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,7 +11,7 @@
 
 use klamm_base::{TopicPartition, Uuid};
 
-const MAX_NAME_BYTES: usize = 255;
+const NAME_BYTES_MAX: usize = 255;
 
 /// What a partition directory is, by its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub fn marked_name(topic_partition: &TopicPartition, kind: DirKind, unique: Uuid
     let hex: String = unique.0.iter().map(|byte| format!("{byte:02x}")).collect();
     let tail = format!("-{}.{hex}{}", topic_partition.partition, kind.suffix());
     // Topic names are ASCII, so any cut is a character boundary; others stay whole.
-    let room = MAX_NAME_BYTES - tail.len();
+    let room = NAME_BYTES_MAX - tail.len();
     let topic = topic_partition.topic.get(..room).unwrap_or(&topic_partition.topic);
     format!("{topic}{tail}")
 }

@@ -15,7 +15,7 @@ use crate::Malformed;
 pub const FILE_NAME: &str = "partition.metadata";
 
 /// Larger files are refused.
-pub const MAX_BYTES: u64 = 4096;
+pub const BYTES_MAX: u64 = 4096;
 
 pub fn decode(bytes: &[u8]) -> Result<Uuid, Malformed> {
     let text = std::str::from_utf8(bytes).map_err(|_| Malformed::NotText)?;

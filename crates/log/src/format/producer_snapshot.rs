@@ -28,7 +28,7 @@ const COUNT_AT: usize = 6;
 const ENTRIES_AT: usize = 10;
 
 /// Larger files are refused: this is five million producers in one partition.
-pub const MAX_BYTES: u64 = (ENTRIES_AT + 5_000_000 * ENTRY_BYTES) as u64;
+pub const BYTES_MAX: u64 = (ENTRIES_AT + 5_000_000 * ENTRY_BYTES) as u64;
 
 /// One producer's last state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -21,7 +21,7 @@ use crate::Malformed;
 pub const FILE_NAME: &str = "quorum-state";
 
 /// Larger files are refused.
-pub const MAX_BYTES: u64 = 1 << 20;
+pub const BYTES_MAX: u64 = 1 << 20;
 
 /// Content of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]

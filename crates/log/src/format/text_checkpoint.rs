@@ -11,7 +11,7 @@
 use crate::Malformed;
 
 /// Larger files are refused: a million partitions with long names need less.
-pub const MAX_BYTES: u64 = 300 << 20;
+pub const BYTES_MAX: u64 = 300 << 20;
 
 const VERSION: i32 = 0;
 

@@ -15,7 +15,7 @@ use crate::Malformed;
 pub const ENTRY_BYTES: usize = 34;
 
 /// Larger files are refused: this is four million aborted transactions in one segment.
-pub const MAX_BYTES: u64 = 4_000_000 * ENTRY_BYTES as u64;
+pub const BYTES_MAX: u64 = 4_000_000 * ENTRY_BYTES as u64;
 
 /// One aborted transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

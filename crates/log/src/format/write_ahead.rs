@@ -29,7 +29,7 @@ use crate::fault::Malformed;
 pub const DIR_NAME: &str = "klamm-wal";
 
 /// No valid file is larger.
-pub const MAX_BYTES: u64 = 256 << 20;
+pub const BYTES_MAX: u64 = 256 << 20;
 
 pub const GROUP_HEADER_BYTES: usize = 16;
 

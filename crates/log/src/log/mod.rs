@@ -27,7 +27,7 @@ use klamm_records::BatchHeader;
 
 use crate::config::LogConfig;
 use crate::epochs::{EpochCache, EpochEntry};
-use crate::files::log_files::LogHome;
+use crate::files::log_files::LogFiles;
 use crate::log::append::AppendError;
 use crate::log::syncs::SyncState;
 use crate::offset::{LogEnds, LogOffset};
@@ -375,7 +375,7 @@ impl Log {
     }
 }
 
-fn new_segment(home: &Arc<LogHome>, base_offset: i64, config: &LogConfig) -> Arc<Segment> {
+fn new_segment(home: &Arc<LogFiles>, base_offset: i64, config: &LogConfig) -> Arc<Segment> {
     Arc::new(Segment::new(home.clone(), base_offset, config.index_interval_bytes))
 }
 

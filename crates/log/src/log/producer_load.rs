@@ -91,7 +91,7 @@ impl ProducerLoad<'_> {
     fn read_snapshot(&self, offset: i64) -> Result<Result<Vec<ProducerSnapshotEntry>, Malformed>, LogFault> {
         let path =
             self.log_queue.home().dir().join(FileName::new(offset, FileKind::ProducerSnapshot).to_string());
-        match read_counted_file(&**self.log_queue.home().disk(), &path, producer_snapshot::MAX_BYTES) {
+        match read_counted_file(&**self.log_queue.home().disk(), &path, producer_snapshot::BYTES_MAX) {
             Ok(bytes) => Ok(producer_snapshot::decode(&bytes.unwrap_or_default())),
             Err(LogFault::Malformed { why, .. }) => Ok(Err(why)),
             Err(fault) => Err(fault),

@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use super::Log;
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
-use crate::files::log_files::{LogHome, UNNUMBERED};
+use crate::files::log_files::{LogFiles, UNNUMBERED};
 use crate::format::file_name::{FileKind, FileName, Suffix};
 use crate::segment::Segment;
 use crate::writer::{LogQueue, OpKind, WriteOp};
@@ -136,7 +136,7 @@ impl DeletedSegments {
 }
 
 /// Renames producer snapshots to `.deleted`; their names are not durable yet.
-pub(super) fn rename_snapshots(home: &LogHome, offsets: &[i64]) -> Result<(), LogFault> {
+pub(super) fn rename_snapshots(home: &LogFiles, offsets: &[i64]) -> Result<(), LogFault> {
     let dir = home.dir();
     for offset in offsets {
         let name = FileName::new(*offset, FileKind::ProducerSnapshot);

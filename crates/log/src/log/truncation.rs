@@ -13,7 +13,7 @@ use super::syncs::SyncState;
 use super::{ActiveSegment, Log, new_segment, roll_jitter};
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
-use crate::files::log_files::LogHome;
+use crate::files::log_files::LogFiles;
 use crate::format::file_name::FileKind;
 use crate::log::producer_load::ProducerLoad;
 use crate::offset::LogOffset;
@@ -221,7 +221,7 @@ impl Log {
 }
 
 /// Renames segments to `.deleted`, each durably before the one in front of it: a crash leaves no hole.
-fn remove_from_end(home: &LogHome, segments: &[Arc<Segment>]) -> Result<(), LogFault> {
+fn remove_from_end(home: &LogFiles, segments: &[Arc<Segment>]) -> Result<(), LogFault> {
     let number = home.next_replacement();
     for segment in segments.iter().rev() {
         segment.rename_deleted(number)?;

@@ -29,7 +29,7 @@ use std::sync::Arc;
 use crate::config::LogConfig;
 use crate::epochs::EpochCache;
 use crate::fault::{LogFault, Malformed};
-use crate::files::log_files::{LogHome, read_counted_file};
+use crate::files::log_files::{LogFiles, read_counted_file};
 use crate::format::file_name::FileName;
 use crate::format::leader_epoch_checkpoint;
 use crate::format::log_summaries::LogSummary;
@@ -89,7 +89,7 @@ pub struct Truncation {
 
 /// A log on its way from the disk to memory.
 struct Loading {
-    home: Arc<LogHome>,
+    home: Arc<LogFiles>,
     log_queue: Arc<LogQueue>,
     open: OpenLog,
     /// Everything below had been synced before this start.
@@ -123,7 +123,7 @@ pub(crate) struct Identity {
 }
 
 pub(crate) fn load(
-    home: Arc<LogHome>,
+    home: Arc<LogFiles>,
     wal: Option<Arc<Wal>>,
     identity: Identity,
     open: OpenLog,
@@ -161,7 +161,7 @@ pub(crate) fn load(
 }
 
 impl Loading {
-    fn new(home: Arc<LogHome>, log_queue: Arc<LogQueue>, open: OpenLog) -> Loading {
+    fn new(home: Arc<LogFiles>, log_queue: Arc<LogQueue>, open: OpenLog) -> Loading {
         Loading {
             home,
             log_queue,
@@ -224,7 +224,7 @@ impl Loading {
 
     fn load_epochs(&mut self) -> Result<(), LogFault> {
         let path = self.home.dir().join(leader_epoch_checkpoint::FILE_NAME);
-        let bytes = read_counted_file(&**self.home.disk(), &path, text_checkpoint::MAX_BYTES)?;
+        let bytes = read_counted_file(&**self.home.disk(), &path, text_checkpoint::BYTES_MAX)?;
         match leader_epoch_checkpoint::decode(&bytes.unwrap_or_default()) {
             Ok(entries) => {
                 self.epochs = EpochCache::new(entries);

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use crate::disk::{EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault};
-use crate::files::log_files::{LogHome, names_of};
+use crate::files::log_files::{LogFiles, names_of};
 use crate::format::file_name::{FileKind, FileName, Suffix};
 use crate::segment::scan::{HeaderScan, ScanFault};
 
@@ -19,7 +19,7 @@ use crate::segment::scan::{HeaderScan, ScanFault};
 const SNAPSHOT_DELETED: &str = ".checkpoint.deleted";
 
 /// Removes or renames all files with a suffix, and lists the directory's files.
-pub fn clean(home: &Arc<LogHome>) -> Result<Vec<String>, LogFault> {
+pub fn clean(home: &Arc<LogFiles>) -> Result<Vec<String>, LogFault> {
     let names = files(home)?;
     if names.iter().all(|name| Suffix::of(name).is_none()) {
         return Ok(names);
@@ -28,7 +28,7 @@ pub fn clean(home: &Arc<LogHome>) -> Result<Vec<String>, LogFault> {
     files(home)
 }
 
-fn finish(home: &Arc<LogHome>, names: &[String]) -> Result<(), LogFault> {
+fn finish(home: &Arc<LogFiles>, names: &[String]) -> Result<(), LogFault> {
     let mut changed = false;
     for name in names.iter().filter(|name| Suffix::of(name) == Some(Suffix::Deleted)) {
         if !name.ends_with(SNAPSHOT_DELETED) {
@@ -59,7 +59,7 @@ fn finish(home: &Arc<LogHome>, names: &[String]) -> Result<(), LogFault> {
     finish_swaps(home, &swap)
 }
 
-fn finish_swaps(home: &Arc<LogHome>, swap: &[FileName]) -> Result<(), LogFault> {
+fn finish_swaps(home: &Arc<LogFiles>, swap: &[FileName]) -> Result<(), LogFault> {
     if swap.is_empty() {
         return Ok(());
     }
@@ -92,7 +92,7 @@ fn finish_swaps(home: &Arc<LogHome>, swap: &[FileName]) -> Result<(), LogFault> 
 }
 
 /// The next offset after the last batch of a `.swap` file.
-fn next_offset(home: &Arc<LogHome>, file: &FileName) -> Result<i64, LogFault> {
+fn next_offset(home: &Arc<LogFiles>, file: &FileName) -> Result<i64, LogFault> {
     let path = home.dir().join(file.to_string());
     let open = || -> std::io::Result<_> {
         let opened = home.disk().open(&path, OpenMode::Read)?;
@@ -114,7 +114,7 @@ fn next_offset(home: &Arc<LogHome>, file: &FileName) -> Result<i64, LogFault> {
 }
 
 /// Names of all files in the directory, in order.
-pub fn files(home: &LogHome) -> Result<Vec<String>, LogFault> {
+pub fn files(home: &LogFiles) -> Result<Vec<String>, LogFault> {
     let dir = home.dir();
     let is_ours = |name: &str| FileName::parse(name).is_some();
     let mut names = names_of(&**home.disk(), &dir, EntryKind::File, is_ours)?;

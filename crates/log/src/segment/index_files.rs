@@ -17,7 +17,7 @@ use crate::format::offset_index::{self, OffsetEntry};
 use crate::format::time_index::{self, TimeEntry};
 
 /// Larger index files are refused: `segment.index.bytes` is an int32.
-const MAX_INDEX_BYTES: u64 = i32::MAX as u64;
+const INDEX_BYTES_MAX: u64 = i32::MAX as u64;
 
 impl Segment {
     /// Calls `act` with the index state, which is loaded first if necessary. No lock is held while loading: if two
@@ -151,7 +151,7 @@ impl Segment {
 
     fn search_time_file(&self, timestamp: i64) -> Result<Option<TimeEntry>, LogFault> {
         if !self.with_index(|state| state.time_is_checked)? {
-            let read = |path: &Path| read_file(&**self.home.disk(), path, MAX_INDEX_BYTES);
+            let read = |path: &Path| read_file(&**self.home.disk(), path, INDEX_BYTES_MAX);
             let bytes = self.by_name(FileKind::TimeIndex, read)?;
             match check_time_entries(&bytes.unwrap_or_default()) {
                 Ok(_) => self.with_index(|state| state.time_is_checked = true)?,
@@ -209,7 +209,7 @@ impl Segment {
             }
             Err(error) => return Err(self.index_fault(kind, error)),
         };
-        if len % N as u64 != 0 || len > MAX_INDEX_BYTES {
+        if len % N as u64 != 0 || len > INDEX_BYTES_MAX {
             return Ok(Err(IndexDamage::BadLength));
         }
         if len == 0 {

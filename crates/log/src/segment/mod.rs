@@ -31,13 +31,13 @@ use self::verify::Verified;
 use crate::disk::{DiskFile, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::cache::FileSlot;
-use crate::files::log_files::{LogHome, UNNUMBERED};
+use crate::files::log_files::{LogFiles, UNNUMBERED};
 use crate::files::segment_count::Counted;
 use crate::format::file_name::{FileKind, FileName, Suffix};
 
 /// See the module.
 pub struct Segment {
-    home: Arc<LogHome>,
+    home: Arc<LogFiles>,
     base_offset: i64,
     /// `index.interval.bytes` when the segment was created.
     interval_bytes: u32,
@@ -65,14 +65,14 @@ pub struct Segment {
 
 impl Segment {
     /// A segment that has no files yet.
-    pub fn new(home: Arc<LogHome>, base_offset: i64, interval_bytes: u32) -> Segment {
+    pub fn new(home: Arc<LogFiles>, base_offset: i64, interval_bytes: u32) -> Segment {
         let index = Some(IndexState::new(base_offset));
         Segment::with(home, base_offset, interval_bytes, 0, index, Transactions::empty())
     }
 
     /// A segment that exists on the disk. Its indexes are read when they are first used.
     pub fn existing(
-        home: Arc<LogHome>,
+        home: Arc<LogFiles>,
         base_offset: i64,
         interval_bytes: u32,
         size: u32,
@@ -83,7 +83,7 @@ impl Segment {
     }
 
     fn with(
-        home: Arc<LogHome>,
+        home: Arc<LogFiles>,
         base_offset: i64,
         interval_bytes: u32,
         size: u32,
@@ -113,7 +113,7 @@ impl Segment {
         self.base_offset
     }
 
-    pub fn home(&self) -> &LogHome {
+    pub fn home(&self) -> &LogFiles {
         &self.home
     }
 

@@ -70,7 +70,7 @@ impl Segment {
 
     fn read_aborted(&self) -> Result<Vec<AbortedTxn>, LogFault> {
         let path = self.path(FileKind::TransactionIndex);
-        let bytes = read_file(&**self.home.disk(), &path, transaction_index::MAX_BYTES)?.unwrap_or_default();
+        let bytes = read_file(&**self.home.disk(), &path, transaction_index::BYTES_MAX)?.unwrap_or_default();
         // The file is made with its first entry.
         if bytes.is_empty() || bytes.len() % transaction_index::ENTRY_BYTES != 0 {
             return Err(LogFault::malformed(path, Malformed::Truncated));

@@ -1,6 +1,6 @@
 //! The write-ahead log of a log directory: one sync makes small appends to any number of partitions durable.
 //!
-//! Batches are written to their segments as always, and copied into a [`Group`]. [`Wal::commit`] appends the group to the
+//! Batches are written to their segments as always, and copied into a [`CommitGroup`]. [`Wal::commit`] appends the group to the
 //! current file and syncs only this file. After a crash, [`replay`] writes the bytes to the segments again.
 //!
 //! ```text
@@ -13,12 +13,12 @@
 //!
 //! The directory `klamm-wal` exists from the first commit until a clean stop or the next start.
 
+mod commit_group;
 mod file;
-mod group;
-mod logged;
 pub mod replay;
 #[cfg(test)]
 mod tests;
+mod unsynced_segments;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -28,14 +28,14 @@ use klamm_base::owned::Mutex;
 use klamm_base::rng::{Rng, SeededRng};
 
 use self::file::WalFile;
-pub(crate) use self::group::Group;
-use self::logged::Logged;
 use crate::disk::Disk;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::first_fault::FirstFault;
 use crate::files::log_files::sync_dir;
 use crate::format::write_ahead::DIR_NAME;
 use crate::segment::Segment;
+pub(crate) use commit_group::CommitGroup;
+use unsynced_segments::UnsyncedSegments;
 
 /// Size at which a file is sealed. It limits the work of a checkpoint and of a replay.
 const FILE_BYTES: usize = 32 << 20;
@@ -67,9 +67,9 @@ struct State {
     files: usize,
     spare: Vec<WalFile>,
     sealed: Vec<WalFile>,
-    in_current: Logged,
+    in_current: UnsyncedSegments,
     /// Oldest first. A file's segments stay until its checkpoint has ended.
-    in_sealed: Vec<Arc<Logged>>,
+    in_sealed: Vec<Arc<UnsyncedSegments>>,
 }
 
 impl Wal {
@@ -80,7 +80,7 @@ impl Wal {
             files: 0,
             spare: Vec::new(),
             sealed: Vec::new(),
-            in_current: Logged::default(),
+            in_current: UnsyncedSegments::default(),
             in_sealed: Vec::new(),
         };
         Wal {
@@ -106,15 +106,15 @@ impl Wal {
         self.file_bytes.store(bytes, Ordering::Relaxed);
     }
 
-    /// Whether a write of this size belongs into `group`.
-    pub(crate) fn takes(&self, group: &Group, bytes: usize) -> bool {
+    /// Whether a write of this size belongs into `commit_group`.
+    pub(crate) fn takes(&self, group: &CommitGroup, bytes: usize) -> bool {
         let file_bytes = self.file_bytes.load(Ordering::Relaxed);
         bytes < LARGE_BYTES.min(file_bytes / 8) && group.size_in_bytes() < file_bytes / 4
     }
 
     /// Makes a group durable. Returns false if its segments must be synced instead: there is no free file, space or
     /// descriptor, or a segment was given up meanwhile.
-    pub(crate) fn commit(&self, group: &Group) -> Result<bool, LogFault> {
+    pub(crate) fn commit(&self, group: &CommitGroup) -> Result<bool, LogFault> {
         let mut current = self.current.lock();
         self.check()?;
         match self.append(&mut current, group).map_err(LogFault::from) {
@@ -124,7 +124,7 @@ impl Wal {
         }
     }
 
-    fn append(&self, current: &mut Option<WalFile>, group: &Group) -> Result<bool, DiskFault> {
+    fn append(&self, current: &mut Option<WalFile>, group: &CommitGroup) -> Result<bool, DiskFault> {
         if current.is_none() {
             *current = self.next_file()?;
         }
@@ -139,7 +139,7 @@ impl Wal {
     }
 
     /// Returns false if a segment was given up: [`Wal::release`] may have looked for it already.
-    fn note_segments(&self, group: &Group) -> bool {
+    fn note_segments(&self, group: &CommitGroup) -> bool {
         let mut state = self.state.lock();
         let is_in_use = |segment: &Segment| !segment.is_outdated() && segment.home().fault().is_none();
         if !group.segments.iter().all(|(segment, _)| is_in_use(segment)) {
@@ -212,8 +212,8 @@ impl Wal {
         Ok(())
     }
 
-    fn retire(&self, files: &mut [WalFile], logged: &[Arc<Logged>]) -> Result<(), LogFault> {
-        let mut all = Logged::default();
+    fn retire(&self, files: &mut [WalFile], logged: &[Arc<UnsyncedSegments>]) -> Result<(), LogFault> {
+        let mut all = UnsyncedSegments::default();
         logged.iter().for_each(|logged| all.merge(logged));
         all.sync(&*self.disk, &self.log_dir)?;
         for file in files {

@@ -67,7 +67,7 @@ struct Replay<'a> {
 impl Replay<'_> {
     fn file(&mut self, path: &Path, salt: Option<u64>) -> Result<(), LogFault> {
         let salt = salt.ok_or_else(|| LogFault::malformed(path, Malformed::BadName))?;
-        let bytes = read_file(self.disk, path, write_ahead::MAX_BYTES)?.unwrap_or_default();
+        let bytes = read_file(self.disk, path, write_ahead::BYTES_MAX)?.unwrap_or_default();
         let mut entries = write_ahead::decode(salt, &bytes).map_err(|why| LogFault::malformed(path, why))?;
         entries.sort_by_key(|entry| entry.place);
         Ok(entries.chunk_by(is_continued_by).try_for_each(|run| self.write(run))?)

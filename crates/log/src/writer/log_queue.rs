@@ -11,7 +11,7 @@ use crate::disk::OpenMode;
 use crate::epochs::EpochEntry;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::{
-    LogHome, name_of, rename_temporary, replace_file, sync_dir, write_file, write_temporary,
+    LogFiles, name_of, rename_temporary, replace_file, sync_dir, write_file, write_temporary,
 };
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::{leader_epoch_checkpoint, partition_metadata};
@@ -29,7 +29,7 @@ pub struct LogQueue {
     key: LogQueueKey,
     is_replaced: AtomicBool,
     write_queue: AtomicU8,
-    home: Arc<LogHome>,
+    home: Arc<LogFiles>,
     /// `None` for the metadata log, which Kafka reads before it notices a write-ahead log.
     wal: Option<Arc<Wal>>,
     /// Never held during disk operations.
@@ -78,11 +78,11 @@ pub struct Roll {
 }
 
 impl LogQueue {
-    pub fn new(id: u64, home: Arc<LogHome>, wal: Option<Arc<Wal>>) -> LogQueue {
+    pub fn new(id: u64, home: Arc<LogFiles>, wal: Option<Arc<Wal>>) -> LogQueue {
         LogQueue::with((id, 0), home, wal, Unsynced::default())
     }
 
-    fn with(key: LogQueueKey, home: Arc<LogHome>, wal: Option<Arc<Wal>>, unsynced: Unsynced) -> LogQueue {
+    fn with(key: LogQueueKey, home: Arc<LogFiles>, wal: Option<Arc<Wal>>, unsynced: Unsynced) -> LogQueue {
         LogQueue {
             key,
             is_replaced: AtomicBool::new(false),
@@ -127,7 +127,7 @@ impl LogQueue {
         Progress { generation: self.key.1, ..Progress::default() }
     }
 
-    pub fn home(&self) -> &Arc<LogHome> {
+    pub fn home(&self) -> &Arc<LogFiles> {
         &self.home
     }
 

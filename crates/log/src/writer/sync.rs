@@ -13,7 +13,7 @@ use crate::fault::LogFault;
 use crate::files::log_files::{MANY_SYNCS, sync_file_systems};
 use crate::offset::LogOffset;
 use crate::segment::Segment;
-use crate::wal::Group;
+use crate::wal::CommitGroup;
 
 /// A log that wants everything below `end` on the disk.
 pub(super) struct Sync<T> {
@@ -33,7 +33,7 @@ pub(super) struct Written<'a> {
 pub(super) struct Syncs<T> {
     /// Those whose unsynced writes are in `group`.
     grouped: BTreeMap<LogQueueKey, Sync<T>>,
-    group: Group,
+    group: CommitGroup,
     /// Those that sync their own files, and the order in which they began to wait.
     own: BTreeMap<LogQueueKey, Sync<T>>,
     order: VecDeque<LogQueueKey>,
@@ -43,7 +43,7 @@ impl<T> Default for Syncs<T> {
     fn default() -> Self {
         Syncs {
             grouped: BTreeMap::new(),
-            group: Group::default(),
+            group: CommitGroup::default(),
             own: BTreeMap::new(),
             order: VecDeque::new(),
         }
@@ -56,7 +56,7 @@ pub(super) struct SyncTurns {
     /// Counts through the kinds of turns, so that none delays the others.
     next: usize,
     /// Takes the place of the group that is committed.
-    spare: Group,
+    spare: CommitGroup,
 }
 
 impl<T: Clone> Writer<T> {
@@ -104,7 +104,7 @@ impl<T: Clone> Writer<T> {
     }
 
     /// Commits the waiting group. `group` is empty before and afterwards.
-    fn commit_group(&self, group: &mut Group) -> Vec<Done<T>> {
+    fn commit_group(&self, group: &mut CommitGroup) -> Vec<Done<T>> {
         let waiting: Vec<Sync<T>> = {
             let mut syncs = self.syncs.lock();
             std::mem::swap(&mut syncs.group, group);

@@ -14,7 +14,7 @@ use klamm_wire::{CreatePartitionsRequest, CreatePartitionsResponse};
 
 use super::assignment::{self, NewPartitions};
 use super::create_topics::check_cluster_size;
-use super::decision::{ApiError, Decision, MAX_RECORDS_PER_BATCH, check_fits_one_batch};
+use super::decision::{ApiError, Decision, RECORDS_PER_BATCH_MAX, check_fits_one_batch};
 use super::rights::TopicRights;
 use super::view::View;
 use crate::image::TopicImage;
@@ -40,7 +40,7 @@ pub(super) fn decide(
     results.extend(denied.into_iter().map(|topic| result(&topic.name, denial())));
     let mut records = Vec::new();
     for topic in allowed {
-        let extended = extend(view, topic, MAX_RECORDS_PER_BATCH - records.len(), rng);
+        let extended = extend(view, topic, RECORDS_PER_BATCH_MAX - records.len(), rng);
         let error = match extended.and_then(|more| rights.check_quota(more.len()).map(|()| more)) {
             Ok(more) => {
                 records.extend(more);
@@ -72,7 +72,7 @@ fn extend(
         let message = "Excessively large number of partitions per request.";
         return Err(ApiError::new(ErrorCode::PolicyViolation, message));
     }
-    check_cluster_size(view, MAX_RECORDS_PER_BATCH - limit + additional as usize)?;
+    check_cluster_size(view, RECORDS_PER_BATCH_MAX - limit + additional as usize)?;
     let partitions = partitions_of(view, topic, request, additional, rng)?;
     let options = view.options();
     let record = |(id, partition): (i32, &crate::image::PartitionRegistration)| {

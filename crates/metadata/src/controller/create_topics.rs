@@ -22,7 +22,7 @@ use crate::records::TopicRecord;
 use crate::topic_name;
 
 /// Most partitions one request may ask for.
-const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
+const PARTITIONS_PER_REQUEST_MAX: i64 = 10_000;
 
 /// A topic that can be made.
 struct NewTopic {
@@ -184,7 +184,7 @@ fn check_partition_count(view: &View<'_>, topics: &[&CreatableTopic]) -> Result<
         0 => i64::from(or_default(topic.num_partitions, view.settings.topics.num_partitions)).max(1),
         count => count,
     };
-    if topics.iter().map(partitions).sum::<i64>() > MAX_PARTITIONS_PER_REQUEST {
+    if topics.iter().map(partitions).sum::<i64>() > PARTITIONS_PER_REQUEST_MAX {
         let message = "Excessively large number of partitions per request.";
         return Err(ApiError::new(ErrorCode::PolicyViolation, message));
     }

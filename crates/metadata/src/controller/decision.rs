@@ -2,14 +2,14 @@
 
 use klamm_base::ErrorCode;
 
-use crate::batch::MAX_BATCH_BYTES;
+use crate::batch::BATCH_BYTES_MAX;
 use crate::record::VersionedRecord;
 
 /// Most records one request may lead to, and most records in one batch.
-pub const MAX_RECORDS_PER_BATCH: usize = 10_000;
+pub const RECORDS_PER_BATCH_MAX: usize = 10_000;
 
 /// Longest text of a record or a response, in bytes. What requests bring is never longer, but what is made of it may be.
-pub(super) const MAX_TEXT_BYTES: usize = i16::MAX as usize;
+pub(super) const TEXT_BYTES_MAX: usize = i16::MAX as usize;
 
 /// What a record needs in a batch besides its value, at most.
 const RECORD_OVERHEAD_BYTES: usize = 24;
@@ -17,7 +17,7 @@ const RECORD_OVERHEAD_BYTES: usize = 24;
 /// POLICY_VIOLATION if the records of one request do not fit into one batch.
 pub(super) fn check_fits_one_batch(records: &[VersionedRecord]) -> Result<(), ApiError> {
     let bytes: usize = records.iter().map(|record| record.encoded_size() + RECORD_OVERHEAD_BYTES).sum();
-    if records.len() > MAX_RECORDS_PER_BATCH || bytes > MAX_BATCH_BYTES { Err(too_large()) } else { Ok(()) }
+    if records.len() > RECORDS_PER_BATCH_MAX || bytes > BATCH_BYTES_MAX { Err(too_large()) } else { Ok(()) }
 }
 
 /// The response to a request that would need more than one batch.
@@ -37,7 +37,7 @@ impl ApiError {
     /// A message that no response could hold, as it may be when it cites the request, is cut.
     pub fn new(error: ErrorCode, message: impl Into<String>) -> ApiError {
         let mut message = message.into();
-        message.truncate(message.floor_char_boundary(MAX_TEXT_BYTES));
+        message.truncate(message.floor_char_boundary(TEXT_BYTES_MAX));
         ApiError { error, message: Some(message) }
     }
 
@@ -89,7 +89,7 @@ impl<R> Decision<R> {
     /// All records in one batch.
     pub fn atomic(records: Vec<VersionedRecord>, response: R) -> Decision<R> {
         assert!(
-            records.len() <= MAX_RECORDS_PER_BATCH,
+            records.len() <= RECORDS_PER_BATCH_MAX,
             "{} records of one decision do not fit into one batch",
             records.len()
         );
@@ -103,7 +103,7 @@ impl<R> Decision<R> {
 
     /// The records as batches to append, in order.
     pub fn batches(&self) -> impl Iterator<Item = &[VersionedRecord]> {
-        self.records.chunks(MAX_RECORDS_PER_BATCH)
+        self.records.chunks(RECORDS_PER_BATCH_MAX)
     }
 
     pub fn map<T>(self, response: impl FnOnce(R) -> T) -> Decision<T> {

@@ -55,7 +55,7 @@ use klamm_base::{Mono, Uuid};
 use klamm_config::Settings;
 
 pub use activation::ActivationFault;
-pub use decision::{ApiError, Decision, MAX_RECORDS_PER_BATCH, ResponseBudget};
+pub use decision::{ApiError, Decision, RECORDS_PER_BATCH_MAX, ResponseBudget};
 pub use elections_outside_isr::{ElectionsOutsideIsr, UncleanElection};
 pub use features::{FeaturesUpdated, update_failed};
 pub use producer_ids::BLOCK_SIZE as PRODUCER_ID_BLOCK_SIZE;

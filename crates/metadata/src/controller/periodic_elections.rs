@@ -17,7 +17,7 @@ use crate::image::{PartitionRegistration, TopicImage};
 use crate::record::VersionedRecord;
 
 /// Maximum number of elections before the controller decides other requests (Kafka: `MAX_ELECTIONS_PER_IMBALANCE`).
-const MAX_ELECTIONS: usize = 1_000;
+const ELECTIONS_MAX: usize = 1_000;
 /// Time until the next elections when there may be more.
 const CONTINUE_AFTER_MS: i64 = 10;
 
@@ -72,7 +72,7 @@ fn after(interval_ms: Option<i64>, now: Mono) -> Mono {
 }
 
 fn next_round(records: &[VersionedRecord], interval_ms: Option<i64>, now: Mono) -> Mono {
-    if records.len() < MAX_ELECTIONS { after(interval_ms, now) } else { now.plus_ms(CONTINUE_AFTER_MS) }
+    if records.len() < ELECTIONS_MAX { after(interval_ms, now) } else { now.plus_ms(CONTINUE_AFTER_MS) }
 }
 
 fn elect_preferred(view: &View<'_>) -> Vec<VersionedRecord> {
@@ -99,5 +99,5 @@ fn elect(
             leadership::change(view, topic, (id, partition), |change| change.election = election)
         })
     });
-    records.take(MAX_ELECTIONS).collect()
+    records.take(ELECTIONS_MAX).collect()
 }

@@ -3,7 +3,7 @@
 use klamm_base::{ErrorCode, Uuid};
 use klamm_config::{Settings, TopicConfig};
 
-use super::decision::{ApiError, MAX_RECORDS_PER_BATCH};
+use super::decision::{ApiError, RECORDS_PER_BATCH_MAX};
 use crate::image::{MetadataImage, PartitionRegistration, TopicImage};
 use crate::placement::UsableBroker;
 use crate::{MetadataVersion, RecordOptions, directory_id};
@@ -35,7 +35,7 @@ impl View<'_> {
     /// # Errors
     /// POLICY_VIOLATION, without a message, because the response would repeat it for each partition.
     pub(crate) fn check_named(&self, partitions: usize) -> Result<(), ApiError> {
-        match partitions <= self.image.topics.num_partitions().max(MAX_RECORDS_PER_BATCH) {
+        match partitions <= self.image.topics.num_partitions().max(RECORDS_PER_BATCH_MAX) {
             true => Ok(()),
             false => Err(ApiError::bare(ErrorCode::PolicyViolation)),
         }

@@ -9,7 +9,7 @@ use klamm_log::FileSlice;
 use klamm_wire::{ApiKey, ResponseHeader};
 
 use super::usage::{Usage, throttle_field};
-use super::{Api, Authorisation};
+use super::{Api, Authorization};
 use crate::broker::Broker;
 use crate::broker::authorizer::{Denied, Resource};
 use crate::host::outcome::{CloseReason, RecordsGap, Reply, RequestOutcome};
@@ -33,7 +33,7 @@ pub type BoxedOutcome<'a> = Pin<Box<dyn Future<Output = Result<RequestOutcome, U
 /// that returns the response. The type of `request` follows from its use; `request: Charged<_>` is for functions that wait
 /// for long and drop the request before.
 ///
-/// A row with [`Authorisation::Cluster`] needs a second closure after `denied`: it returns the response to clients without
+/// A row with [`Authorization::Cluster`] needs a second closure after `denied`: it returns the response to clients without
 /// the right.
 macro_rules! handler {
     ($($owner:ident,)* |$context:pat_param, $request:ident: Charged<_>| $response:expr) => {
@@ -142,11 +142,11 @@ impl<'a> Call<'a> {
     /// # Errors
     /// The client does not have it.
     pub fn authorize(&self) -> Result<(), Denied> {
-        match self.api.authorisation {
-            Authorisation::Cluster(operation) => {
+        match self.api.authorization {
+            Authorization::Cluster(operation) => {
                 self.broker.common.rights(self.context).check(operation, Resource::Cluster)
             }
-            Authorisation::None | Authorisation::Resources(_) => Ok(()),
+            Authorization::None | Authorization::Resources(_) => Ok(()),
         }
     }
 

@@ -31,7 +31,7 @@ pub enum Cost {
 /// Which thread answers a request. `server/scheduling` describes what each class waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestClass {
-    /// The shard that has read it.
+    /// The network thread that has read it.
     Short,
     /// The thread for long requests of other nodes.
     LongOfNode,
@@ -41,7 +41,7 @@ pub enum RequestClass {
     Listing,
 }
 
-/// Maximum size of the frames that a shard answers. One full of the smallest elements takes a millisecond or two; a
+/// Maximum size of the frames that a network thread answers. One full of the smallest elements takes a millisecond or two; a
 /// fetch of a thousand partitions is about as large.
 const SHORT_BYTES_MAX: usize = 32 * 1024;
 
@@ -94,7 +94,7 @@ mod tests {
     use klamm_wire::{MetadataRequest, RequestHeader};
 
     use super::*;
-    use crate::api::{Authorisation, TABLE};
+    use crate::api::{Authorization, TABLE};
     use crate::broker::authorizer::Operation;
     use crate::host::request::{ListenerRole, Principal};
 
@@ -161,7 +161,7 @@ mod tests {
     fn requests_of_nodes_do_not_wait_behind_clients() {
         let on_controller = connection(ListenerRole::Controller);
         let of_nodes = TABLE.iter().filter(|api| {
-            api.authorisation == Authorisation::Cluster(Operation::ClusterAction)
+            api.authorization == Authorization::Cluster(Operation::ClusterAction)
                 && api.key != ApiKey::Envelope
         });
         for api in of_nodes {

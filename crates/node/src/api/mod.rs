@@ -56,7 +56,7 @@ pub struct Api {
     pub versions: RangeInclusive<i16>,
     pub owner: Owner,
     pub listeners: Listeners,
-    pub authorisation: Authorisation,
+    pub authorization: Authorization,
     pub cost: Cost,
     pub handler: Handler,
 }
@@ -98,7 +98,7 @@ impl Listeners {
 
 /// Rights that a request needs. Without an authorizer every client has them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Authorisation {
+pub enum Authorization {
     None,
     /// A right to the cluster. The pipeline checks it, and refuses the whole request.
     Cluster(Operation),

@@ -90,7 +90,7 @@ fn may_precede_authentication(key: ApiKey) -> bool {
 }
 
 /// Maximum memory of a decoded request without its frame, for the cost of its API. Requests that are mostly
-/// records are decoded on a shard, where nothing may take long. The limit is enough for about 20,000 partitions.
+/// records are decoded on a network thread, where nothing may take long. The limit is enough for about 20,000 partitions.
 fn memory_justified(cost: Cost, frame_bytes: usize) -> usize {
     const LEAST: usize = 64 * 1024;
     const MOST: usize = 1 << 20;

@@ -19,7 +19,7 @@ use klamm_security::quota::{Admitted, Client, ClientQuotas, FetchCharge, QuotaKi
 use klamm_wire::ApiKey;
 
 use super::transaction::add_partitions_to_txn::FIRST_OF_BROKERS;
-use super::{Api, Authorisation, Handler};
+use super::{Api, Authorization, Handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
@@ -184,7 +184,7 @@ fn is_exempt(common: &Common, context: &RequestContext, api: &Api) -> bool {
         ApiKey::ApiVersions | ApiKey::CreateTopics | ApiKey::ListOffsets | ApiKey::OffsetForLeaderEpoch => {
             context.connection.is_of_node()
         }
-        _ => api.authorisation == Authorisation::Cluster(Operation::ClusterAction),
+        _ => api.authorization == Authorization::Cluster(Operation::ClusterAction),
     };
     is_between_nodes && common.rights(context).quiet().allow(Operation::ClusterAction, Resource::Cluster)
 }

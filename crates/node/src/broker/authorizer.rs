@@ -72,30 +72,30 @@ pub trait Authorizer: Send + Sync {
 
 /// The rights of one client.
 #[derive(Clone, Copy)]
-pub struct Rights<'a> {
+pub struct AuthorizationContext<'a> {
     checked: Option<(&'a dyn Authorizer, &'a Connection)>,
     /// The request for which denials are logged.
     logged: Option<&'a RequestContext>,
 }
 
-impl<'a> Rights<'a> {
+impl<'a> AuthorizationContext<'a> {
     /// Every right, as without an authorizer.
-    pub const ALL: Rights<'static> = Rights { checked: None, logged: None };
+    pub const ALL: AuthorizationContext<'static> = AuthorizationContext { checked: None, logged: None };
 
     /// Rights whose denials are not logged.
-    pub fn new(authorizer: Option<&'a dyn Authorizer>, client: &'a Connection) -> Rights<'a> {
-        Rights { checked: authorizer.map(|authorizer| (authorizer, client)), logged: None }
+    pub fn new(authorizer: Option<&'a dyn Authorizer>, client: &'a Connection) -> AuthorizationContext<'a> {
+        AuthorizationContext { checked: authorizer.map(|authorizer| (authorizer, client)), logged: None }
     }
 
     /// The same rights, whose denials are logged.
-    pub fn logged_for(self, request: &'a RequestContext) -> Rights<'a> {
-        Rights { logged: Some(request), ..self }
+    pub fn logged_for(self, request: &'a RequestContext) -> AuthorizationContext<'a> {
+        AuthorizationContext { logged: Some(request), ..self }
     }
 
     /// The same rights without a log, for checks that only filter a response, or that another check follows (Kafka:
     /// `logIfDenied`).
-    pub fn quiet(self) -> Rights<'a> {
-        Rights { logged: None, ..self }
+    pub fn quiet(self) -> AuthorizationContext<'a> {
+        AuthorizationContext { logged: None, ..self }
     }
 
     /// Whether there is no authorizer.
@@ -138,7 +138,7 @@ impl<'a> Rights<'a> {
         allowed.fold(0, |bits, &operation| bits | 1 << operation as i32)
     }
 
-    /// [`Rights::operations`] on the cluster. Clients that may not describe the cluster see none.
+    /// [`AuthorizationContext::operations`] on the cluster. Clients that may not describe the cluster see none.
     pub fn cluster_operations(self) -> i32 {
         match self.allow(Operation::Describe, Resource::Cluster) {
             true => self.operations(Resource::Cluster),
@@ -216,9 +216,9 @@ mod tests {
     /// The bits that Kafka 4.4 sends without an authorizer.
     #[test]
     fn without_an_authorizer_all_operations_are_allowed() {
-        let operations = |resource| Rights::ALL.operations(resource);
+        let operations = |resource| AuthorizationContext::ALL.operations(resource);
         assert_eq!(operations(Resource::Topic("t")), 3576);
         assert_eq!(operations(Resource::Group("g")), 3400);
-        assert_eq!(Rights::ALL.cluster_operations(), 8096);
+        assert_eq!(AuthorizationContext::ALL.cluster_operations(), 8096);
     }
 }

@@ -9,7 +9,7 @@ use klamm_config::{Settings, TopicConfig};
 use klamm_metadata::MetadataImage;
 use klamm_wire::ApiKey;
 
-use super::authorizer::{Authorizer, Operation, Resource, Rights};
+use super::authorizer::{AuthorizationContext, Authorizer, Operation, Resource};
 use super::quotas::Quotas;
 use crate::host::clock::WallClock;
 use crate::host::events::{AuthorizerEvent, EventLog, LogEvent};
@@ -101,13 +101,13 @@ impl Common {
     }
 
     /// The rights of the client that has sent a request. Denials are logged.
-    pub fn rights<'a>(&'a self, context: &'a RequestContext) -> Rights<'a> {
+    pub fn rights<'a>(&'a self, context: &'a RequestContext) -> AuthorizationContext<'a> {
         self.rights_of(&context.connection).logged_for(context)
     }
 
     /// The rights of the client of a connection. Denials are not logged.
-    pub fn rights_of<'a>(&'a self, connection: &'a Connection) -> Rights<'a> {
-        Rights::new(self.access.authorizer.get().map(|authorizer| &**authorizer), connection)
+    pub fn rights_of<'a>(&'a self, connection: &'a Connection) -> AuthorizationContext<'a> {
+        AuthorizationContext::new(self.access.authorizer.get().map(|authorizer| &**authorizer), connection)
     }
 
     /// The memory that the decoded requests of a connection count against.

@@ -8,7 +8,7 @@ use klamm_base::Mono;
 use klamm_base::owned::Mutex;
 use klamm_config::Settings;
 use klamm_metadata::image::ClientQuotasImage;
-use klamm_security::quota::{AddressQuotas, Client, ClientQuotas, QuotaKind, UsageFigures};
+use klamm_security::quota::{AddressQuotas, Client, ClientQuotas, QuotaKind, UsageMetrics};
 
 use crate::host::request::RequestContext;
 
@@ -80,10 +80,10 @@ impl Quotas {
     }
 
     /// Sorted by kind, user and client id.
-    pub fn figures(&self, now: Mono) -> Vec<UsageFigures> {
-        let mut figures = Vec::new();
-        self.by_kind.iter().for_each(|quotas| figures.extend(quotas.lock().figures(now)));
-        figures.sort_by(|a, b| (a.kind, &a.sharing).cmp(&(b.kind, &b.sharing)));
-        figures
+    pub fn metrics(&self, now: Mono) -> Vec<UsageMetrics> {
+        let mut metrics = Vec::new();
+        self.by_kind.iter().for_each(|quotas| metrics.extend(quotas.lock().metrics(now)));
+        metrics.sort_by(|a, b| (a.kind, &a.sharing).cmp(&(b.kind, &b.sharing)));
+        metrics
     }
 }

@@ -16,7 +16,7 @@ use klamm_metadata::delta::Published;
 use klamm_records::{BatchOptions, Compression, CompressionType};
 
 use super::group_metadata::PublishedTopics;
-use super::load::Tally;
+use super::load::LoadProgress;
 use super::runtime::{CoordinatorRuntime, LoadTurn};
 use super::shard::{HostedShard, RuntimeSettings, ShardContext};
 use super::waiting::ResponseFuture;
@@ -240,7 +240,7 @@ impl GroupCoordinators {
     }
 
     /// Logs the records that were left out at once, and the totals after the last log.
-    fn report_loaded(&self, partition: &Partition, tally: &Tally, is_last: bool, events: &EventLog) {
+    fn report_loaded(&self, partition: &Partition, tally: &LoadProgress, is_last: bool, events: &EventLog) {
         if let Some(first_offset) = tally.first_left_out {
             let (partition, count) = (partition.name(), tally.left_out);
             events.add(CoordinatorEvent::GroupRecordsLeftOut { partition, count, first_offset });

@@ -23,14 +23,14 @@ pub struct Loading<S> {
     pub position: i64,
     /// Offset of the last record that was replayed.
     replayed: i64,
-    pub tally: Tally,
+    pub tally: LoadProgress,
     /// When the first slice was read.
     pub since: Option<Mono>,
 }
 
 /// Progress of a load.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tally {
+pub struct LoadProgress {
     pub records: u64,
     pub bytes: u64,
     /// Records and batches that were left out, and the first of them.
@@ -237,6 +237,6 @@ mod tests {
         let now = Now { mono: Mono(1), wall_ms: 1 };
         loading.replay_batches(&bytes, 0, &mut Scratch::new(), now).expect("whole batches");
         assert_eq!((loading.tally.records, loading.tally.left_out, loading.position), (4, 0, 4));
-        assert_eq!(loading.shard.figures().offsets, 2);
+        assert_eq!(loading.shard.metrics().offsets, 2);
     }
 }

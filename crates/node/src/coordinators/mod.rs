@@ -13,7 +13,7 @@
 //!
 //! | Kind | Topic | State | File |
 //! |---|---|---|---|
-//! | groups | `__consumer_offsets` | `GroupShard` | [`groups`]: requests, settings, deletion of old offsets; [`group_metadata`]: topics; [`figures`] |
+//! | groups | `__consumer_offsets` | `GroupShard` | [`groups`]: requests, settings, deletion of old offsets; [`group_metadata`]: topics; [`metrics`] |
 //! | transactions | `__transaction_state` | `TransactionShard` | [`transactions`]: requests, settings; [`markers`]: ends of transactions in their partitions |
 //!
 //! A further kind is a state that implements `CoordinatorShard`, and a file here with its settings and requests.
@@ -29,20 +29,20 @@
 //! lock is held across a call to the disk.
 
 mod batch;
-mod figures;
 mod group_metadata;
 mod groups;
 mod load;
 mod markers;
 mod memory;
+mod metrics;
 pub mod producer_ids;
 mod runtime;
 mod shard;
 mod transactions;
 mod waiting;
 
-pub use figures::{GroupOffset, GroupsFigures, LoadTimes, RuntimeFigures, TransactionsFigures};
 pub use groups::{GROUP_METADATA_TOPIC, GroupCoordinators};
 pub use markers::{Marker, Owners as TransactionOwners};
+pub use metrics::{GroupOffset, GroupsMetrics, LoadTimes, RuntimeMetrics, TransactionsMetrics};
 pub use transactions::{TRANSACTION_STATE_TOPIC, TransactionCoordinators};
 pub use waiting::ResponseFuture;

@@ -10,8 +10,8 @@ use klamm_coordinator::shard::CoordinatorShard;
 use klamm_java::{java_abs, java_string_hash};
 use klamm_records::Scratch;
 
-use super::figures::{LoadTimes, RuntimeFigures};
-use super::load::{LoadEnd, Loading, Tally};
+use super::load::{LoadEnd, LoadProgress, Loading};
+use super::metrics::{LoadTimes, RuntimeMetrics};
 use super::shard::{HostedShard, ShardContext, Shared};
 use crate::host::fault::CoordinatorLogFault;
 use crate::metadata::image::ImageCell;
@@ -39,7 +39,7 @@ pub enum LoadTurn {
     Read,
     Loaded {
         partition: Arc<Partition>,
-        tally: Tally,
+        tally: LoadProgress,
         /// No other log waits.
         is_last: bool,
     },
@@ -82,16 +82,16 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.shards.read().values().cloned().collect()
     }
 
-    pub fn figures(&self) -> RuntimeFigures {
-        let mut figures = RuntimeFigures { loads: *self.loads.lock(), ..RuntimeFigures::default() };
+    pub fn metrics(&self) -> RuntimeMetrics {
+        let mut metrics = RuntimeMetrics { loads: *self.loads.lock(), ..RuntimeMetrics::default() };
         for hosted in self.all() {
             match hosted.read(|_| ()) {
-                Ok(()) => figures.active += 1,
-                Err(ErrorCode::CoordinatorLoadInProgress) => figures.loading += 1,
-                Err(_) => figures.failed += 1,
+                Ok(()) => metrics.active += 1,
+                Err(ErrorCode::CoordinatorLoadInProgress) => metrics.loading += 1,
+                Err(_) => metrics.failed += 1,
             }
         }
-        figures
+        metrics
     }
 
     /// Reads all shards; those that are not served here contribute nothing.

@@ -101,15 +101,15 @@ impl Housekeeping {
         Housekeeping { chores: chores.map(chore).into(), disposal_is_due: false }
     }
 
-    /// Marks the jobs that have become due. `disposal` is the time of the next removal.
-    pub fn advance(&mut self, now: Mono, disposal: Mono) {
+    /// Marks the jobs that have become due. `deletion_queue` is the time of the next removal.
+    pub fn advance(&mut self, now: Mono, deletion_queue: Mono) {
         for chore in &mut self.chores {
             if chore.next <= now {
                 chore.is_due = true;
                 chore.next = now.plus_ms(chore.interval_ms);
             }
         }
-        self.disposal_is_due |= disposal <= now;
+        self.disposal_is_due |= deletion_queue <= now;
     }
 
     pub fn has_job(&self, worker: Worker) -> bool {
@@ -140,9 +140,9 @@ impl Housekeeping {
     }
 
     /// When [`Housekeeping::advance`] has something to mark.
-    pub fn next_due(&self, disposal: Mono) -> Mono {
+    pub fn next_due(&self, deletion_queue: Mono) -> Mono {
         let chores = self.chores.iter().map(|chore| chore.next).min().unwrap_or(Mono::NEVER);
-        if self.disposal_is_due { chores } else { chores.min(disposal) }
+        if self.disposal_is_due { chores } else { chores.min(deletion_queue) }
     }
 }
 

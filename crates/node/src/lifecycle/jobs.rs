@@ -13,7 +13,7 @@ use crate::host::events::StorageEvent;
 use crate::lifecycle::housekeeping::Job;
 use crate::lifecycle::scrubber::Scrubber;
 use crate::partitions::directory::checkpoints;
-use crate::partitions::directory::deletion_queue::{AT_A_TIME, Disposal};
+use crate::partitions::directory::deletion_queue::{AT_A_TIME, DeletionQueue};
 use crate::partitions::maintenance::{cleaning, log_start};
 use crate::partitions::{Directory, Partition};
 use crate::waiting::gather::Wakes;
@@ -31,7 +31,7 @@ const FILES_AT_A_TIME: usize = 1_000;
 pub fn work_off(
     job: Job,
     broker: &Broker,
-    disposal: &Disposal,
+    deletion_queue: &DeletionQueue,
     scrubber: &Scrubber,
     now: Now,
     wakes: &mut Wakes,
@@ -58,7 +58,7 @@ pub fn work_off(
             let by_cleaner = broker.common.settings().log.cleaner.is_enabled;
             let is_due = |config: &TopicConfig| !(by_cleaner && config.cleanup_compact);
             for directory in good() {
-                retain(directory, &partitions, is_due, broker, disposal, now, wakes)?;
+                retain(directory, &partitions, is_due, broker, deletion_queue, now, wakes)?;
             }
         }
         Job::CheckIsrs => broker.replicas.check_isrs(now, wakes),
@@ -70,21 +70,21 @@ pub fn work_off(
             let batch_bytes_max = broker.replicas.batch_limits.rewritten_max;
             let round = cleaning::Round { map_size, batch_bytes_max, now, is_stopping, events };
             for directory in good().filter(|_| cleaner.is_enabled) {
-                let discard = |delay_ms, old| disposal.segments_after(delay_ms, directory.clone(), old);
+                let discard = |delay_ms, old| deletion_queue.segments_after(delay_ms, directory.clone(), old);
                 let cleaned = cleaning::clean_dirtiest(directory, &partitions, round, &discard, wakes);
                 has_more |= cleaned.map_err(|fault| (directory.clone(), fault))?;
                 let is_due = |config: &TopicConfig| config.cleanup_compact;
-                retain(directory, &partitions, is_due, broker, disposal, now, wakes)?;
+                retain(directory, &partitions, is_due, broker, deletion_queue, now, wakes)?;
             }
         }
         Job::Scrub => has_more = scrubber.turn(broker, now),
         Job::RemoveDeleted => {
-            disposal.begin(now.mono);
+            deletion_queue.begin(now.mono);
             for _ in 0..AT_A_TIME {
                 if broker.common.is_stopping.load(Ordering::Relaxed) {
                     return Ok(false);
                 }
-                let removed = disposal.turn(now.mono, FILES_AT_A_TIME).transpose()?;
+                let removed = deletion_queue.turn(now.mono, FILES_AT_A_TIME).transpose()?;
                 if removed != Some(true) {
                     break;
                 }
@@ -100,7 +100,7 @@ fn retain(
     partitions: &[Arc<Partition>],
     is_due: impl Fn(&TopicConfig) -> bool,
     broker: &Broker,
-    disposal: &Disposal,
+    deletion_queue: &DeletionQueue,
     now: Now,
     wakes: &mut Wakes,
 ) -> Result<(), Failed> {
@@ -116,7 +116,7 @@ fn retain(
         });
     }
     for (delay_ms, segments) in deleted {
-        disposal.segments_later(now.mono.plus_ms(delay_ms), directory.clone(), segments);
+        deletion_queue.segments_later(now.mono.plus_ms(delay_ms), directory.clone(), segments);
     }
     end.map_err(|fault| (directory.clone(), fault))
 }

@@ -11,22 +11,22 @@ use klamm_metadata::{MetadataImage, Published};
 
 use crate::broker::Broker;
 use crate::host::events::MetadataEvent;
-use crate::lifecycle::replicas::{Aftermath, Applying};
+use crate::lifecycle::replicas::{ImageApplier, PendingActions};
 use crate::lifecycle::topic_configs::TopicConfigs;
-use crate::partitions::directory::deletion_queue::Disposal;
+use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::log_config;
 use crate::waiting::gather::Wakes;
 
 /// See the module.
 pub struct Publisher {
-    pub disposal: Disposal,
+    pub deletion_queue: DeletionQueue,
     /// False during the start: then only the image is published, and the partitions do not follow it.
     pub is_serving: AtomicBool,
 }
 
 impl Publisher {
     /// Publishes and applies one step of the image. Returns what the caller has to do.
-    pub fn publish(&self, broker: &Broker, step: &Published, now: Now, wakes: &mut Wakes) -> Aftermath {
+    pub fn publish(&self, broker: &Broker, step: &Published, now: Now, wakes: &mut Wakes) -> PendingActions {
         publish_acls(broker, &step.image, || is_current(broker, &step.image));
         broker.common.access.quotas.publish(&step.image.client_quotas);
         broker.common.image.publish(step.image.clone());
@@ -39,45 +39,45 @@ impl Publisher {
             self.refresh_settings(broker, image);
         }
         if !self.is_serving.load(Ordering::Acquire) {
-            return Aftermath::default();
+            return PendingActions::default();
         }
-        let mut applying = Applying::new(&self.disposal, broker, image, Some(&step.before), now);
+        let mut applier = ImageApplier::new(&self.deletion_queue, broker, image, Some(&step.before), now);
         let topics = &step.changes.topics;
         // First, because a new topic may have the name of a deleted one.
-        topics.keys().for_each(|topic_id| applying.delete_replicas(*topic_id, wakes));
-        applying.forget_deleted();
+        topics.keys().for_each(|topic_id| applier.delete_replicas(*topic_id, wakes));
+        applier.forget_deleted();
         for (topic_id, change) in topics {
             let Some(topic) = image.topics.by_id(*topic_id) else { continue };
             let changed =
                 change.partitions.iter().filter_map(|index| Some((*index, topic.partition(*index)?)));
-            changed.for_each(|(index, partition)| applying.apply(topic, index, partition, wakes));
+            changed.for_each(|(index, partition)| applier.apply(topic, index, partition, wakes));
         }
-        let mut aftermath = applying.finish(wakes);
+        let mut pending_actions = applier.finish(wakes);
         coordinate(broker, step, wakes);
-        aftermath.must_tell = broker.common.settings().log.cordoned_dirs != cordoned;
+        pending_actions.must_tell = broker.common.settings().log.cordoned_dirs != cordoned;
         self.apply_configs(broker, step, is_broker_level, now, wakes);
-        aftermath
+        pending_actions
     }
 
     /// Applies the whole image: at the end of the start, and again after a part could not be applied.
-    pub fn publish_all(&self, broker: &Broker, now: Now, wakes: &mut Wakes) -> Aftermath {
+    pub fn publish_all(&self, broker: &Broker, now: Now, wakes: &mut Wakes) -> PendingActions {
         self.is_serving.store(true, Ordering::Release);
         let image = broker.common.image.get();
         publish_acls(broker, &image, || true);
         broker.coordinators.groups.publish_all(image.clone().into_inner());
         self.refresh_settings(broker, &image);
-        let mut applying = Applying::new(&self.disposal, broker, &image, None, now);
+        let mut applier = ImageApplier::new(&self.deletion_queue, broker, &image, None, now);
         // The partitions were opened with an earlier image.
         let topic_ids = broker.replicas.partitions.all().into_iter().map(|partition| partition.topic_id());
         let topic_ids: BTreeSet<Uuid> = topic_ids.collect();
-        topic_ids.into_iter().for_each(|topic_id| applying.delete_replicas(topic_id, wakes));
-        applying.forget_deleted();
+        topic_ids.into_iter().for_each(|topic_id| applier.delete_replicas(topic_id, wakes));
+        applier.forget_deleted();
         for topic in image.topics.iter() {
-            topic.partitions().for_each(|(index, partition)| applying.apply(topic, index, partition, wakes));
+            topic.partitions().for_each(|(index, partition)| applier.apply(topic, index, partition, wakes));
         }
-        let aftermath = applying.finish(wakes);
+        let pending_actions = applier.finish(wakes);
         broker.replicas.update_coordinators(wakes);
-        aftermath
+        pending_actions
     }
 
     fn refresh_settings(&self, broker: &Broker, image: &MetadataImage) {

@@ -15,7 +15,7 @@ use crate::broker::Broker;
 use crate::host::events::DiskEvent;
 use crate::lifecycle::hand_over::Replica;
 use crate::lifecycle::topic_configs::TopicConfigs;
-use crate::partitions::directory::deletion_queue::Disposal;
+use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::directory::{checkpoints, placement};
 use crate::partitions::{Directory, Partition, acknowledge, log_config};
 use crate::waiting::gather::Wakes;
@@ -38,7 +38,7 @@ pub struct Misplaced {
 
 /// What remains to do after an image was applied.
 #[derive(Default)]
-pub struct Aftermath {
+pub struct PendingActions {
     pub faults: Vec<DirectoryFault>,
     /// To be reported to the controller.
     pub misplaced: Vec<Misplaced>,
@@ -50,8 +50,8 @@ pub struct Aftermath {
     pub must_tell: bool,
 }
 
-impl Aftermath {
-    pub fn add(&mut self, other: Aftermath) {
+impl PendingActions {
+    pub fn add(&mut self, other: PendingActions) {
         self.faults.extend(other.faults);
         self.misplaced.extend(other.misplaced);
         self.not_created.extend(other.not_created);
@@ -65,8 +65,8 @@ impl Aftermath {
 }
 
 /// State while an image is applied.
-pub struct Applying<'a> {
-    disposal: &'a Disposal,
+pub struct ImageApplier<'a> {
+    deletion_queue: &'a DeletionQueue,
     broker: &'a Broker,
     image: &'a MetadataImage,
     /// The image before; `None` when all of the image is applied.
@@ -77,21 +77,21 @@ pub struct Applying<'a> {
     deleted_in: Vec<Arc<Directory>>,
     /// A leader epoch of this broker has begun in a partition that others copy.
     is_newly_followed: bool,
-    aftermath: Aftermath,
+    pending_actions: PendingActions,
 }
 
-impl<'a> Applying<'a> {
+impl<'a> ImageApplier<'a> {
     pub fn new(
-        disposal: &'a Disposal,
+        deletion_queue: &'a DeletionQueue,
         broker: &'a Broker,
         image: &'a MetadataImage,
         before: Option<&'a MetadataImage>,
         now: Now,
-    ) -> Applying<'a> {
-        let (deleted_in, aftermath) = (Vec::new(), Aftermath::default());
+    ) -> ImageApplier<'a> {
+        let (deleted_in, pending_actions) = (Vec::new(), PendingActions::default());
         let configs = TopicConfigs::new(&broker.common, image);
-        Applying {
-            disposal,
+        ImageApplier {
+            deletion_queue,
             broker,
             image,
             before,
@@ -99,16 +99,16 @@ impl<'a> Applying<'a> {
             now,
             deleted_in,
             is_newly_followed: false,
-            aftermath,
+            pending_actions,
         }
     }
 
     /// Called when all changes of the image are applied.
-    pub fn finish(self, wakes: &mut Wakes) -> Aftermath {
+    pub fn finish(self, wakes: &mut Wakes) -> PendingActions {
         if self.is_newly_followed {
             self.broker.replicas.follower_waits.leadership_began(self.now.mono, wakes);
         }
-        self.aftermath
+        self.pending_actions
     }
 
     /// Applies the image to one partition, if this broker has a replica of it.
@@ -183,7 +183,7 @@ impl<'a> Applying<'a> {
     fn open_again(&mut self, starved: &Arc<Partition>) -> Option<Arc<Partition>> {
         let (broker, directory) = (self.broker, &starved.directory);
         if starved.keeps_segments() {
-            self.aftermath.must_repeat = true;
+            self.pending_actions.must_repeat = true;
             return None;
         }
         let config = starved.config();
@@ -220,7 +220,7 @@ impl<'a> Applying<'a> {
                 Some(partition)
             }
             Err(fault) => {
-                self.aftermath.faults.push(DirectoryFault { directory: directory.clone(), fault });
+                self.pending_actions.faults.push(DirectoryFault { directory: directory.clone(), fault });
                 None
             }
         }
@@ -233,7 +233,7 @@ impl<'a> Applying<'a> {
             (Replica { node_id, partition, registration }).to_report(before.map(|it| &**it))
             && self.image.record_options().metadata_version.is_directory_assignment_supported()
         {
-            self.aftermath.misplaced.push(Misplaced {
+            self.pending_actions.misplaced.push(Misplaced {
                 partition: id,
                 directory,
                 is_repeated: registration.directory(node_id) == Some(directory),
@@ -268,7 +268,7 @@ impl<'a> Applying<'a> {
         );
         placement::prefer(broker.replicas.planned.chosen(&name).as_ref(), &mut candidates);
         for directory in candidates {
-            if self.aftermath.has_failed(&directory) {
+            if self.pending_actions.has_failed(&directory) {
                 continue;
             }
             match self.create_in(&directory, topic, index) {
@@ -282,15 +282,15 @@ impl<'a> Applying<'a> {
                 }
                 Err(fault) if fault.is_temporary() => {
                     broker.replicas.planned.postpone(id);
-                    self.aftermath.faults.push(DirectoryFault { directory, fault });
+                    self.pending_actions.faults.push(DirectoryFault { directory, fault });
                     return None;
                 }
-                Err(fault) => self.aftermath.faults.push(DirectoryFault { directory, fault }),
+                Err(fault) => self.pending_actions.faults.push(DirectoryFault { directory, fault }),
             }
         }
         // Later changes of the partition do not repeat the line in the log.
         if before.is_none_or(|before| before.directory(node_id) != assigned) {
-            self.aftermath.not_created.push(name);
+            self.pending_actions.not_created.push(name);
         }
         None
     }
@@ -347,10 +347,10 @@ impl<'a> Applying<'a> {
                 Ok(Some(left)) => {
                     self.note_deleted_in(&directory);
                     let due = self.now.mono.plus_ms(partition.config().file_delete_delay_ms);
-                    self.disposal.later(due, directory, left);
+                    self.deletion_queue.later(due, directory, left);
                 }
                 Ok(None) => {}
-                Err(fault) => self.aftermath.faults.push(DirectoryFault { directory, fault }),
+                Err(fault) => self.pending_actions.faults.push(DirectoryFault { directory, fault }),
             }
         }
     }
@@ -374,7 +374,7 @@ impl<'a> Applying<'a> {
                 broker.replicas.planned.choose(partition.name(), directory, usize::MAX);
             }
             Ok(None) => {}
-            Err(fault) => self.aftermath.faults.push(DirectoryFault { directory, fault }),
+            Err(fault) => self.pending_actions.faults.push(DirectoryFault { directory, fault }),
         }
     }
 
@@ -394,7 +394,7 @@ impl<'a> Applying<'a> {
         let partitions = self.broker.replicas.partitions.all();
         for directory in deleted_in {
             if let Err(fault) = checkpoints::rewrite(&directory, &partitions) {
-                self.aftermath.faults.push(DirectoryFault { directory, fault });
+                self.pending_actions.faults.push(DirectoryFault { directory, fault });
             }
         }
     }

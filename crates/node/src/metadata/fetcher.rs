@@ -21,12 +21,12 @@ use crate::metadata::raft_client::replica::Position;
 
 /// Maximum time for which the leader delays a response without new records (Kafka:
 /// `KafkaRaftClient.MAX_FETCH_WAIT_MS`).
-const MAX_WAIT_MS: i32 = 500;
+const WAIT_MS_MAX: i32 = 500;
 /// Longest time between two responses of a leader that can be reached.
-const SILENCE_MAX_MS: i64 = 3 * MAX_WAIT_MS as i64;
+const SILENCE_MAX_MS: i64 = 3 * WAIT_MS_MAX as i64;
 /// Maximum bytes in one response (Kafka: `controller.quorum.fetch.max.bytes`,
 /// `controller.quorum.fetch.snapshot.max.bytes`).
-const MAX_BYTES: i32 = 1 << 20;
+const BYTES_MAX: i32 = 1 << 20;
 
 /// Identity of this replica in its requests.
 #[derive(Clone, Debug)]
@@ -322,8 +322,8 @@ impl Replica {
         FetchRequest {
             cluster_id: Some(self.cluster_id.clone()),
             replica_state: ReplicaState { replica_id: self.node_id, replica_epoch: -1 },
-            max_wait_ms: MAX_WAIT_MS,
-            max_bytes: MAX_BYTES,
+            max_wait_ms: WAIT_MS_MAX,
+            max_bytes: BYTES_MAX,
             topics: vec![topic],
             ..FetchRequest::default()
         }
@@ -341,7 +341,7 @@ impl Replica {
         FetchSnapshotRequest {
             cluster_id: Some(self.cluster_id.clone()),
             replica_id: self.node_id,
-            max_bytes: MAX_BYTES,
+            max_bytes: BYTES_MAX,
             topics: vec![TopicSnapshot { name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }],
         }
     }

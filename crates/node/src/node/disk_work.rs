@@ -86,7 +86,14 @@ impl Node {
     pub(super) fn job_turn(&self, worker: Worker, now: Now) -> bool {
         let Some(job) = self.housekeeping.lock().take(worker) else { return false };
         let mut wakes = Wakes::default();
-        match jobs::work_off(job, &self.broker, &self.publisher.disposal, &self.scrubber, now, &mut wakes) {
+        match jobs::work_off(
+            job,
+            &self.broker,
+            &self.publisher.deletion_queue,
+            &self.scrubber,
+            now,
+            &mut wakes,
+        ) {
             Ok(false) => {}
             Ok(true) => self.housekeeping.lock().again(job, now.mono),
             Err((directory, fault)) => self.directory_failed(&directory, fault, &mut wakes),
@@ -96,7 +103,7 @@ impl Node {
         true
     }
 
-    /// True while parts of requests wait that would block a shard for too long.
+    /// True while parts of requests wait that would block a network thread for too long.
     pub fn slow_work(&self) -> bool {
         self.broker.common.host.slow_work.has_work()
     }

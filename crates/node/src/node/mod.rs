@@ -10,7 +10,7 @@
 //! * [`timed`] – the parts that have something to do at a certain time
 //! * [`elections`] – the quorum; [`failover`] – dead brokers
 //! * [`stop`] – the clean end
-//! * [`figures`] – the node in numbers; [`end_offsets`] – of partitions that other brokers lead
+//! * [`metrics`] – counters and sizes; [`end_offsets`] – of partitions that other brokers lead
 //! * [`in_sync`] – whether other nodes may stop
 //! * [`services`] – what the Schema Registry uses
 
@@ -20,8 +20,8 @@ mod disk_work;
 mod elections;
 mod end_offsets;
 mod failover;
-mod figures;
 mod in_sync;
+mod metrics;
 mod moves;
 mod progress;
 mod registrations;
@@ -36,12 +36,12 @@ mod timed;
 pub use background::Background;
 pub use end_offsets::PartitionName;
 pub use failover::Failover;
-pub use figures::{
-    BrokerFigures, ClusterFigures, Condition, DirectoryFigures, GroupOffset, GroupsFigures, LoadTimes,
-    NodeFigures, PartitionFigures, RegistrationState, RuntimeFigures, ScrubCounts, SessionFigures,
-    TopicFigures, TransactionsFigures,
-};
 pub use in_sync::ReplicaSync;
+pub use metrics::{
+    BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, GroupOffset, GroupsMetrics, LoadTimes,
+    NodeMetrics, PartitionMetrics, RegistrationState, RuntimeMetrics, ScrubCounts, SessionMetrics,
+    TopicMetrics, TransactionsMetrics,
+};
 
 use core::net::IpAddr;
 use std::future::Future;
@@ -54,7 +54,7 @@ use klamm_base::owned::Mutex;
 use klamm_base::rng::Rng;
 use klamm_config::Settings;
 use klamm_log::{Disk, LogFault};
-use klamm_security::quota::UsageFigures;
+use klamm_security::quota::UsageMetrics;
 
 use crate::api::{RequestClass, classify, pipeline};
 use crate::broker::Broker;
@@ -182,9 +182,9 @@ impl Node {
     }
 
     /// What the clients with quotas have used, sorted by kind, user and client id.
-    pub fn quota_usage(&self) -> Vec<UsageFigures> {
+    pub fn quota_usage(&self) -> Vec<UsageMetrics> {
         let common = &self.broker.common;
-        common.access.quotas.figures(common.host.clock.mono())
+        common.access.quotas.metrics(common.host.clock.mono())
     }
 
     /// The levels of the loggers, which clients can change.

@@ -8,7 +8,7 @@ use klamm_log::{DirKind, LogFault};
 
 use super::Node;
 use crate::host::events::StorageEvent;
-use crate::lifecycle::replicas::{Aftermath, Applying, DirectoryFault};
+use crate::lifecycle::replicas::{DirectoryFault, ImageApplier, PendingActions};
 use crate::partitions::directory::checkpoints;
 use crate::partitions::directory::moving::{Copied, Copy, must_wait};
 use crate::partitions::{Directory, Partition};
@@ -68,7 +68,7 @@ impl Node {
         }
         let left = copy.discard(random_uuid(&mut self.broker.common.host.rng.clone()));
         let left = left.map_err(|fault| (target.clone(), fault))?;
-        self.publisher.disposal.later(now.mono, target, left);
+        self.publisher.deletion_queue.later(now.mono, target, left);
         Ok(())
     }
 
@@ -123,7 +123,7 @@ impl Node {
     /// The copy takes the place of the log. No image is applied meanwhile.
     fn swap(&self, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result<(), Failed> {
         let (broker, source, target) = (&self.broker, copy.source.clone(), copy.target.clone());
-        let aftermath = broker.metadata.loader.between_steps(|| {
+        let pending_actions = broker.metadata.loader.between_steps(|| {
             broker.replicas.fetchers.forget(source.id);
             source.hand_over(wakes);
             self.settle_in(&source.directory, now);
@@ -138,8 +138,8 @@ impl Node {
             broker.replicas.moves.copies.lock().insert(source.id, copy);
             Ok(self.take_role(&source, now, wakes))
         });
-        let aftermath = aftermath.inspect_err(|_| drop(self.take_role(&source, now, wakes)))?;
-        self.deal_with(aftermath, now, wakes);
+        let pending_actions = pending_actions.inspect_err(|_| drop(self.take_role(&source, now, wakes)))?;
+        self.deal_with(pending_actions, now, wakes);
         broker.replicas.update_coordinators(wakes);
         let partitions = broker.replicas.partitions.all();
         for directory in [source.directory.clone(), target].into_iter().filter(|it| !it.is_offline()) {
@@ -148,7 +148,7 @@ impl Node {
         Ok(())
     }
 
-    fn replace(&self, copy: Copy, now: Now, wakes: &mut Wakes) -> Result<Aftermath, Failed> {
+    fn replace(&self, copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
         let (broker, source, target) = (&self.broker, copy.source.clone(), copy.target.clone());
         let high_watermark = source.checkpointed().map_or(0, |known| known.high_watermark);
         let log = copy.finish().map_err(|fault| (target.clone(), fault))?;
@@ -163,25 +163,26 @@ impl Node {
         // Durable before the copy takes records: after a power cut, the old directory must not look like the log.
         let deleted = source.give_up(DirKind::Delete, unique, wakes).and_then(|left| {
             let due = now.mono.plus_ms(source.config().file_delete_delay_ms);
-            left.into_iter().for_each(|left| self.publisher.disposal.later(due, directory.clone(), left));
+            left.into_iter()
+                .for_each(|left| self.publisher.deletion_queue.later(due, directory.clone(), left));
             directory.log_dir.sync_dir()
         });
         // The copy is complete, so the partition goes on even if its old directory fails now.
-        let mut aftermath = self.take_role(&moved, now, wakes);
-        aftermath.faults.extend(deleted.err().map(|fault| DirectoryFault { directory, fault }));
-        Ok(aftermath)
+        let mut pending_actions = self.take_role(&moved, now, wakes);
+        pending_actions.faults.extend(deleted.err().map(|fault| DirectoryFault { directory, fault }));
+        Ok(pending_actions)
     }
 
     /// Makes a partition leader or follower, as the published image says.
-    fn take_role(&self, partition: &Partition, now: Now, wakes: &mut Wakes) -> Aftermath {
+    fn take_role(&self, partition: &Partition, now: Now, wakes: &mut Wakes) -> PendingActions {
         let image = self.broker.common.image.get();
-        let mut applying = Applying::new(&self.publisher.disposal, &self.broker, &image, None, now);
+        let mut applier = ImageApplier::new(&self.publisher.deletion_queue, &self.broker, &image, None, now);
         if let Some(topic) = image.topics.by_id(partition.topic_id())
             && let Some(registration) = topic.partition(partition.id.partition)
         {
-            applying.apply(topic, partition.id.partition, registration, wakes);
+            applier.apply(topic, partition.id.partition, registration, wakes);
         }
-        applying.finish(wakes)
+        applier.finish(wakes)
     }
 
     /// Begins the moves again that an earlier process has not completed.
@@ -192,7 +193,7 @@ impl Node {
                 dir.topic_id.and_then(|id| self.broker.replicas.partitions.by_id(id, name.partition));
             let unique = random_uuid(&mut self.broker.common.host.rng.clone());
             match directory.log_dir.mark_dir(&dir, DirKind::Delete, unique) {
-                Ok(left) => self.publisher.disposal.later(now.mono, directory.clone(), left),
+                Ok(left) => self.publisher.deletion_queue.later(now.mono, directory.clone(), left),
                 Err(fault) => {
                     self.directory_failed(&directory, fault, wakes);
                     continue;

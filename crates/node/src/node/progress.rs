@@ -17,7 +17,7 @@ use super::Node;
 use crate::broker::MetadataManager;
 use crate::host::events::{DiskEvent, StorageEvent};
 use crate::host::fault::NodeFault;
-use crate::lifecycle::replicas::{Aftermath, DirectoryFault};
+use crate::lifecycle::replicas::{DirectoryFault, PendingActions};
 use crate::partitions::{Directory, LogOwner};
 use crate::waiting::gather::Wakes;
 
@@ -70,14 +70,14 @@ impl Node {
     /// Publishes the committed steps of the image.
     fn publish_steps(&self, now: Now) {
         let MetadataManager { raft, loader, controller, .. } = &self.broker.metadata;
-        let (mut aftermath, mut wakes) = (Aftermath::default(), Wakes::default());
+        let (mut pending_actions, mut wakes) = (PendingActions::default(), Wakes::default());
         while loader.publish_next(|step| {
-            aftermath.add(self.publisher.publish(&self.broker, step, now, &mut wakes));
+            pending_actions.add(self.publisher.publish(&self.broker, step, now, &mut wakes));
             raft.image_published(&step.image, now.mono);
         }) {
             controller.image_published(&mut wakes);
         }
-        self.deal_with(aftermath, now, &mut wakes);
+        self.deal_with(pending_actions, now, &mut wakes);
         wakes.wake_all();
         self.follow_controller_registration();
         self.phase_changed();
@@ -86,9 +86,9 @@ impl Node {
 
     /// Handles the consequences of an applied image: partitions to copy, failed directories, misplaced replicas, parts to
     /// repeat.
-    pub(super) fn deal_with(&self, aftermath: Aftermath, now: Now, wakes: &mut Wakes) {
+    pub(super) fn deal_with(&self, pending_actions: PendingActions, now: Now, wakes: &mut Wakes) {
         self.broker.replicas.fetch_turn(now);
-        let Aftermath { faults, misplaced, not_created, must_repeat, must_tell } = aftermath;
+        let PendingActions { faults, misplaced, not_created, must_repeat, must_tell } = pending_actions;
         for DirectoryFault { directory, fault } in faults {
             self.directory_failed(&directory, fault, wakes);
         }
@@ -113,8 +113,8 @@ impl Node {
         self.broker.replicas.directories.iter().for_each(|directory| directory.claim_start());
         let mut wakes = Wakes::default();
         let publish = || self.publisher.publish_all(&self.broker, now, &mut wakes);
-        let aftermath = self.broker.metadata.loader.between_steps(publish);
-        self.deal_with(aftermath, now, &mut wakes);
+        let pending_actions = self.broker.metadata.loader.between_steps(publish);
+        self.deal_with(pending_actions, now, &mut wakes);
         wakes.wake_all();
         true
     }

@@ -71,7 +71,8 @@ impl Node {
                 let carried_out = carried_out.inspect_err(|fault| partition.log_failed(fault, wakes));
                 truncated = carried_out.map(|Truncated { deleted, refused }| {
                     let due = now.mono.plus_ms(partition.config().file_delete_delay_ms);
-                    let later = |old| self.publisher.disposal.segments_later(due, directory.clone(), old);
+                    let later =
+                        |old| self.publisher.deletion_queue.segments_later(due, directory.clone(), old);
                     deleted.into_iter().for_each(later);
                     let refused =
                         refused.map(|why| StorageEvent::NotCopied { partition: partition.name(), why });

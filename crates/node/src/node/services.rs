@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use klamm_base::Now;
 use klamm_metadata::MetadataImage;
-use klamm_security::sasl::{AuthenticationFailure, Progress, Session, Surroundings};
+use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext, Session};
 
 use super::Node;
-use super::figures::{SessionFigures, session_figures};
+use super::metrics::{SessionMetrics, session_metrics};
 use crate::api::connection::accounts::ClusterAccounts;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::Connection;
@@ -16,7 +16,7 @@ use crate::partitions::TopicCounts;
 use crate::waiting::schema_lookups::SchemaLookups;
 
 /// The users and ACLs of a node, for clients that do not use Kafka's protocol, its questions to a registry, and the
-/// figures that are cheap enough for a console.
+/// metrics that are cheap enough for a console.
 #[derive(Clone, Copy)]
 pub struct Services<'a>(pub &'a Node);
 
@@ -40,8 +40,8 @@ impl<'a> Services<'a> {
         self.0.broker.replicas.partitions.counts()
     }
 
-    pub fn fetch_sessions(self) -> SessionFigures {
-        session_figures(&self.0.broker)
+    pub fn fetch_sessions(self) -> SessionMetrics {
+        session_metrics(&self.0.broker)
     }
 
     /// Passes a client's token to its session, with the users of the cluster.
@@ -56,7 +56,7 @@ impl<'a> Services<'a> {
     ) -> Result<Progress, AuthenticationFailure> {
         let metadata = &self.0.broker.metadata;
         let (rng, accounts) = (&mut metadata.common.host.rng.clone(), &ClusterAccounts::new(metadata));
-        session.token(token, now.mono, &mut Surroundings { now_ms: now.wall_ms, rng, accounts })
+        session.token(token, now.mono, &mut SaslContext { now_ms: now.wall_ms, rng, accounts })
     }
 
     /// Whether a client has a right. Always true without an authorizer.

@@ -45,7 +45,7 @@ use crate::metadata::image::ImageCell;
 use crate::metadata::loader::MetadataLoader;
 use crate::metadata::loader::load::Loaded;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
-use crate::partitions::directory::deletion_queue::Disposal;
+use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::{BatchLimits, Partitions, PlannedReplicas};
 use crate::replication::fetchers::Fetchers;
@@ -172,7 +172,10 @@ impl Node {
             housekeeping: Mutex::new(Housekeeping::new(&settings, now.mono)),
             disk_watch: Mutex::new(DiskWatch::new(&directories.all, &settings, now.mono)),
             scrubber: Scrubber::default(),
-            publisher: Publisher { disposal: Disposal::default(), is_serving: AtomicBool::new(false) },
+            publisher: Publisher {
+                deletion_queue: DeletionQueue::default(),
+                is_serving: AtomicBool::new(false),
+            },
             next_chore: AtomicU64::new(0),
             must_heartbeat: AtomicBool::new(false),
             must_repeat: AtomicBool::new(false),
@@ -204,8 +207,8 @@ impl Node {
 
     fn open_partitions(&self, now: Now) {
         let Some(Starting { directories, markers, workers }) = self.starting.lock().take() else { return };
-        let disposal = &self.publisher.disposal;
-        let opened = partitions::open(&directories, &markers, &self.broker, disposal, &*workers, now);
+        let deletion_queue = &self.publisher.deletion_queue;
+        let opened = partitions::open(&directories, &markers, &self.broker, deletion_queue, &*workers, now);
         let partitions::Findings { failed, has_lost_records } = match opened {
             Ok(findings) => findings,
             Err(fault) => {
@@ -231,8 +234,8 @@ impl Node {
     fn apply_image(&self, now: Now) {
         let mut wakes = Wakes::default();
         let publish = || self.publisher.publish_all(&self.broker, now, &mut wakes);
-        let aftermath = self.broker.metadata.loader.between_steps(publish);
-        self.deal_with(aftermath, now, &mut wakes);
+        let pending_actions = self.broker.metadata.loader.between_steps(publish);
+        self.deal_with(pending_actions, now, &mut wakes);
         self.resume_moves(now, &mut wakes);
         wakes.wake_all();
         self.lifecycle.lock().started();

@@ -119,8 +119,9 @@ impl Node {
     /// Removes some files of deleted logs without the usual delay, because no request reads them any more.
     fn remove_deleted(&self, wakes: &mut Wakes) {
         // Kafka loads these before it removes them, and logs an error for the index that their last segment lacks.
-        self.publisher.disposal.put_folders_first();
-        let removals = std::iter::from_fn(|| self.publisher.disposal.turn(Mono::NEVER, REMOVED_FILES_MAX));
+        self.publisher.deletion_queue.put_folders_first();
+        let removals =
+            std::iter::from_fn(|| self.publisher.deletion_queue.turn(Mono::NEVER, REMOVED_FILES_MAX));
         for removed in removals.take(REMOVALS_MAX) {
             if let Err((directory, fault)) = removed {
                 self.directory_failed(&directory, fault, wakes);

@@ -89,10 +89,10 @@ const CHORES: [Timed; 9] = [
         advance: |node, now| node.advance_transactions(now),
     },
     Timed {
-        next_due: |node| node.housekeeping.lock().next_due(node.publisher.disposal.next_due()),
+        next_due: |node| node.housekeeping.lock().next_due(node.publisher.deletion_queue.next_due()),
         advance: |node, now| {
-            let disposal = node.publisher.disposal.next_due();
-            node.housekeeping.lock().advance(now.mono, disposal);
+            let deletion_queue = node.publisher.deletion_queue.next_due();
+            node.housekeeping.lock().advance(now.mono, deletion_queue);
         },
     },
 ];

@@ -8,10 +8,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The log of a partition and what this broker is to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LogFigures {
+pub struct LogMetrics {
     pub is_leader: bool,
     /// `None` when another broker does not lead.
-    pub follower: Option<FollowerFigures>,
+    pub follower: Option<FollowerMetrics>,
     /// Its directory has failed.
     pub is_offline: bool,
     pub log_start: i64,
@@ -33,7 +33,7 @@ pub struct LogFigures {
 
 /// A follower's copy of the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct FollowerFigures {
+pub struct FollowerMetrics {
     /// Committed records of the leader that are missing here, as of its last response.
     pub lag: i64,
     /// Nothing is copied until the next leader epoch.
@@ -86,20 +86,20 @@ impl Counters {
 }
 
 impl Partition {
-    pub fn figures(&self) -> LogFigures {
+    pub fn metrics(&self) -> LogMetrics {
         let min_insync_replicas = self.config().min_insync_replicas;
         let state = self.lock();
         let ends = state.log.ends();
         let high_watermark = state.replica.high_watermark();
         let (waiting_appends, waiting_fetches) = state.replica.waiting();
         let follower = match state.replica.role() {
-            Role::Follower(follower) => Some(FollowerFigures {
+            Role::Follower(follower) => Some(FollowerMetrics {
                 lag: follower.leader_high_watermark().map_or(0, |end| (end - ends.assigned.offset).max(0)),
                 has_stopped: follower.has_stopped(),
             }),
             Role::NoRole | Role::Leader(_) | Role::Offline => None,
         };
-        LogFigures {
+        LogMetrics {
             is_leader: matches!(state.replica.role(), Role::Leader(_)),
             follower,
             is_offline: matches!(state.replica.role(), Role::Offline),

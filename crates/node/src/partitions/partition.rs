@@ -19,15 +19,15 @@ use crate::waiting::idle_partitions::Watch;
 
 /// A waiting request as its partition knows it.
 #[derive(Clone, Debug)]
-pub struct Sleeper {
+pub struct WaitingRequest {
     pub gather: Arc<Gather>,
     /// Number of this partition's part in the request.
     pub part: u32,
 }
 
-impl Sleeper {
+impl WaitingRequest {
     /// Whether both are the same part of the same request.
-    pub fn is(&self, other: &Sleeper) -> bool {
+    pub fn is(&self, other: &WaitingRequest) -> bool {
         Arc::ptr_eq(&self.gather, &other.gather) && self.part == other.part
     }
 }
@@ -53,7 +53,7 @@ pub struct Partition {
 /// The state under the partition's lock.
 pub(super) struct State {
     pub log: Log,
-    pub replica: PartitionState<Sleeper>,
+    pub replica: PartitionState<WaitingRequest>,
     pub acknowledge: Acknowledge,
     /// The log start that takes effect when the checkpoint has it.
     pub claimed_start: i64,
@@ -331,7 +331,7 @@ pub struct Checkpointed {
 }
 
 impl State {
-    fn new(log: Log, replica: PartitionState<Sleeper>, acknowledge: Acknowledge) -> State {
+    fn new(log: Log, replica: PartitionState<WaitingRequest>, acknowledge: Acknowledge) -> State {
         State {
             log,
             replica,
@@ -396,7 +396,7 @@ pub fn in_directory<'a>(
     partitions.iter().filter(|partition| Arc::ptr_eq(&partition.directory, directory))
 }
 
-pub(super) fn tell(released: Released<'_, Sleeper>, wakes: &mut Wakes) {
+pub(super) fn tell(released: Released<'_, WaitingRequest>, wakes: &mut Wakes) {
     match released {
         Released::Append(sleeper, error) | Released::LogStart(sleeper, error) => {
             sleeper.gather.ended(sleeper.part, error, wakes)

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::Uuid;
 use klamm_base::owned::{Mutex, RwLock};
-use klamm_metadata::topic_name::MAX_NAME_LENGTH;
+use klamm_metadata::topic_name::NAME_LENGTH_MAX;
 use klamm_records::Scratch;
 
 use super::{Partition, ProducersBound, RefusedSequences, TopicCounts};
@@ -47,7 +47,7 @@ impl Partitions {
 
     pub fn by_name(&self, topic: &str, partition: i32) -> Option<Arc<Partition>> {
         // A request may ask for thousands of partitions of a topic that cannot exist: its name is not worth a look each time.
-        if topic.len() > MAX_NAME_LENGTH {
+        if topic.len() > NAME_LENGTH_MAX {
             return None;
         }
         let table = self.table.read();

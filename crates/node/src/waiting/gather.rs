@@ -40,11 +40,11 @@ pub struct Gather {
     missing: AtomicU64,
     /// The request must continue although `missing` is not 0: its deadline has passed, or the state has changed.
     interrupted: AtomicBool,
-    sleeper: Mutex<Sleeper>,
+    sleeper: Mutex<Waiter>,
 }
 
 #[derive(Debug, Default)]
-struct Sleeper {
+struct Waiter {
     waker: Option<Waker>,
     /// Parts of the request that have failed, by their index.
     failed: Vec<(u32, ErrorCode)>,

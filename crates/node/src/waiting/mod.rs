@@ -2,7 +2,7 @@
 //!
 //! * [`gather`] – responses that need several results
 //! * [`timers`] – deadlines of requests; [`scheduled`] – state with a deadline
-//! * [`slow_work`] – parts of requests that would block a shard for too long
+//! * [`slow_work`] – parts of requests that would block a network thread for too long
 //! * [`schema_lookups`] – answers of the Schema Registry
 //! * [`idle_partitions`] – changes of partitions that followers do not read
 //! * [`request_memory`] – memory of decoded requests

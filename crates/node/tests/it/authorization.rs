@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use klamm_base::codec::Message;
-use klamm_node::api::{Authorisation, TABLE};
+use klamm_node::api::{Authorization, TABLE};
 use klamm_node::{
     Authorizer, CloseReason, Connection, ListenerRole, Operation, Principal, Resource, ResourceType,
 };
@@ -551,10 +551,10 @@ fn every_api_asks_for_the_rights_in_its_row() {
     transactions(&mut node);
     tokens(&mut node);
     for api in TABLE {
-        let expected: BTreeSet<Right> = match api.authorisation {
-            Authorisation::None => BTreeSet::new(),
-            Authorisation::Cluster(operation) => BTreeSet::from([(operation, ResourceType::Cluster)]),
-            Authorisation::Resources(rights) => rights.iter().copied().collect(),
+        let expected: BTreeSet<Right> = match api.authorization {
+            Authorization::None => BTreeSet::new(),
+            Authorization::Cluster(operation) => BTreeSet::from([(operation, ResourceType::Cluster)]),
+            Authorization::Resources(rights) => rights.iter().copied().collect(),
         };
         let mut asked = node.asked.remove(&(api.key, !api.listeners.broker)).unwrap_or_default();
         if api.listeners.broker && api.listeners.controller {

@@ -13,7 +13,7 @@ use klamm_metadata::bootstrap::{BootstrapMetadata, Format, FormatQuorum};
 use klamm_metadata::records::UserScramCredentialRecord;
 use klamm_node::{CloseReason, Connection, ListenerRole, Principal, RequestOutcome};
 use klamm_security::sasl::scram::Hash;
-use klamm_security::sasl::{Beginning, ClientStep, Login, Provided, SaslListener};
+use klamm_security::sasl::{Beginning, ClientStep, Login, SaslListener, SaslResources};
 use klamm_sim::machine::DIR;
 use klamm_sim::{Client, SimNode};
 use klamm_wire::alter_user_scram_credentials::ScramCredentialDeletion;
@@ -63,8 +63,11 @@ struct Peer {
 
 fn connect(sim: &SimNode, role: ListenerRole) -> Peer {
     let settings = sim.node().settings().security.sasl.of_listener("PLAINTEXT").expect("valid settings");
-    let provided =
-        &mut Provided { login_file: None, key_source: &mut |_| unreachable!("no OAuth"), kerberos: None };
+    let provided = &mut SaslResources {
+        login_file: None,
+        key_source: &mut |_| unreachable!("no OAuth"),
+        kerberos: None,
+    };
     let sasl = Arc::new(SaslListener::new(&settings, provided).expect("valid settings"));
     let connection =
         Arc::new(Connection::with_sasl(sasl, "PLAINTEXT".into(), role, Ipv4Addr::LOCALHOST.into()));

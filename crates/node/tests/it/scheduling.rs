@@ -125,7 +125,7 @@ fn heartbeats_and_fetches_of_followers_do_not_wait_behind_clients() {
 fn a_waiting_fetch_of_the_metadata_log_responds_when_another_request_arrives() {
     let mut sim = SimNode::started(1, &[]);
     let connection = sim.connect_to("CONTROLLER", ListenerRole::Controller);
-    let quorum = sim.node().figures(0).quorum;
+    let quorum = sim.node().metrics(0).quorum;
     let partition = FetchPartition {
         current_leader_epoch: quorum.epoch,
         fetch_offset: quorum.log_end.offset,

@@ -31,7 +31,7 @@ fn segment() -> &'static Path {
 fn after(sim: &mut SimNode, ms: i64) -> ScrubCounts {
     sim.advance(ms);
     sim.background();
-    sim.node().figures(0).scrubbed
+    sim.node().metrics(0).scrubbed
 }
 
 fn errors(sim: &SimNode) -> Vec<String> {

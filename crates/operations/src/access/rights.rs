@@ -32,7 +32,7 @@ pub async fn check_alter(cluster: &Cluster, failure: &str) -> Result<()> {
     let request =
         DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
     let response =
-        ask::any(cluster, || cluster.ask_any(&request)).await.map_err(|fault| fault.context(failure))?;
+        ask::any(cluster, || cluster.send_to_any(&request)).await.map_err(|fault| fault.context(failure))?;
     let may_alter = response.cluster_authorized_operations & (1 << Operation::Alter.code()) != 0;
     // After an error the right is unknown, and the change itself finds out.
     if may_alter || response.error_code != 0 {

@@ -54,7 +54,7 @@ async fn may_use(cluster: &Cluster, topic: &str, needed: i32) -> Result<()> {
 pub async fn may_alter_cluster(cluster: &Cluster) -> Result<()> {
     let request =
         DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
-    let response = ask::any(cluster, || cluster.ask_any(&request)).await?;
+    let response = ask::any(cluster, || cluster.send_to_any(&request)).await?;
     check(response.cluster_authorized_operations, ALTER, ErrorCode::ClusterAuthorizationFailed)
 }
 

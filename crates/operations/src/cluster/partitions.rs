@@ -45,12 +45,12 @@ pub struct Affected {
 
 /// What the metadata does not tell.
 #[derive(Default)]
-pub(super) struct Circumstances {
+pub(super) struct PartitionContext {
     pub min_isr: BTreeMap<String, usize>,
     pub reassignments: BTreeMap<TopicPartition, Reassignment>,
 }
 
-impl Circumstances {
+impl PartitionContext {
     fn reassignment(&self, topic: &TopicLayout, partition: &PartitionLayout) -> Option<&Reassignment> {
         self.reassignments.get(&topic.id_of(partition))
     }
@@ -78,7 +78,7 @@ fn is_not_preferred(partition: &PartitionLayout) -> bool {
 }
 
 impl PartitionCounts {
-    pub(super) fn of(layout: &Layout, known: &Circumstances) -> PartitionCounts {
+    pub(super) fn of(layout: &Layout, known: &PartitionContext) -> PartitionCounts {
         PartitionCounts {
             total: layout.topics.values().map(|topic| topic.partitions.len()).sum(),
             offline: Affected::of(layout, |_, partition| partition.leader.is_none()),
@@ -141,7 +141,7 @@ mod tests {
             ("single", Some(1), &[1], &[1]),
         ]);
         let moving = Reassignment { adding: vec![4], ..Reassignment::default() };
-        let known = Circumstances {
+        let known = PartitionContext {
             min_isr: layout.topics.keys().map(|name| (name.to_string(), 2)).collect(),
             reassignments: [(TopicPartition::new("moving", 0), moving)].into(),
         };

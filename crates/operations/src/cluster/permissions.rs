@@ -23,7 +23,7 @@ impl Permissions {
     pub async fn of(cluster: &Cluster) -> Result<Permissions> {
         let request =
             DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
-        let response = ask::any(cluster, || cluster.ask_any(&request)).await?;
+        let response = ask::any(cluster, || cluster.send_to_any(&request)).await?;
         ClientFault::check(response.error_code, response.error_message)?;
         Ok(Permissions(response.cluster_authorized_operations))
     }

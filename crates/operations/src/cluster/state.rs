@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::directories::Directory;
 use super::history::NodeHistory;
 use super::nodes::{self, Node, NodeState};
-use super::partitions::{Circumstances, PartitionCounts};
+use super::partitions::{PartitionContext, PartitionCounts};
 use super::quorum::{Quorum, QuorumReplicaState};
 use crate::brokers::ask::Missing;
 use crate::brokers::layout::Layout;
@@ -32,7 +32,11 @@ pub struct ClusterState {
 }
 
 impl ClusterState {
-    pub(super) fn new(described: ClusterDescription, layout: &Layout, known: &Circumstances) -> ClusterState {
+    pub(super) fn new(
+        described: ClusterDescription,
+        layout: &Layout,
+        known: &PartitionContext,
+    ) -> ClusterState {
         ClusterState {
             cluster_id: described.cluster_id,
             nodes: nodes::brokers(described.nodes, layout),

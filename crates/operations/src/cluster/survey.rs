@@ -7,7 +7,7 @@ use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::admin::reassignments::{Reassignment, list_reassignments};
 use klamm_client_core::{Cluster, TopicPartition};
 
-use super::partitions::{Circumstances, lacks_replicas};
+use super::partitions::{PartitionContext, lacks_replicas};
 use super::quorum::{self, Quorum};
 use super::state::ClusterState;
 use super::{directories, nodes, settings};
@@ -24,7 +24,7 @@ type Reassignments = BTreeMap<TopicPartition, Reassignment>;
 /// No broker responds.
 pub async fn summary(cluster: &Cluster) -> Result<ClusterState> {
     let (described, layout) = tokio::try_join!(nodes::registered(cluster), Layout::all(cluster))?;
-    Ok(ClusterState::new(described, &layout, &Circumstances::default()))
+    Ok(ClusterState::new(described, &layout, &PartitionContext::default()))
 }
 
 /// Keeps connections between surveys.
@@ -44,7 +44,7 @@ impl Surveyor {
         let (described, layout) = tokio::try_join!(nodes::registered(cluster), Layout::all(cluster))?;
         let unfenced = described.nodes.iter().filter(|node| !node.is_fenced).map(|node| node.id);
         let ((quorum, reassignments), directories, (min_isr, unread)) = tokio::join!(
-            self.ask_controller(cluster),
+            self.send_to_controller(cluster),
             ask::each(unfenced, |id| directories::describe(cluster, id)),
             min_isr(cluster, &layout)
         );
@@ -52,14 +52,14 @@ impl Surveyor {
         // The fault of the quorum has the same cause.
         let reassignments = if quorum.is_ok() { reassignments } else { Ok(Reassignments::new()) };
         let reassignments = ask::optional(reassignments, "reassignments", &mut missing).unwrap_or_default();
-        let known = Circumstances { min_isr, reassignments };
+        let known = PartitionContext { min_isr, reassignments };
         let mut state = ClusterState { missing, ..ClusterState::new(described, &layout, &known) };
         state.add_quorum(quorum);
         directories.into_iter().for_each(|(id, described)| state.add_directories(id, described));
         Ok(state)
     }
 
-    async fn ask_controller(&self, cluster: &Cluster) -> (Result<Quorum>, Result<Reassignments>) {
+    async fn send_to_controller(&self, cluster: &Cluster) -> (Result<Quorum>, Result<Reassignments>) {
         let own = self.to_controller.take().unwrap_or_else(|| cluster.with_own_connections());
         let found =
             tokio::join!(quorum::describe(&own), ask::within(quorum::TIME_LIMIT, list_reassignments(&own)));
@@ -79,7 +79,7 @@ async fn min_isr(cluster: &Cluster, layout: &Layout) -> (BTreeMap<String, usize>
         return Default::default();
     }
     let request = settings::request(ResourceType::Topic, names, NAME);
-    let values = match ask::any(cluster, || cluster.ask_any(&request)).await {
+    let values = match ask::any(cluster, || cluster.send_to_any(&request)).await {
         Ok(response) => settings::values(response),
         Err(fault) => return (BTreeMap::new(), Some(Missing::new(NAME, fault))),
     };

@@ -94,7 +94,7 @@ async fn entries(cluster: &Cluster, resource: &Resource) -> Result<Vec<Entry>> {
                 include_documentation: true,
                 ..describe_request([resource.clone()], None)
             };
-            entries_of(ask::any(cluster, || cluster.ask_any(&request)).await?)
+            entries_of(ask::any(cluster, || cluster.send_to_any(&request)).await?)
         }
     }
 }

@@ -170,7 +170,7 @@ async fn throttled_topics(cluster: &Cluster, layout: &Layout) -> Result<Vec<Stri
     let mut throttled = Vec::new();
     for topics in topics.collect::<Vec<_>>().chunks(TOPICS_PER_REQUEST) {
         let request = describe_request(topics.iter().cloned(), Some(&THROTTLED_REPLICAS));
-        let results = ask::any(cluster, || cluster.ask_any(&request)).await?.results;
+        let results = ask::any(cluster, || cluster.send_to_any(&request)).await?.results;
         throttled.extend(results.into_iter().filter(is_throttled).map(|topic| topic.resource_name));
     }
     Ok(throttled)

@@ -53,7 +53,7 @@ const QUIET: PartitionNews = PartitionNews {
     must_tell: false,
 };
 
-const MAX_PARTITIONS: usize = 6;
+const PARTITIONS_MAX: usize = 6;
 
 struct Broker {
     cache: FetchSessionCache,
@@ -63,7 +63,7 @@ struct Broker {
 
 impl Broker {
     fn new(slots: usize) -> Broker {
-        Broker { cache: FetchSessionCache::new(slots, MAX_PARTITIONS), rng: Counter(0), now_ms: 0 }
+        Broker { cache: FetchSessionCache::new(slots, PARTITIONS_MAX), rng: Counter(0), now_ms: 0 }
     }
 
     /// One request with the news of every partition the same, except for those listed. Returns the session id, the
@@ -292,7 +292,7 @@ fn no_session_is_evicted_for_one_that_never_fits() {
     broker.fetch(0, 0, &[(0, 0)], &[]);
     broker.now_ms = 130_000;
     let follower = SessionRequest { is_follower: true, ..consumer(0, 0) };
-    let too_many: Vec<_> = (0..=MAX_PARTITIONS as i32).map(|partition| (partition, 0)).collect();
+    let too_many: Vec<_> = (0..=PARTITIONS_MAX as i32).map(|partition| (partition, 0)).collect();
     assert_eq!(broker.request(follower, &too_many, &[], &[]), ok(0, &too_many));
     broker.cache.set_max_slots(0);
     assert_eq!(broker.request(follower, &[(0, 0)], &[], &[]).0, 0);

@@ -73,7 +73,7 @@ pub struct FetchCharge {
 
 /// The usage of the clients that share a quota.
 #[derive(Clone, Debug, PartialEq)]
-pub struct UsageFigures {
+pub struct UsageMetrics {
     pub kind: QuotaKind,
     pub sharing: Sharing,
     /// In the unit of the quota.
@@ -182,8 +182,8 @@ impl ClientQuotas {
     }
 
     /// The usage of all clients that have an account, in no particular order.
-    pub fn figures(&self, now: Mono) -> impl Iterator<Item = UsageFigures> {
-        self.accounts.iter().map(move |(sharing, account)| UsageFigures {
+    pub fn metrics(&self, now: Mono) -> impl Iterator<Item = UsageMetrics> {
+        self.accounts.iter().map(move |(sharing, account)| UsageMetrics {
             kind: self.kind,
             sharing: sharing.clone(),
             rate: account.rate.clone().measure(self.window, ms(now)).per_second(),

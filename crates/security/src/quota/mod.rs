@@ -19,6 +19,6 @@ mod tests;
 mod token_bucket;
 
 pub use addresses::{AddressQuotas, parse_address};
-pub use clients::{Admitted, ClientQuotas, FetchCharge, UsageFigures};
+pub use clients::{Admitted, ClientQuotas, FetchCharge, UsageMetrics};
 pub use kind::{CLIENT_ID, CONNECTION_CREATION_RATE, IP, QuotaKind, USER};
 pub use limits::{Client, Limits, Name, Sharing};

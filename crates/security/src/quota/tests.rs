@@ -144,9 +144,9 @@ fn a_flood_of_client_ids_has_bounded_memory_and_affects_no_active_client() {
             assert_eq!(quotas.charge_bytes(ALICE, 0, at(0)), 10_000, "its usage is not forgotten");
         }
     }
-    assert!(quotas.figures(at(0)).count() < 65_536 / 500);
+    assert!(quotas.metrics(at(0)).count() < 65_536 / 500);
     quotas.set_limits(Limits::default());
-    assert_eq!(quotas.figures(at(0)).count(), 0);
+    assert_eq!(quotas.metrics(at(0)).count(), 0);
 }
 
 #[test]

@@ -18,7 +18,7 @@ use super::server::Acceptor;
 const ENABLED: &str = "sasl.enabled.mechanisms";
 
 /// What the host provides to the mechanisms.
-pub struct Provided<'a> {
+pub struct SaslResources<'a> {
     pub login_file: Option<&'a LoginFile>,
     /// Returns the keys of an OAuth issuer. The host fetches them before it opens the listener.
     pub key_source: &'a mut dyn FnMut(KeyEndpoint) -> Arc<dyn KeySource>,
@@ -45,7 +45,7 @@ impl SaslListener {
     /// The settings cannot be honoured.
     pub fn new(
         settings: &ListenerSaslSettings,
-        provided: &mut Provided<'_>,
+        provided: &mut SaslResources<'_>,
     ) -> Result<SaslListener, SetupFault> {
         let setting = format!("{ENABLED} of listener {}", settings.name);
         if settings.mechanisms.is_empty() {
@@ -97,7 +97,7 @@ impl SaslListener {
         &mut self,
         own: &MechanismSettings,
         context: &Context,
-        provided: &mut Provided<'_>,
+        provided: &mut SaslResources<'_>,
     ) -> Result<Arc<dyn Acceptor>, SetupFault> {
         let (setting, signed) = (&own.handler_setting, classes::full_name(SIGNED_VALIDATOR));
         if checks_signatures(own) {

@@ -36,12 +36,12 @@ pub use client::{ClientExchange, ClientFault, ClientStep};
 pub use credentials::Credentials;
 pub use fault::SetupFault;
 pub use jaas::LoginFile;
-pub use listener::{Provided, SaslListener};
+pub use listener::{SaslListener, SaslResources};
 pub use login::{Beginning, Login};
 pub use mechanism::Mechanism;
 pub use oauth::{BearerToken, TokenEndpoint, TokenFault, TokenSource, UnsecuredLogin};
 pub use server::{
-    Acceptor, Accounts, Identity, Rejection, ScramCredential, ServerExchange, ServerStep, Surroundings,
+    Acceptor, Accounts, Identity, Rejection, SaslContext, ScramCredential, ServerExchange, ServerStep,
     TokenLogin,
 };
 pub use session::{AuthenticationFailure, Expectation, Handshake, Progress, Session};

@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
 use super::client::{ClientExchange, ClientFault, ClientStep};
-use super::server::{Acceptor, Identity, Rejection, ServerExchange, ServerStep, Shown, Surroundings};
+use super::server::{Acceptor, Identity, QuotedText, Rejection, SaslContext, ServerExchange, ServerStep};
 
 /// The users of a listener. Hashes of the passwords are compared, so that the time does not depend on their lengths.
 pub struct PlainUsers(HashMap<String, [u8; 32]>);
@@ -36,7 +36,7 @@ impl PlainUsers {
             None => "unknown",
         };
         let message = "Authentication failed: Invalid username or password";
-        Err(Rejection::telling(message, format!("{cause} user {}", Shown(user))))
+        Err(Rejection::telling(message, format!("{cause} user {}", QuotedText(user))))
     }
 }
 
@@ -47,7 +47,7 @@ impl Acceptor for PlainUsers {
 }
 
 impl ServerExchange for Arc<PlainUsers> {
-    fn step(&mut self, token: &[u8], _: &mut Surroundings<'_>) -> Result<ServerStep, Rejection> {
+    fn step(&mut self, token: &[u8], _: &mut SaslContext<'_>) -> Result<ServerStep, Rejection> {
         // Kafka's message counts up to four parts.
         let parts: Vec<&[u8]> = token.split(|byte| *byte == 0).take(4).collect();
         let [authorization_id, user, password] = parts[..] else {

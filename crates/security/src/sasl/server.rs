@@ -23,11 +23,11 @@ pub trait ServerExchange: Send {
     ///
     /// # Errors
     /// The client is not authenticated, and the connection must be closed.
-    fn step(&mut self, token: &[u8], around: &mut Surroundings<'_>) -> Result<ServerStep, Rejection>;
+    fn step(&mut self, token: &[u8], around: &mut SaslContext<'_>) -> Result<ServerStep, Rejection>;
 }
 
 /// What a step depends on besides the token.
-pub struct Surroundings<'a> {
+pub struct SaslContext<'a> {
     /// Milliseconds since 1970.
     pub now_ms: i64,
     pub rng: &'a mut dyn Rng,
@@ -117,15 +117,15 @@ impl Rejection {
     pub(super) fn other_authorization_id(user: &str) -> Rejection {
         Rejection::telling(
             "Authentication failed: Client requested an authorization id that is different from username",
-            format!("user {} asks to act as another user", Shown(user)),
+            format!("user {} asks to act as another user", QuotedText(user)),
         )
     }
 }
 
 /// A client's text in a log line: quoted, escaped and of limited length.
-pub(super) struct Shown<'a>(pub &'a str);
+pub(super) struct QuotedText<'a>(pub &'a str);
 
-impl fmt::Display for Shown<'_> {
+impl fmt::Display for QuotedText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0.char_indices().nth(SHOWN_MAX) {
             Some((end, _)) => write!(f, "{:?}...", &self.0[..end]),

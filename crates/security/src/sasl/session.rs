@@ -15,7 +15,7 @@ use klamm_base::Mono;
 
 use super::listener::SaslListener;
 use super::mechanism::Mechanism;
-use super::server::{Identity, Rejection, ServerExchange, ServerStep, Shown, Surroundings};
+use super::server::{Identity, QuotedText, Rejection, SaslContext, ServerExchange, ServerStep};
 
 /// Minimum time between two re-authentications of a connection.
 const REAUTHENTICATION_INTERVAL_MS: i64 = 1_000;
@@ -147,7 +147,7 @@ impl Session {
             let enabled = self.listener.mechanism_names().join(", ");
             let cause = format!(
                 "the client asks for mechanism {}, but sasl.enabled.mechanisms has {enabled}",
-                Shown(name)
+                QuotedText(name)
             );
             return Handshake::Unsupported(self.fail(Rejection::because(cause)));
         };
@@ -176,7 +176,7 @@ impl Session {
         &mut self,
         token: &[u8],
         now: Mono,
-        around: &mut Surroundings<'_>,
+        around: &mut SaslContext<'_>,
     ) -> Result<Progress, AuthenticationFailure> {
         let (mut exchange, max_reauth_ms) = match std::mem::replace(&mut self.state, State::Failed) {
             State::Exchanging { exchange, max_reauth_ms } => (exchange, max_reauth_ms),
@@ -214,13 +214,13 @@ impl Session {
     fn check_user(&mut self, name: &str) -> Result<(), Rejection> {
         // Envelopes and responses contain the name as a string of the protocol.
         if name.len() > i16::MAX as usize / 4 {
-            return Err(Rejection::because(format!("the name of user {} is too long", Shown(name))));
+            return Err(Rejection::because(format!("the name of user {} is too long", QuotedText(name))));
         }
         match self.user.get_or_insert_with(|| name.to_owned()) {
             first if first == name => Ok(()),
             first => Err(Rejection::telling(
                 format!("Cannot change principals during re-authentication from User.{first}: User.{name}"),
-                format!("user {} comes back as {}", Shown(first), Shown(name)),
+                format!("user {} comes back as {}", QuotedText(first), QuotedText(name)),
             )),
         }
     }
@@ -228,7 +228,8 @@ impl Session {
     /// The client has sent a request of this API instead of a token, or after the end of its session.
     pub fn unexpected(&mut self, api: &str) -> AuthenticationFailure {
         if let (State::Authenticated { .. }, Some(user)) = (&self.state, &self.user) {
-            let cause = format!("user {} has not authenticated again before a request ({api})", Shown(user));
+            let cause =
+                format!("user {} has not authenticated again before a request ({api})", QuotedText(user));
             let expired =
                 AuthenticationFailure { stage: Stage::Expired, ..self.fail(Rejection::because(cause)) };
             return self.failure.insert(expired).clone();

@@ -13,10 +13,10 @@ use super::client::ClientStep;
 use super::fault::SetupFault;
 use super::hash::Hash;
 use super::jaas::LoginFile;
-use super::listener::{Provided, SaslListener};
+use super::listener::{SaslListener, SaslResources};
 use super::login::{Beginning, Login};
 use super::oauth::{BearerToken, KeySet, KeySource, TokenSource};
-use super::server::{Accounts, ScramCredential, Surroundings, TokenLogin};
+use super::server::{Accounts, SaslContext, ScramCredential, TokenLogin};
 use super::session::{AuthenticationFailure, Handshake, Progress, Session};
 
 pub const NOW_MS: i64 = 1_800_000_000_000;
@@ -81,7 +81,7 @@ pub fn listener_with(
     let settings = Settings::dev(Path::new("/data"), 9092, 9093, &pairs)?.security.sasl.of_listener("IN")?;
     let file = LoginFile::parse(Path::new("jaas.conf"), file.as_bytes())?;
     let provided =
-        &mut Provided { login_file: Some(&file), key_source: &mut |_| keys.clone(), kerberos: None };
+        &mut SaslResources { login_file: Some(&file), key_source: &mut |_| keys.clone(), kerberos: None };
     SaslListener::new(&settings, provided).map(|listener| Session::new(Arc::new(listener)))
 }
 
@@ -99,7 +99,7 @@ pub fn send_to(
     token: &[u8],
     accounts: &Alice,
 ) -> Result<Progress, AuthenticationFailure> {
-    let around = &mut Surroundings { now_ms: NOW_MS, rng: &mut SeededRng::new(1), accounts };
+    let around = &mut SaslContext { now_ms: NOW_MS, rng: &mut SeededRng::new(1), accounts };
     session.token(token, Mono::ZERO, around)
 }
 

@@ -16,7 +16,7 @@ pub struct WaitingRequest {
     pub client: SocketAddr,
 }
 
-/// The waiting requests of one shard.
+/// The waiting requests of one network thread.
 #[derive(Debug, Default)]
 pub struct WaitingRequests(Mutex<Places>);
 
@@ -55,10 +55,10 @@ impl WaitingRequests {
 
 /// Number of waiting requests and the oldest of them, by API key and version.
 pub fn by_kind<'a>(
-    shards: impl Iterator<Item = &'a WaitingRequests>,
+    network_threads: impl Iterator<Item = &'a WaitingRequests>,
 ) -> BTreeMap<(i16, i16), (usize, WaitingRequest)> {
     let mut kinds = BTreeMap::new();
-    for request in shards.flat_map(WaitingRequests::all) {
+    for request in network_threads.flat_map(WaitingRequests::all) {
         let kind = (request.kind.api_key, request.kind.api_version);
         let (count, oldest) = kinds.entry(kind).or_insert((0, request));
         *count += 1;
@@ -75,19 +75,19 @@ mod tests {
 
     #[test]
     fn requests_are_counted_by_kind_with_the_oldest() {
-        let shards = [WaitingRequests::default(), WaitingRequests::default()];
+        let network_threads = [WaitingRequests::default(), WaitingRequests::default()];
         let request = |api_key, begin| WaitingRequest {
             kind: RequestKind { api_key, api_version: 9 },
             begin: Mono(begin),
             client: ([127, 0, 0, 1], 1).into(),
         };
-        let gone = shards[0].insert(request(1, 5));
-        shards[0].insert(request(1, 20));
-        shards[0].remove(gone);
-        shards[0].insert(request(11, 30));
-        shards[1].insert(request(1, 10));
-        let kinds = by_kind(shards.iter());
+        let gone = network_threads[0].insert(request(1, 5));
+        network_threads[0].insert(request(1, 20));
+        network_threads[0].remove(gone);
+        network_threads[0].insert(request(11, 30));
+        network_threads[1].insert(request(1, 10));
+        let kinds = by_kind(network_threads.iter());
         assert_eq!(kinds, BTreeMap::from([((1, 9), (2, request(1, 10))), ((11, 9), (1, request(11, 30)))]));
-        assert_eq!(shards[0].0.lock().requests.len(), 2, "free places are reused");
+        assert_eq!(network_threads[0].0.lock().requests.len(), 2, "free places are reused");
     }
 }

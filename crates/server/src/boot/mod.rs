@@ -1,10 +1,10 @@
 //! Starts and stops the node. Kafka: `KafkaRaftServer`, `BrokerServer`, `SocketServer`.
 //!
-//! Start: bind the listeners, which finds ports in use → read key stores and logins → open the node → disk threads and shards → accept connections on the
+//! Start: bind the listeners, which finds ports in use → read key stores and logins → open the node → disk threads and network threads → accept connections on the
 //! controller's listener → the broker registers, opens its logs and is unfenced → accept connections on the broker's
 //! listeners → log the start.
 //!
-//! Stop: the Schema Registry leaves its group → the controller allows the broker to stop → close the listeners → shards complete the running requests and close
+//! Stop: the Schema Registry leaves its group → the controller allows the broker to stop → close the listeners → network threads complete the running requests and close
 //! their connections → disk threads end → the node writes checkpoints and clean-shutdown markers, and unlocks the
 //! directories.
 
@@ -36,7 +36,8 @@ use crate::http::{BoundHttp, Subject};
 use crate::limits::admission;
 use crate::listener::{Acceptor, Bound, Listener, accept, bind, machine_name};
 use crate::metrics::Observed;
-use crate::metrics::requests::{Meter, RequestFigures};
+use crate::metrics::requests::{Meter, RequestMetrics};
+use crate::network_thread::NetworkThread;
 use crate::panics::in_owned_state;
 use crate::random::OsRng;
 use crate::registry::{Embedded, Lookups};
@@ -46,7 +47,6 @@ use crate::scheduling::start_threads::StartThreads;
 use crate::scheduling::{BySender, heap};
 use crate::security::NodeSecurity;
 use crate::service::NodeService;
-use crate::shard::Shard;
 use crate::signals::{StopSignals, StoppedBy};
 use crate::thread_dump::{self, ThreadDumps};
 use crate::work::Work;
@@ -123,10 +123,14 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let looked_after = work.clone();
     let (request_threads, answering) =
         RequestThreads::start(&pools, move || looked_after.look_after()).map_err(no_thread)?;
-    let (shards, requests) = start_shards(&work, &pools, request_threads, cores)?;
+    let (network_threads, requests) = start_network_threads(&work, &pools, request_threads, cores)?;
     let admissions = [admission(&work.node), admission(&work.node)];
-    let mut open_listeners =
-        OpenListeners { tasks: JoinSet::new(), shards: Rc::new(shards), admissions, pools: pools.clone() };
+    let mut open_listeners = OpenListeners {
+        tasks: JoinSet::new(),
+        network_threads: Rc::new(network_threads),
+        admissions,
+        pools: pools.clone(),
+    };
     let (controller_listeners, broker_listeners): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|bound| bound.role == ListenerRole::Controller);
     let observed =
@@ -160,9 +164,10 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         drop(console.take());
     }
     http_tasks.shutdown().await;
-    let shards = open_listeners.close().await;
-    let stopped =
-        on_own_thread("klamm-stop", move || stop((shards, answering), &work, disk_threads, node_id))?;
+    let network_threads = open_listeners.close().await;
+    let stopped = on_own_thread("klamm-stop", move || {
+        stop((network_threads, answering), &work, disk_threads, node_id)
+    })?;
     let stopped = signals.or_exit_on_signal(stopped).await;
     match started {
         Err(Some(fault)) => Err(fault),
@@ -248,7 +253,7 @@ async fn start_broker(work: &Work, settings: &Settings) -> Result<(), StartFault
 /// The open listeners and the node's other tasks.
 struct OpenListeners {
     tasks: JoinSet<()>,
-    shards: Rc<Vec<Shard>>,
+    network_threads: Rc<Vec<NetworkThread>>,
     /// For the controller's listeners, then for the broker's.
     admissions: [Arc<Admission>; 2],
     pools: BySender<Arc<Pools>>,
@@ -285,16 +290,16 @@ impl OpenListeners {
             for socket in open {
                 let socket = TcpListener::from_std(socket)
                     .map_err(|source| ServerFault::System { what: "event queue", source })?;
-                self.tasks.spawn_local(accept(socket, acceptor.clone(), self.shards.clone()));
+                self.tasks.spawn_local(accept(socket, acceptor.clone(), self.network_threads.clone()));
             }
         }
         Ok(())
     }
 
-    /// Stops accepting connections, and returns the shards.
-    async fn close(mut self) -> Vec<Shard> {
+    /// Stops accepting connections, and returns the network threads.
+    async fn close(mut self) -> Vec<NetworkThread> {
         self.tasks.shutdown().await;
-        Rc::into_inner(self.shards).unwrap_or_else(|| panic!("a listener is still open"))
+        Rc::into_inner(self.network_threads).unwrap_or_else(|| panic!("a listener is still open"))
     }
 }
 
@@ -390,33 +395,33 @@ fn bind_role(
 
 /// Memory limits of all connections of clients, and of all connections of other nodes. A setting that is not positive
 /// means no limit.
-fn pools(sockets: &SocketSettings, shards: usize) -> BySender<Arc<Pools>> {
+fn pools(sockets: &SocketSettings, network_threads: usize) -> BySender<Arc<Pools>> {
     let limit = |bytes: i64| usize::try_from(bytes).ok().filter(|bytes| *bytes > 0).unwrap_or(usize::MAX / 2);
     let (requests, responses) =
         (limit(sockets.queued_max_request_bytes), limit(sockets.queued_max_response_bytes));
     BySender {
-        clients: Pools::new(requests, responses, shards),
-        nodes: Pools::new(requests, responses, shards),
+        clients: Pools::new(requests, responses, network_threads),
+        nodes: Pools::new(requests, responses, network_threads),
     }
 }
 
-/// Starts a pair of shards for each core, with the metrics of each shard.
-fn start_shards(
+/// Starts a pair of network threads for each core, with the metrics of each network thread.
+fn start_network_threads(
     work: &Arc<Work>,
     pools: &BySender<Arc<Pools>>,
     request_threads: RequestThreads,
     cores: usize,
-) -> Result<(Vec<Shard>, Vec<Arc<RequestFigures>>), ServerFault> {
-    let figures: Vec<[Arc<RequestFigures>; 2]> = (0..cores).map(|_| Default::default()).collect();
-    let start = |(number, figures): (usize, &[Arc<RequestFigures>; 2])| {
+) -> Result<(Vec<NetworkThread>, Vec<Arc<RequestMetrics>>), ServerFault> {
+    let metrics: Vec<[Arc<RequestMetrics>; 2]> = (0..cores).map(|_| Default::default()).collect();
+    let start = |(number, metrics): (usize, &[Arc<RequestMetrics>; 2])| {
         let (work, threads, meters) =
-            (work.clone(), request_threads.clone(), figures.clone().map(Meter::new));
+            (work.clone(), request_threads.clone(), metrics.clone().map(Meter::new));
         let service =
             move |kind| NodeService::new(work.clone(), kind, meters[kind as usize].clone(), threads.clone());
-        Shard::start(number, pools.clone(), service).map_err(no_thread)
+        NetworkThread::start(number, pools.clone(), service).map_err(no_thread)
     };
-    let shards = figures.iter().enumerate().map(start).collect::<Result<_, _>>()?;
-    Ok((shards, figures.into_flattened()))
+    let network_threads = metrics.iter().enumerate().map(start).collect::<Result<_, _>>()?;
+    Ok((network_threads, metrics.into_flattened()))
 }
 
 fn open_http(http: BoundHttp, tasks: &mut JoinSet<()>, subject: &Subject) -> Result<(), ServerFault> {
@@ -465,14 +470,14 @@ fn with_suggestion(name: &str) -> String {
 
 /// Stops the threads and the node. The listeners are closed, and timers do not run any more.
 fn stop(
-    (shards, answering): (Vec<Shard>, [JoinHandle<()>; 2]),
+    (network_threads, answering): (Vec<NetworkThread>, [JoinHandle<()>; 2]),
     work: &Work,
     disk_threads: Vec<JoinHandle<()>>,
     node_id: i32,
 ) -> Result<(), ServerFault> {
-    let threads: Vec<_> = shards.into_iter().map(Shard::stop).collect();
+    let threads: Vec<_> = network_threads.into_iter().map(NetworkThread::stop).collect();
     threads.into_iter().for_each(join);
-    // They end with the last shard.
+    // They end with the last network thread.
     answering.into_iter().for_each(join);
     work.stop_threads();
     disk_threads.into_iter().for_each(join);

@@ -1,7 +1,7 @@
-//! Receive buffers, shared by the connections of a shard.
+//! Receive buffers, shared by the connections of a network thread.
 //!
 //! A connection holds a buffer only while it has an unfinished frame: one that was read empty goes back to the
-//! shard, so an idle connection costs no buffer and busy ones read into memory that is still in the cache.
+//! network thread, so an idle connection costs no buffer and busy ones read into memory that is still in the cache.
 
 use std::cell::RefCell;
 
@@ -38,7 +38,7 @@ impl Buffer {
         self.bytes = larger;
     }
 
-    /// Whether this is one of the large buffers that connections of a shard share.
+    /// Whether this is one of the large buffers that connections of a network thread share.
     pub fn is_shared(&self) -> bool {
         self.allocated > 0
     }
@@ -53,7 +53,7 @@ impl Buffer {
     }
 }
 
-/// The buffers of one shard that no connection holds.
+/// The buffers of one network thread that no connection holds.
 #[derive(Default)]
 pub struct Buffers {
     kept: RefCell<Vec<Buffer>>,

@@ -127,7 +127,7 @@ fn refusal(reason: &CloseReason) -> String {
     }
 }
 
-/// Logs that an accepted connection could not be handed to its shard.
+/// Logs that an accepted connection could not be handed to its thread.
 pub fn report_lost(peer: &Peer, error: &io::Error) {
     if let Some(suppressed) = LINES.admit() {
         warn!(

@@ -1,5 +1,5 @@
 //! Closes connections when request or response memory is short, and idle ones when `max.connections` is reached. One task
-//! for each shard.
+//! for each network thread.
 //!
 //! | The pool is | Request memory: closes | Response memory: closes |
 //! |---|---|---|
@@ -28,10 +28,10 @@ const STEP_BYTES: usize = 256 * 1024;
 /// Of the idle connections, one in 64 is closed at a time.
 const IDLE_PART: usize = 64;
 
-/// Runs until the shard stops.
+/// Runs until the network thread stops.
 pub async fn evict(shared: Rc<Shared>) {
     let mut seen = 0;
-    // A bulk shard starts later than the others. Earlier reports are not about its connections.
+    // A bulk thread starts later than the others. Earlier reports are not about its connections.
     shared.pools.full_scope_after(&mut seen);
     loop {
         shared.short.notified().await;
@@ -50,7 +50,7 @@ pub async fn evict(shared: Rc<Shared>) {
     }
 }
 
-/// A late check means that the shard was blocked, by a disk or by other programs. That time does not count as a stall.
+/// A late check means that the network thread was blocked, by a disk or by other programs. That time does not count as a stall.
 fn discount_delay(shared: &Shared, looked: Instant, now: Instant) {
     let late = now.saturating_duration_since(looked).saturating_sub(LOOK_AGAIN);
     if late > Duration::ZERO {
@@ -197,11 +197,11 @@ mod tests {
         world.relieve_after(5_100);
         assert!(large.is_closing.get() && small.is_closing.get(), "down to 6/16 of the limit");
         assert!(!moving.is_closing.get());
-        assert_eq!(world.shared.pools.figures().closed, 2);
+        assert_eq!(world.shared.pools.metrics().closed, 2);
     }
 
     #[test]
-    fn time_in_which_the_shard_was_blocked_is_no_stall() {
+    fn time_in_which_the_network_thread_was_blocked_is_no_stall() {
         let world = World::new();
         let all = [world.unfinished(7 * MIB), world.unfinished(7 * MIB)];
         let late = world.start + Duration::from_millis(1_000);

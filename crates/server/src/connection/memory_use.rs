@@ -109,7 +109,7 @@ impl MemoryUse {
         self.took.set(now);
     }
 
-    /// Does not count `lost` as time without progress: the shard was blocked.
+    /// Does not count `lost` as time without progress: the network thread was blocked.
     pub fn discount(&self, lost: Duration, now: Instant) {
         self.moved.set((self.moved.get() + lost).min(now));
         self.took.set((self.took.get() + lost).min(now));

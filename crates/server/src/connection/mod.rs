@@ -11,9 +11,9 @@
 //! * [`wakeup`] – the waker of the responses
 //! * [`limits`] – limits of one connection; [`times`] – its timeouts
 //! * [`memory_use`] – memory use of one connection; [`eviction`] – closes connections when memory is short
-//! * [`shared`] – what connections of a shard share; [`placement`] – when a connection moves to another shard
+//! * [`shared`] – what connections of a network thread share; [`placement`] – when a connection moves to another network thread
 //!
-//! `scheduling` has the order of the connections on a busy shard, and the memory limits.
+//! `scheduling` has the order of the connections on a busy network thread, and the memory limits.
 
 mod buffers;
 pub(crate) mod closed;
@@ -45,7 +45,7 @@ use klamm_node::CloseReason;
 
 use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
-use crate::scheduling::partner::ShardKind;
+use crate::scheduling::partner::ThreadKind;
 use crate::scheduling::run_queue::TURN_MAX;
 
 pub use eviction::evict;
@@ -89,12 +89,12 @@ pub enum End {
     Io(io::Error),
     /// The server stops, and all responses are sent.
     Stopped,
-    /// The connection belongs on the other shard of the pair, and all responses are sent. Continue with
+    /// The connection belongs on the other thread of the pair, and all responses are sent. Continue with
     /// [`Connection::leave`] or [`Connection::stay`].
     Misplaced,
 }
 
-/// What a connection takes along to another shard.
+/// What a connection takes along to another network thread.
 pub struct Moving {
     socket: Stream,
     receive: Receive,
@@ -149,19 +149,19 @@ impl<S: Service> Connection<S> {
             outgoing: Outgoing::new(limits.send_buffer_bytes),
             closing: None,
             times: Times::new(&limits, now),
-            placement: Placement::on(ShardKind::Small),
+            placement: Placement::on(ThreadKind::Small),
         }
     }
 
-    /// Continues a connection of the other shard on this one, which is of the kind `here`.
+    /// Continues a connection of the other thread on this one, which is of the kind `here`.
     pub fn arrive(
         Moving { mut socket, receive }: Moving,
         peer: Peer,
-        (service, here): (Rc<S>, ShardKind),
+        (service, here): (Rc<S>, ThreadKind),
         shared: &BySender<Rc<Shared>>,
         limits: ConnectionLimits,
     ) -> Self {
-        // If this fails, the other shard passes on the events of the socket.
+        // If this fails, the other thread passes on the events of the socket.
         let _ = socket.reattach();
         let mut connection = Connection::new(socket, peer, service, shared, limits);
         connection.times.note_request();
@@ -237,7 +237,7 @@ impl<S: Service> Future for Connection<S> {
         if !this.shared.run_queue.begin_turn(&this.memory_use.entry, is_behind, begin, cx) {
             return Poll::Pending;
         }
-        // On a busy shard other programs may interrupt the turn, so only CPU time counts. Otherwise the clock is
+        // On a busy network thread other programs may interrupt the turn, so only CPU time counts. Otherwise the clock is
         // enough, and costs less.
         let cpu = this.shared.run_queue.is_busy().then(cpu_time);
         let polled = this.have_turn(begin + TURN_MAX, cx);
@@ -343,7 +343,7 @@ mod tests {
             let begun = service.0.get();
             assert!((1..1_000).contains(&begun), "{begun} in one turn");
 
-            // On a busy shard its next turn comes after connections that have used up to four times as much.
+            // On a busy network thread its next turn comes after connections that have used up to four times as much.
             let (queue, now) = (&shared.run_queue, Instant::now());
             let used = |millis| {
                 let entry = Rc::new(Entry::new(now));

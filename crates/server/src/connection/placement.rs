@@ -1,13 +1,13 @@
-//! On which shard of a pair a connection belongs (`scheduling/partner`).
+//! On which network thread of a pair a connection belongs (`scheduling/partner`).
 //!
 //! | After | It belongs on |
 //! |---|---|
-//! | the size field of a large request, or a large response | the bulk shard |
-//! | [`SMALL_IN_A_ROW`] responses without either | the shard for small requests |
+//! | the size field of a large request, or a large response | the bulk thread |
+//! | [`SMALL_IN_A_ROW`] responses without either | the network thread for small requests |
 //!
-//! A connection on the wrong shard begins no requests, and moves when the earlier ones are answered.
+//! A connection on the wrong network thread begins no requests, and moves when the earlier ones are answered.
 
-use crate::scheduling::partner::ShardKind;
+use crate::scheduling::partner::ThreadKind;
 
 /// Minimum size of large requests and responses.
 const LARGE_BYTES_MIN: u64 = 128 * 1024;
@@ -18,19 +18,19 @@ const SMALL_IN_A_ROW: u8 = 32;
 /// The default is a connection that never moves.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Placement {
-    here: Option<ShardKind>,
-    /// Number of small responses until the connection belongs on the shard for small requests.
+    here: Option<ThreadKind>,
+    /// Number of small responses until the connection belongs on the network thread for small requests.
     small_left: u8,
 }
 
 impl Placement {
-    /// For a connection that has just arrived on this shard.
-    pub fn on(here: ShardKind) -> Placement {
-        Placement { here: Some(here), small_left: if here == ShardKind::Bulk { SMALL_IN_A_ROW } else { 0 } }
+    /// For a connection that has just arrived on this thread.
+    pub fn on(here: ThreadKind) -> Placement {
+        Placement { here: Some(here), small_left: if here == ThreadKind::Bulk { SMALL_IN_A_ROW } else { 0 } }
     }
 
     pub fn is_bulk(self) -> bool {
-        self.here == Some(ShardKind::Bulk)
+        self.here == Some(ThreadKind::Bulk)
     }
 
     pub fn is_wrong(self) -> bool {

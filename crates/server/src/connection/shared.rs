@@ -1,4 +1,4 @@
-//! State that connections of one shard share: receive buffers, run queue, memory accounts, the request to stop. The
+//! State that connections of one network thread share: receive buffers, run queue, memory accounts, the request to stop. The
 //! connections of clients share one, those of other nodes another one.
 
 use std::cell::{Cell, RefCell};
@@ -19,7 +19,7 @@ use crate::scheduling::run_queue::RunQueue;
 /// Time without connections after which [`Shared::free_when_unused`] frees the buffers.
 const UNUSED_FOR: Duration = Duration::from_secs(2);
 
-/// State that connections of a shard share.
+/// State that connections of a network thread share.
 pub struct Shared {
     pub buffers: Buffers,
     pub pools: Arc<Pools>,
@@ -35,7 +35,7 @@ pub struct Shared {
     unused: Notify,
 }
 
-/// Removes a connection from its shard when dropped.
+/// Removes a connection from its thread when dropped.
 pub struct Entered(pub Rc<Shared>, pub Rc<MemoryUse>);
 
 impl Drop for Entered {

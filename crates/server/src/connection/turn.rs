@@ -1,7 +1,7 @@
 //! The turn of a connection: begins requests, sends responses, reads.
 //!
 //! The number of reads and requests, the bytes sent and the time of a turn are limited; then other connections of the
-//! shard have their turns ([`run_queue`](crate::scheduling::run_queue)).
+//! network thread have their turns ([`run_queue`](crate::scheduling::run_queue)).
 
 use std::task::{Context, Poll};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Accepts connections and gives them to the shards. Kafka: `SocketServer`'s `Acceptor`.
+//! Accepts connections and gives them to the network threads. Kafka: `SocketServer`'s `Acceptor`.
 
 use std::io;
 use std::net::SocketAddr;
@@ -18,8 +18,8 @@ use crate::connection::ConnectionLimits;
 use crate::descriptors::is_of_the_reserve;
 use crate::handler::Peer;
 use crate::logging::RateLimit;
+use crate::network_thread::{Accepted, NetworkThread};
 use crate::scheduling::pool::{LimitScope, Pools};
-use crate::shard::{Accepted, Shard};
 
 const LOGGER: &str = "kafka.network.SocketServer";
 
@@ -38,7 +38,7 @@ pub struct Acceptor {
 }
 
 /// Accepts connections until dropped. No error ends the loop.
-pub async fn accept(socket: TcpListener, acceptor: Acceptor, shards: Rc<Vec<Shard>>) {
+pub async fn accept(socket: TcpListener, acceptor: Acceptor, network_threads: Rc<Vec<NetworkThread>>) {
     let listener = &acceptor.listener;
     loop {
         acceptor.gate.room(|full| acceptor.close_idle(&socket, full)).await;
@@ -48,7 +48,7 @@ pub async fn accept(socket: TcpListener, acceptor: Acceptor, shards: Rc<Vec<Shar
                 "new clients wait: the remaining file descriptors are reserved for log files",
             ),
             Ok((stream, address)) => {
-                acceptor.let_in(stream.into(), address, &shards);
+                acceptor.let_in(stream.into(), address, &network_threads);
                 continue;
             }
             Err(error) if is_about_one_client(&error) => continue,
@@ -63,7 +63,7 @@ pub async fn accept(socket: TcpListener, acceptor: Acceptor, shards: Rc<Vec<Shar
 }
 
 impl Acceptor {
-    /// If a client waits to be accepted, asks the shards to close idle connections.
+    /// If a client waits to be accepted, asks the network threads to close idle connections.
     fn close_idle(&self, socket: &TcpListener, full: Full) {
         let mut backlog = [PollFd::new(socket, PollFlags::IN)];
         let now = Timespec::default();
@@ -77,7 +77,7 @@ impl Acceptor {
         }
     }
 
-    fn let_in(&self, stream: Stream, address: SocketAddr, shards: &[Shard]) {
+    fn let_in(&self, stream: Stream, address: SocketAddr, network_threads: &[NetworkThread]) {
         let Some(stream) = self.gate.within_quota(stream, address.ip().to_canonical()) else { return };
         let Some(ticket) = self.gate.ticket(address.ip().to_canonical()) else {
             if let Some(suppressed) = LINES.admit() {
@@ -91,7 +91,7 @@ impl Acceptor {
         };
         if let Ok(socket) = prepare(stream, &self.limits) {
             let (peer, tls) = (self.listener.peer(address), self.listener.tls.clone());
-            hand_over(Accepted { socket, peer, tls, ticket, limits: self.limits }, shards);
+            hand_over(Accepted { socket, peer, tls, ticket, limits: self.limits }, network_threads);
         }
     }
 }
@@ -127,10 +127,13 @@ fn prepare(stream: Stream, limits: &ConnectionLimits) -> io::Result<Detached> {
     stream.detach()
 }
 
-/// Gives the connection to the shard with the fewest ones. A shard that has not taken earlier connections yet,
+/// Gives the connection to the network thread with the fewest ones. A network thread that has not taken earlier connections yet,
 /// because a long request blocks it, comes last.
-fn hand_over(accepted: Accepted, shards: &[Shard]) {
-    if let Some(shard) = shards.iter().min_by_key(|shard| (shard.given(), shard.connections())) {
-        shard.give(accepted);
+fn hand_over(accepted: Accepted, network_threads: &[NetworkThread]) {
+    if let Some(network_thread) = network_threads
+        .iter()
+        .min_by_key(|network_thread| (network_thread.given(), network_thread.connections()))
+    {
+        network_thread.give(accepted);
     }
 }

@@ -1,7 +1,7 @@
 //! Records in and out, replicas, directories, waiting requests (Kafka: `BrokerTopicMetrics`, `ReplicaManager`,
 //! `LogManager`, `DelayedOperationPurgatory`, `FetchSessionCache`, `KafkaServer`).
 
-use klamm_node::{IsrCounts, LogFigures, NodeFigures, PartitionFigures, TopicCounts};
+use klamm_node::{IsrCounts, LogMetrics, NodeMetrics, PartitionMetrics, TopicCounts};
 
 use super::text::Text;
 
@@ -23,18 +23,18 @@ const OF_TOPICS: [TopicFigure; 7] = [
 ];
 
 /// `late_before_ms`: open transactions without newer records are late.
-pub fn write(text: &mut Text, figures: &NodeFigures, topics_max: usize, late_before_ms: i64) {
+pub fn write(text: &mut Text, metrics: &NodeMetrics, topics_max: usize, late_before_ms: i64) {
     for (name, help, of) in OF_TOPICS {
         let name = format!("kafka_server_brokertopicmetrics_{name}");
         let mut family = text.counter(&name, help);
-        family.add(&[], of(&figures.counts));
-        for topic in figures.topics.iter().take(topics_max) {
+        family.add(&[], of(&metrics.counts));
+        for topic in metrics.topics.iter().take(topics_max) {
             family.add(&[("topic", &topic.name)], of(&topic.counts));
         }
     }
     for (name, help, value) in [
-        ("replicationbytesin", "Bytes fetched from other brokers.", figures.counts.replication_bytes_in),
-        ("replicationbytesout", "Bytes fetched by other brokers.", figures.counts.replication_bytes_out),
+        ("replicationbytesin", "Bytes fetched from other brokers.", metrics.counts.replication_bytes_in),
+        ("replicationbytesout", "Bytes fetched by other brokers.", metrics.counts.replication_bytes_out),
     ] {
         text.total(&format!("kafka_server_brokertopicmetrics_{name}"), help, value);
     }
@@ -47,24 +47,24 @@ pub fn write(text: &mut Text, figures: &NodeFigures, topics_max: usize, late_bef
     ] {
         text.total(&format!("kafka_server_brokertopicmetrics_{name}"), help, 0);
     }
-    write_followers(text, figures);
-    write_replicas(text, figures, late_before_ms);
-    write_directories(text, figures);
-    write_cordoned(text, figures);
-    write_waiting(text, figures);
+    write_followers(text, metrics);
+    write_replicas(text, metrics, late_before_ms);
+    write_directories(text, metrics);
+    write_cordoned(text, metrics);
+    write_waiting(text, metrics);
 }
 
-fn partitions(figures: &NodeFigures) -> impl Iterator<Item = &PartitionFigures> {
-    figures.topics.iter().flat_map(|topic| &topic.partitions)
+fn partitions(metrics: &NodeMetrics) -> impl Iterator<Item = &PartitionMetrics> {
+    metrics.topics.iter().flat_map(|topic| &topic.partitions)
 }
 
-fn logs(figures: &NodeFigures) -> impl Iterator<Item = &LogFigures> {
-    partitions(figures).filter_map(|partition| partition.log.as_ref())
+fn logs(metrics: &NodeMetrics) -> impl Iterator<Item = &LogMetrics> {
+    partitions(metrics).filter_map(|partition| partition.log.as_ref())
 }
 
 /// Kafka: `ReplicaFetcherManager`.
-fn write_followers(text: &mut Text, figures: &NodeFigures) {
-    let followers = || logs(figures).filter_map(|log| log.follower);
+fn write_followers(text: &mut Text, metrics: &NodeMetrics) {
+    let followers = || logs(metrics).filter_map(|log| log.follower);
     for (name, help, value) in [
         (
             "maxlag",
@@ -84,53 +84,53 @@ fn write_followers(text: &mut Text, figures: &NodeFigures) {
 }
 
 /// Partitions led here for which something holds.
-fn count_led(figures: &NodeFigures, holds: impl Fn(&PartitionFigures, &LogFigures) -> bool) -> usize {
-    let led = partitions(figures).filter_map(|partition| Some((partition, partition.log.as_ref()?)));
+fn count_led(metrics: &NodeMetrics, holds: impl Fn(&PartitionMetrics, &LogMetrics) -> bool) -> usize {
+    let led = partitions(metrics).filter_map(|partition| Some((partition, partition.log.as_ref()?)));
     led.filter(|(partition, log)| log.is_leader && holds(partition, log)).count()
 }
 
-fn write_replicas(text: &mut Text, figures: &NodeFigures, late_before_ms: i64) {
+fn write_replicas(text: &mut Text, metrics: &NodeMetrics, late_before_ms: i64) {
     let mut gauge = |name: &str, help: &str, value: usize| {
         text.number(&format!("kafka_server_replicamanager_{name}"), help, value);
     };
-    gauge("leadercount", "Partitions that this broker leads.", count_led(figures, |_, _| true));
-    gauge("partitioncount", "Replicas here.", logs(figures).count());
+    gauge("leadercount", "Partitions that this broker leads.", count_led(metrics, |_, _| true));
+    gauge("partitioncount", "Replicas here.", logs(metrics).count());
     gauge(
         "offlinereplicacount",
         "Replicas in failed log directories.",
-        logs(figures).filter(|log| log.is_offline).count(),
+        logs(metrics).filter(|log| log.is_offline).count(),
     );
     let is_under_replicated =
-        |partition: &PartitionFigures, _: &LogFigures| partition.isr < partition.replicas;
+        |partition: &PartitionMetrics, _: &LogMetrics| partition.isr < partition.replicas;
     gauge(
         "underreplicatedpartitions",
         "Led partitions with replicas out of sync.",
-        count_led(figures, is_under_replicated),
+        count_led(metrics, is_under_replicated),
     );
-    let under = count_led(figures, |partition, log| partition.isr < min_isr(partition, log));
+    let under = count_led(metrics, |partition, log| partition.isr < min_isr(partition, log));
     gauge(
         "underminisrpartitioncount",
         "Led partitions with fewer than min.insync.replicas replicas in sync.",
         under,
     );
-    let at = count_led(figures, |partition, log| partition.isr == min_isr(partition, log));
+    let at = count_led(metrics, |partition, log| partition.isr == min_isr(partition, log));
     gauge("atminisrpartitioncount", "Led partitions with exactly min.insync.replicas replicas in sync.", at);
-    let reassigning = count_led(figures, |partition, _| partition.is_reassigning);
+    let reassigning = count_led(metrics, |partition, _| partition.is_reassigning);
     gauge("reassigningpartitions", "Led partitions that are being reassigned.", reassigning);
-    let is_late = |log: &LogFigures| {
+    let is_late = |log: &LogMetrics| {
         log.oldest_transaction_ms.is_some_and(|last_ms| (1..late_before_ms).contains(&last_ms))
     };
     gauge(
         "partitionswithlatetransactionscount",
         "Led partitions with a transaction that should have timed out.",
-        count_led(figures, |_, log| is_late(log)),
+        count_led(metrics, |_, log| is_late(log)),
     );
     gauge(
         "produceridcount",
         "Producer ids that the partitions of this broker remember.",
-        logs(figures).map(|log| log.producers).sum(),
+        logs(metrics).map(|log| log.producers).sum(),
     );
-    let IsrCounts { shrinks, expands, failed } = figures.isr_changes;
+    let IsrCounts { shrinks, expands, failed } = metrics.isr_changes;
     for (name, help, value) in [
         ("isrshrinks", "Replicas that were removed from the ISR of a led partition.", shrinks),
         ("isrexpands", "Replicas that were added to the ISR of a led partition.", expands),
@@ -141,12 +141,12 @@ fn write_replicas(text: &mut Text, figures: &NodeFigures, late_before_ms: i64) {
 }
 
 /// A partition with fewer replicas needs no more than those.
-pub fn min_isr(partition: &PartitionFigures, log: &LogFigures) -> usize {
+pub fn min_isr(partition: &PartitionMetrics, log: &LogMetrics) -> usize {
     usize::try_from(log.min_insync_replicas).unwrap_or(1).min(partition.replicas).max(1)
 }
 
-fn write_directories(text: &mut Text, figures: &NodeFigures) {
-    let offline = figures.directories.iter().filter(|directory| directory.is_offline).count();
+fn write_directories(text: &mut Text, metrics: &NodeMetrics) {
+    let offline = metrics.directories.iter().filter(|directory| directory.is_offline).count();
     text.number(
         "kafka_log_logmanager_offlinelogdirectorycount",
         "Log directories that have failed.",
@@ -154,59 +154,59 @@ fn write_directories(text: &mut Text, figures: &NodeFigures) {
     );
     let mut family =
         text.gauge("kafka_log_logmanager_logdirectoryoffline", "Whether a log directory has failed.");
-    for directory in &figures.directories {
+    for directory in &metrics.directories {
         let path = directory.path.to_string_lossy();
         family.add(&[("logDirectory", &path)], u8::from(directory.is_offline));
     }
-    let full = figures.directories.iter().filter(|directory| directory.is_full).count();
+    let full = metrics.directories.iter().filter(|directory| directory.is_full).count();
     text.number(
         "klamm_log_directories_full",
         "Log directories that refuse producers for lack of space.",
         full,
     );
-    let stalled = figures.directories.iter().filter(|directory| directory.is_stalled).count();
+    let stalled = metrics.directories.iter().filter(|directory| directory.is_stalled).count();
     text.number(
         "klamm_log_directories_stalled",
         "Log directories whose writes or syncs do not end.",
         stalled,
     );
-    text.total("klamm_log_scrubbed_bytes", "Bytes that the scrubber has checked.", figures.scrubbed.bytes);
+    text.total("klamm_log_scrubbed_bytes", "Bytes that the scrubber has checked.", metrics.scrubbed.bytes);
     text.total(
         "klamm_log_scrub_errors",
         "Damaged segments that the scrubber has found, counted in each pass.",
-        figures.scrubbed.damaged_segments,
+        metrics.scrubbed.damaged_segments,
     );
 }
 
 /// Directories that get no new partitions.
-fn write_cordoned(text: &mut Text, figures: &NodeFigures) {
-    let cordoned = figures.directories.iter().filter(|directory| directory.is_cordoned).count();
+fn write_cordoned(text: &mut Text, metrics: &NodeMetrics) {
+    let cordoned = metrics.directories.iter().filter(|directory| directory.is_cordoned).count();
     let name = "kafka_log_logmanager_cordonedlogdirectorycount";
     text.number(name, "Log directories that get no new partitions.", cordoned);
     let name = "kafka_log_logmanager_logdirectorycordoned";
     let mut family = text.gauge(name, "Whether a log directory gets no new partitions.");
-    for directory in &figures.directories {
+    for directory in &metrics.directories {
         let path = directory.path.to_string_lossy();
         family.add(&[("logDirectory", &path)], u8::from(directory.is_cordoned));
     }
 }
 
-fn write_waiting(text: &mut Text, figures: &NodeFigures) {
-    let produces: usize = logs(figures).map(|log| log.waiting_appends).sum();
-    let fetches: usize = logs(figures).map(|log| log.waiting_fetches).sum();
+fn write_waiting(text: &mut Text, metrics: &NodeMetrics) {
+    let produces: usize = logs(metrics).map(|log| log.waiting_appends).sum();
+    let fetches: usize = logs(metrics).map(|log| log.waiting_fetches).sum();
     for name in ["purgatorysize", "numdelayedoperations"] {
         let name = format!("kafka_server_delayedoperationpurgatory_{name}");
         let mut family = text.gauge(&name, "Waiting requests, one per partition.");
         family.add(&[("delayedOperation", "Produce")], produces);
         family.add(&[("delayedOperation", "Fetch")], fetches);
     }
-    let (name, sessions) = ("kafka_server_fetchsessioncache", &figures.sessions);
+    let (name, sessions) = ("kafka_server_fetchsessioncache", &metrics.sessions);
     text.number(&format!("{name}_numincrementalfetchsessions"), "Fetch sessions.", sessions.sessions);
     let help = "Partitions in all fetch sessions.";
     text.number(&format!("{name}_numincrementalfetchpartitionscached"), help, sessions.partitions);
     let help = "Fetch sessions evicted for others.";
     text.total(&format!("{name}_incrementalfetchsessionevictions"), help, sessions.evictions);
-    if let Some(is_fenced) = figures.cluster.is_this_fenced {
+    if let Some(is_fenced) = metrics.cluster.is_this_fenced {
         let state = if is_fenced { RECOVERY } else { RUNNING };
         text.number("kafka_server_kafkaserver_brokerstate", "2 = fenced, 3 = running.", state);
     }

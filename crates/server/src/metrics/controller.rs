@@ -2,13 +2,13 @@
 //! `broker-metadata-metrics`, `MetadataLoader`).
 
 use klamm_base::Now;
-use klamm_node::{ClusterFigures, NodeFigures, QuorumView, RegistrationState};
+use klamm_node::{ClusterMetrics, NodeMetrics, QuorumView, RegistrationState};
 
 use super::text::Text;
 
-pub fn write(text: &mut Text, figures: &NodeFigures, now: Now) {
-    let cluster = &figures.cluster;
-    let partitions: usize = figures.topics.iter().map(|topic| topic.partitions.len()).sum();
+pub fn write(text: &mut Text, metrics: &NodeMetrics, now: Now) {
+    let cluster = &metrics.cluster;
+    let partitions: usize = metrics.topics.iter().map(|topic| topic.partitions.len()).sum();
     let lag_ms = (now.wall_ms - cluster.last_record_ms).max(0);
     let mut gauge = |name: &str, help: &str, value: i64| {
         text.number(&format!("kafka_controller_kafkacontroller_{name}"), help, value);
@@ -26,13 +26,13 @@ pub fn write(text: &mut Text, figures: &NodeFigures, now: Now) {
     gauge("fencedbrokercount", "Fenced brokers.", brokers(is_fenced));
     let is_stopping = |state| state == RegistrationState::ControlledShutdown;
     gauge("controlledshutdownbrokercount", "Brokers in a controlled shutdown.", brokers(is_stopping));
-    gauge("globaltopiccount", "Topics of the cluster.", figures.topics.len() as i64);
+    gauge("globaltopiccount", "Topics of the cluster.", metrics.topics.len() as i64);
     gauge("globalpartitioncount", "Partitions of the cluster.", partitions as i64);
     gauge("offlinepartitionscount", "Partitions without a leader.", cluster.offline_partitions as i64);
     let help = "Partitions whose leader is not the preferred replica.";
     gauge("preferredreplicaimbalancecount", help, cluster.imbalanced_partitions as i64);
     gauge("lastappliedrecordoffset", "Offset of the last applied metadata record.", cluster.last_offset);
-    let committed = figures.quorum.high_watermark.map_or(cluster.last_offset, |end| end - 1);
+    let committed = metrics.quorum.high_watermark.map_or(cluster.last_offset, |end| end - 1);
     gauge("lastcommittedrecordoffset", "Offset of the last committed metadata record.", committed);
     gauge(
         "lastappliedrecordtimestamp",
@@ -72,10 +72,10 @@ pub fn write(text: &mut Text, figures: &NodeFigures, now: Now) {
     text.total(name, help, cluster.elections_from_elr);
     write_brokers(text, cluster);
     write_features(text, cluster);
-    write_quorum(text, figures, now);
+    write_quorum(text, metrics, now);
 }
 
-fn write_brokers(text: &mut Text, cluster: &ClusterFigures) {
+fn write_brokers(text: &mut Text, cluster: &ClusterMetrics) {
     let name = "kafka_controller_kafkacontroller_brokerregistrationstate";
     let mut family =
         text.gauge(name, "State of a broker: 10 = fenced, 20 = in a controlled shutdown, 30 = active.");
@@ -84,7 +84,7 @@ fn write_brokers(text: &mut Text, cluster: &ClusterFigures) {
     }
 }
 
-fn write_features(text: &mut Text, cluster: &ClusterFigures) {
+fn write_features(text: &mut Text, cluster: &ClusterMetrics) {
     const NAME: &str = "kafka_server_metadataloader";
     let version = cluster.finalized_features.get("metadata.version").copied().unwrap_or(0);
     let help = "Finalized level of metadata.version.";
@@ -127,8 +127,8 @@ fn camel_case(feature: &str) -> String {
     name
 }
 
-fn write_quorum(text: &mut Text, figures: &NodeFigures, now: Now) {
-    let quorum = &figures.quorum;
+fn write_quorum(text: &mut Text, metrics: &NodeMetrics, now: Now) {
+    let quorum = &metrics.quorum;
     let mut gauge = |name: &str, help: &str, value: i64| {
         text.number(&format!("kafka_server_raft_metrics_{name}"), help, value);
     };
@@ -153,7 +153,7 @@ fn write_quorum(text: &mut Text, figures: &NodeFigures, now: Now) {
     let state = match quorum {
         QuorumView { is_leader: true, .. } => "leader",
         QuorumView { leader_id: -1, .. } => "unattached",
-        _ if quorum.voters.iter().any(|voter| voter.key.id == figures.node_id) => "follower",
+        _ if quorum.voters.iter().any(|voter| voter.key.id == metrics.node_id) => "follower",
         _ => "observer",
     };
     text.gauge("kafka_server_raft_metrics_current_state", "Role of this node in the quorum.")

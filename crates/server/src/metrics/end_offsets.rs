@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::pin::pin;
 
 use klamm_base::Mono;
-use klamm_node::{NodeFigures, PartitionName, TopicFigures};
+use klamm_node::{NodeMetrics, PartitionName, TopicMetrics};
 
 use crate::work::Work;
 
@@ -25,11 +25,11 @@ pub type Ends = HashMap<PartitionName, i64>;
 
 impl LeaderEnds {
     /// The ends of all partitions that groups here have offsets of. Partitions without a known end are missing.
-    pub async fn of_groups(&mut self, work: &Work, figures: &NodeFigures) -> Ends {
+    pub async fn of_groups(&mut self, work: &Work, metrics: &NodeMetrics) -> Ends {
         let mut ends = Ends::new();
         let mut elsewhere = Vec::new();
-        let here = ends_here(&figures.topics);
-        for offset in &figures.groups.offsets {
+        let here = ends_here(&metrics.topics);
+        for offset in &metrics.groups.offsets {
             let name = (offset.topic.clone(), offset.partition);
             match here.get(&(&*offset.topic, offset.partition)) {
                 Some(end) => drop(ends.insert(name, *end)),
@@ -65,7 +65,7 @@ impl LeaderEnds {
 }
 
 /// Only a leader knows the end: followers learn it later.
-fn ends_here(topics: &[TopicFigures]) -> HashMap<(&str, i32), i64> {
+fn ends_here(topics: &[TopicMetrics]) -> HashMap<(&str, i32), i64> {
     let partitions =
         topics.iter().flat_map(|topic| topic.partitions.iter().map(|partition| (&*topic.name, partition)));
     let led = partitions.filter_map(|(topic, partition)| {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use klamm_base::Mono;
-use klamm_node::{GroupsFigures, LoadTimes, RuntimeFigures};
+use klamm_node::{GroupsMetrics, LoadTimes, RuntimeMetrics};
 
 use super::end_offsets::Ends;
 use super::rates::Rates;
@@ -24,7 +24,7 @@ const STATES: [(&str, &[&str]); 4] = [
 /// A counter with its rate: both names, the help and the value of the counter.
 type Counter = (&'static str, &'static str, &'static str, u64);
 
-pub fn write(text: &mut Text, groups: &GroupsFigures, rates: &mut Rates, now: Mono) {
+pub fn write(text: &mut Text, groups: &GroupsMetrics, rates: &mut Rates, now: Mono) {
     const OLD: &str = "kafka_coordinator_group_groupmetadatamanager";
     const NEW: &str = "kafka_server_group_coordinator_metrics";
     let count = |kind, state| groups.all.groups.get(&(kind, state)).copied().unwrap_or(0);
@@ -70,7 +70,7 @@ pub fn write(text: &mut Text, groups: &GroupsFigures, rates: &mut Rates, now: Mo
         let rate = rates.per_second(rate_name, count, now);
         text.number(&format!("{NEW}_{rate_name}"), "The same per second.", rate);
     }
-    let RuntimeFigures { active, loading, failed, loads } = groups.runtime;
+    let RuntimeMetrics { active, loading, failed, loads } = groups.runtime;
     for (state, help, count) in [
         ("active", "Partitions of __consumer_offsets that this broker coordinates.", active),
         ("loading", "Partitions of __consumer_offsets that are being loaded.", loading),
@@ -92,7 +92,7 @@ pub fn write_loads(text: &mut Text, name: &str, loads: &LoadTimes) {
 
 /// The groups that this broker coordinates, so that each is on one broker of the cluster. There is no lag of a partition
 /// whose end is not known.
-pub fn write_for_exporter(text: &mut Text, groups: &GroupsFigures, ends: &Ends) {
+pub fn write_for_exporter(text: &mut Text, groups: &GroupsMetrics, ends: &Ends) {
     let is_shown = |group: &str| group.len() <= GROUP_ID_BYTES_MAX;
     let offsets = groups.offsets.iter().filter(|offset| is_shown(&offset.group_id));
     let offsets = offsets.map(|offset| {
@@ -161,7 +161,7 @@ mod tests {
         };
         let offsets =
             vec![offset("orders", 0, 3), offset("orders", 1, 9), offset("paid", 0, 1), offset("paid", 1, 1)];
-        let groups = GroupsFigures { offsets, ..GroupsFigures::default() };
+        let groups = GroupsMetrics { offsets, ..GroupsMetrics::default() };
         let end = |topic: &str, partition, end| ((topic.to_owned(), partition), end);
         // The end of paid-0 was read before the group committed.
         let ends = Ends::from([end("orders", 0, 10), end("paid", 0, 0), end("paid", 1, 6)]);

@@ -3,7 +3,7 @@
 //!
 //! Counters belong to the threads that count; they are collected here when the metrics are read.
 //!
-//! * [`requests`] – what a shard counts
+//! * [`requests`] – what a network thread counts
 //! * `beans` – the names of the same metrics without rules; `meters` – their rates
 //! * `windows` – quantiles of the last minutes; `rates` – of counters; `process` – what the system knows of the process
 //! * `end_offsets` – ends of partitions that other brokers lead
@@ -36,7 +36,7 @@ use end_offsets::{Ends, LeaderEnds};
 use meters::Meters;
 use process::Process;
 use rates::Rates;
-use requests::RequestFigures;
+use requests::RequestMetrics;
 use text::Text;
 use windows::Windows;
 
@@ -80,8 +80,8 @@ impl Dialects {
 /// The sources of the metrics.
 pub struct Observed {
     pub work: Arc<Work>,
-    /// By shard.
-    pub requests: Vec<Arc<RequestFigures>>,
+    /// By network thread.
+    pub requests: Vec<Arc<RequestMetrics>>,
     pub admissions: Vec<Arc<Admission>>,
     /// Of clients.
     pub pools: Arc<Pools>,
@@ -102,7 +102,7 @@ struct Memory {
 impl Observed {
     pub fn new(
         work: Arc<Work>,
-        requests: Vec<Arc<RequestFigures>>,
+        requests: Vec<Arc<RequestMetrics>>,
         admissions: Vec<Arc<Admission>>,
         pools: Arc<Pools>,
     ) -> Observed {
@@ -114,11 +114,11 @@ impl Observed {
     pub async fn text(&self, format: Format, dialects: Dialects) -> String {
         let node = &self.work.node;
         let max = node.settings().observing.metrics_partitions_max;
-        let figures = node.figures(max);
+        let metrics = node.metrics(max);
         // Rates need the time of the counters, and not that of the leaders' responses.
         let now = self.work.clock.now();
         let ends = match dialects.exporter {
-            true => self.leader_ends.lock().await.of_groups(&self.work, &figures).await,
+            true => self.leader_ends.lock().await.of_groups(&self.work, &metrics).await,
             false => Ends::default(),
         };
         let mut text = Text::new(format);
@@ -128,27 +128,27 @@ impl Observed {
             text.begin_two_names(dialects.jmx, dialects.beans);
             let timeout_ms = i64::from(node.settings().transactions.max_timeout_ms);
             let late_before_ms = now.wall_ms - timeout_ms - LATE_TRANSACTION_BUFFER_MS;
-            broker::write(&mut text, &figures, max, late_before_ms);
-            partitions::write(&mut text, &figures, max);
-            controller::write(&mut text, &figures, now);
-            groups::write(&mut text, &figures.groups, &mut memory.rates, now.mono);
-            transactions::write(&mut text, &figures.transactions);
+            broker::write(&mut text, &metrics, max, late_before_ms);
+            partitions::write(&mut text, &metrics, max);
+            controller::write(&mut text, &metrics, now);
+            groups::write(&mut text, &metrics.groups, &mut memory.rates, now.mono);
+            transactions::write(&mut text, &metrics.transactions);
             network::write_requests(&mut text, &self.requests, &mut memory.windows, now.mono);
             network::write_flushes(&mut text, &self.work.flushes, &mut memory.windows, now.mono);
             network::write_listeners(&mut text, &self.admissions);
             quotas::write(&mut text, node.quota_usage());
-            network::write_pools(&mut text, self.pools.figures());
-            network::write_threads(&mut text, &process.shards_idle);
-            process::write_of_kafka(&mut text, &process, figures.node_id);
+            network::write_pools(&mut text, self.pools.metrics());
+            network::write_threads(&mut text, &process.network_threads_idle);
+            process::write_of_kafka(&mut text, &process, metrics.node_id);
             memory.windows.end_look(now.mono);
             if let Some(beans) = text.end_two_names() {
                 beans.finish(&mut text, &mut memory.meters, now.mono);
             }
         }
         if dialects.exporter {
-            let (cluster, topics) = (&figures.cluster, &figures.topics);
-            partitions::write_for_exporter(&mut text, figures.node_id, cluster, topics, max);
-            groups::write_for_exporter(&mut text, &figures.groups, &ends);
+            let (cluster, topics) = (&metrics.cluster, &metrics.topics);
+            partitions::write_for_exporter(&mut text, metrics.node_id, cluster, topics, max);
+            groups::write_for_exporter(&mut text, &metrics.groups, &ends);
         }
         process::write(&mut text, &process);
         text.finish()

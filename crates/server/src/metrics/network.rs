@@ -7,12 +7,12 @@ use std::sync::Arc;
 use klamm_base::{ErrorCode, Mono};
 use klamm_wire::ApiKey;
 
-use super::requests::{ApiFigures, RequestFigures, VERSIONS};
+use super::requests::{ApiMetrics, RequestMetrics, VERSIONS};
 use super::text::Text;
 use super::windows::Windows;
-use crate::admission::{Admission, ListenerFigures};
+use crate::admission::{Admission, ListenerMetrics};
 use crate::counting::{Counts, Histogram};
-use crate::scheduling::pool::PoolFigures;
+use crate::scheduling::pool::PoolMetrics;
 
 const QUANTILES: [(&str, f64); 6] =
     [("0.50", 0.5), ("0.75", 0.75), ("0.95", 0.95), ("0.98", 0.98), ("0.99", 0.99), ("0.999", 0.999)];
@@ -21,7 +21,7 @@ const QUANTILES: [(&str, f64); 6] =
 const ALWAYS: [ApiKey; 3] = [ApiKey::Produce, ApiKey::Fetch, ApiKey::Metadata];
 
 /// A distribution of requests: its name, help, unit, and where it is.
-type Distribution = (&'static str, &'static str, f64, Option<fn(&ApiFigures) -> &Histogram>);
+type Distribution = (&'static str, &'static str, f64, Option<fn(&ApiMetrics) -> &Histogram>);
 
 const MICROS_PER_MS: f64 = 1_000.0;
 
@@ -71,14 +71,14 @@ enum Senders {
 }
 
 impl Named {
-    /// The metrics of all shards.
-    fn figures<'a>(&self, requests: &'a [Arc<RequestFigures>]) -> Vec<&'a ApiFigures> {
-        let of_shard = |shard: &'a Arc<RequestFigures>| {
-            let clients = shard.of(self.api).filter(|_| self.senders != Senders::Nodes);
+    /// The metrics of all network threads.
+    fn metrics<'a>(&self, requests: &'a [Arc<RequestMetrics>]) -> Vec<&'a ApiMetrics> {
+        let of_network_thread = |network_thread: &'a Arc<RequestMetrics>| {
+            let clients = network_thread.of(self.api).filter(|_| self.senders != Senders::Nodes);
             let has_nodes = self.api == ApiKey::Fetch && self.senders != Senders::Clients;
-            clients.into_iter().chain(shard.node_fetches().filter(|_| has_nodes))
+            clients.into_iter().chain(network_thread.node_fetches().filter(|_| has_nodes))
         };
-        requests.iter().flat_map(of_shard).collect()
+        requests.iter().flat_map(of_network_thread).collect()
     }
 
     /// Number of its histograms in [`Windows`].
@@ -92,9 +92,10 @@ impl Named {
 }
 
 /// Fetch counts under three names.
-fn names(requests: &[Arc<RequestFigures>]) -> Vec<Named> {
-    let is_shown =
-        |api: &ApiKey| ALWAYS.contains(api) || requests.iter().any(|shard| shard.of(*api).is_some());
+fn names(requests: &[Arc<RequestMetrics>]) -> Vec<Named> {
+    let is_shown = |api: &ApiKey| {
+        ALWAYS.contains(api) || requests.iter().any(|network_thread| network_thread.of(*api).is_some())
+    };
     let mut names = Vec::new();
     for api in ApiKey::ALL.iter().copied().filter(is_shown) {
         names.push(Named { name: api.name(), api, senders: Senders::All });
@@ -106,13 +107,14 @@ fn names(requests: &[Arc<RequestFigures>]) -> Vec<Named> {
     names
 }
 
-pub fn write_requests(text: &mut Text, requests: &[Arc<RequestFigures>], windows: &mut Windows, now: Mono) {
+pub fn write_requests(text: &mut Text, requests: &[Arc<RequestMetrics>], windows: &mut Windows, now: Mono) {
     let names = names(requests);
     let mut family = text.counter("kafka_network_requestmetrics_requests", "Requests answered.");
     for named in &names {
-        let shards = named.figures(requests);
+        let network_threads = named.metrics(requests);
         for version in 0..VERSIONS {
-            let responses: u64 = shards.iter().map(|shard| shard.responses[version].get()).sum();
+            let responses: u64 =
+                network_threads.iter().map(|network_thread| network_thread.responses[version].get()).sum();
             if responses > 0 {
                 family.add(&[("request", named.name), ("version", &version.to_string())], responses);
             }
@@ -124,7 +126,7 @@ pub fn write_requests(text: &mut Text, requests: &[Arc<RequestFigures>], windows
     );
     for named in &names {
         let mut errors: BTreeMap<i16, u64> = BTreeMap::new();
-        for (code, count) in named.figures(requests).into_iter().flat_map(|api| api.errors.iter()) {
+        for (code, count) in named.metrics(requests).into_iter().flat_map(|api| api.errors.iter()) {
             *errors.entry(code).or_default() += count;
         }
         for (code, count) in errors {
@@ -135,7 +137,7 @@ pub fn write_requests(text: &mut Text, requests: &[Arc<RequestFigures>], windows
         let mut counted = Vec::with_capacity(names.len());
         for named in &names {
             let (mut counts, mut responses) = (Counts::default(), 0);
-            for api in named.figures(requests) {
+            for api in named.metrics(requests) {
                 responses += api.responses.iter().map(|responses| responses.get()).sum::<u64>();
                 if let Some(of) = of {
                     counts.add(of(api));
@@ -153,9 +155,10 @@ pub fn write_requests(text: &mut Text, requests: &[Arc<RequestFigures>], windows
             &counted,
         );
     }
-    let in_flight = requests.iter().fold(0, |sum: u64, shard| sum.wrapping_add(shard.in_flight.get()));
+    let in_flight =
+        requests.iter().fold(0, |sum: u64, network_thread| sum.wrapping_add(network_thread.in_flight.get()));
     text.number("klamm_requests_in_flight", "Requests in progress.", in_flight);
-    let refused = requests.iter().map(|shard| shard.refused.get()).sum();
+    let refused = requests.iter().map(|network_thread| network_thread.refused.get()).sum();
     text.total("klamm_requests_refused", "Requests that were refused by closing the connection.", refused);
     for name in ["requestqueuesize", "responsequeuesize"] {
         text.number(&format!("kafka_network_requestchannel_{name}"), "There is no queue: always 0.", 0);
@@ -229,7 +232,7 @@ pub fn write_listeners(text: &mut Text, admissions: &[Arc<Admission>]) {
     for listener in &listeners {
         family.add(&[("listener", &listener.name)], listener.connections);
     }
-    type Of = fn(&ListenerFigures) -> u64;
+    type Of = fn(&ListenerMetrics) -> u64;
     let totals: [(&str, &str, Of); 3] = [
         ("creation", "Opened connections.", |of| of.accepted),
         ("close", "Closed connections.", |of| of.accepted - of.connections as u64),
@@ -245,7 +248,7 @@ pub fn write_listeners(text: &mut Text, admissions: &[Arc<Admission>]) {
 }
 
 /// The memory of requests is Kafka's pool (`queued.max.request.bytes`); that of responses it does not have.
-pub fn write_pools(text: &mut Text, pools: PoolFigures) {
+pub fn write_pools(text: &mut Text, pools: PoolMetrics) {
     let available = pools.request_bytes_max.saturating_sub(pools.request_bytes);
     text.number(
         "kafka_network_socketserver_memorypoolused",

@@ -2,13 +2,13 @@
 //! kafka_exporter has it.
 
 use klamm_node::{
-    BrokerFigures, ClusterFigures, LogFigures, NodeFigures, PartitionFigures, RegistrationState, TopicFigures,
+    BrokerMetrics, ClusterMetrics, LogMetrics, NodeMetrics, PartitionMetrics, RegistrationState, TopicMetrics,
 };
 
 use super::broker::min_isr;
 use super::text::Text;
 
-type LogFigure = (&'static str, &'static str, fn(&PartitionFigures, &LogFigures) -> i64);
+type LogFigure = (&'static str, &'static str, fn(&PartitionMetrics, &LogMetrics) -> i64);
 
 const OF_LOGS: [LogFigure; 4] = [
     ("size", "Size of all segments in bytes.", |_, log| log.size_bytes as i64),
@@ -37,14 +37,14 @@ const OF_LEADERS: [LogFigure; 6] = [
 ];
 
 /// The partitions that have separate metrics, with their names.
-fn named(topics: &[TopicFigures], max: usize) -> impl Iterator<Item = (&str, String, &PartitionFigures)> {
+fn named(topics: &[TopicMetrics], max: usize) -> impl Iterator<Item = (&str, String, &PartitionMetrics)> {
     let all =
         topics.iter().flat_map(|topic| topic.partitions.iter().map(|partition| (&*topic.name, partition)));
     all.take(max).map(|(topic, partition)| (topic, partition.partition.to_string(), partition))
 }
 
-pub fn write(text: &mut Text, figures: &NodeFigures, max: usize) {
-    let partitions: Vec<_> = named(&figures.topics, max).collect();
+pub fn write(text: &mut Text, metrics: &NodeMetrics, max: usize) {
+    let partitions: Vec<_> = named(&metrics.topics, max).collect();
     let here =
         || partitions.iter().filter_map(|(topic, number, it)| Some((*topic, number, it, it.log.as_ref()?)));
     for (name, help, of) in OF_LOGS {
@@ -73,7 +73,7 @@ pub fn write(text: &mut Text, figures: &NodeFigures, max: usize) {
             family.add(&labels, follower.lag);
         }
     }
-    let all: usize = figures.topics.iter().map(|topic| topic.partitions.len()).sum();
+    let all: usize = metrics.topics.iter().map(|topic| topic.partitions.len()).sum();
     let help =
         "Partitions without their own metrics, because there are more than klamm.metrics.max.partitions.";
     text.number("klamm_metrics_partitions_left_out", help, all - partitions.len());
@@ -82,7 +82,7 @@ pub fn write(text: &mut Text, figures: &NodeFigures, max: usize) {
 /// Leader of a partition without one.
 const NO_LEADER: i32 = -1;
 
-type ExporterFigure = (&'static str, &'static str, fn(&PartitionFigures) -> Option<i64>);
+type ExporterFigure = (&'static str, &'static str, fn(&PartitionMetrics) -> Option<i64>);
 
 const FOR_EXPORTER: [ExporterFigure; 7] = [
     ("current_offset", "High watermark: the end of the records that consumers can read.", |partition| {
@@ -103,7 +103,7 @@ const FOR_EXPORTER: [ExporterFigure; 7] = [
 ];
 
 /// Whether this broker reports the series that are about the whole cluster: the active broker with the lowest id does.
-fn reports_cluster(node_id: i32, cluster: &ClusterFigures) -> bool {
+fn reports_cluster(node_id: i32, cluster: &ClusterMetrics) -> bool {
     let active = cluster.brokers.iter().filter(|broker| broker.state == RegistrationState::Active);
     active.map(|broker| broker.id).min() == Some(node_id)
 }
@@ -112,13 +112,13 @@ fn reports_cluster(node_id: i32, cluster: &ClusterFigures) -> bool {
 pub fn write_for_exporter(
     text: &mut Text,
     node_id: i32,
-    cluster: &ClusterFigures,
-    topics: &[TopicFigures],
+    cluster: &ClusterMetrics,
+    topics: &[TopicMetrics],
     max: usize,
 ) {
     text.number("kafka_brokers", "Number of brokers in the cluster.", cluster.brokers.len());
     let mut family = text.gauge("kafka_broker_info", "A broker and its address.");
-    for BrokerFigures { id, address, .. } in &cluster.brokers {
+    for BrokerMetrics { id, address, .. } in &cluster.brokers {
         family.add(&[("address", address), ("id", &id.to_string())], 1);
     }
     let reports_cluster = reports_cluster(node_id, cluster);
@@ -128,7 +128,7 @@ pub fn write_for_exporter(
             family.add(&[("topic", &topic.name)], topic.partitions.len());
         }
     }
-    let is_reported = |partition: &PartitionFigures| match partition.leader {
+    let is_reported = |partition: &PartitionMetrics| match partition.leader {
         NO_LEADER => reports_cluster,
         leader => leader == node_id,
     };
@@ -150,12 +150,12 @@ pub mod example {
 
     /// The topic `orders` as a broker sees it: partition 0 has no leader, the others are led by the brokers of their
     /// numbers plus one. Each broker has a replica of each; those of followers end earlier.
-    pub fn topic_on(node_id: i32) -> TopicFigures {
+    pub fn topic_on(node_id: i32) -> TopicMetrics {
         let partition = |partition: i32| {
             let leader = if partition == 0 { NO_LEADER } else { partition + 1 };
             let is_leader = leader == node_id;
             let high_watermark = if is_leader { 100 } else { 90 };
-            PartitionFigures {
+            PartitionMetrics {
                 partition,
                 leader,
                 replicas: 3,
@@ -163,11 +163,11 @@ pub mod example {
                 has_preferred_leader: true,
                 is_reassigning: false,
                 fetcher: None,
-                log: Some(LogFigures { is_leader, high_watermark, ..LogFigures::default() }),
+                log: Some(LogMetrics { is_leader, high_watermark, ..LogMetrics::default() }),
             }
         };
         let partitions = (0..3).map(partition).collect();
-        TopicFigures { name: "orders".into(), counts: Default::default(), partitions }
+        TopicMetrics { name: "orders".into(), counts: Default::default(), partitions }
     }
 }
 
@@ -180,13 +180,13 @@ mod tests {
 
     #[test]
     fn each_series_of_a_topic_is_on_one_broker() {
-        let broker = |id, state| BrokerFigures { id, address: format!("broker{id}:9092"), state };
+        let broker = |id, state| BrokerMetrics { id, address: format!("broker{id}:9092"), state };
         let brokers = vec![
             broker(1, RegistrationState::Fenced),
             broker(2, RegistrationState::Active),
             broker(3, RegistrationState::Active),
         ];
-        let cluster = ClusterFigures { brokers, ..ClusterFigures::default() };
+        let cluster = ClusterMetrics { brokers, ..ClusterMetrics::default() };
         let mut series: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for id in [2, 3] {
             let mut text = Text::new(Format::Prometheus);

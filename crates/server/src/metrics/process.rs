@@ -1,5 +1,5 @@
 //! What the system knows of the process: processor time, memory, descriptors, disk (Prometheus' `process_*`; Kafka:
-//! `LinuxIoMetricsCollector`). From /proc; elsewhere there are no such figures.
+//! `LinuxIoMetricsCollector`). From /proc; elsewhere there are no such metrics.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,7 +10,7 @@ use klamm_base::Mono;
 use super::text::Text;
 
 /// Prefixes of the names of threads whose idle time is shown; the number of their pair follows.
-const SHARD_THREADS: [&str; 2] = ["klamm-shard-", "klamm-bulk-"];
+const NETWORK_THREADS: [&str; 2] = ["klamm-shard-", "klamm-bulk-"];
 /// Of /proc (`USER_HZ`), on every machine that matters.
 const TICKS_PER_SECOND: f64 = 100.0;
 /// Of /proc/self/io, which Kafka shows too.
@@ -25,17 +25,17 @@ pub struct Process {
     /// When the process began, in seconds since 1970.
     start_seconds: Option<f64>,
     looked: Mono,
-    /// Nanoseconds that each shard's thread has run.
-    shards_ran: BTreeMap<usize, u64>,
-    shards_idle: Vec<f64>,
+    /// Nanoseconds that each network thread's thread has run.
+    network_threads_ran: BTreeMap<usize, u64>,
+    network_threads_idle: Vec<f64>,
 }
 
 /// One look. What is not known is left out.
 #[derive(Debug, Default)]
 pub struct Look {
     pub start_seconds: Option<f64>,
-    /// Parts of the time between two looks, by shard.
-    pub shards_idle: Vec<f64>,
+    /// Parts of the time between two looks, by network thread.
+    pub network_threads_idle: Vec<f64>,
     pub cpu_seconds: Option<f64>,
     pub resident_bytes: Option<u64>,
     virtual_bytes: Option<u64>,
@@ -47,8 +47,8 @@ pub struct Look {
 
 impl Process {
     pub fn look(&mut self, now: Mono) -> Look {
-        if self.shards_ran.is_empty() || now.ms_since(self.looked) >= APART_MS {
-            self.look_at_shards(now);
+        if self.network_threads_ran.is_empty() || now.ms_since(self.looked) >= APART_MS {
+            self.look_at_network_threads(now);
         }
         let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
         // The name before it may hold blanks.
@@ -62,7 +62,7 @@ impl Process {
         let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
         Look {
             start_seconds: self.start_seconds,
-            shards_idle: self.shards_idle.clone(),
+            network_threads_idle: self.network_threads_idle.clone(),
             cpu_seconds: number(11).zip(number(12)).map(|(user, system)| seconds(user + system)),
             resident_bytes: kilobytes(&status, "VmRSS:"),
             virtual_bytes: kilobytes(&status, "VmSize:"),
@@ -72,30 +72,32 @@ impl Process {
         }
     }
 
-    fn look_at_shards(&mut self, now: Mono) {
-        let ran = shards_ran();
+    fn look_at_network_threads(&mut self, now: Mono) {
+        let ran = network_threads_ran();
         let passed = now.micros_since(self.looked) as f64 * 1_000.0;
-        let idle = |(shard, ran): (&usize, &u64)| {
-            let before = self.shards_ran.get(shard).copied().unwrap_or(0);
+        let idle = |(network_thread, ran): (&usize, &u64)| {
+            let before = self.network_threads_ran.get(network_thread).copied().unwrap_or(0);
             (1.0 - ran.saturating_sub(before) as f64 / passed.max(1.0)).clamp(0.0, 1.0)
         };
-        self.shards_idle = ran.iter().map(idle).collect();
-        (self.looked, self.shards_ran) = (now, ran);
+        self.network_threads_idle = ran.iter().map(idle).collect();
+        (self.looked, self.network_threads_ran) = (now, ran);
     }
 }
 
-/// The sum for each pair of shards, by its number.
-fn shards_ran() -> BTreeMap<usize, u64> {
+/// The sum for each pair of network threads, by its number.
+fn network_threads_ran() -> BTreeMap<usize, u64> {
     let tasks = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
     let of_task = |task: fs::DirEntry| {
         let name = fs::read_to_string(task.path().join("comm")).ok()?;
-        let shard =
-            SHARD_THREADS.iter().find_map(|prefix| name.trim_end().strip_prefix(prefix))?.parse().ok()?;
+        let network_thread =
+            NETWORK_THREADS.iter().find_map(|prefix| name.trim_end().strip_prefix(prefix))?.parse().ok()?;
         let times = fs::read_to_string(task.path().join("schedstat")).ok()?;
-        Some((shard, times.split(' ').next()?.parse::<u64>().ok()?))
+        Some((network_thread, times.split(' ').next()?.parse::<u64>().ok()?))
     };
     let mut sums = BTreeMap::new();
-    tasks.filter_map(of_task).for_each(|(shard, ran)| *sums.entry(shard).or_default() += ran);
+    tasks
+        .filter_map(of_task)
+        .for_each(|(network_thread, ran)| *sums.entry(network_thread).or_default() += ran);
     sums
 }
 
@@ -176,14 +178,14 @@ mod tests {
     fn idle_is_what_a_thread_did_not_run() {
         let mut process = Process::default();
         process.look(Mono(0));
-        process.shards_ran = BTreeMap::from([(0, 0)]);
-        let spin = std::thread::Builder::new().name(format!("{}0", SHARD_THREADS[0]));
+        process.network_threads_ran = BTreeMap::from([(0, 0)]);
+        let spin = std::thread::Builder::new().name(format!("{}0", NETWORK_THREADS[0]));
         let (stop, stopped) = std::sync::mpsc::channel::<()>();
         let thread = spin.spawn(move || stopped.recv().is_err()).expect("a thread");
-        while shards_ran().is_empty() {
+        while network_threads_ran().is_empty() {
             std::thread::yield_now();
         }
-        assert!(process.look(Mono(3_600_000_000)).shards_idle[0] > 0.9);
+        assert!(process.look(Mono(3_600_000_000)).network_threads_idle[0] > 0.9);
         drop(stop);
         assert!(thread.join().expect("it ends"));
     }

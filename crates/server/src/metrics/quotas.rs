@@ -1,6 +1,6 @@
 //! Rates and throttle times of the clients with quotas. Kafka's beans are `kafka.server:type=Produce,user=...,client-id=...`.
 
-use klamm_security::quota::{QuotaKind, UsageFigures};
+use klamm_security::quota::{QuotaKind, UsageMetrics};
 
 use super::text::Text;
 
@@ -30,10 +30,10 @@ const ATTRIBUTES: [(&str, &str, &[QuotaKind]); 4] = [
 ];
 const THROTTLE_TIME: &str = "throttle_time";
 
-pub fn write(text: &mut Text, usage: Vec<UsageFigures>) {
+pub fn write(text: &mut Text, usage: Vec<UsageMetrics>) {
     let usage = busiest(usage);
     for (attribute, help, kinds) in ATTRIBUTES {
-        let value = |of: &UsageFigures| if attribute == THROTTLE_TIME { of.throttle_ms } else { of.rate };
+        let value = |of: &UsageMetrics| if attribute == THROTTLE_TIME { of.throttle_ms } else { of.rate };
         let clients = || usage.iter().filter(|of| kinds.contains(&of.kind));
         let name = format!("kafka_server_quota_{attribute}");
         let mut family = text.gauge(&name, help);
@@ -50,7 +50,7 @@ pub fn write(text: &mut Text, usage: Vec<UsageFigures>) {
 }
 
 /// The clients with the highest rates.
-fn busiest(mut usage: Vec<UsageFigures>) -> Vec<UsageFigures> {
+fn busiest(mut usage: Vec<UsageMetrics>) -> Vec<UsageMetrics> {
     usage.retain(|of| of.sharing.client_id.len() <= CLIENT_ID_MAX);
     usage.sort_by(|a, b| a.kind.cmp(&b.kind).then(b.rate.total_cmp(&a.rate)));
     usage
@@ -61,7 +61,7 @@ fn busiest(mut usage: Vec<UsageFigures>) -> Vec<UsageFigures> {
 }
 
 /// A bean has no property for an empty name.
-fn labels<'a>(of: &'a UsageFigures, client_id: &'a str) -> Vec<(&'a str, &'a str)> {
+fn labels<'a>(of: &'a UsageMetrics, client_id: &'a str) -> Vec<(&'a str, &'a str)> {
     let labels = [(client_id, &*of.sharing.client_id), ("user", &*of.sharing.user)];
     labels.into_iter().filter(|(_, name)| !name.is_empty()).collect()
 }
@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn the_busiest_clients_of_each_kind_are_shown() {
-        let of = |kind, user: &str, client_id: &str, rate| UsageFigures {
+        let of = |kind, user: &str, client_id: &str, rate| UsageMetrics {
             kind,
             sharing: Sharing { user: user.into(), client_id: client_id.into() },
             rate,

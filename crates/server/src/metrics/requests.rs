@@ -1,4 +1,4 @@
-//! Counts and times of requests, recorded by the shard that answers them. Kafka: `RequestMetrics`.
+//! Counts and times of requests, recorded by the network thread that answers them. Kafka: `RequestMetrics`.
 //!
 //! | Kafka | Klamm |
 //! |---|---|
@@ -32,12 +32,12 @@ const KEYS: usize = 96;
 /// Number of versions that are counted; the last counter includes all later versions.
 pub const VERSIONS: usize = 24;
 
-/// The metrics of one shard. APIs without requests use no memory.
+/// The metrics of one network thread. APIs without requests use no memory.
 #[derive(Debug)]
-pub struct RequestFigures {
-    by_key: [OnceLock<Box<ApiFigures>>; KEYS],
+pub struct RequestMetrics {
+    by_key: [OnceLock<Box<ApiMetrics>>; KEYS],
     /// Fetches of other nodes. `by_key` has those of clients.
-    node_fetches: OnceLock<Box<ApiFigures>>,
+    node_fetches: OnceLock<Box<ApiMetrics>>,
     /// Number of requests without a response.
     pub in_flight: Counter,
     /// Those of them that the first poll did not answer.
@@ -47,7 +47,7 @@ pub struct RequestFigures {
 }
 
 #[derive(Debug, Default)]
-pub struct ApiFigures {
+pub struct ApiMetrics {
     pub responses: [Counter; VERSIONS],
     pub errors: Errors,
     /// Microseconds.
@@ -85,9 +85,9 @@ impl Errors {
     }
 }
 
-impl Default for RequestFigures {
+impl Default for RequestMetrics {
     fn default() -> Self {
-        RequestFigures {
+        RequestMetrics {
             by_key: std::array::from_fn(|_| OnceLock::new()),
             node_fetches: OnceLock::new(),
             in_flight: Counter::default(),
@@ -97,14 +97,14 @@ impl Default for RequestFigures {
     }
 }
 
-impl RequestFigures {
-    /// The metrics of an API, without [`RequestFigures::node_fetches`]; `None` when it had no request.
-    pub fn of(&self, api: ApiKey) -> Option<&ApiFigures> {
+impl RequestMetrics {
+    /// The metrics of an API, without [`RequestMetrics::node_fetches`]; `None` when it had no request.
+    pub fn of(&self, api: ApiKey) -> Option<&ApiMetrics> {
         self.by_key.get(usize::try_from(api.key()).ok()?)?.get().map(Box::as_ref)
     }
 
     /// The metrics of Fetch from other nodes, which copy records; `None` when there was none.
-    pub fn node_fetches(&self) -> Option<&ApiFigures> {
+    pub fn node_fetches(&self) -> Option<&ApiMetrics> {
         self.node_fetches.get().map(Box::as_ref)
     }
 
@@ -140,9 +140,9 @@ struct Times {
     throttle: u64,
 }
 
-/// Records the metrics of a shard.
+/// Records the metrics of a network thread.
 #[derive(Clone)]
-pub struct Meter(Arc<RequestFigures>);
+pub struct Meter(Arc<RequestMetrics>);
 
 /// A request at its start.
 #[derive(Clone, Copy, Debug)]
@@ -159,7 +159,7 @@ pub struct Begun {
 /// Counts a request in flight until dropped.
 struct InFlight {
     meter: Meter,
-    /// Its index in [`RequestFigures::waiting`].
+    /// Its index in [`RequestMetrics::waiting`].
     place: Option<usize>,
 }
 
@@ -172,18 +172,18 @@ impl InFlight {
 
 impl Drop for InFlight {
     fn drop(&mut self) {
-        let figures = &self.meter.0;
-        figures.in_flight.add(u64::MAX);
+        let metrics = &self.meter.0;
+        metrics.in_flight.add(u64::MAX);
         if let Some(place) = self.place {
-            figures.waiting.remove(place);
+            metrics.waiting.remove(place);
         }
     }
 }
 
 impl Meter {
-    /// Only for the thread of the shard: counters have a single writer.
-    pub fn new(figures: Arc<RequestFigures>) -> Meter {
-        Meter(figures)
+    /// Only for the thread of the network thread: counters have a single writer.
+    pub fn new(metrics: Arc<RequestMetrics>) -> Meter {
+        Meter(metrics)
     }
 
     /// Awaits the response to a request and counts it. `answering` is boxed because it has kilobytes, which this future
@@ -213,17 +213,17 @@ impl Meter {
         let first_step = first_step.unwrap_or(answered);
         let (local, remote) = (first_step.micros_since(begun.at), answered.micros_since(first_step));
         let times = |throttle_ms: u32| Times { local, remote, throttle: u64::from(throttle_ms) * 1_000 };
-        let figures = &in_flight.meter.0;
+        let metrics = &in_flight.meter.0;
         match &response {
             RequestOutcome::Reply(reply) | RequestOutcome::Last(reply, _) => {
-                figures.answered(begun, times(reply.throttle_ms), &reply.errors)
+                metrics.answered(begun, times(reply.throttle_ms), &reply.errors)
             }
-            RequestOutcome::NoReply => figures.answered(begun, times(0), &[]),
-            RequestOutcome::Throttled { throttle_ms } => figures.answered(begun, times(*throttle_ms), &[]),
+            RequestOutcome::NoReply => metrics.answered(begun, times(0), &[]),
+            RequestOutcome::Throttled { throttle_ms } => metrics.answered(begun, times(*throttle_ms), &[]),
             RequestOutcome::Close(CloseReason::ProduceFailed { error }) => {
-                figures.answered(begun, times(0), &[(error.code(), 1)]);
+                metrics.answered(begun, times(0), &[(error.code(), 1)]);
             }
-            RequestOutcome::Close(_) => figures.refused.add(1),
+            RequestOutcome::Close(_) => metrics.refused.add(1),
         }
         response
     }
@@ -244,22 +244,22 @@ mod tests {
 
     #[test]
     fn fetches_of_other_nodes_are_counted_apart() {
-        let figures = RequestFigures::default();
+        let metrics = RequestMetrics::default();
         let fetch = RequestKind { api_key: 1, api_version: 17 };
         for is_of_node in [true, false, true] {
-            figures.answered(begun(fetch, is_of_node), Times::default(), &[]);
+            metrics.answered(begun(fetch, is_of_node), Times::default(), &[]);
         }
-        let responses = |api: Option<&ApiFigures>| api.map(|api| api.responses[17].get());
+        let responses = |api: Option<&ApiMetrics>| api.map(|api| api.responses[17].get());
         assert_eq!(
-            (responses(figures.node_fetches()), responses(figures.of(ApiKey::Fetch))),
+            (responses(metrics.node_fetches()), responses(metrics.of(ApiKey::Fetch))),
             (Some(2), Some(1))
         );
     }
 
     #[test]
     fn a_request_is_in_flight_until_it_is_answered_or_dropped() {
-        let figures = Arc::new(RequestFigures::default());
-        let meter = Meter::new(figures.clone());
+        let metrics = Arc::new(RequestMetrics::default());
+        let meter = Meter::new(metrics.clone());
         let mut polls = 0;
         let response = poll_fn(move |_| {
             polls += 1;
@@ -267,15 +267,15 @@ mod tests {
         });
         let clock = Clock::start();
         let begun = |bytes| Begun { bytes, at: clock.mono(), ..begun(PRODUCE, false) };
-        let waiting = || waiting::by_kind(std::iter::once(&figures.waiting)).len();
+        let waiting = || waiting::by_kind(std::iter::once(&metrics.waiting)).len();
         let mut measured = Box::pin(meter.clone().measure(begun(100), clock, Box::pin(response)));
         let cx = &mut Context::from_waker(Waker::noop());
         assert!(measured.as_mut().poll(cx).is_pending());
-        assert_eq!((figures.in_flight.get(), waiting()), (1, 1));
-        assert!(figures.of(ApiKey::Produce).is_none());
+        assert_eq!((metrics.in_flight.get(), waiting()), (1, 1));
+        assert!(metrics.of(ApiKey::Produce).is_none());
         assert!(measured.as_mut().poll(cx).is_ready());
-        assert_eq!((figures.in_flight.get(), waiting()), (0, 0));
-        let api = figures.of(ApiKey::Produce).expect("counted");
+        assert_eq!((metrics.in_flight.get(), waiting()), (0, 0));
+        let api = metrics.of(ApiKey::Produce).expect("counted");
         assert_eq!(api.responses[11].get(), 1);
         let mut bytes = Counts::default();
         bytes.add(&api.bytes);
@@ -286,26 +286,26 @@ mod tests {
         // A connection that ends drops its requests.
         let mut dropped = Box::pin(meter.measure(begun(1), clock, Box::pin(std::future::pending())));
         assert!(dropped.as_mut().poll(cx).is_pending());
-        assert_eq!((figures.in_flight.get(), waiting()), (1, 1));
+        assert_eq!((metrics.in_flight.get(), waiting()), (1, 1));
         drop(dropped);
-        assert_eq!((figures.in_flight.get(), waiting()), (0, 0));
+        assert_eq!((metrics.in_flight.get(), waiting()), (0, 0));
     }
 
     #[test]
     fn unknown_apis_versions_and_errors_have_no_own_counter() {
-        let figures = RequestFigures::default();
+        let metrics = RequestMetrics::default();
         for (api_key, api_version) in [(-1, 0), (i16::MAX, 0), (95, 1)] {
-            figures.answered(begun(RequestKind { api_key, api_version }, false), Times::default(), &[]);
+            metrics.answered(begun(RequestKind { api_key, api_version }, false), Times::default(), &[]);
         }
         let errors = [(35, 2), (i16::MAX, 1), (-1, 1), (i16::MIN, 1)];
         let asked = |api_version| begun(RequestKind { api_key: 18, api_version }, false);
-        figures.answered(asked(i16::MAX), Times::default(), &errors);
-        figures.answered(asked(-1), Times::default(), &[]);
-        let responses = &figures.of(ApiKey::ApiVersions).expect("counted").responses;
+        metrics.answered(asked(i16::MAX), Times::default(), &errors);
+        metrics.answered(asked(-1), Times::default(), &[]);
+        let responses = &metrics.of(ApiKey::ApiVersions).expect("counted").responses;
         assert_eq!(responses[VERSIONS - 1].get(), 2);
-        let errors = &figures.of(ApiKey::ApiVersions).expect("counted").errors;
+        let errors = &metrics.of(ApiKey::ApiVersions).expect("counted").errors;
         assert_eq!(errors.iter().collect::<Vec<_>>(), [(-1, 1), (0, 1), (35, 2)]);
-        assert_eq!(ApiKey::ALL.iter().filter(|api| figures.of(**api).is_some()).count(), 1);
+        assert_eq!(ApiKey::ALL.iter().filter(|api| metrics.of(**api).is_some()).count(), 1);
         assert!(ApiKey::ALL.iter().all(|api| (api.key() as usize) < KEYS));
     }
 }

@@ -1,12 +1,12 @@
 //! Coordinators of transactions, and what the leaders of partitions ask them (Kafka: `transaction-coordinator-metrics`,
 //! `TransactionMarkerChannelManager`, `AddPartitionsToTxnManager`).
 
-use klamm_node::TransactionsFigures;
+use klamm_node::TransactionsMetrics;
 
 use super::groups::write_loads;
 use super::text::Text;
 
-pub fn write(text: &mut Text, transactions: &TransactionsFigures) {
+pub fn write(text: &mut Text, transactions: &TransactionsMetrics) {
     write_loads(text, "kafka_server_transaction_coordinator_metrics", &transactions.runtime.loads);
     let mut gauge = |name: &str, help: &str, value: u64| {
         let name = format!("kafka_coordinator_transaction_transactionmarkerchannelmanager_{name}");

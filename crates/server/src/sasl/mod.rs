@@ -13,7 +13,7 @@ use std::sync::Arc;
 use klamm_config::Settings;
 use klamm_config::settings::security::sasl::{ListenerSaslSettings, LoginSettings};
 use klamm_security::sasl::oauth::{KeyEndpoint, KeySource};
-use klamm_security::sasl::{Login, LoginFile, Provided, SaslListener};
+use klamm_security::sasl::{Login, LoginFile, SaslListener, SaslResources};
 use tokio::task::JoinSet;
 use tracing::warn;
 
@@ -86,7 +86,7 @@ impl Sasl {
         };
         let login_file = self.login_file.as_ref();
         let provided =
-            &mut Provided { login_file, key_source: &mut key_source, kerberos: klamm_gssapi::library() };
+            &mut SaslResources { login_file, key_source: &mut key_source, kerberos: klamm_gssapi::library() };
         let listener = Arc::new(SaslListener::new(&settings, provided)?);
         self.listeners.insert(settings.name.clone(), (settings, listener));
         Ok(())

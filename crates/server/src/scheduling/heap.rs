@@ -1,5 +1,5 @@
 //! Returns freed memory to the system. glibc keeps it for the thread that allocated it, but neither the threads of the start
-//! nor idle bulk shards need it again. With many partitions that would be a fifth of the node's memory.
+//! nor idle bulk threads need it again. With many partitions that would be a fifth of the node's memory.
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 #[expect(unsafe_code, reason = "declares a function of glibc that has no preconditions")]

@@ -5,7 +5,7 @@
 //!
 //! | Class | Requests | Thread |
 //! |---|---|---|
-//! | `Short` | all others | the shard that has read it |
+//! | `Short` | all others | the network thread that has read it |
 //! | `LongOfNode` | registrations, heartbeats and producer ids of other nodes; long fetches of followers | `klamm-long-node` |
 //! | `Long` | to the controller; above 32 KiB, except Produce; fetches of thousands of partitions | `klamm-long`, of lower priority |
 //! | `Listing` | about everything, such as Metadata of all topics | `klamm-long`, one at a time |
@@ -14,7 +14,7 @@
 //! validation of batches that decompress to many bytes or are recompressed, and searches for a timestamp
 //! (`node/slow_work`).
 //!
-//! Connections with requests or responses of 128 KiB or more have their own shards ([`partner`]).
+//! Connections with requests or responses of 128 KiB or more have their own network threads ([`partner`]).
 //!
 //! A request waits at these places, in this order:
 //!
@@ -22,7 +22,7 @@
 //! |---|---|---|
 //! | in the socket, while memory is used up ([`pool`]) | all connections | 5 s, after which stalled connections are closed |
 //! | in the socket, while earlier requests are answered (`connection/in_flight`). Produce requests do not wait | its own connection | as long as these take. A waiting Fetch of the metadata log responds at once |
-//! | for a turn on the shard ([`run_queue`]) | connections that have used less processor time | about 0.25 ms if its client sends few requests |
+//! | for a turn on the network thread ([`run_queue`]) | connections that have used less processor time | about 0.25 ms if its client sends few requests |
 //! | `Long`, `LongOfNode`: for the thread ([`request_threads`]) | one step of each other request | some milliseconds for each |
 //! | `Listing`: for its turn | one listing of each other client address | 0.1 s for each, with 20,000 partitions |
 //! | slow work: for its turn | one batch or search of each other client address | 1 s for each, with batches of 256 MiB |
@@ -30,7 +30,7 @@
 //! | Produce behind slow work or such a lookup (`node/slow_work/produce_order`) | its own connection | as long as that takes |
 //!
 //! **Requests of other nodes never wait behind clients.** They have their own memory limits, run queue and thread
-//! ([`BySender`]); what remains is the current lap of clients on the same shard. All connections to the controller's
+//! ([`BySender`]); what remains is the current lap of clients on the same network thread. All connections to the controller's
 //! listener count as connections of nodes. On a listener that clients use too, a connection belongs to a follower from
 //! its first Fetch on. An Envelope has a client's request inside, and is in the class `Long`.
 

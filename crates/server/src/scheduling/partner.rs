@@ -1,17 +1,17 @@
-//! Shards come in pairs, so that small requests do not wait while a large one is received, checked or written, or while
+//! Network threads come in pairs, so that small requests do not wait while a large one is received, checked or written, or while
 //! a large response is read from the disk. The kernel may block a thread for each of these.
 //!
-//! A connection begins on the first shard of a pair, and moves between the two (`connection/placement`). The bulk shard
-//! starts when the first connection moves there, and stops with the first shard.
+//! A connection begins on the first thread of a pair, and moves between the two (`connection/placement`). The bulk thread
+//! starts when the first connection moves there, and stops with the first thread.
 
 use std::io;
 use std::thread::JoinHandle;
 
 use tokio::sync::mpsc::{UnboundedSender, WeakUnboundedSender};
 
-/// Which connections a shard serves.
+/// Which connections a network thread serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ShardKind {
+pub enum ThreadKind {
     /// New ones, and those with small requests and responses.
     Small,
     Bulk,
@@ -23,18 +23,18 @@ pub struct Running<T> {
     pub thread: JoinHandle<()>,
 }
 
-/// The other shard of a pair; `T` is what arrives in its inbox.
+/// The other thread of a pair; `T` is what arrives in its inbox.
 pub enum Partner<T> {
-    /// Has the function that starts the bulk shard.
+    /// Has the function that starts the bulk thread.
     Unstarted(Box<dyn Fn() -> io::Result<Running<T>> + Send>),
     Bulk(Running<T>),
-    /// Weak, because each shard would keep the other one running.
+    /// Weak, because each network thread would keep the other one running.
     Small(WeakUnboundedSender<T>),
     Stopped,
 }
 
 impl<T> Partner<T> {
-    /// `None` if the shard stops, or if the system has no thread or file descriptors for it.
+    /// `None` if the network thread stops, or if the system has no thread or file descriptors for it.
     pub fn inbox(&mut self) -> Option<UnboundedSender<T>> {
         if let Partner::Unstarted(start) = self {
             *self = Partner::Bulk(start().ok()?);
@@ -46,7 +46,7 @@ impl<T> Partner<T> {
         }
     }
 
-    /// Tells the bulk shard to stop and returns its thread, which ends soon.
+    /// Tells the bulk thread to stop and returns its thread, which ends soon.
     pub fn stop(&mut self) -> Option<JoinHandle<()>> {
         match std::mem::replace(self, Partner::Stopped) {
             Partner::Bulk(running) => Some(running.thread),

@@ -1,7 +1,7 @@
 //! Limits on the memory of all connections: one pool for requests, one for responses.
 //!
 //! The bytes of a request count from their arrival until the request is answered; a size that a client announces does
-//! not count. Responses count until they are in the socket, those of other threads from their creation. A shard takes
+//! not count. Responses count until they are in the socket, those of other threads from their creation. A network thread takes
 //! memory from a pool in pieces, so that most requests need no atomic operation.
 
 use std::cell::Cell;
@@ -13,10 +13,10 @@ use klamm_base::lock::Mutex;
 use klamm_node::ListenerRole;
 use tokio::sync::Notify;
 
-/// Maximum size of the pieces in which shards take memory and return it.
+/// Maximum size of the pieces in which network threads take memory and return it.
 const PIECE_BYTES_MAX: usize = 256 * 1024;
 
-/// One piece for each shard makes at most 1/64 of the pool.
+/// One piece for each network thread makes at most 1/64 of the pool.
 const IDLE_PART: usize = 64;
 
 /// Interval at which responses of other threads check for free memory.
@@ -36,12 +36,12 @@ pub struct Pool {
 }
 
 impl Pool {
-    fn new(limit: usize, shards: usize) -> Pool {
-        let piece = (limit / IDLE_PART / shards.max(1)).clamp(1, PIECE_BYTES_MAX);
+    fn new(limit: usize, network_threads: usize) -> Pool {
+        let piece = (limit / IDLE_PART / network_threads.max(1)).clamp(1, PIECE_BYTES_MAX);
         Pool { limit, piece, taken: AtomicUsize::new(0) }
     }
 
-    /// Number of bytes that all shards have taken.
+    /// Number of bytes that all network threads have taken.
     pub fn used(&self) -> usize {
         self.taken.load(Ordering::Relaxed)
     }
@@ -66,7 +66,7 @@ pub struct LimitScope {
 
 /// Use of the pools, for metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct PoolFigures {
+pub struct PoolMetrics {
     pub request_bytes: usize,
     pub request_bytes_max: usize,
     pub response_bytes: usize,
@@ -89,27 +89,27 @@ pub struct Pools {
     next_id: AtomicU64,
     /// The latest limit that was reached while clients waited, and the number of such reports.
     full_scope: Mutex<(u64, Option<LimitScope>)>,
-    /// One for each shard, notified when memory is short and when it is released.
+    /// One for each network thread, notified when memory is short and when it is released.
     eviction_tasks: Mutex<Vec<Arc<Notify>>>,
 }
 
 impl Pools {
-    /// Pools with these limits in bytes, for `shards` shards.
-    pub fn new(request_bytes: usize, response_bytes: usize, shards: usize) -> Arc<Pools> {
-        Pools::with_patience(request_bytes, response_bytes, shards, STALL_MAX)
+    /// Pools with these limits in bytes, for `network threads` network threads.
+    pub fn new(request_bytes: usize, response_bytes: usize, network_threads: usize) -> Arc<Pools> {
+        Pools::with_patience(request_bytes, response_bytes, network_threads, STALL_MAX)
     }
 
     /// `stall_max`: maximum time without progress of a connection while memory is short.
     pub fn with_patience(
         request_bytes: usize,
         response_bytes: usize,
-        shards: usize,
+        network_threads: usize,
         stall_max: Duration,
     ) -> Arc<Pools> {
         Arc::new(Pools {
             stall_max,
-            requests: Pool::new(request_bytes, shards),
-            responses: Pool::new(response_bytes, shards),
+            requests: Pool::new(request_bytes, network_threads),
+            responses: Pool::new(response_bytes, network_threads),
             waiting: AtomicUsize::new(0),
             closed: AtomicU64::new(0),
             turn: AtomicU64::new(NO_CONNECTION),
@@ -119,8 +119,8 @@ impl Pools {
         })
     }
 
-    pub fn figures(&self) -> PoolFigures {
-        PoolFigures {
+    pub fn metrics(&self) -> PoolMetrics {
+        PoolMetrics {
             request_bytes: self.requests.used(),
             request_bytes_max: self.requests.limit,
             response_bytes: self.responses.used(),
@@ -145,7 +145,7 @@ impl Pools {
         self.eviction_tasks.lock().iter().for_each(|task| task.notify_one());
     }
 
-    /// Makes each shard close some idle connections of `scope`, whose limit is reached while clients wait.
+    /// Makes each network thread close some idle connections of `scope`, whose limit is reached while clients wait.
     pub fn close_idle(&self, scope: LimitScope) {
         {
             let mut latest = self.full_scope.lock();
@@ -236,7 +236,7 @@ impl Drop for OnItsWay {
     }
 }
 
-/// The memory that the connections of one shard use of a pool.
+/// The memory that the connections of one network thread use of a pool.
 pub struct Account {
     pools: Arc<Pools>,
     of: fn(&Pools) -> &Pool,
@@ -293,7 +293,7 @@ mod tests {
     const MIB: usize = 1024 * 1024;
 
     #[test]
-    fn a_shard_takes_and_returns_memory_in_pieces() {
+    fn a_network_thread_takes_and_returns_memory_in_pieces() {
         let pools = Pools::new(128 * MIB, MIB, 2);
         let account = Account::of_requests(&pools);
         account.change(0, 100);
@@ -302,20 +302,20 @@ mod tests {
             account.change(0, 16_384);
             account.change(16_384, 0);
         }
-        assert_eq!(pools.requests.used(), PIECE_BYTES_MAX, "small changes stay in the shard");
+        assert_eq!(pools.requests.used(), PIECE_BYTES_MAX, "small changes stay in the network thread");
         account.change(100, 50 * MIB);
         assert!((50 * MIB..51 * MIB).contains(&pools.requests.used()), "{}", pools.requests.used());
         account.change(50 * MIB, 0);
         assert!(pools.requests.used() <= 2 * PIECE_BYTES_MAX, "{}", pools.requests.used());
         drop(account);
         assert_eq!(
-            pools.figures(),
-            PoolFigures { request_bytes_max: 128 * MIB, response_bytes_max: MIB, ..PoolFigures::default() }
+            pools.metrics(),
+            PoolMetrics { request_bytes_max: 128 * MIB, response_bytes_max: MIB, ..PoolMetrics::default() }
         );
     }
 
     #[test]
-    fn the_pieces_of_many_shards_are_a_small_part_of_the_pool() {
+    fn the_pieces_of_many_network_threads_are_a_small_part_of_the_pool() {
         let pools = Pools::new(16 * MIB, MIB, 64);
         let accounts: Vec<_> = (0..64).map(|_| Account::of_requests(&pools)).collect();
         accounts.iter().for_each(|account| account.change(0, 1));

@@ -1,11 +1,11 @@
-//! The order in which the connections of a shard have their turns: those that have used the least processor time lately
+//! The order in which the connections of a network thread have their turns: those that have used the least processor time lately
 //! come first.
 //!
 //! Each connection adds up the time of its turns; half of the sum is forgotten in each [`HALF_LIFE`].
 //!
-//! | Shard | A turn begins |
+//! | Network thread | A turn begins |
 //! |---|---|
-//! | calm: no connection is queued, and turns took less than [`LAP_MAX`] in the current [`WINDOW`] or since the shard had nothing to do | at once |
+//! | calm: no connection is queued, and turns took less than [`LAP_MAX`] in the current [`WINDOW`] or since the network thread had nothing to do | at once |
 //! | busy | from the queue. Every lap calls the connections that have used the least, until [`LAP_MAX`] is used |
 //!
 //! So a client with few requests waits for about one lap, however many others have much to do. Those share the rest,
@@ -14,7 +14,7 @@
 //! Without that, each of some hundred such connections would use so little that they came before a client with few
 //! requests.
 //!
-//! On a bulk shard nearly all connections have much to do. There, unfinished work does not count, and the sums end at
+//! On a bulk thread nearly all connections have much to do. There, unfinished work does not count, and the sums end at
 //! [`BULK_USED_MAX`], so that busy connections simply alternate. Otherwise one would wait while another one makes up
 //! for a pause of its client.
 
@@ -37,24 +37,24 @@ const LAP_MAX: Duration = Duration::from_micros(250);
 /// [`LAP_MAX`] queue again.
 const CALLED_MAX: usize = 16;
 
-/// Interval in which the turns of a calm shard are added up.
+/// Interval in which the turns of a calm network thread are added up.
 const WINDOW: Duration = Duration::from_millis(1);
 
 /// Time in which half of the used time is forgotten.
 const HALF_LIFE: Duration = Duration::from_secs(1);
 
-/// Initial value of the used time. New connections come after those that use less than a fifteenth of the shard,
+/// Initial value of the used time. New connections come after those that use less than a fifteenth of the network thread,
 /// because a thousand of them may come at once.
 const USED_FIRST: Duration = Duration::from_millis(100);
 
-/// Maximum of the used time on a bulk shard.
+/// Maximum of the used time on a bulk thread.
 const BULK_USED_MAX: Duration = Duration::from_millis(5);
 
 /// Weight of connections with unfinished work, as a power of two.
 const BEHIND: i64 = 3;
 
 thread_local! {
-    /// How often the shard had nothing to do.
+    /// How often the network thread had nothing to do.
     static RESTS: Cell<u64> = const { Cell::new(0) };
 }
 
@@ -86,7 +86,7 @@ impl Usage {
     }
 }
 
-/// One connection in the order of its shard.
+/// One connection in the order of its thread.
 pub struct Entry {
     usage: Cell<Usage>,
     state: Cell<State>,
@@ -116,7 +116,7 @@ impl Entry {
         self.state.get() != State::NotQueued
     }
 
-    /// Called after a turn on a bulk shard.
+    /// Called after a turn on a bulk thread.
     pub fn limit_bulk_usage(&self) {
         let usage = self.usage.get();
         self.usage.set(Usage { seconds: usage.seconds.min(BULK_USED_MAX.as_secs_f64()), ..usage });
@@ -128,7 +128,7 @@ impl Entry {
     }
 }
 
-/// The order of the connections of a shard.
+/// The order of the connections of a network thread.
 pub struct RunQueue {
     start: Instant,
     /// By rank, then by arrival.
@@ -291,7 +291,7 @@ mod tests {
             Rc::new(entry)
         }
 
-        /// Makes the shard busy, so that the next turns are queued.
+        /// Makes the network thread busy, so that the next turns are queued.
         fn be_busy(&mut self) {
             let hog = self.entry(1_000_000);
             self.now += WINDOW;
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_shard_that_had_nothing_to_do_is_calm() {
+    fn a_network_thread_that_had_nothing_to_do_is_calm() {
         let mut world = World::new();
         let [first, second] = [world.entry(0), world.entry(0)];
         world.be_busy();
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn busy_connections_of_a_bulk_shard_alternate() {
+    fn busy_connections_of_a_bulk_thread_alternate() {
         let mut world = World::new();
         let [much, less, little] = [world.entry(900_000), world.entry(50_000), world.entry(0)];
         for entry in [&much, &less, &little] {

@@ -94,7 +94,7 @@ fn write_connections(text: &mut String, observed: &Observed) -> std::fmt::Result
     for of in &listeners {
         writeln!(text, "   {}: {}, {} accepted since the start", of.name, of.connections, of.accepted)?;
     }
-    let pools = observed.pools.figures();
+    let pools = observed.pools.metrics();
     writeln!(text, "   request memory: {} of {} bytes", pools.request_bytes, pools.request_bytes_max)?;
     writeln!(text, "   response memory: {} of {} bytes", pools.response_bytes, pools.response_bytes_max)?;
     writeln!(text, "   connections and responses waiting for memory: {}", pools.waiting)
@@ -102,7 +102,7 @@ fn write_connections(text: &mut String, observed: &Observed) -> std::fmt::Result
 
 fn write_requests(text: &mut String, observed: &Observed) -> std::fmt::Result {
     let now = observed.work.clock.mono();
-    let kinds = waiting::by_kind(observed.requests.iter().map(|shard| &shard.waiting));
+    let kinds = waiting::by_kind(observed.requests.iter().map(|network_thread| &network_thread.waiting));
     writeln!(text, "Requests in flight: {}", kinds.values().map(|(count, _)| count).sum::<usize>())?;
     for (count, WaitingRequest { kind, begin, client }) in kinds.values() {
         let ms = now.ms_since(*begin);
@@ -114,9 +114,9 @@ fn write_requests(text: &mut String, observed: &Observed) -> std::fmt::Result {
 fn write_directories(text: &mut String, observed: &Observed) -> std::fmt::Result {
     let (work, node) = (&observed.work, &observed.work.node);
     writeln!(text, "Log directories:")?;
-    for (dir, figures) in node.directory_figures().iter().enumerate() {
-        write!(text, "   {}: ", figures.path.display())?;
-        if figures.is_offline || dir >= node.directories() {
+    for (dir, metrics) in node.directory_metrics().iter().enumerate() {
+        write!(text, "   {}: ", metrics.path.display())?;
+        if metrics.is_offline || dir >= node.directories() {
             writeln!(text, "offline")?;
             continue;
         }

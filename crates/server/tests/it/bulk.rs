@@ -1,4 +1,4 @@
-//! Connections with large requests or responses move to the bulk shard, and back.
+//! Connections with large requests or responses move to the bulk thread, and back.
 
 use crate::harness::{BUSY, ECHO, OVERLAPPING, Server, WAITING, request};
 
@@ -9,7 +9,7 @@ fn a_large_request_that_blocks_its_thread_delays_no_small_one() {
     let server = Server::start();
     let (mut large, mut small) = (server.connect(), server.connect());
     let (blocking, ping) = (request(BUSY, 1, &LARGE), request(ECHO, 0, b"ping"));
-    // This connection has been on the bulk shard too.
+    // This connection has been on the bulk thread too.
     for frame in std::iter::once(&request(ECHO, 0, &LARGE)).chain([&ping; 40]) {
         small.send(frame);
         small.expect_echo(frame);
@@ -39,7 +39,7 @@ fn responses_stay_in_order_when_the_connection_moves() {
 }
 
 #[test]
-fn a_stop_closes_the_connections_of_the_bulk_shard() {
+fn a_stop_closes_the_connections_of_the_bulk_thread() {
     let server = Server::start();
     let mut client = server.connect();
     client.send(&request(WAITING, 1, &LARGE));

@@ -18,10 +18,10 @@ use klamm_server::admission::{Admission, Bounds, BoundsNow};
 use klamm_server::connection::ConnectionLimits;
 use klamm_server::handler::{Answering, Peer, RequestKind, Service};
 use klamm_server::listener::{Acceptor, Listener, accept, bind};
+use klamm_server::network_thread::NetworkThread;
 use klamm_server::scheduling::BySender;
 use klamm_server::scheduling::pool::Pools;
 use klamm_server::scheduling::request_threads::RequestThreads;
-use klamm_server::shard::Shard;
 
 use crate::stage::{Stage, Underway};
 
@@ -162,7 +162,7 @@ impl BoundsNow for OpenTo {
     }
 }
 
-/// A running server with one shard, a listener for clients and one for other nodes.
+/// A running server with one network thread, a listener for clients and one for other nodes.
 pub struct Server {
     pub stage: Arc<Stage>,
     /// Of clients.
@@ -210,8 +210,8 @@ impl Server {
         file: Option<Arc<dyn DiskFile>>,
         bounds: OpenTo,
     ) -> Server {
-        let figures = pools.figures();
-        let for_nodes = Pools::new(figures.request_bytes_max, figures.response_bytes_max, 1);
+        let metrics = pools.metrics();
+        let for_nodes = Pools::new(metrics.request_bytes_max, metrics.response_bytes_max, 1);
         let (seen_pools, pools) = (pools.clone(), BySender { clients: pools, nodes: for_nodes });
         let stage = Arc::new(Stage::default());
         let open = || {
@@ -234,7 +234,8 @@ impl Server {
                 file: file.clone(),
                 request_threads: request_threads.clone(),
             };
-            let shards = Rc::new(vec![Shard::start(0, pools.clone(), service).expect("a thread")]);
+            let network_threads =
+                Rc::new(vec![NetworkThread::start(0, pools.clone(), service).expect("a thread")]);
             let runtime =
                 tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime");
             let acceptor = |role, bounds, pools| Acceptor {
@@ -245,7 +246,7 @@ impl Server {
             };
             let for_clients = acceptor(ListenerRole::Broker, bounds, pools.clients);
             let for_nodes = acceptor(ListenerRole::Controller, OpenTo::ALL, pools.nodes);
-            let accepted = shards.clone();
+            let accepted = network_threads.clone();
             tokio::task::LocalSet::new().block_on(&runtime, async {
                 let registered = |socket| tokio::net::TcpListener::from_std(socket).expect("registered");
                 let count = async {
@@ -262,8 +263,8 @@ impl Server {
                 }
             });
             drop(accepted);
-            for shard in Rc::into_inner(shards).expect("no task is left") {
-                shard.stop().join().expect("the shard ends well");
+            for network_thread in Rc::into_inner(network_threads).expect("no task is left") {
+                network_thread.stop().join().expect("the thread ends well");
             }
             for thread in long_threads {
                 thread.join().expect("the threads for long requests end well");

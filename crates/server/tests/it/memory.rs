@@ -8,7 +8,7 @@ use crate::harness::{Client, ECHO, LONG, PATIENCE, Server, WAITING, limits, requ
 const KIB: usize = 1024;
 const MIB: usize = 1024 * KIB;
 
-/// Maximum memory that an idle shard keeps.
+/// Maximum memory that an idle network thread keeps.
 const SLACK: usize = MIB;
 
 /// A server that closes connections after 1 s without progress while request memory is short.
@@ -33,8 +33,8 @@ fn stalled(server: &Server, announced: usize, sent: usize) -> Client {
 /// Waits until connections wait for request memory, or until the server has closed some of them.
 fn until_short(server: &Server) {
     until("request memory is short", || {
-        let figures = server.pools.figures();
-        figures.waiting > 0 || figures.closed > 0
+        let metrics = server.pools.metrics();
+        metrics.waiting > 0 || metrics.closed > 0
     });
 }
 
@@ -52,8 +52,8 @@ fn announced_sizes_use_no_memory() {
     let _stalled: Vec<_> = (0..200).map(|_| stalled(&server, MIB, 10)).collect();
     server.until_connections(200);
     expect_echoes(&mut server.connect(), MIB, 5);
-    until("the memory is released", || server.pools.figures().request_bytes <= SLACK);
-    assert_eq!(server.pools.figures().closed, 0);
+    until("the memory is released", || server.pools.metrics().request_bytes <= SLACK);
+    assert_eq!(server.pools.metrics().closed, 0);
 }
 
 #[test]
@@ -64,8 +64,8 @@ fn small_unfinished_requests_are_closed_when_memory_is_full() {
     let mut other = server.connect();
     expect_echoes(&mut other, 1000, 20);
     expect_echoes(&mut other, MIB, 3);
-    let figures = server.pools.figures();
-    assert!(figures.closed > 0 && figures.request_bytes <= 16 * MIB + SLACK, "{figures:?}");
+    let metrics = server.pools.metrics();
+    assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
 }
 
 #[test]
@@ -81,8 +81,8 @@ fn large_unfinished_requests_are_closed_when_memory_is_short() {
     let mut other = server.connect();
     expect_echoes(&mut other, 100, 20);
     expect_echoes(&mut other, 2 * MIB, 3);
-    let figures = server.pools.figures();
-    assert!(figures.closed > 0 && figures.request_bytes <= 16 * MIB + SLACK, "{figures:?}");
+    let metrics = server.pools.metrics();
+    assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
 }
 
 #[test]
@@ -100,8 +100,8 @@ fn large_requests_that_do_not_fit_together_are_served_in_sequence() {
             scope.spawn(move || expect_echoes(&mut client, 7 * MIB, 2));
         }
     });
-    assert_eq!(server.pools.figures().closed, 0, "no connection was closed");
-    until("the memory is released", || server.pools.figures().request_bytes <= SLACK);
+    assert_eq!(server.pools.metrics().closed, 0, "no connection was closed");
+    until("the memory is released", || server.pools.metrics().request_bytes <= SLACK);
 }
 
 /// Sends part of a frame above 4 MiB, so that its connection takes the turn: it does when it reads while more than 2 of
@@ -110,9 +110,9 @@ fn large_requests_that_do_not_fit_together_are_served_in_sequence() {
 fn take_turn(server: &Server, client: &mut Client, bytes: &[u8]) {
     let (first, rest) = bytes.split_at(3 * MIB);
     client.send(first);
-    until("the first bytes are counted", || server.pools.figures().request_bytes >= first.len());
+    until("the first bytes are counted", || server.pools.metrics().request_bytes >= first.len());
     client.send(rest);
-    until("all bytes are counted", || server.pools.figures().request_bytes >= bytes.len());
+    until("all bytes are counted", || server.pools.metrics().request_bytes >= bytes.len());
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn a_complete_request_that_waits_for_an_earlier_one_does_not_keep_the_turn() {
     server.stage.until_begun(1);
     take_turn(&server, &mut client, &queued);
     expect_echoes(&mut server.connect(), 7 * MIB, 1);
-    assert_eq!(server.pools.figures().closed, 0, "no connection was closed");
+    assert_eq!(server.pools.metrics().closed, 0, "no connection was closed");
     server.stage.open(0);
     client.expect_echo(&waiting);
     client.expect_echo(&queued);
@@ -146,10 +146,10 @@ fn requests_in_flight_count() {
     let frame = request(WAITING, 0, &vec![1; 3 * MIB]);
     client.send(&frame);
     server.stage.until_begun(1);
-    until("the memory is used", || server.pools.figures().request_bytes >= 3 * MIB);
+    until("the memory is used", || server.pools.metrics().request_bytes >= 3 * MIB);
     server.stage.open(0);
     client.expect_echo(&frame);
-    until("the memory is released", || server.pools.figures().request_bytes <= SLACK);
+    until("the memory is released", || server.pools.metrics().request_bytes <= SLACK);
 }
 
 #[test]
@@ -163,10 +163,10 @@ fn unread_answers_do_not_block_other_clients() {
         while client.socket.write_all(&frame).is_ok() {}
     }
     expect_echoes(&mut server.connect(), MIB, 5);
-    let figures = server.pools.figures();
-    assert!(figures.response_bytes <= 8 * MIB + 2 * SLACK, "{figures:?}");
+    let metrics = server.pools.metrics();
+    assert!(metrics.response_bytes <= 8 * MIB + 2 * SLACK, "{metrics:?}");
     drop(unread);
-    until("the memory is released", || server.pools.figures().response_bytes <= SLACK);
+    until("the memory is released", || server.pools.metrics().response_bytes <= SLACK);
 }
 
 #[test]
@@ -177,11 +177,11 @@ fn long_requests_wait_for_response_memory() {
     let mut unread: Vec<_> = (0..8).map(|_| server.connect()).collect();
     unread.iter_mut().for_each(|client| client.send(&frame));
     until("each was answered, after other connections were closed", || {
-        let figures = server.pools.figures();
-        assert!(figures.response_bytes <= 15 * MIB + 2 * SLACK, "{figures:?}");
+        let metrics = server.pools.metrics();
+        assert!(metrics.response_bytes <= 15 * MIB + 2 * SLACK, "{metrics:?}");
         server.stage.begun() == 8
     });
-    assert!(server.pools.figures().closed > 0);
+    assert!(server.pools.metrics().closed > 0);
 }
 
 #[test]
@@ -193,7 +193,7 @@ fn many_concurrent_clients_are_all_served() {
             scope.spawn(move || expect_echoes(&mut client, 10 * KIB * (1 + number), 10));
         }
     });
-    assert_eq!(server.pools.figures().closed, 0, "no connection was closed");
+    assert_eq!(server.pools.metrics().closed, 0, "no connection was closed");
 }
 
 #[test]
@@ -209,6 +209,6 @@ fn requests_queued_behind_a_waiting_one_are_closed_when_memory_is_full() {
     let mut other = server.connect();
     expect_echoes(&mut other, 100, 20);
     expect_echoes(&mut other, MIB, 3);
-    let figures = server.pools.figures();
-    assert!(figures.closed > 0 && figures.request_bytes <= 16 * MIB + SLACK, "{figures:?}");
+    let metrics = server.pools.metrics();
+    assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
 }

@@ -83,7 +83,7 @@ fn listings_delay_only_listings() {
         }
     }
     other.send(&echo);
-    // The only shard has read all requests when it has answered later ones.
+    // The only network thread has read all requests when it has answered later ones.
     let ping = request(ECHO, 0, b"ping");
     for _ in 0..3 {
         pinging.send(&ping);

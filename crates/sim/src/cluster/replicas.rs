@@ -8,7 +8,7 @@ use bytes::Bytes;
 use klamm_base::codec::Records;
 use klamm_metadata::image::PartitionRegistration;
 use klamm_metadata::{MetadataImage, directory_id};
-use klamm_node::LogFigures;
+use klamm_node::LogMetrics;
 
 use super::requests::values;
 use super::streams::journal::Journal;
@@ -47,9 +47,9 @@ impl Replicas {
         for machine in machines.values().filter(|machine| machine.is_broker()) {
             let Some(node) = machine.node() else { continue };
             let image = node.image();
-            let topics = node.figures(0).topics;
-            let Some(figures) = topics.iter().find(|topic| &*topic.name == TOPIC) else { continue };
-            for partition in &figures.partitions {
+            let topics = node.metrics(0).topics;
+            let Some(metrics) = topics.iter().find(|topic| &*topic.name == TOPIC) else { continue };
+            for partition in &metrics.partitions {
                 let Some(log) = &partition.log else { continue };
                 let registered = image.topics.by_name(TOPIC).and_then(|it| it.partition(partition.partition));
                 let epoch = registered.map_or(-1, |registered| registered.leader_epoch);
@@ -72,8 +72,8 @@ impl Replicas {
         }
     }
 
-    fn check_one(&mut self, node: i32, partition: i32, epoch: i32, log: &LogFigures) {
-        let LogFigures { high_watermark, log_end, .. } = *log;
+    fn check_one(&mut self, node: i32, partition: i32, epoch: i32, log: &LogMetrics) {
+        let LogMetrics { high_watermark, log_end, .. } = *log;
         if log.is_leader {
             let leader = *self.leaders.entry((partition, epoch)).or_insert(node);
             assert_eq!(leader, node, "{TOPIC}-{partition} has two leaders in epoch {epoch}");

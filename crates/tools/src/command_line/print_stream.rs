@@ -12,7 +12,7 @@ use std::time::Duration;
 const FULL_PIPE_PAUSE: Duration = Duration::from_millis(2);
 
 /// First error of a stream, shared with the caller of the command.
-pub type Trouble = Arc<OnceLock<io::Error>>;
+pub type FirstError = Arc<OnceLock<io::Error>>;
 
 /// Set while a command handles errors of standard output itself (Java: `PrintStream.checkError`).
 pub type ChecksErrors = Arc<AtomicBool>;
@@ -23,7 +23,7 @@ pub struct PrintStream<W> {
     stream: W,
     /// Something was written since the last flush. An unused stream is left alone: a thread of the command may hold it.
     is_used: bool,
-    trouble: Trouble,
+    first_error: FirstError,
     checks_errors: ChecksErrors,
 }
 
@@ -32,14 +32,14 @@ impl<W: Write> PrintStream<W> {
         PrintStream {
             stream,
             is_used: false,
-            trouble: Trouble::default(),
+            first_error: FirstError::default(),
             checks_errors: ChecksErrors::default(),
         }
     }
 
     /// Set once a write has failed.
-    pub fn trouble(&self) -> Trouble {
-        self.trouble.clone()
+    pub fn first_error(&self) -> FirstError {
+        self.first_error.clone()
     }
 
     pub fn checks_errors(&self) -> ChecksErrors {
@@ -53,7 +53,7 @@ impl<W: Write> PrintStream<W> {
         mut attempt: impl FnMut(&mut W) -> io::Result<T>,
     ) -> io::Result<T> {
         loop {
-            if let Some(error) = self.trouble.get() {
+            if let Some(error) = self.first_error.get() {
                 let is_asked = self.checks_errors.load(Ordering::Relaxed);
                 return if is_asked { Err(error.kind().into()) } else { Ok(discarded) };
             }
@@ -62,7 +62,7 @@ impl<W: Write> PrintStream<W> {
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::WouldBlock => thread::sleep(FULL_PIPE_PAUSE),
                 Err(error) => {
-                    let _ = self.trouble.set(error);
+                    let _ = self.first_error.set(error);
                 }
             }
         }
@@ -81,8 +81,8 @@ impl<W: Write> Write for PrintStream<W> {
 }
 
 /// The error to report to the user: any error except a closed pipe.
-pub fn lost_output(trouble: &Trouble) -> Option<&io::Error> {
-    trouble.get().filter(|error| error.kind() != ErrorKind::BrokenPipe)
+pub fn lost_output(first_error: &FirstError) -> Option<&io::Error> {
+    first_error.get().filter(|error| error.kind() != ErrorKind::BrokenPipe)
 }
 
 /// Writes to standard output; `print!` would panic once the reader has closed the pipe.
@@ -115,18 +115,18 @@ mod tests {
         }
     }
 
-    fn written(errors: &[ErrorKind]) -> (String, Trouble) {
+    fn written(errors: &[ErrorKind]) -> (String, FirstError) {
         let mut stream = PrintStream::new(Failing(errors.to_vec(), Vec::new()));
         write!(stream, "first").and_then(|()| write!(stream, " second")).expect("writing never fails");
         stream.flush().expect("nor does flushing");
-        (String::from_utf8(stream.stream.1).expect("text"), stream.trouble)
+        (String::from_utf8(stream.stream.1).expect("text"), stream.first_error)
     }
 
     #[test]
     fn a_closed_pipe_is_not_a_failure() {
-        let (text, trouble) = written(&[ErrorKind::BrokenPipe]);
+        let (text, first_error) = written(&[ErrorKind::BrokenPipe]);
         assert_eq!(text, "", "nothing is written after the error");
-        assert!(trouble.get().is_some() && lost_output(&trouble).is_none());
+        assert!(first_error.get().is_some() && lost_output(&first_error).is_none());
     }
 
     #[test]
@@ -142,13 +142,13 @@ mod tests {
 
     #[test]
     fn a_full_disk_is_reported() {
-        let (_, trouble) = written(&[ErrorKind::StorageFull]);
-        assert_eq!(lost_output(&trouble).map(io::Error::kind), Some(ErrorKind::StorageFull));
+        let (_, first_error) = written(&[ErrorKind::StorageFull]);
+        assert_eq!(lost_output(&first_error).map(io::Error::kind), Some(ErrorKind::StorageFull));
     }
 
     #[test]
     fn writes_wait_for_a_full_pipe() {
-        let (text, trouble) = written(&[ErrorKind::WouldBlock, ErrorKind::Interrupted]);
-        assert!(text == "first second" && trouble.get().is_none(), "{text}");
+        let (text, first_error) = written(&[ErrorKind::WouldBlock, ErrorKind::Interrupted]);
+        assert!(text == "first second" && first_error.get().is_none(), "{text}");
     }
 }

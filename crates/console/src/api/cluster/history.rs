@@ -16,7 +16,7 @@ use super::{local, peers};
 use crate::routing::Call;
 
 /// A little less than the time between two samples.
-const MAX_AGE: Duration = Duration::from_secs(9);
+const AGE_MAX: Duration = Duration::from_secs(9);
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -68,7 +68,7 @@ pub async fn history(call: Call, query: HistoryQuery) -> Result<History> {
 
 pub async fn gathered(call: &Call) -> Result<Rc<Gathered>> {
     local::check(call, Permission::Describe, "the history of nodes").await?;
-    call.cached("cluster/history", MAX_AGE, gather(call)).await
+    call.cached("cluster/history", AGE_MAX, gather(call)).await
 }
 
 async fn gather(call: &Call) -> Result<Gathered> {

@@ -12,12 +12,12 @@ use super::history;
 use super::peers::NodeId;
 use crate::routing::Call;
 
-const MAX_AGE: Duration = Duration::from_secs(4);
+const AGE_MAX: Duration = Duration::from_secs(4);
 
 pub async fn overview(call: Call, (): ()) -> Result<Overview> {
     let surveyor = call.state::<Surveyor>();
     let (state, gathered) = tokio::join!(
-        call.cached("cluster", MAX_AGE, surveyor.survey(call.cluster())),
+        call.cached("cluster", AGE_MAX, surveyor.survey(call.cluster())),
         history::gathered(&call)
     );
     let mut state = ClusterState::clone(&*state?);
@@ -28,11 +28,11 @@ pub async fn overview(call: Call, (): ()) -> Result<Overview> {
 }
 
 pub async fn summary(call: Call, (): ()) -> Result<ClusterState> {
-    let state = call.cached("cluster/summary", MAX_AGE, survey::summary(call.cluster())).await?;
+    let state = call.cached("cluster/summary", AGE_MAX, survey::summary(call.cluster())).await?;
     Ok(ClusterState::clone(&state))
 }
 
 pub async fn broker(call: Call, NodeId { id }: NodeId) -> Result<BrokerDetails> {
-    let details = call.cached(format!("nodes/{id}"), MAX_AGE, details::describe(call.cluster(), id)).await?;
+    let details = call.cached(format!("nodes/{id}"), AGE_MAX, details::describe(call.cluster(), id)).await?;
     Ok(BrokerDetails::clone(&details))
 }

@@ -17,7 +17,7 @@ use super::local;
 use crate::node::Activity;
 use crate::routing::Call;
 
-const MAX_AGE: Duration = Duration::from_secs(4);
+const AGE_MAX: Duration = Duration::from_secs(4);
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -48,7 +48,7 @@ pub async fn activity(call: Call, NodeId { id }: NodeId) -> Result<Activity> {
 }
 
 pub async fn brokers(call: &Call) -> Result<Rc<Vec<Node>>> {
-    call.cached("cluster/brokers", MAX_AGE, async { Ok(nodes::registered(call.cluster()).await?.nodes) })
+    call.cached("cluster/brokers", AGE_MAX, async { Ok(nodes::registered(call.cluster()).await?.nodes) })
         .await
 }
 

@@ -7,7 +7,7 @@ use klamm_wire::offset_commit::{
 };
 use klamm_wire::{OffsetCommitRequest, OffsetCommitResponse};
 
-use super::figures::Counts;
+use super::metrics::Counts;
 use super::{GroupShard, finish};
 use crate::group::contract::{Caller, GroupLimits, GroupResponse, GroupResult, response_to_append_error};
 use crate::group::kind::{CommitApi, is_outside};

@@ -8,7 +8,7 @@ use klamm_base::{ErrorCode, Mono, Now};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
 use super::GroupShard;
-use super::figures::Counts;
+use super::metrics::Counts;
 use crate::group::classic::{After, ClassicGroupState};
 use crate::group::consumer::heartbeat::{Accepted, Heartbeat, Refusal};
 use crate::group::consumer::leave::{self, Leave};

@@ -6,7 +6,7 @@ use klamm_base::ErrorCode;
 use klamm_wire::{JoinGroupRequest, OffsetCommitRequest};
 
 use super::GroupShard;
-use super::figures::Counts;
+use super::metrics::Counts;
 use crate::group::classic::join::only_gets_id;
 use crate::group::classic::member_id::new_member_id_len;
 use crate::group::classic::{ClassicGroup, Member};

@@ -7,7 +7,7 @@
 //! - [`describe`]: groups as requests show them
 //! - [`commit`], [`fetch`]: offsets; [`removal`]: deletion on request; [`sweep`]: deletion of what has expired
 //! - [`groups`]: all groups with their size; [`memory_limit`]: whether there is memory for more
-//! - [`figures`]: metrics; [`check`]: invariants
+//! - [`metrics`]: metrics; [`check`]: invariants
 
 mod check;
 mod classic_members;
@@ -15,10 +15,10 @@ mod commit;
 mod consumer;
 mod describe;
 mod fetch;
-mod figures;
 mod groups;
 mod membership;
 mod memory_limit;
+mod metrics;
 mod removal;
 mod sweep;
 
@@ -39,13 +39,13 @@ use crate::shard::{CoordinatorShard, DecisionLimits, Memory, RequestId};
 use crate::timers::Timers;
 
 pub use describe::ListFilter;
-pub use figures::{GroupFigures, GroupOffset};
+pub use metrics::{GroupMetrics, GroupOffset};
 
 pub use memory_limit::{memory_max, memory_of};
 pub use sweep::Sweep;
 
-use figures::Counts;
 use groups::Groups;
+use metrics::Counts;
 
 /// Groups whose ids belong to one partition.
 #[derive(Debug, Default)]

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use klamm_base::{Now, Uuid};
 
 use super::GroupShard;
-use super::figures::Counts;
+use super::metrics::Counts;
 use crate::group::contract::{GroupLimits, GroupResult};
 use crate::group::offsets::{DeletedTopics, OffsetKey, Piece, StoredOffset, tombstone};
 use crate::group::record::GroupRecord;

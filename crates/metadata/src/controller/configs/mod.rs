@@ -22,7 +22,7 @@ use klamm_wire::{
 
 use super::Controller;
 use super::decision::{
-    ApiError, Decision, MAX_RECORDS_PER_BATCH, MAX_TEXT_BYTES, check_fits_one_batch, too_large,
+    ApiError, Decision, RECORDS_PER_BATCH_MAX, TEXT_BYTES_MAX, check_fits_one_batch, too_large,
 };
 use super::view::View;
 use crate::image::{ConfigMap, ConfigResource, ConfigResourceType};
@@ -30,7 +30,7 @@ use crate::record::VersionedRecord;
 use crate::records::{ClearElrRecord, ConfigRecord};
 
 /// Maximum number of settings of one resource. Only brokers can reach it, because they accept unknown names.
-const MAX_SETTINGS: usize = 2_000;
+const SETTINGS_MAX: usize = 2_000;
 
 const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";
 
@@ -76,13 +76,13 @@ pub(super) fn of_new_topic(
 
 /// Kafka counts UTF-16 units here, and fails when the record cannot hold the bytes.
 fn check_length(value: &str) -> Result<(), ApiError> {
-    if value.len() <= MAX_TEXT_BYTES {
+    if value.len() <= TEXT_BYTES_MAX {
         return Ok(());
     }
     Err(ApiError::new(
         ErrorCode::InvalidConfig,
         format!(
-            "The configuration value cannot be added because it exceeds the maximum value size of {MAX_TEXT_BYTES} bytes."
+            "The configuration value cannot be added because it exceeds the maximum value size of {TEXT_BYTES_MAX} bytes."
         ),
     ))
 }
@@ -161,10 +161,10 @@ impl Change {
         let more = set.iter().filter(|(name, _)| !existing.contains_key(*name)).count();
         let fewer =
             unset.iter().filter(|(name, _)| existing.contains_key(*name)).count() + self.dropped.len();
-        if more <= fewer || existing.len() + more - fewer <= MAX_SETTINGS {
+        if more <= fewer || existing.len() + more - fewer <= SETTINGS_MAX {
             return Ok(());
         }
-        let message = format!("The resource would have more than {MAX_SETTINGS} settings.");
+        let message = format!("The resource would have more than {SETTINGS_MAX} settings.");
         Err(ApiError::new(ErrorCode::PolicyViolation, message))
     }
 
@@ -277,7 +277,7 @@ fn decide<T>(
     // Each resource is validated as a whole, which takes time. (Kafka has no limit.) A real change needs a
     // record for it; but `kafka-reassign-partitions --verify` deletes throttles of all topics at once, whether
     // there are any or not.
-    if sorted.decidable.len() > view.image.topics.len().max(MAX_RECORDS_PER_BATCH) {
+    if sorted.decidable.len() > view.image.topics.len().max(RECORDS_PER_BATCH_MAX) {
         return Err(too_large());
     }
     let mut records = Vec::new();

@@ -15,7 +15,7 @@ use klamm_wire::{CreateAclsRequest, CreateAclsResponse, DeleteAclsRequest, Delet
 
 use crate::MetadataVersion;
 use crate::controller::decision::{
-    ApiError, Decision, MAX_RECORDS_PER_BATCH, ResponseBudget, check_fits_one_batch, too_large,
+    ApiError, Decision, RECORDS_PER_BATCH_MAX, ResponseBudget, check_fits_one_batch, too_large,
 };
 use crate::controller::view::View;
 use crate::record::VersionedRecord;
@@ -142,9 +142,9 @@ pub(in crate::controller) fn delete(
             }
             Ok(filter) => {
                 for (id, acl) in view.image.acls.index().select(&filter) {
-                    if ids.len() >= MAX_RECORDS_PER_BATCH {
+                    if ids.len() >= RECORDS_PER_BATCH_MAX {
                         return Err(invalid(format!(
-                            "Cannot remove more than {MAX_RECORDS_PER_BATCH} acls in a single delete operation."
+                            "Cannot remove more than {RECORDS_PER_BATCH_MAX} acls in a single delete operation."
                         )));
                     }
                     // Each filter may repeat the ACLs of the others.

@@ -14,7 +14,7 @@ use klamm_base::ErrorCode;
 use klamm_base::rng::{Rng, random_uuid};
 
 use crate::controller::Controller;
-use crate::controller::decision::{ApiError, Decision, MAX_TEXT_BYTES, check_fits_one_batch};
+use crate::controller::decision::{ApiError, Decision, TEXT_BYTES_MAX, check_fits_one_batch};
 use crate::controller::view::View;
 use crate::record::VersionedRecord;
 use crate::records::{DelegationTokenRecord, RemoveDelegationTokenRecord};
@@ -65,7 +65,7 @@ impl Controller {
             expiration_timestamp: max_timestamp.min(wall_ms.saturating_add(settings.expiry_time_ms)),
             token_id: random_uuid(rng).to_string(),
         };
-        if token.principals().any(|principal| principal.len() > MAX_TEXT_BYTES) {
+        if token.principals().any(|principal| principal.len() > TEXT_BYTES_MAX) {
             return Err(ApiError::bare(ErrorCode::InvalidRequest));
         }
         if view.image.delegation_tokens.bytes() + token.bytes() > settings.bytes_max {

@@ -13,9 +13,9 @@ use klamm_metadata::MetadataVersion;
 use klamm_wire::describe_cluster::DescribeClusterBroker;
 use klamm_wire::{ApiKey, DescribeClusterRequest, DescribeClusterResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
-use crate::broker::authorizer::{Operation, ResourceType, Rights};
+use crate::broker::authorizer::{AuthorizationContext, Operation, ResourceType};
 use crate::host::request::{ListenerRole, RequestContext};
 use crate::metadata::image::ImageView;
 
@@ -25,14 +25,14 @@ pub const API: Api = Api {
     owner: Owner::Node,
     listeners: Listeners::BROKER,
     // For the authorized operations, if the request includes them.
-    authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::Cluster)]),
+    authorization: Authorization::Resources(&[(Operation::Describe, ResourceType::Cluster)]),
     cost: Cost::Request,
     handler: handler!(metadata, |context, request| handle(metadata, context, request)),
 };
 
 pub const CONTROLLER_API: Api = Api {
     listeners: Listeners::CONTROLLER,
-    authorisation: Authorisation::Cluster(Operation::Alter),
+    authorization: Authorization::Cluster(Operation::Alter),
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request),
         denied: |error| refuse(error.error, error.message)
@@ -79,7 +79,7 @@ struct Asking<'a> {
     listener: &'a str,
     role: ListenerRole,
     version: i16,
-    rights: Rights<'a>,
+    rights: AuthorizationContext<'a>,
 }
 
 impl Asking<'_> {

@@ -16,9 +16,9 @@ use klamm_wire::describe_topic_partitions::response::{
 };
 use klamm_wire::{ApiKey, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
-use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
+use crate::broker::authorizer::{AuthorizationContext, Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
 use crate::metadata::image::ImageView;
 use crate::partitions::internal_topics::is_internal;
@@ -28,7 +28,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::Topic)]),
+    authorization: Authorization::Resources(&[(Operation::Describe, ResourceType::Topic)]),
     cost: Cost::Listing,
     handler: handler!(common, |context, request| handle(common, context, request)),
 };
@@ -45,7 +45,7 @@ pub fn handle(
 fn answer(
     image: &ImageView,
     listener: &str,
-    rights: Rights<'_>,
+    rights: AuthorizationContext<'_>,
     most_partitions: i32,
     request: &DescribeTopicPartitionsRequest,
 ) -> DescribeTopicPartitionsResponse {
@@ -90,7 +90,7 @@ fn failed(topic: &str, error: ErrorCode) -> DescribeTopicPartitionsResponseTopic
 struct Page<'a> {
     image: &'a ImageView,
     listener: &'a str,
-    rights: Rights<'a>,
+    rights: AuthorizationContext<'a>,
     /// Number of partitions that the page can still take.
     left: usize,
     response: DescribeTopicPartitionsResponse,

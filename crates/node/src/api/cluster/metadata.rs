@@ -32,9 +32,9 @@ use klamm_wire::metadata::{
 use klamm_wire::{ApiKey, MetadataRequest, MetadataResponse, RequestHeader};
 
 use crate::api::auto_topic_creation::{self, Creator};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
-use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
+use crate::broker::authorizer::{AuthorizationContext, Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
 use crate::metadata::image::ImageView;
 use crate::partitions::internal_topics::is_internal;
@@ -45,7 +45,7 @@ pub const API: Api = Api {
     versions: 0..=13,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Describe, ResourceType::Topic),
         (Operation::Create, ResourceType::Cluster),
         (Operation::Create, ResourceType::Topic),
@@ -114,7 +114,7 @@ struct Asking<'a> {
     listener: &'a str,
     version: i16,
     request: &'a MetadataRequest,
-    rights: Rights<'a>,
+    rights: AuthorizationContext<'a>,
     /// Missing topics that would be created if the client had the right to it.
     not_creatable: BTreeSet<&'a str>,
 }

@@ -5,7 +5,7 @@ use klamm_wire::alter_client_quotas::request;
 use klamm_wire::alter_client_quotas::response::{EntityData, EntryData};
 use klamm_wire::{AlterClientQuotasRequest, AlterClientQuotasResponse, ApiKey};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -15,7 +15,7 @@ pub const API: Api = Api {
     versions: 0..=1,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::AlterConfigs),
+    authorization: Authorization::Cluster(Operation::AlterConfigs),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request).await,

@@ -10,7 +10,7 @@ use klamm_wire::describe_client_quotas::{ComponentData, EntityData, EntryData, V
 use klamm_wire::{ApiKey, DescribeClientQuotasRequest, DescribeClientQuotasResponse};
 
 use super::invalid_request;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::Operation;
 
@@ -19,7 +19,7 @@ pub const API: Api = Api {
     versions: 0..=1,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Cluster(Operation::DescribeConfigs),
+    authorization: Authorization::Cluster(Operation::DescribeConfigs),
     cost: Cost::Request,
     handler: handler! {
         common, |_, request| handle(common, request),

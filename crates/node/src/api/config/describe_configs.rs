@@ -22,7 +22,7 @@ use klamm_wire::describe_configs::{
 use klamm_wire::{ApiKey, DescribeConfigsRequest, DescribeConfigsResponse};
 
 use super::{guarded_by, invalid_request, own_configs, resource};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, ResourceType};
 use crate::host::loggers::LogLevel;
@@ -34,7 +34,7 @@ pub const API: Api = Api {
     versions: 1..=4,
     owner: Owner::Node,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::DescribeConfigs, ResourceType::Topic),
         (Operation::DescribeConfigs, ResourceType::Group),
         (Operation::DescribeConfigs, ResourceType::Cluster),

@@ -17,7 +17,7 @@ use klamm_wire::{ApiKey, IncrementalAlterConfigsRequest, IncrementalAlterConfigs
 use super::alteration::{Alteration, Key, alteration};
 use super::broker_loggers;
 use super::preprocess::{self, Check};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, ResourceType};
 use crate::host::request::RequestContext;
@@ -27,7 +27,7 @@ pub const API: Api = Api {
     versions: 0..=1,
     owner: Owner::ControllerAfterBroker,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::AlterConfigs, ResourceType::Topic),
         (Operation::AlterConfigs, ResourceType::Group),
         (Operation::AlterConfigs, ResourceType::Cluster),

@@ -12,7 +12,7 @@ use klamm_wire::list_config_resources::ConfigResource;
 use klamm_wire::{ApiKey, ListConfigResourcesRequest, ListConfigResourcesResponse};
 
 use super::own_configs;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -23,7 +23,7 @@ pub const API: Api = Api {
     versions: 0..=1,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Cluster(Operation::DescribeConfigs),
+    authorization: Authorization::Cluster(Operation::DescribeConfigs),
     cost: Cost::Listing,
     handler: handler! {
         common, |context, request| handle(common, context, request),

@@ -16,7 +16,7 @@ use klamm_metadata::feature::KRAFT_VERSION;
 use klamm_wire::api_versions::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use klamm_wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, TABLE, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, TABLE, handler};
 use crate::broker::{Common, MetadataManager};
 use crate::host::request::{ListenerRole, RequestContext};
 use crate::metadata::image::ImageView;
@@ -26,7 +26,7 @@ pub const API: Api = Api {
     versions: 0..=5,
     owner: Owner::Node,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::None,
+    authorization: Authorization::None,
     cost: Cost::Request,
     handler: handler!(metadata, |context, request| handle(metadata, context, request)),
 };

@@ -1,7 +1,7 @@
 //! Passes a client's tokens to its session, and ends connections whose authentication has failed.
 
 use klamm_base::Now;
-use klamm_security::sasl::{AuthenticationFailure, Progress, Surroundings};
+use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext};
 
 use super::accounts::ClusterAccounts;
 use crate::broker::{Common, MetadataManager};
@@ -27,7 +27,7 @@ pub fn take_token(
     now: Now,
 ) -> Result<Accepted, AuthenticationFailure> {
     let (rng, accounts) = (&mut metadata.common.host.rng.clone(), &ClusterAccounts::new(metadata));
-    let around = &mut Surroundings { now_ms: now.wall_ms, rng, accounts };
+    let around = &mut SaslContext { now_ms: now.wall_ms, rng, accounts };
     sasl.change(|session| match session.token(token, now.mono, around)? {
         Progress::Challenge(token) => Ok(Accepted { token: Some(token), lifetime_ms: 0 }),
         Progress::Authenticated { last_token, identity, lifetime_ms } => {

@@ -7,7 +7,7 @@ use klamm_wire::{ApiKey, SaslAuthenticateRequest, SaslAuthenticateResponse};
 
 use super::exchange::{Accepted, fail, take_token};
 use crate::api::call::{Call, Undecoded};
-use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner};
+use crate::api::{Api, Authorization, Cost, Handler, Listeners, Owner};
 use crate::host::outcome::RequestOutcome;
 
 pub const API: Api = Api {
@@ -15,7 +15,7 @@ pub const API: Api = Api {
     versions: 0..=2,
     owner: Owner::Node,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::None,
+    authorization: Authorization::None,
     cost: Cost::Request,
     handler: Handler::Boxed(|call| Box::pin(handle(call))),
 };

@@ -14,7 +14,7 @@ use klamm_raft::{KRAFT_VERSION_0, KRAFT_VERSION_1, ReplicaKey, VoterChange, Vote
 use klamm_wire::{AddRaftVoterRequest, AddRaftVoterResponse, ApiKey, ApiVersionsRequest};
 
 use super::quorum_epoch::is_own_cluster;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::broker::{Common, MetadataManager};
 use crate::host::peers::{Channel, Peer};
@@ -25,7 +25,7 @@ pub const API: Api = Api {
     versions: 0..=1,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Alter),
+    authorization: Authorization::Cluster(Operation::Alter),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| answer(handle(metadata, context, request).await),

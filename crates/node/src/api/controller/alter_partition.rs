@@ -7,7 +7,7 @@
 
 use klamm_wire::{AlterPartitionRequest, ApiKey};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::metadata::controller::requests::ControllerRequest;
 
@@ -16,7 +16,7 @@ pub const API: Api = Api {
     versions: 2..=3,
     owner: Owner::Controller,
     listeners: Listeners::CONTROLLER,
-    authorisation: Authorisation::Cluster(Operation::ClusterAction),
+    authorization: Authorization::Cluster(Operation::ClusterAction),
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| metadata.controller.answer::<AlterPartitionRequest>(&request, context.now).await,

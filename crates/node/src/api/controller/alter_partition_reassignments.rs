@@ -13,7 +13,7 @@ use klamm_wire::alter_partition_reassignments::{
 };
 use klamm_wire::{AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ApiKey};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -23,7 +23,7 @@ pub const API: Api = Api {
     versions: 0..=1,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Alter),
+    authorization: Authorization::Cluster(Operation::Alter),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request).await,

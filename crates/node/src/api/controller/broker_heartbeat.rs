@@ -8,7 +8,7 @@
 
 use klamm_wire::{ApiKey, BrokerHeartbeatRequest};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::metadata::controller::requests::ControllerRequest;
 
@@ -17,7 +17,7 @@ pub const API: Api = Api {
     versions: 0..=2,
     owner: Owner::Controller,
     listeners: Listeners::CONTROLLER,
-    authorisation: Authorisation::Cluster(Operation::ClusterAction),
+    authorization: Authorization::Cluster(Operation::ClusterAction),
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| {

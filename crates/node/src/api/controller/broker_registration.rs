@@ -9,7 +9,7 @@
 
 use klamm_wire::{ApiKey, BrokerRegistrationRequest};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::metadata::controller::requests::ControllerRequest;
 
@@ -18,7 +18,7 @@ pub const API: Api = Api {
     versions: 0..=4,
     owner: Owner::Controller,
     listeners: Listeners::CONTROLLER,
-    authorisation: Authorisation::Cluster(Operation::ClusterAction),
+    authorization: Authorization::Cluster(Operation::ClusterAction),
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| metadata.controller.answer::<BrokerRegistrationRequest>(&request, context.now).await,

@@ -14,7 +14,7 @@ use klamm_wire::create_partitions::CreatePartitionsTopicResult;
 use klamm_wire::{ApiKey, CreatePartitionsRequest, CreatePartitionsResponse};
 
 use crate::api::mutations::Mutations;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -24,7 +24,7 @@ pub const API: Api = Api {
     versions: 0..=3,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Resources(&[(Operation::Alter, ResourceType::Topic)]),
+    authorization: Authorization::Resources(&[(Operation::Alter, ResourceType::Topic)]),
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

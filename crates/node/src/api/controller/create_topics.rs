@@ -16,7 +16,7 @@ use klamm_wire::create_topics::CreatableTopicResult;
 use klamm_wire::{ApiKey, CreateTopicsRequest, CreateTopicsResponse};
 
 use crate::api::mutations::Mutations;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -26,7 +26,7 @@ pub const API: Api = Api {
     versions: 2..=7,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Create, ResourceType::Cluster),
         (Operation::Create, ResourceType::Topic),
         (Operation::DescribeConfigs, ResourceType::Topic),

@@ -15,7 +15,7 @@ use klamm_wire::delete_topics::DeletableTopicResult;
 use klamm_wire::{ApiKey, DeleteTopicsRequest, DeleteTopicsResponse};
 
 use crate::api::mutations::Mutations;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -25,7 +25,7 @@ pub const API: Api = Api {
     versions: 1..=6,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Delete, ResourceType::Cluster),
         (Operation::Delete, ResourceType::Topic),
         (Operation::Describe, ResourceType::Topic),

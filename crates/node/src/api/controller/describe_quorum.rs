@@ -13,7 +13,7 @@ use klamm_raft::{Observer, ReplicaKey, VoterNode};
 use klamm_wire::describe_quorum::{request, response};
 use klamm_wire::{ApiKey, DescribeQuorumRequest, DescribeQuorumResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -25,7 +25,7 @@ pub const API: Api = Api {
     versions: 0..=2,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Describe),
+    authorization: Authorization::Cluster(Operation::Describe),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request),
@@ -34,7 +34,7 @@ pub const API: Api = Api {
 };
 
 /// Maximum number of unknown partitions with their own error; a request with more is refused as a whole.
-const MAX_REFUSED: usize = 1_000;
+const REFUSED_MAX: usize = 1_000;
 
 pub fn handle(
     metadata: &MetadataManager,
@@ -134,7 +134,7 @@ fn refuse(ApiError { error, message }: ApiError) -> DescribeQuorumResponse {
 
 /// Responds that all named partitions are unknown.
 fn unknown(request: &DescribeQuorumRequest) -> DescribeQuorumResponse {
-    if request.topics.iter().map(|topic| topic.partitions.len()).sum::<usize>() > MAX_REFUSED {
+    if request.topics.iter().map(|topic| topic.partitions.len()).sum::<usize>() > REFUSED_MAX {
         return refuse(ApiError::bare(ErrorCode::InvalidRequest));
     }
     let message = "This server does not host this topic-partition.";

@@ -13,7 +13,7 @@ use klamm_base::codec::Message;
 use klamm_wire::{ApiKey, DefaultPrincipalData, EnvelopeRequest, EnvelopeResponse};
 
 use crate::api::pipeline::serve;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Broker;
 use crate::broker::authorizer::Operation;
 use crate::host::outcome::{Reply, RequestOutcome};
@@ -24,7 +24,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::Node,
     listeners: Listeners::CONTROLLER,
-    authorisation: Authorisation::Cluster(Operation::ClusterAction),
+    authorization: Authorization::Cluster(Operation::ClusterAction),
     cost: Cost::Cluster,
     handler: handler! {
         broker, |context, request| handle(broker, context, request).await,

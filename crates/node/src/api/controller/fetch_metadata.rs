@@ -11,7 +11,7 @@ use klamm_wire::fetch::{
 };
 use klamm_wire::{ApiKey, FetchRequest, FetchResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -24,7 +24,7 @@ pub const API: Api = Api {
     versions: 4..=18,
     owner: Owner::Node,
     listeners: Listeners::CONTROLLER,
-    authorisation: Authorisation::Cluster(Operation::ClusterAction),
+    authorization: Authorization::Cluster(Operation::ClusterAction),
     cost: Cost::Request,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request).await,

@@ -2,7 +2,7 @@
 
 use klamm_wire::{ApiKey, ListPartitionReassignmentsRequest};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::metadata::controller::requests::ControllerRequest;
 
@@ -11,7 +11,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Describe),
+    authorization: Authorization::Cluster(Operation::Describe),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| metadata.controller.answer::<ListPartitionReassignmentsRequest>(&request, context.now).await,

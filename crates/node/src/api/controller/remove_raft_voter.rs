@@ -6,7 +6,7 @@ use klamm_raft::{ReplicaKey, VoterChange};
 use klamm_wire::{ApiKey, RemoveRaftVoterRequest, RemoveRaftVoterResponse};
 
 use super::add_raft_voter::check_leader;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -16,7 +16,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Alter),
+    authorization: Authorization::Cluster(Operation::Alter),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| answer(handle(metadata, context, &request).await),

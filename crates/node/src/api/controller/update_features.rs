@@ -9,7 +9,7 @@ use klamm_metadata::ApiError;
 use klamm_wire::update_features::UpdatableFeatureResult;
 use klamm_wire::{ApiKey, UpdateFeaturesRequest, UpdateFeaturesResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -19,7 +19,7 @@ pub const API: Api = Api {
     versions: 0..=2,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Alter),
+    authorization: Authorization::Cluster(Operation::Alter),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request).await,

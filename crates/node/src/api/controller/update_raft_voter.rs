@@ -7,7 +7,7 @@ use klamm_wire::update_raft_voter::CurrentLeader;
 use klamm_wire::{ApiKey, UpdateRaftVoterRequest, UpdateRaftVoterResponse};
 
 use super::quorum_epoch::{check, endpoint_of, is_own_cluster};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -17,7 +17,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::Controller,
     listeners: Listeners::CONTROLLER,
-    authorisation: Authorisation::Cluster(Operation::ClusterAction),
+    authorization: Authorization::Cluster(Operation::ClusterAction),
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| {

@@ -11,7 +11,7 @@ use klamm_wire::vote::request;
 use klamm_wire::{ApiKey, VoteRequest, VoteResponse};
 
 use super::quorum_epoch;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -22,7 +22,7 @@ pub const API: Api = Api {
     versions: 0..=2,
     owner: Owner::Node,
     listeners: Listeners::CONTROLLER,
-    authorisation: Authorisation::Cluster(Operation::ClusterAction),
+    authorization: Authorization::Cluster(Operation::ClusterAction),
     cost: Cost::ClusterForNode,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, &request),

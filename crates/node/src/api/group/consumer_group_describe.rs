@@ -10,7 +10,7 @@ use klamm_wire::{ApiKey, ConsumerGroupDescribeRequest, ConsumerGroupDescribeResp
 
 use super::consumer_group_heartbeat::check_enabled;
 use super::describe::describe_all;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -20,7 +20,7 @@ pub const API: Api = Api {
     versions: 0..=1,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Describe, ResourceType::Group),
         (Operation::Describe, ResourceType::Topic),
     ]),

@@ -15,7 +15,7 @@ use klamm_metadata::feature::GROUP_VERSION;
 use klamm_wire::{ApiKey, ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
 use super::{ask, caller};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, Coordinators};
 use crate::host::events::RequestEvent;
@@ -27,7 +27,7 @@ pub const API: Api = Api {
     versions: 0..=1,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Read, ResourceType::Group),
         (Operation::Describe, ResourceType::Topic),
     ]),

@@ -13,7 +13,7 @@ use klamm_wire::delete_groups::DeletableGroupResult;
 use klamm_wire::{ApiKey, DeleteGroupsRequest, DeleteGroupsResponse};
 
 use super::ask;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -23,7 +23,7 @@ pub const API: Api = Api {
     versions: 0..=3,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Delete, ResourceType::Group)]),
+    authorization: Authorization::Resources(&[(Operation::Delete, ResourceType::Group)]),
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

@@ -14,7 +14,7 @@ use klamm_wire::describe_groups::{DescribedGroup, DescribedGroupMember};
 use klamm_wire::{ApiKey, DescribeGroupsRequest, DescribeGroupsResponse};
 
 use super::describe::describe_all;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -24,7 +24,7 @@ pub const API: Api = Api {
     versions: 0..=6,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::Group)]),
+    authorization: Authorization::Resources(&[(Operation::Describe, ResourceType::Group)]),
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

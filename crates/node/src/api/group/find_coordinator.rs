@@ -17,7 +17,7 @@ use klamm_wire::find_coordinator::Coordinator;
 use klamm_wire::{ApiKey, FindCoordinatorRequest, FindCoordinatorResponse};
 
 use crate::api::auto_topic_creation::{self, Creator};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, Coordinators, MetadataManager};
 use crate::coordinators::{GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC};
@@ -29,7 +29,7 @@ pub const API: Api = Api {
     versions: 0..=6,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Describe, ResourceType::Group),
         (Operation::Describe, ResourceType::TransactionalId),
         (Operation::ClusterAction, ResourceType::Cluster),

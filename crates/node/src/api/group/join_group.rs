@@ -18,7 +18,7 @@ use klamm_coordinator::group::contract::GroupResponse;
 use klamm_wire::{ApiKey, JoinGroupRequest, JoinGroupResponse};
 
 use super::{ask, caller};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::events::RequestEvent;
@@ -30,7 +30,7 @@ pub const API: Api = Api {
     versions: 0..=9,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Read, ResourceType::Group)]),
+    authorization: Authorization::Resources(&[(Operation::Read, ResourceType::Group)]),
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request: Charged<_>| handle(coordinators, context, request)
         .await),

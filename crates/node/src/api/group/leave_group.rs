@@ -12,7 +12,7 @@ use klamm_coordinator::group::contract::GroupResponse;
 use klamm_wire::{ApiKey, LeaveGroupRequest, LeaveGroupResponse};
 
 use super::{ask, caller};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -22,7 +22,7 @@ pub const API: Api = Api {
     versions: 0..=5,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Read, ResourceType::Group)]),
+    authorization: Authorization::Resources(&[(Operation::Read, ResourceType::Group)]),
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
 };

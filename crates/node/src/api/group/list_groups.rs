@@ -10,7 +10,7 @@
 use klamm_coordinator::group::shard::ListFilter;
 use klamm_wire::{ApiKey, ListGroupsRequest, ListGroupsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -20,7 +20,7 @@ pub const API: Api = Api {
     versions: 0..=5,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Describe, ResourceType::Cluster),
         (Operation::Describe, ResourceType::Group),
     ]),

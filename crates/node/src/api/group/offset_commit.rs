@@ -24,9 +24,9 @@ use klamm_wire::{ApiKey, OffsetCommitRequest, OffsetCommitResponse};
 
 use super::txn_offset_commit::Transaction;
 use super::{ask, caller};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
-use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
+use crate::broker::authorizer::{AuthorizationContext, Operation, Resource, ResourceType};
 use crate::host::events::RequestEvent;
 use crate::host::request::RequestContext;
 use crate::metadata::image::ImageView;
@@ -36,7 +36,7 @@ pub const API: Api = Api {
     versions: 2..=10,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Read, ResourceType::Group),
         (Operation::Read, ResourceType::Topic),
     ]),
@@ -98,7 +98,7 @@ pub(super) async fn store(
 /// may not read, all partitions get an error.
 fn existing(
     image: &ImageView,
-    rights: Rights<'_>,
+    rights: AuthorizationContext<'_>,
     mut topic: OffsetCommitRequestTopic,
     answers: &mut Topics,
 ) -> Option<OffsetCommitRequestTopic> {

@@ -13,9 +13,9 @@ use klamm_wire::offset_delete::{
 use klamm_wire::{ApiKey, OffsetDeleteRequest, OffsetDeleteResponse};
 
 use super::ask;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
-use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
+use crate::broker::authorizer::{AuthorizationContext, Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
 use crate::metadata::image::ImageView;
 
@@ -24,7 +24,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Delete, ResourceType::Group),
         (Operation::Read, ResourceType::Topic),
     ]),
@@ -69,7 +69,7 @@ const REPEATED_MAX: usize = 1_000;
 /// get an error.
 fn existing(
     image: &ImageView,
-    rights: Rights<'_>,
+    rights: AuthorizationContext<'_>,
     mut topic: OffsetDeleteRequestTopic,
     mut seen: Option<&mut BTreeSet<(Uuid, i32)>>,
     unknown: &mut Topics,

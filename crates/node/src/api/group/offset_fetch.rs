@@ -26,8 +26,8 @@ use klamm_wire::offset_fetch::{
 use klamm_wire::{ApiKey, OffsetFetchRequest, OffsetFetchResponse};
 
 use super::ask;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
-use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
+use crate::broker::authorizer::{AuthorizationContext, Operation, Resource, ResourceType};
 use crate::broker::{Common, Coordinators};
 use crate::host::request::RequestContext;
 use crate::metadata::image::ImageView;
@@ -38,7 +38,7 @@ pub const API: Api = Api {
     versions: 1..=10,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Describe, ResourceType::Group),
         (Operation::Describe, ResourceType::Topic),
     ]),
@@ -250,7 +250,7 @@ fn name_of(image: &ImageView, topic: &mut OffsetFetchRequestTopics) -> Result<()
     Ok(())
 }
 
-fn may_describe(rights: Rights<'_>, topic: &str) -> Result<(), ErrorCode> {
+fn may_describe(rights: AuthorizationContext<'_>, topic: &str) -> Result<(), ErrorCode> {
     Ok(rights.check(Operation::Describe, Resource::Topic(topic))?)
 }
 

@@ -27,7 +27,7 @@ use klamm_wire::{ApiKey, OffsetCommitRequest, TxnOffsetCommitRequest, TxnOffsetC
 use super::caller;
 use super::offset_commit::{refuse, store};
 use crate::api::transaction::membership::{ClientProtocol, Membership, VERIFICATIONS_MAX};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Coordinators, ReplicaManager};
 use crate::coordinators::GROUP_METADATA_TOPIC;
@@ -39,7 +39,7 @@ pub const API: Api = Api {
     versions: 0..=6,
     owner: Owner::GroupCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Write, ResourceType::TransactionalId),
         (Operation::Read, ResourceType::Group),
         (Operation::Read, ResourceType::Topic),

@@ -14,7 +14,7 @@ use klamm_metadata::topic_name;
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult};
 use klamm_wire::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, ApiKey};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::Operation;
 use crate::host::events::RequestEvent;
@@ -25,7 +25,7 @@ pub const API: Api = Api {
     versions: 1..=2,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Cluster(Operation::Alter),
+    authorization: Authorization::Cluster(Operation::Alter),
     cost: Cost::Request,
     handler: handler! {
         replicas, |_, request| answer(&request, |path, topic, index| alter(replicas, path, topic, index)),

@@ -15,11 +15,11 @@ use klamm_base::ErrorCode;
 use klamm_wire::delete_records::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
 use klamm_wire::{ApiKey, DeleteRecordsRequest, DeleteRecordsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
-use crate::partitions::{Deletion, Partition, Sleeper};
+use crate::partitions::{Deletion, Partition, WaitingRequest};
 use crate::waiting::gather::Gather;
 
 pub const API: Api = Api {
@@ -27,7 +27,7 @@ pub const API: Api = Api {
     versions: 0..=2,
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Delete, ResourceType::Topic)]),
+    authorization: Authorization::Resources(&[(Operation::Delete, ResourceType::Topic)]),
     cost: Cost::Request,
     handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };
@@ -47,7 +47,7 @@ pub async fn handle(
     for (name, offsets) in asked {
         let mut partitions = Vec::with_capacity(offsets.len());
         for (index, offset) in offsets {
-            let sleeper = Sleeper { gather: gather.clone(), part: waiting.len() as u32 };
+            let sleeper = WaitingRequest { gather: gather.clone(), part: waiting.len() as u32 };
             let deleted = match find(replicas, context, name, index) {
                 Ok(partition) => match partition.delete_records(offset, &sleeper) {
                     Ok(Deletion::Waits { offset }) => {
@@ -93,7 +93,7 @@ struct Waiting {
     partition: Arc<Partition>,
     /// Low watermark that the request waits for.
     offset: i64,
-    sleeper: Sleeper,
+    sleeper: WaitingRequest,
 }
 
 impl Waiting {

@@ -17,7 +17,7 @@ use klamm_base::{ErrorCode, Uuid};
 use klamm_wire::describe_log_dirs::{DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic};
 use klamm_wire::{ApiKey, DescribeLogDirsRequest, DescribeLogDirsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::Operation;
 use crate::broker::{Common, ReplicaManager};
 use crate::partitions::directory::moves::Wanted;
@@ -28,7 +28,7 @@ pub const API: Api = Api {
     versions: 1..=5,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Cluster(Operation::Describe),
+    authorization: Authorization::Cluster(Operation::Describe),
     cost: Cost::Listing,
     handler: handler! {
         replicas, |_, request| handle(replicas, &request),

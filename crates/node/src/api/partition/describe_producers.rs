@@ -6,9 +6,9 @@ use klamm_metadata::{ApiError, ResponseBudget, topic_name};
 use klamm_wire::describe_producers::{PartitionResponse, ProducerState, TopicResponse};
 use klamm_wire::{ApiKey, DescribeProducersRequest, DescribeProducersResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
-use crate::broker::authorizer::{Operation, Resource, ResourceType, Rights};
+use crate::broker::authorizer::{AuthorizationContext, Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
 use crate::metadata::image::ImageView;
 
@@ -17,7 +17,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Read, ResourceType::Topic)]),
+    authorization: Authorization::Resources(&[(Operation::Read, ResourceType::Topic)]),
     cost: Cost::Request,
     handler: handler!(replicas, |context, request| handle(replicas, context, &request)),
 };
@@ -63,7 +63,7 @@ pub fn handle(
 }
 
 /// Returns the error for all partitions of a topic, with Kafka's message.
-fn refuse(image: &ImageView, rights: Rights<'_>, topic: &str) -> Option<ApiError> {
+fn refuse(image: &ImageView, rights: AuthorizationContext<'_>, topic: &str) -> Option<ApiError> {
     if let Err(fault) = topic_name::validate(topic) {
         return Some(ApiError::new(ErrorCode::InvalidTopicException, fault.to_string()));
     }

@@ -20,7 +20,7 @@ use klamm_wire::list_offsets::{
 };
 use klamm_wire::{ApiKey, ListOffsetsRequest, ListOffsetsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -31,7 +31,7 @@ pub const API: Api = Api {
     versions: 1..=11,
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::Topic)]),
+    authorization: Authorization::Resources(&[(Operation::Describe, ResourceType::Topic)]),
     cost: Cost::Request,
     handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };

@@ -11,7 +11,7 @@ use klamm_wire::offset_for_leader_epoch::{
 };
 use klamm_wire::{ApiKey, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -21,7 +21,7 @@ pub const API: Api = Api {
     versions: 2..=4,
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::ClusterAction, ResourceType::Cluster),
         (Operation::Describe, ResourceType::Topic),
     ]),

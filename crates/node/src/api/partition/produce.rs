@@ -33,25 +33,25 @@ use klamm_wire::produce::{
 };
 use klamm_wire::{ApiKey, ProduceRequest, ProduceResponse};
 
-use self::slow::{Examiner, Slow, unpinned};
+use self::slow::{Slow, SlowBatchValidator, unpinned};
 use self::transaction::{Confirmed, Transaction};
-use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner};
+use crate::api::{Api, Authorization, Cost, Handler, Listeners, Owner};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, ResourceType};
 use crate::host::request::RequestContext;
 use crate::metadata::image::CurrentLeader;
 use crate::partitions::leader::refused::Named;
 use crate::partitions::leader::schema_ids::KnownSchemas;
-use crate::partitions::{Append, AppendFailure, Landed, Partition, Sleeper, TransactionCheck};
+use crate::partitions::{Append, AppendFailure, AppendResult, Partition, TransactionCheck, WaitingRequest};
 use crate::waiting::gather::Gather;
-use crate::waiting::slow_work::ShardBudget;
+use crate::waiting::slow_work::ThreadBudget;
 
 pub const API: Api = Api {
     key: ApiKey::Produce,
     versions: 3..=13,
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Write, ResourceType::Topic),
         (Operation::Write, ResourceType::TransactionalId),
     ]),
@@ -77,7 +77,7 @@ struct Part {
     topic: usize,
     partition: usize,
     target: Arc<Partition>,
-    landed: Landed,
+    landed: AppendResult,
 }
 
 pub async fn handle(
@@ -178,7 +178,7 @@ impl<'a> Appending<'a> {
     /// Appends all batches but the slow ones, before anything is awaited.
     fn append_all(&mut self, acks: Acks) {
         let mut scratch = self.replicas.partitions.take_scratch();
-        let mut budget = ShardBudget::of_request(
+        let mut budget = ThreadBudget::of_request(
             self.records.iter().flatten().map(|records| bytes_of(records).len()).sum(),
         );
         for topic in 0..self.records.len() {
@@ -195,9 +195,9 @@ impl<'a> Appending<'a> {
             return;
         }
         let _blocking = self.context.connection.produce_order.block();
-        let mut examiner = Examiner::new(self.replicas, self.context, self.is_zstd_allowed());
+        let mut validator = SlowBatchValidator::new(self.replicas, self.context, self.is_zstd_allowed());
         for slow in std::mem::take(&mut self.slow) {
-            let ready = Box::pin(examiner.examine(&slow)).await;
+            let ready = Box::pin(validator.examine(&slow)).await;
             let Slow { topic, partition, target, records, transaction } = slow;
             let sleeper = self.sleeper();
             let append = self.append_of(acks, records, transaction, &sleeper);
@@ -220,7 +220,7 @@ impl<'a> Appending<'a> {
         &mut self,
         acks: Acks,
         (topic, partition): (usize, usize),
-        budget: &mut ShardBudget,
+        budget: &mut ThreadBudget,
         scratch: &mut Scratch,
     ) {
         let place = (topic, partition);
@@ -271,8 +271,8 @@ impl<'a> Appending<'a> {
     }
 
     /// The waiter for the next part.
-    fn sleeper(&self) -> Sleeper {
-        Sleeper { gather: self.gather.clone(), part: self.parts.len() as u32 }
+    fn sleeper(&self) -> WaitingRequest {
+        WaitingRequest { gather: self.gather.clone(), part: self.parts.len() as u32 }
     }
 
     fn is_zstd_allowed(&self) -> bool {
@@ -284,7 +284,7 @@ impl<'a> Appending<'a> {
         acks: Acks,
         records: Bytes,
         transaction: TransactionCheck,
-        sleeper: &'s Sleeper,
+        sleeper: &'s WaitingRequest,
     ) -> Append<'s>
     where
         'a: 's,
@@ -313,7 +313,7 @@ impl<'a> Appending<'a> {
         topic: usize,
         partition: usize,
         target: Arc<Partition>,
-        landed: Result<Landed, AppendFailure>,
+        landed: Result<AppendResult, AppendFailure>,
     ) {
         match landed {
             Ok(landed) => {
@@ -474,7 +474,7 @@ impl Places<'_> {
         }
         let waiting = self.parts.iter().enumerate().filter(|(_, part)| part.landed.outcome.is_none());
         let given_up = waiting.filter_map(|(at, part)| {
-            let sleeper = Sleeper { gather: self.gather.clone(), part: at as u32 };
+            let sleeper = WaitingRequest { gather: self.gather.clone(), part: at as u32 };
             let error = part.target.give_up_append(self.acks, &part.landed, &sleeper);
             (!error.is_none()).then_some((at as u32, error))
         });

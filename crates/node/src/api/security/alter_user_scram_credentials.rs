@@ -5,7 +5,7 @@ use klamm_metadata::ApiError;
 use klamm_wire::alter_user_scram_credentials::AlterUserScramCredentialsResult;
 use klamm_wire::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, ApiKey};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -15,7 +15,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Alter),
+    authorization: Authorization::Cluster(Operation::Alter),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, request).await,

@@ -13,7 +13,7 @@ use klamm_security::token::TokenKey;
 use klamm_wire::{ApiKey, CreateDelegationTokenRequest, CreateDelegationTokenResponse};
 
 use crate::api::token_requests::{check_client, forward_to_controller, text_of};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, MetadataManager};
 use crate::host::request::{Principal, RequestContext};
@@ -23,7 +23,7 @@ pub const API: Api = Api {
     versions: 1..=3,
     owner: Owner::ControllerAfterBroker,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Resources(&[(Operation::CreateTokens, ResourceType::User)]),
+    authorization: Authorization::Resources(&[(Operation::CreateTokens, ResourceType::User)]),
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

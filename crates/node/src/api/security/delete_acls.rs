@@ -6,7 +6,7 @@ use klamm_wire::delete_acls::DeleteAclsFilterResult;
 use klamm_wire::{ApiKey, DeleteAclsRequest, DeleteAclsResponse};
 
 use super::check_authorizer;
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::broker::authorizer::Operation;
 use crate::host::request::RequestContext;
@@ -16,7 +16,7 @@ pub const API: Api = Api {
     versions: 1..=3,
     owner: Owner::Controller,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Alter),
+    authorization: Authorization::Cluster(Operation::Alter),
     cost: Cost::Cluster,
     handler: handler! {
         metadata, |context, request| handle(metadata, context, &request).await,

@@ -8,7 +8,7 @@ use klamm_wire::delete_acls::DeleteAclsFilter;
 use klamm_wire::describe_acls::{AclDescription, DescribeAclsResource};
 use klamm_wire::{ApiKey, DescribeAclsRequest, DescribeAclsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::Operation;
 
@@ -17,7 +17,7 @@ pub const API: Api = Api {
     versions: 1..=3,
     owner: Owner::Node,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::Cluster(Operation::Describe),
+    authorization: Authorization::Cluster(Operation::Describe),
     cost: Cost::Listing,
     handler: handler! {
         common, |_, request| handle(common, request),

@@ -16,7 +16,7 @@ use klamm_wire::describe_delegation_token::{DescribedDelegationToken, DescribedD
 use klamm_wire::{ApiKey, DescribeDelegationTokenRequest, DescribeDelegationTokenResponse};
 
 use crate::api::token_requests::{check_client, text_of};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -26,7 +26,7 @@ pub const API: Api = Api {
     versions: 1..=3,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Describe, ResourceType::DelegationToken),
         (Operation::DescribeTokens, ResourceType::User),
     ]),

@@ -8,7 +8,7 @@ use klamm_metadata::ApiError;
 use klamm_wire::describe_user_scram_credentials::{CredentialInfo, DescribeUserScramCredentialsResult};
 use klamm_wire::{ApiKey, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::authorizer::Operation;
 
@@ -17,7 +17,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::Node,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Cluster(Operation::Describe),
+    authorization: Authorization::Cluster(Operation::Describe),
     cost: Cost::Request,
     handler: handler! {
         common, |_, request| handle(common, request),

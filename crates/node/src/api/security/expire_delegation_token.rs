@@ -5,7 +5,7 @@ use klamm_metadata::controller::security::delegation_tokens::TokenChange;
 use klamm_wire::{ApiKey, ExpireDelegationTokenRequest, ExpireDelegationTokenResponse};
 
 use crate::api::token_requests::{check_client, forward_to_controller, text_of, token_with};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::MetadataManager;
 use crate::host::request::RequestContext;
 
@@ -14,7 +14,7 @@ pub const API: Api = Api {
     versions: 1..=2,
     owner: Owner::ControllerAfterBroker,
     listeners: Listeners::BOTH,
-    authorisation: Authorisation::None,
+    authorization: Authorization::None,
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
 };

@@ -12,7 +12,7 @@ use klamm_coordinator::txn::records::PartitionsSchema;
 use klamm_wire::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse, ApiKey};
 
 use super::{begin, finish, known_error};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::coordinators::GROUP_METADATA_TOPIC;
@@ -23,7 +23,7 @@ pub const API: Api = Api {
     versions: 0..=4,
     owner: Owner::TransactionCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Write, ResourceType::TransactionalId),
         (Operation::Read, ResourceType::Group),
     ]),

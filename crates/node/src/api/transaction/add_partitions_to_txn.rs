@@ -19,7 +19,7 @@ use klamm_wire::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, ApiKey};
 
 use super::membership::MembershipErrors;
 use super::{Asked, begin, finish, known_error};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, Coordinators};
 use crate::host::request::RequestContext;
@@ -30,7 +30,7 @@ pub const API: Api = Api {
     versions: 0..=5,
     owner: Owner::TransactionCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Write, ResourceType::TransactionalId),
         (Operation::Write, ResourceType::Topic),
         (Operation::ClusterAction, ResourceType::Cluster),

@@ -6,7 +6,7 @@ use klamm_coordinator::txn::transitions::status;
 use klamm_wire::describe_transactions::{TopicData, TransactionState};
 use klamm_wire::{ApiKey, DescribeTransactionsRequest, DescribeTransactionsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -16,7 +16,7 @@ pub const API: Api = Api {
     versions: 0..=0,
     owner: Owner::TransactionCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Describe, ResourceType::TransactionalId),
         (Operation::Describe, ResourceType::Topic),
     ]),

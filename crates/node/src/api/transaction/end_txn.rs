@@ -13,7 +13,7 @@ use klamm_coordinator::txn::transitions::WITH_EPOCH_BUMP;
 use klamm_wire::{ApiKey, EndTxnRequest, EndTxnResponse};
 
 use super::{ask_for_producer, known_error};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -23,7 +23,7 @@ pub const API: Api = Api {
     versions: 0..=5,
     owner: Owner::TransactionCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Write, ResourceType::TransactionalId)]),
+    authorization: Authorization::Resources(&[(Operation::Write, ResourceType::TransactionalId)]),
     cost: Cost::Request,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, &request).await),
 };

@@ -15,7 +15,7 @@ use klamm_coordinator::txn::contract::{InitProducer, Producer};
 use klamm_wire::{ApiKey, InitProducerIdRequest, InitProducerIdResponse};
 
 use super::{ask_for_producer, known_error};
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -25,7 +25,7 @@ pub const API: Api = Api {
     versions: 0..=5,
     owner: Owner::TransactionCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Write, ResourceType::TransactionalId),
         (Operation::IdempotentWrite, ResourceType::Cluster),
         (Operation::Write, ResourceType::Topic),

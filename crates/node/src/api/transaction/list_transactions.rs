@@ -12,7 +12,7 @@ use klamm_coordinator::txn::transitions::status;
 use klamm_wire::list_transactions::TransactionState;
 use klamm_wire::{ApiKey, ListTransactionsRequest, ListTransactionsResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
@@ -23,7 +23,7 @@ pub const API: Api = Api {
     versions: 0..=2,
     owner: Owner::TransactionCoordinator,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[(Operation::Describe, ResourceType::TransactionalId)]),
+    authorization: Authorization::Resources(&[(Operation::Describe, ResourceType::TransactionalId)]),
     cost: Cost::Listing,
     handler: handler!(coordinators, |context, request| handle(coordinators, context, &request).await),
 };

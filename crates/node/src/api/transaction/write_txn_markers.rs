@@ -14,7 +14,7 @@ use klamm_wire::write_txn_markers::{
 };
 use klamm_wire::{ApiKey, WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
-use crate::api::{Api, Authorisation, Cost, Listeners, Owner, handler};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::coordinators::Marker;
@@ -25,7 +25,7 @@ pub const API: Api = Api {
     versions: 1..=2,
     owner: Owner::PartitionLeader,
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Alter, ResourceType::Cluster),
         (Operation::ClusterAction, ResourceType::Cluster),
     ]),

@@ -35,7 +35,7 @@ use crate::host::workers::Workers;
 use crate::lifecycle::replicas::DirectoryFault;
 use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
-use crate::partitions::directory::deletion_queue::Disposal;
+use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::directory::{checkpoints, placement};
 use crate::partitions::{Directory, Partition, acknowledge, log_config};
 
@@ -55,13 +55,13 @@ pub fn open(
     directories: &Directories,
     markers: &Markers,
     broker: &Broker,
-    disposal: &Disposal,
+    deletion_queue: &DeletionQueue,
     workers: &dyn Workers,
     now: Now,
 ) -> Result<Findings, StartFault> {
     let (mut failed, mut short, image) = (Vec::new(), Vec::new(), broker.common.image.get());
     for (directory, clean) in directories.data().iter().zip(&markers.clean) {
-        let opening = Opening { directory, clean: *clean, broker, image: &image, disposal, now };
+        let opening = Opening { directory, clean: *clean, broker, image: &image, deletion_queue, now };
         match opening.open_all(markers.previous_broker_epoch, workers) {
             Ok(found) => short.extend(found),
             Err(Refused::Fault(fault)) if can_go_on(directories, directory, &fault) => {
@@ -143,7 +143,7 @@ struct Opening<'a> {
     clean: bool,
     broker: &'a Broker,
     image: &'a MetadataImage,
-    disposal: &'a Disposal,
+    deletion_queue: &'a DeletionQueue,
     now: Now,
 }
 
@@ -169,7 +169,7 @@ impl Opening<'_> {
                 DirKind::Delete => {
                     // It may outlast this process. What it contains is of no interest, even if it is damaged.
                     let _ = log_dir.remove_unsynced_topic_id(&dir);
-                    self.disposal.later(self.now.mono, self.directory.clone(), dir);
+                    self.deletion_queue.later(self.now.mono, self.directory.clone(), dir);
                 }
                 DirKind::Live if dir.topic_partition != metadata_partition() => live.push(dir),
                 DirKind::Future => self.broker.replicas.moves.found(self.directory.clone(), dir),

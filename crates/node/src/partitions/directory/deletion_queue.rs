@@ -30,7 +30,7 @@ const AGAIN_MS: i64 = 30_000;
 
 /// Files that wait for their removal, by the time at which they are due.
 #[derive(Default)]
-pub struct Disposal(Mutex<State>);
+pub struct DeletionQueue(Mutex<State>);
 
 #[derive(Default)]
 struct State {
@@ -48,7 +48,7 @@ impl State {
     }
 }
 
-impl Disposal {
+impl DeletionQueue {
     pub fn later(&self, due: Mono, directory: Arc<Directory>, left: PartitionDir) {
         self.add(due, directory, Waste::Folder(left));
     }

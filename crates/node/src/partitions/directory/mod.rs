@@ -28,7 +28,7 @@ pub use self::space::Claim;
 use self::space::Space;
 use super::Partition;
 pub use stall_detector::CHECK_MS;
-use stall_detector::Turns;
+use stall_detector::StallDetector;
 
 /// Whose log a write belongs to.
 #[derive(Clone)]
@@ -44,8 +44,8 @@ pub struct Directory {
     pub id: Uuid,
     pub writer: Writer<LogOwner>,
     pub space: Space,
-    pub writes: Turns,
-    pub syncs: Turns,
+    pub writes: StallDetector,
+    pub syncs: StallDetector,
     /// Maximum number of bytes that wait for slow writes.
     pub waiting_bytes_max: AtomicU64,
     /// Partitions in which a read has failed since the last check.
@@ -74,8 +74,8 @@ impl Directory {
             id,
             writer: Writer::new(),
             space: Space::default(),
-            writes: Turns::default(),
-            syncs: Turns::default(),
+            writes: StallDetector::default(),
+            syncs: StallDetector::default(),
             waiting_bytes_max: AtomicU64::new(u64::MAX),
             failed_reads: Mutex::default(),
             has_old_names: AtomicBool::new(false),

@@ -17,7 +17,7 @@ const SLOW_MS: i64 = 500;
 pub const CHECK_MS: i64 = 250;
 
 /// See the module.
-pub struct Turns {
+pub struct StallDetector {
     running: AtomicU32,
     /// From when there has been work, but no turn has ended.
     since: AtomicU64,
@@ -25,14 +25,19 @@ pub struct Turns {
     is_stalled: AtomicBool,
 }
 
-impl Default for Turns {
-    fn default() -> Turns {
+impl Default for StallDetector {
+    fn default() -> StallDetector {
         let (was_overdue, is_stalled) = Default::default();
-        Turns { running: AtomicU32::new(0), since: AtomicU64::new(Mono::NEVER.0), was_overdue, is_stalled }
+        StallDetector {
+            running: AtomicU32::new(0),
+            since: AtomicU64::new(Mono::NEVER.0),
+            was_overdue,
+            is_stalled,
+        }
     }
 }
 
-impl Turns {
+impl StallDetector {
     /// Runs a turn, which returns `None` if other threads have all the work.
     pub fn time<T>(&self, now: Mono, turn: impl FnOnce() -> Option<T>) -> Option<T> {
         if self.running.fetch_add(1, Relaxed) == 0 {
@@ -77,7 +82,7 @@ mod tests {
 
     #[test]
     fn a_turn_that_does_not_end_is_slow_and_then_stalled() {
-        let turns = Turns::default();
+        let turns = StallDetector::default();
         turns.time(at(0), || {
             assert_eq!([499, 500].map(|ms| turns.is_slow(at(ms))), [false, true]);
             assert_eq!(turns.check(false, 10_000, at(2_000)), at(10_000));

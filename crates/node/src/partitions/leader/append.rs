@@ -17,9 +17,9 @@ use klamm_replica::{Acknowledge, Acks};
 use super::schema_ids::{KnownSchemas, SchemaFailure};
 use crate::host::clock::WallClock;
 use crate::partitions::partition::{Counters, acknowledged_end};
-use crate::partitions::{Claim, LogOwner, Partition, RefusedSequences, Sleeper, TransactionCheck};
+use crate::partitions::{Claim, LogOwner, Partition, RefusedSequences, TransactionCheck, WaitingRequest};
 use crate::waiting::gather::Wakes;
-use crate::waiting::slow_work::ShardBudget;
+use crate::waiting::slow_work::ThreadBudget;
 
 /// Batches with more bytes of records are not compressed with more than a codec's default effort.
 const STRONG_LEVEL_BYTES_MAX: u64 = 1 << 20;
@@ -38,7 +38,7 @@ pub struct Append<'a> {
     pub schemas: KnownSchemas<'a>,
     pub transaction: TransactionCheck,
     /// The part of the request that waits for the end of the append.
-    pub sleeper: &'a Sleeper,
+    pub sleeper: &'a WaitingRequest,
 }
 
 /// Maximum sizes of a batch, decompressed.
@@ -62,7 +62,7 @@ pub struct Ready {
 
 /// Result of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Landed {
+pub struct AppendResult {
     pub base_offset: i64,
     /// The timestamp that the leader gave all records; -1 when they kept their own.
     pub log_append_time: i64,
@@ -82,7 +82,7 @@ pub enum AppendFailure {
     Refused { refusal: Refusal, log_start_offset: i64 },
     /// The batch must be rewritten, and is larger than [`BatchLimits::rewritten_max`].
     TooLargeToRewrite { bytes: u64, log_start_offset: i64 },
-    /// Validation needs more than the [`ShardBudget`] that is left: [`Partition::examine`] is slow work.
+    /// Validation needs more than the [`ThreadBudget`] that is left: [`Partition::examine`] is slow work.
     Slow,
     /// The registry must be asked for these schema ids, and the batch examined again.
     UndecidedIds(Vec<i32>),
@@ -112,9 +112,9 @@ impl Partition {
     pub fn append(
         self: &Arc<Self>,
         append: &Append<'_>,
-        budget: &mut ShardBudget,
+        budget: &mut ThreadBudget,
         scratch: &mut Scratch,
-    ) -> Result<Landed, AppendFailure> {
+    ) -> Result<AppendResult, AppendFailure> {
         Counters::add(&self.counters.produce_requests, 1);
         if !budget.begin_batch() {
             return Err(AppendFailure::Slow);
@@ -197,7 +197,7 @@ impl Partition {
         self: &Arc<Self>,
         ready: Ready,
         append: &Append<'_>,
-    ) -> Result<Landed, AppendFailure> {
+    ) -> Result<AppendResult, AppendFailure> {
         let Ready { header, batch, record_count, .. } = ready;
         let landed = self.append_prepared(header, batch, append)?;
         Counters::add(&self.counters.messages_in, record_count as u64);
@@ -221,7 +221,7 @@ impl Partition {
     }
 
     /// Removes the sleeper of an append. Returns the outcome of the append so far.
-    pub fn give_up_append(&self, acks: Acks, landed: &Landed, sleeper: &Sleeper) -> ErrorCode {
+    pub fn give_up_append(&self, acks: Acks, landed: &AppendResult, sleeper: &WaitingRequest) -> ErrorCode {
         let mut state = self.lock();
         state.replica.forget_append(acks, landed.required_offset, |other| sleeper.is(other));
         state.replica.append_outcome(acks, landed.required_offset).unwrap_or(ErrorCode::RequestTimedOut)
@@ -237,7 +237,7 @@ impl Partition {
         header: BatchHeader,
         batch: Bytes,
         append: &Append<'_>,
-    ) -> Result<Landed, AppendFailure> {
+    ) -> Result<AppendResult, AppendFailure> {
         let mut state = self.lock();
         let log_start_offset = state.log.ends().log_start;
         let failure = |error| AppendFailure::Code { error, log_start_offset };
@@ -275,7 +275,7 @@ impl Partition {
         if outcome.is_none() {
             state.replica.wait_for_append(append.acks, required_offset, append.sleeper.clone());
         }
-        Ok(Landed { base_offset, log_append_time, log_start_offset, required_offset, outcome })
+        Ok(AppendResult { base_offset, log_append_time, log_start_offset, required_offset, outcome })
     }
 }
 

@@ -7,7 +7,7 @@ use klamm_log::{AbortedTransaction, FileSlice, LogFault, LogOffset, LogRead, Log
 use klamm_replica::{FetchWaiter, FollowerFetch, LogOffsetMetadata, NewBytes, ReadBound};
 
 use crate::partitions::partition::{Counters, State, log_offset, metadata};
-use crate::partitions::{Partition, Sleeper};
+use crate::partitions::{Partition, WaitingRequest};
 use crate::waiting::gather::Wakes;
 use crate::waiting::idle_partitions::Seen;
 
@@ -154,7 +154,7 @@ impl Partition {
         &self,
         read: &Read,
         found: &PartitionRead,
-        sleeper: Sleeper,
+        sleeper: WaitingRequest,
         wakes: &mut Wakes,
     ) -> u32 {
         let gather = sleeper.gather.clone();

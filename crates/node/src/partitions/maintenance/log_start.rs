@@ -16,7 +16,7 @@ use klamm_log::{Checkpoint, DeletedSegments, LogFault, ReadError};
 use crate::host::events::EventLog;
 use crate::partitions::directory::checkpoints;
 use crate::partitions::partition::{State, in_directory, tell};
-use crate::partitions::{Directory, LogOwner, Partition, Sleeper};
+use crate::partitions::{Directory, LogOwner, Partition, WaitingRequest};
 use crate::waiting::gather::Wakes;
 
 /// The offset in a DeleteRecords request that stands for the high watermark.
@@ -41,7 +41,7 @@ impl Partition {
     /// # Errors
     /// Role and storage errors, `POLICY_VIOLATION` where records may only be compacted, `OFFSET_OUT_OF_RANGE` below zero
     /// or beyond the high watermark.
-    pub fn delete_records(&self, offset: i64, sleeper: &Sleeper) -> Result<Deletion, ErrorCode> {
+    pub fn delete_records(&self, offset: i64, sleeper: &WaitingRequest) -> Result<Deletion, ErrorCode> {
         let mut state = self.lock();
         if state.deleted {
             return Err(ErrorCode::UnknownTopicOrPartition);
@@ -65,7 +65,7 @@ impl Partition {
     }
 
     /// Removes the sleeper of a deletion. Returns whether it still waited.
-    pub fn give_up_deletion(&self, offset: i64, sleeper: &Sleeper) -> bool {
+    pub fn give_up_deletion(&self, offset: i64, sleeper: &WaitingRequest) -> bool {
         self.lock().replica.forget_deletion(offset, |other| sleeper.is(other))
     }
 

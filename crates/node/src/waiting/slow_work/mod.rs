@@ -1,14 +1,14 @@
-//! Parts of requests that would block a shard for too long. The thread that takes them
+//! Parts of requests that would block a network thread for too long. The thread that takes them
 //! ([`Node::take_slow_work`](crate::Node::take_slow_work)) runs one at a time, and the requests wait for the results.
 //! Client addresses take turns.
 //!
-//! * `shard_budget` – which batches of a Produce request are slow work
+//! * `thread_budget` – which batches of a Produce request are slow work
 //! * `produce_order` – later Produce requests of the same connection wait until the slow ones have appended
 //!
 //! `server/scheduling` lists everything that a request may wait for.
 
 mod produce_order;
-mod shard_budget;
+mod thread_budget;
 
 use std::net::IpAddr;
 use std::panic::resume_unwind;
@@ -23,7 +23,7 @@ use klamm_wire::ApiKey;
 use crate::waiting::gather::{Gather, Wakes};
 
 pub use produce_order::ProduceOrder;
-pub use shard_budget::ShardBudget;
+pub use thread_budget::ThreadBudget;
 
 /// Slow work that is not done yet. Requests own their work: when a request is dropped, its work is dropped too.
 #[derive(Default)]

@@ -19,7 +19,7 @@ fn repeated_deletions_of_an_offset_are_one_record() {
     let response: OffsetDeleteResponse =
         groups.client.call(&mut groups.sim, ApiKey::OffsetDelete, 0, &request);
     assert_eq!((response.error_code, response.topics.len(), response.topics[0].partitions.len()), (0, 1, 1));
-    assert_eq!(groups.sim.node().figures(10).groups.all.offset_deletions, 1);
+    assert_eq!(groups.sim.node().metrics(10).groups.all.offset_deletions, 1);
     assert_eq!(groups.offset("g", "t", 0), None);
 }
 

@@ -36,7 +36,7 @@ fn a_sweep_waits_for_the_log_when_too_much_is_not_committed() {
     for group in 0..GROUPS {
         assert_eq!(commit_all(&mut groups, &format!("g{group}"), "many"), 0);
     }
-    let offsets = |groups: &Groups| groups.sim.node().figures(0).groups.all.offsets;
+    let offsets = |groups: &Groups| groups.sim.node().metrics(0).groups.all.offsets;
     assert_eq!(offsets(&groups), GROUPS * PARTITIONS as u64);
     delete_topic(&mut groups.sim, &mut groups.client, "many");
     // Nothing is written meanwhile.

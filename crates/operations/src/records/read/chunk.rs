@@ -34,7 +34,7 @@ pub enum Keep {
 }
 
 #[derive(Default)]
-pub struct Sifted {
+pub struct FilteredRecords {
     /// By ascending offset.
     pub matches: VecDeque<ConsumedRecord>,
     /// Number of matches that [`Keep::Last`] has dropped.
@@ -56,9 +56,14 @@ impl Chunk {
     }
 
     /// Finds the matches among these offsets, which must include that of the request. `None` without a whole batch.
-    pub async fn sift(self, wanted: Range<i64>, keep: Keep, matcher: &Matcher) -> Result<Option<Sifted>> {
+    pub async fn sift(
+        self,
+        wanted: Range<i64>,
+        keep: Keep,
+        matcher: &Matcher,
+    ) -> Result<Option<FilteredRecords>> {
         let Some(first) = self.first_batch() else { return Ok(None) };
-        let (mut scratch, mut sifted) = (Scratch::default(), Sifted::default());
+        let (mut scratch, mut sifted) = (Scratch::default(), FilteredRecords::default());
         let read = Read::new(self.partition, first.start, self.fetched, true, &mut scratch);
         let mut read = read.map_err(|_| unreadable(self.offset))?;
         let end = loop {
@@ -81,7 +86,7 @@ impl Chunk {
     }
 }
 
-impl Sifted {
+impl FilteredRecords {
     async fn charge(&mut self, record: &ConsumedRecord) {
         let turn = self.cost / TURN_COST;
         self.cost += size_of(record) + ITEM_COST * (1 + record.headers.len());

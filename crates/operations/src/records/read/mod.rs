@@ -3,15 +3,15 @@
 //!
 //! - `source`: the offsets and leaders of a topic; `fetch`: one request; `chunk`: the records in its response
 //! - `cursor`: a position in all partitions, as a text
-//! - `lane`: reads one partition in either direction; [`scan`]: merges partitions by time; [`browse`]: pages
+//! - `partition_reader`: reads one partition in either direction; [`scan`]: merges partitions by time; [`browse`]: pages
 //! - [`tail`]: new records; `polls`: its requests; [`pace`]: limits its cost; [`sampling`]: what it skips
 
 pub mod browse;
 mod chunk;
 mod cursor;
 mod fetch;
-mod lane;
 pub mod pace;
+mod partition_reader;
 mod polls;
 pub mod sampling;
 pub mod scan;

@@ -12,7 +12,7 @@ use klamm_client_core::runtime::concurrent::join_all;
 use super::chunk::Chunk;
 use super::cursor::Cursor;
 use super::fetch::{Bounds, Want, is_out_of_range, is_passing};
-use super::lane::{FirstStep, Lane};
+use super::partition_reader::{FirstStep, PartitionReader};
 use super::source::{Source, missing};
 use crate::brokers::ask::Missing;
 use crate::records::content::decode::Decoder;
@@ -38,7 +38,7 @@ pub struct Scan {
     matcher: Matcher,
     /// Where the scan has begun.
     origin: Cursor,
-    lanes: BTreeMap<i32, Lane>,
+    lanes: BTreeMap<i32, PartitionReader>,
     likely: Vec<i32>,
     /// Maximum number of matches from one response.
     step: usize,
@@ -72,7 +72,9 @@ impl Scan {
         let (mut lanes, mut failed) = (BTreeMap::new(), BTreeMap::new());
         for (partition, start) in source.starts(&selected, &given).await {
             match start {
-                Ok(start) => drop(lanes.insert(partition, Lane::new(partition, given.order, start, first))),
+                Ok(start) => {
+                    drop(lanes.insert(partition, PartitionReader::new(partition, given.order, start, first)))
+                }
                 Err(fault) => drop(failed.insert(partition, fault)),
             }
         }
@@ -121,12 +123,12 @@ impl Scan {
         first.map_or(Ok(()), |Missing { what, fault }| Err(fault.context(format!("cannot read {what}"))))
     }
 
-    fn readable(&self) -> impl Iterator<Item = (i32, &Lane)> {
+    fn readable(&self) -> impl Iterator<Item = (i32, &PartitionReader)> {
         let lanes = self.lanes.iter().map(|(partition, lane)| (*partition, lane));
         lanes.filter(|(partition, _)| !self.failed.contains_key(partition))
     }
 
-    fn rank(&self, partition: i32, lane: &Lane) -> Rank {
+    fn rank(&self, partition: i32, lane: &PartitionReader) -> Rank {
         let likelihood = self.likely.iter().position(|likely| *likely == partition).unwrap_or(usize::MAX);
         (likelihood, lane.mark().time, self.order().rank(partition.into()))
     }
@@ -149,8 +151,8 @@ impl Scan {
 
     /// The matches before which no partition can have another one.
     fn take(&mut self, limit: usize) -> Vec<ConsumedRecord> {
-        let is_crowded = self.lanes.values().map(Lane::held).sum::<usize>() > HELD_MAX;
-        let has_turn = |lane: &Lane| if is_crowded { lane.has_match() } else { !lane.is_done() };
+        let is_crowded = self.lanes.values().map(PartitionReader::held).sum::<usize>() > HELD_MAX;
+        let has_turn = |lane: &PartitionReader| if is_crowded { lane.has_match() } else { !lane.is_done() };
         let turns = self.readable().filter(|(_, lane)| has_turn(lane));
         let mut turns: BinaryHeap<_> =
             turns.map(|(index, lane)| Reverse((self.rank(index, lane), index))).collect();
@@ -237,8 +239,10 @@ impl Scan {
     }
 }
 
-fn cursor_of(source: &Source, lanes: &BTreeMap<i32, Lane>, earlier: &Cursor) -> Cursor {
-    source.cursor(earlier.order, |index| lanes.get(&index).map(Lane::mark).or_else(|| earlier.mark(index)))
+fn cursor_of(source: &Source, lanes: &BTreeMap<i32, PartitionReader>, earlier: &Cursor) -> Cursor {
+    source.cursor(earlier.order, |index| {
+        lanes.get(&index).map(PartitionReader::mark).or_else(|| earlier.mark(index))
+    })
 }
 
 fn no_records(offset: i64) -> Fault {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use klamm_config::settings::security::sasl::LoginSettings;
 
-use super::parser::{Entry, parse_entries, parse_sections};
+use super::parser::{JaasEntry, parse_entries, parse_sections};
 use crate::sasl::fault::SetupFault;
 
 /// The login modules that Klamm knows.
@@ -43,7 +43,7 @@ impl Module {
 #[derive(Clone, Debug)]
 pub struct LoginFile {
     path: PathBuf,
-    sections: BTreeMap<String, Vec<Entry>>,
+    sections: BTreeMap<String, Vec<JaasEntry>>,
 }
 
 impl LoginFile {
@@ -67,7 +67,7 @@ pub struct Context {
     /// The setting that can have an entry, and the section of the file that can.
     setting: String,
     section: &'static str,
-    entries: Vec<Entry>,
+    entries: Vec<JaasEntry>,
 }
 
 impl Context {
@@ -82,7 +82,7 @@ impl Context {
             (None, Some(file)) => context.read_file(file, settings.listener.as_deref())?,
             (None, None) => {}
         }
-        let is_known = |entry: &&Entry| Module::ALL.iter().any(|module| module.class() == entry.class);
+        let is_known = |entry: &&JaasEntry| Module::ALL.iter().any(|module| module.class() == entry.class);
         if let Some(unknown) = context.entries.iter().find(|entry| !is_known(entry)) {
             let cause =
                 format!("the login module {} is not supported: Klamm loads no Java classes", unknown.class);
@@ -121,7 +121,7 @@ impl Context {
     }
 
     /// The entries of one login module.
-    pub fn of(&self, module: Module) -> impl Iterator<Item = &Entry> {
+    pub fn of(&self, module: Module) -> impl Iterator<Item = &JaasEntry> {
         self.entries.iter().filter(move |entry| entry.class == module.class())
     }
 
@@ -129,7 +129,7 @@ impl Context {
     ///
     /// # Errors
     /// There is none.
-    pub fn require(&self, module: Module) -> Result<&Entry, SetupFault> {
+    pub fn require(&self, module: Module) -> Result<&JaasEntry, SetupFault> {
         self.of(module).next().ok_or_else(|| {
             let example = format!("`{} required{};`", module.class(), module.example());
             if !self.entries.is_empty() {

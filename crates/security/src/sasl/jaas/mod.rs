@@ -10,5 +10,5 @@ mod parser;
 mod tokens;
 
 pub use context::{Context, LoginFile, Module};
-pub use parser::{Entry, parse_entries};
+pub use parser::{JaasEntry, parse_entries};
 pub use tokens::SyntaxFault;

@@ -11,12 +11,12 @@ const CONTROL_FLAGS: [&str; 4] = ["required", "requisite", "sufficient", "option
 
 /// One login module.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct JaasEntry {
     pub class: String,
     pub options: BTreeMap<String, Secret>,
 }
 
-impl Entry {
+impl JaasEntry {
     pub fn option(&self, name: &str) -> Option<&str> {
         self.options.get(name).map(Secret::expose)
     }
@@ -31,12 +31,12 @@ impl Entry {
 ///
 /// # Errors
 /// The text is not a sequence of entries.
-pub fn parse_entries(text: &str) -> Result<Vec<Entry>, SyntaxFault> {
+pub fn parse_entries(text: &str) -> Result<Vec<JaasEntry>, SyntaxFault> {
     entries(&mut Tokens::new(text), &Token::End)
 }
 
 /// Parses a file: its sections by name.
-pub fn parse_sections(text: &str) -> Result<BTreeMap<String, Vec<Entry>>, SyntaxFault> {
+pub fn parse_sections(text: &str) -> Result<BTreeMap<String, Vec<JaasEntry>>, SyntaxFault> {
     let (mut tokens, mut sections) = (Tokens::new(text), BTreeMap::new());
     loop {
         let name = match tokens.next()? {
@@ -53,7 +53,7 @@ pub fn parse_sections(text: &str) -> Result<BTreeMap<String, Vec<Entry>>, Syntax
     }
 }
 
-fn entries(tokens: &mut Tokens<'_>, end: &Token) -> Result<Vec<Entry>, SyntaxFault> {
+fn entries(tokens: &mut Tokens<'_>, end: &Token) -> Result<Vec<JaasEntry>, SyntaxFault> {
     let mut entries = Vec::new();
     loop {
         match tokens.next()? {
@@ -65,7 +65,7 @@ fn entries(tokens: &mut Tokens<'_>, end: &Token) -> Result<Vec<Entry>, SyntaxFau
     }
 }
 
-fn entry(tokens: &mut Tokens<'_>, class: String) -> Result<Entry, SyntaxFault> {
+fn entry(tokens: &mut Tokens<'_>, class: String) -> Result<JaasEntry, SyntaxFault> {
     let is_flag = |word: &str| CONTROL_FLAGS.iter().any(|flag| flag.eq_ignore_ascii_case(word));
     if !matches!(tokens.next()?, Token::Text(word) if is_flag(&word)) {
         return Err(tokens.fault("expected `required` after the class of the login module"));
@@ -73,7 +73,7 @@ fn entry(tokens: &mut Tokens<'_>, class: String) -> Result<Entry, SyntaxFault> {
     let mut options = BTreeMap::new();
     loop {
         let name = match tokens.next()? {
-            Token::Symbol(';') => return Ok(Entry { class, options }),
+            Token::Symbol(';') => return Ok(JaasEntry { class, options }),
             Token::Text(name) => name,
             Token::End | Token::Symbol('}') => {
                 return Err(tokens.fault("the entry does not end with a semicolon"));

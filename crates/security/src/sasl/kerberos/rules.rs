@@ -11,7 +11,7 @@ use klamm_java::pattern::in_rust_syntax;
 use regex_automata::meta::Regex;
 
 use crate::sasl::fault::SetupFault;
-use crate::sasl::server::{Rejection, Shown};
+use crate::sasl::server::{QuotedText, Rejection};
 
 const SETTING: &str = "sasl.kerberos.principal.to.local.rules";
 
@@ -60,7 +60,8 @@ impl NameRules {
     /// # Errors
     /// No rule applies, or its result is not a simple name.
     pub fn user(&self, principal: &str, default_realm: &str) -> Result<String, Rejection> {
-        let rejection = |why| Rejection::because(format!("principal {}: {why} {SETTING}", Shown(principal)));
+        let rejection =
+            |why| Rejection::because(format!("principal {}: {why} {SETTING}", QuotedText(principal)));
         let (name, realm) = principal.split_once('@').unwrap_or((principal, ""));
         let parts = Vec::from_iter([realm].into_iter().chain(name.split('/')));
         if parts.len() > 3 || realm.contains(['/', '@']) || principal.contains('\\') {

@@ -8,7 +8,7 @@ use klamm_config::Properties;
 use klamm_config::settings::security::sasl::{Secret, TokenRequestSettings};
 
 use crate::sasl::fault::SetupFault;
-use crate::sasl::jaas::Entry;
+use crate::sasl::jaas::JaasEntry;
 
 /// What a URL in a setting refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl Location {
 pub(super) struct TlsOptions(BTreeMap<String, Secret>);
 
 impl TlsOptions {
-    pub fn of(entry: Option<&Entry>) -> TlsOptions {
+    pub fn of(entry: Option<&JaasEntry>) -> TlsOptions {
         let options = entry.into_iter().flat_map(|entry| entry.with_prefix("ssl."));
         TlsOptions(options.map(|(name, value)| (format!("ssl.{name}"), value.clone())).collect())
     }
@@ -62,7 +62,7 @@ impl TokenEndpoint {
     pub(super) fn new(
         url: String,
         settings: &TokenRequestSettings,
-        entry: Option<&Entry>,
+        entry: Option<&JaasEntry>,
     ) -> Result<TokenEndpoint, SetupFault> {
         if let Some(setting) = &settings.assertion_setting {
             let remedy =

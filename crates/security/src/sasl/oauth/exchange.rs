@@ -12,7 +12,9 @@ use klamm_config::settings::security::sasl::Secret;
 
 use crate::sasl::client::{ClientExchange, ClientFault, ClientStep};
 use crate::sasl::gs2::{self, PLAIN_HEADER};
-use crate::sasl::server::{Acceptor, Identity, Rejection, ServerExchange, ServerStep, Shown, Surroundings};
+use crate::sasl::server::{
+    Acceptor, Identity, QuotedText, Rejection, SaslContext, ServerExchange, ServerStep,
+};
 
 const SEPARATOR: char = '\u{1}';
 
@@ -54,7 +56,7 @@ impl<V: Validator> Acceptor for OAuthAcceptor<V> {
 }
 
 impl<V: Validator> ServerExchange for Arc<OAuthAcceptor<V>> {
-    fn step(&mut self, message: &[u8], around: &mut Surroundings<'_>) -> Result<ServerStep, Rejection> {
+    fn step(&mut self, message: &[u8], around: &mut SaslContext<'_>) -> Result<ServerStep, Rejection> {
         let Some((authorization_id, token)) = parse(message) else {
             return Err(Rejection::because("the first message of OAUTHBEARER is malformed"));
         };
@@ -78,7 +80,7 @@ impl<V: Validator> ServerExchange for Arc<OAuthAcceptor<V>> {
             );
             return Err(Rejection::telling(
                 message,
-                format!("user {} asks to act as another user", Shown(&user)),
+                format!("user {} asks to act as another user", QuotedText(&user)),
             ));
         }
         let identity = Identity { expires_ms: Some(expires_ms), ..Identity::user(user) };

@@ -8,7 +8,7 @@ use ring::signature::{
 use serde_json::Value;
 
 use super::jwt::{self, Jwt, Object};
-use crate::sasl::server::Shown;
+use crate::sasl::server::QuotedText;
 
 /// Minimum number of bytes of an RSA modulus.
 const MODULUS_BYTES_MIN: usize = 256;
@@ -96,7 +96,7 @@ impl KeySet {
         let refused = |cause: String| Unverified { cause, is_key_unknown: false };
         let (name, id) = (jwt.algorithm(), jwt::text(&jwt.header, "kid"));
         let Some(algorithm) = Algorithm::from_name(name) else {
-            return Err(refused(format!("its algorithm {} is not allowed", Shown(name))));
+            return Err(refused(format!("its algorithm {} is not allowed", QuotedText(name))));
         };
         if jwt.header.contains_key("crit") {
             return Err(refused("its header has critical extensions".into()));
@@ -104,7 +104,7 @@ impl KeySet {
         let mut named = self.0.iter().filter(|key| id.is_none() || key.id.as_deref() == id).peekable();
         if let (None, Some(id)) = (named.peek(), id) {
             return Err(Unverified {
-                cause: format!("its key {} is unknown", Shown(id)),
+                cause: format!("its key {} is unknown", QuotedText(id)),
                 is_key_unknown: true,
             });
         }

@@ -12,7 +12,7 @@ use super::jwt::{self, Jwt};
 use super::keys::KeySet;
 use crate::sasl::fault::SetupFault;
 use crate::sasl::jaas::{Context, Module};
-use crate::sasl::server::Shown;
+use crate::sasl::server::QuotedText;
 
 const URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 
@@ -86,7 +86,7 @@ impl SignedValidator {
         let JwtSettings { issuer, audiences, .. } = &self.settings;
         let actual = jwt::text(&jwt.claims, "iss");
         if issuer.is_some() && actual != issuer.as_deref() {
-            let actual = Shown(actual.unwrap_or_default());
+            let actual = QuotedText(actual.unwrap_or_default());
             return Err(format!("its issuer {actual} is not sasl.oauthbearer.expected.issuer"));
         }
         if audiences.is_empty() {
@@ -97,7 +97,7 @@ impl SignedValidator {
             let actual = actual.join(",");
             return Err(format!(
                 "its audience {} is not in sasl.oauthbearer.expected.audience",
-                Shown(&actual)
+                QuotedText(&actual)
             ));
         }
         Ok(())

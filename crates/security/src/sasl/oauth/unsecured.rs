@@ -8,7 +8,7 @@ use super::exchange::{Invalid, Valid, Validator};
 use super::jwt::{self, Jwt, Object};
 use super::token::BearerToken;
 use crate::sasl::fault::SetupFault;
-use crate::sasl::jaas::{Context, Entry, Module};
+use crate::sasl::jaas::{Context, JaasEntry, Module};
 
 const LIFETIME_SECONDS: i64 = 3_600;
 
@@ -109,11 +109,11 @@ impl Validator for UnsecuredValidator {
     }
 }
 
-fn option<'a>(entry: &'a Entry, name: &str) -> Option<&'a str> {
+fn option<'a>(entry: &'a JaasEntry, name: &str) -> Option<&'a str> {
     entry.option(name).map(str::trim).filter(|value| !value.is_empty())
 }
 
-fn number(context: &Context, entry: &Entry, name: &str) -> Result<Option<i64>, SetupFault> {
+fn number(context: &Context, entry: &JaasEntry, name: &str) -> Result<Option<i64>, SetupFault> {
     option(entry, name).map(|text| text.parse().map_err(|_| no_number(context, name))).transpose()
 }
 

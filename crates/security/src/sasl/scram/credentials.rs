@@ -9,7 +9,7 @@ use bytes::Bytes;
 use klamm_base::lock::Mutex;
 
 use crate::sasl::hash::{Hash, ITERATIONS_MIN};
-use crate::sasl::server::{Identity, ScramCredential, Shown, Surroundings, TokenLogin};
+use crate::sasl::server::{Identity, QuotedText, SaslContext, ScramCredential, TokenLogin};
 
 /// Number of bytes of an invented salt if there is no user to imitate.
 const SALT_BYTES: usize = 24;
@@ -36,20 +36,22 @@ impl Credentials {
         Credentials { hash, token_keys: Mutex::default() }
     }
 
-    pub fn of_user(&self, name: &str, around: &Surroundings<'_>) -> Found {
+    pub fn of_user(&self, name: &str, around: &SaslContext<'_>) -> Found {
         let model = around.accounts.any_user(self.hash);
         let invented = self.invent(&format!("user {name}"), model.as_ref(), around);
         match around.accounts.user(self.hash, name) {
             Some(credential) if credential.iterations < ITERATIONS_MIN => {
-                let cause = format!("user {} has fewer than {ITERATIONS_MIN} iterations", Shown(name));
+                let cause = format!("user {} has fewer than {ITERATIONS_MIN} iterations", QuotedText(name));
                 Found { credential: invented, identity: Err(cause) }
             }
             Some(credential) => Found { credential, identity: Ok(Identity::user(name)) },
-            None => Found { credential: invented, identity: Err(format!("unknown user {}", Shown(name))) },
+            None => {
+                Found { credential: invented, identity: Err(format!("unknown user {}", QuotedText(name))) }
+            }
         }
     }
 
-    pub fn of_token(&self, id: &str, around: &Surroundings<'_>) -> Found {
+    pub fn of_token(&self, id: &str, around: &SaslContext<'_>) -> Found {
         let invented = self.invent(&format!("token {id}"), None, around);
         let cause = match around.accounts.token(id) {
             Some(token) if token.expiry_ms > around.now_ms => {
@@ -61,7 +63,7 @@ impl Credentials {
             Some(_) => "expired",
             None => "unknown",
         };
-        Found { credential: invented, identity: Err(format!("{cause} delegation token {}", Shown(id))) }
+        Found { credential: invented, identity: Err(format!("{cause} delegation token {}", QuotedText(id))) }
     }
 
     fn token_credential(&self, token: &TokenLogin, salt: Bytes) -> ScramCredential {
@@ -86,7 +88,7 @@ impl Credentials {
         &self,
         name: &str,
         model: Option<&ScramCredential>,
-        around: &Surroundings<'_>,
+        around: &SaslContext<'_>,
     ) -> ScramCredential {
         let secret = [around.accounts.salt_key(), model.map_or(&[], |model| &model.server_key)].concat();
         let mut salt = Hash::Sha512.hmac(&secret, format!("{} {name}", self.hash).as_bytes());

@@ -14,7 +14,7 @@ use super::credentials::{Credentials, Found};
 use super::messages::{ClientFinal, ClientFirst, new_nonce, xor};
 use crate::sasl::gs2::PLAIN_HEADER;
 use crate::sasl::hash::Hash;
-use crate::sasl::server::{Acceptor, Rejection, ServerExchange, ServerStep, Shown, Surroundings};
+use crate::sasl::server::{Acceptor, QuotedText, Rejection, SaslContext, ServerExchange, ServerStep};
 
 pub struct ScramAcceptor {
     hash: Hash,
@@ -26,7 +26,7 @@ impl ScramAcceptor {
         ScramAcceptor { hash, credentials: Credentials::new(hash) }
     }
 
-    fn find(&self, name: &str, is_token: bool, around: &Surroundings<'_>) -> Found {
+    fn find(&self, name: &str, is_token: bool, around: &SaslContext<'_>) -> Found {
         match is_token {
             true => self.credentials.of_token(name, around),
             false => self.credentials.of_user(name, around),
@@ -57,7 +57,7 @@ struct Challenge {
 }
 
 impl ScramServer {
-    fn challenge(&mut self, token: &[u8], around: &mut Surroundings<'_>) -> Result<ServerStep, Rejection> {
+    fn challenge(&mut self, token: &[u8], around: &mut SaslContext<'_>) -> Result<ServerStep, Rejection> {
         let Some(ClientFirst { header, bare, user, nonce, is_token }) = ClientFirst::parse(token) else {
             return Err(Rejection::because("the first message of SCRAM is malformed"));
         };
@@ -76,7 +76,7 @@ impl ScramServer {
         &self,
         sent: Challenge,
         token: &[u8],
-        around: &Surroundings<'_>,
+        around: &SaslContext<'_>,
     ) -> Result<ServerStep, Rejection> {
         let Some(last) = ClientFinal::parse(token) else {
             return Err(Rejection::because("the final message of SCRAM is malformed"));
@@ -99,7 +99,7 @@ impl ScramServer {
         let identity = identity.map_err(Rejection::because)?;
         if !bool::from(is_equal) || last.proof.len() != signature.len() {
             let what = if sent.is_token { "HMAC of delegation token" } else { "password of user" };
-            return Err(Rejection::because(format!("wrong {what} {}", Shown(&sent.name))));
+            return Err(Rejection::because(format!("wrong {what} {}", QuotedText(&sent.name))));
         }
         let server_signature = base64::encode(&hash.hmac(&credential.server_key, signed.as_bytes()));
         Ok(ServerStep::Done { last_token: Some(format!("v={server_signature}").into_bytes()), identity })
@@ -107,7 +107,7 @@ impl ScramServer {
 }
 
 impl ServerExchange for ScramServer {
-    fn step(&mut self, token: &[u8], around: &mut Surroundings<'_>) -> Result<ServerStep, Rejection> {
+    fn step(&mut self, token: &[u8], around: &mut SaslContext<'_>) -> Result<ServerStep, Rejection> {
         match self.challenge.take() {
             None => self.challenge(token, around),
             Some(sent) => self.verify(sent, token, around),

@@ -43,7 +43,7 @@ impl Readings {
         let process = Process::default().look(at);
         let now = Reading { at, cpu_seconds: process.cpu_seconds.unwrap_or(0.0), apis: responses(observed) };
         let before = self.before(&now);
-        let (pools, sessions) = (observed.pools.figures(), Services(&observed.work.node).fetch_sessions());
+        let (pools, sessions) = (observed.pools.metrics(), Services(&observed.work.node).fetch_sessions());
         Activity {
             node_id: observed.work.node.settings().identity.node_id,
             version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -58,7 +58,7 @@ impl Readings {
             cpu_cores_used: process
                 .cpu_seconds
                 .map(|cpu| (cpu - before.cpu_seconds) / now.seconds_since(&before)),
-            // Each core has a pair of shards.
+            // Each core has a pair of network threads.
             cpu_cores: observed.requests.len() / 2,
             open_files: process.open_fds,
             open_files_max: process.max_fds,
@@ -85,19 +85,21 @@ impl Reading {
 
 fn responses(observed: &Observed) -> BTreeMap<i16, Responses> {
     let mut apis = BTreeMap::<i16, Responses>::new();
-    for shard in &observed.requests {
-        let of_clients = ApiKey::ALL.iter().filter_map(|api| Some((*api, shard.of(*api)?)));
-        for (api, figures) in of_clients.chain(shard.node_fetches().map(|figures| (ApiKey::Fetch, figures))) {
+    for network_thread in &observed.requests {
+        let of_clients = ApiKey::ALL.iter().filter_map(|api| Some((*api, network_thread.of(*api)?)));
+        for (api, metrics) in
+            of_clients.chain(network_thread.node_fetches().map(|metrics| (ApiKey::Fetch, metrics)))
+        {
             let sum = apis.entry(api.key()).or_default();
-            sum.micros.add(&figures.total);
-            sum.errors += figures.errors.iter().filter(|(code, _)| *code != 0).map(|(_, n)| n).sum::<u64>();
+            sum.micros.add(&metrics.total);
+            sum.errors += metrics.errors.iter().filter(|(code, _)| *code != 0).map(|(_, n)| n).sum::<u64>();
         }
     }
     apis
 }
 
 fn requests(observed: &Observed, before: &Reading, now: &Reading) -> Vec<ApiActivity> {
-    let waiting = waiting::by_kind(observed.requests.iter().map(|shard| &shard.waiting));
+    let waiting = waiting::by_kind(observed.requests.iter().map(|network_thread| &network_thread.waiting));
     let of_api = |api: &ApiKey| {
         let of_versions =
             waiting.range((api.key(), i16::MIN)..=(api.key(), i16::MAX)).map(|(_, found)| found);

@@ -37,7 +37,7 @@ struct Disk {
 
 impl Samples {
     pub fn new(work: Arc<Work>) -> Samples {
-        let in_use = work.node.directory_figures().into_iter().take(work.node.directories());
+        let in_use = work.node.directory_metrics().into_iter().take(work.node.directories());
         let disks =
             in_use.map(|directory| Arc::new(Disk { path: directory.path, samples: Mutex::default() }));
         Samples { disks: disks.collect(), traffic: Mutex::default(), work }

@@ -18,7 +18,7 @@ use crate::exception::{Exception, KAFKA};
 /// Prints the producers of a snapshot; returns what is wrong with the file, which does not end the tool.
 pub fn dump_snapshot(path: &FilePath, disk: &dyn Disk, out: &mut dyn Write) -> Result<Option<String>, Exit> {
     let mut source = Source::open(disk, path)?;
-    let entries = match producer_snapshot::decode(source.read_all(producer_snapshot::MAX_BYTES)?) {
+    let entries = match producer_snapshot::decode(source.read_all(producer_snapshot::BYTES_MAX)?) {
         Ok(entries) => entries,
         Err(why) => return Ok(Some(explain(why))),
     };
@@ -71,7 +71,7 @@ pub fn dump_aborted(path: &FilePath, disk: &dyn Disk, out: &mut dyn Write) -> Re
         return Ok(());
     }
     let mut source = Source::open(disk, path)?;
-    let (entries, _) = source.read_all(transaction_index::MAX_BYTES)?.as_chunks();
+    let (entries, _) = source.read_all(transaction_index::BYTES_MAX)?.as_chunks();
     let entries: Result<Vec<AbortedTxn>, Malformed> = entries.iter().map(AbortedTxn::read).collect();
     for entry in entries.map_err(|why| unknown_version(why, path))? {
         let AbortedTxn { producer_id, first_offset, last_offset, last_stable_offset } = entry;

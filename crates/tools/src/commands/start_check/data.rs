@@ -100,7 +100,7 @@ fn report_groups(settings: &Settings, found: &GroupsFound, report: &mut Report) 
     }
     let max = memory_max(settings.limits.group_memory).kept;
     if found.bytes > max {
-        let (count, offsets, bytes) = (found.count(), found.figures.offsets, found.bytes);
+        let (count, offsets, bytes) = (found.count(), found.metrics.offsets, found.bytes);
         let what = format!(
             "{offsets} committed offsets of {count} groups need {bytes} bytes of memory, more than {max}: new groups and \
              partitions cannot commit offsets"
@@ -118,7 +118,7 @@ fn report_groups(settings: &Settings, found: &GroupsFound, report: &mut Report) 
 mod tests {
     use std::path::Path;
 
-    use klamm_coordinator::group::shard::GroupFigures;
+    use klamm_coordinator::group::shard::GroupMetrics;
 
     use super::*;
 
@@ -128,9 +128,9 @@ mod tests {
         let limits = limits.map(|(name, value)| (name.to_owned(), value.to_owned()));
         let settings = Settings::dev(Path::new("/data"), 0, 0, &limits).expect("valid settings");
         let groups = groups.iter().map(|(kind, count)| ((*kind, "Empty"), *count)).collect();
-        let figures = GroupFigures { groups, offsets: 640_000, ..GroupFigures::default() };
+        let metrics = GroupMetrics { groups, offsets: 640_000, ..GroupMetrics::default() };
         let (mut report, mut out) = (Report::new("f"), Vec::new());
-        report_groups(&settings, &GroupsFound { figures, bytes }, &mut report);
+        report_groups(&settings, &GroupsFound { metrics, bytes }, &mut report);
         let code = report.print(&mut out).expect("memory");
         (code, String::from_utf8(out).expect("text"))
     }

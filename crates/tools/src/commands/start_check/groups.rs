@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use klamm_coordinator::group::shard::{GroupFigures, GroupShard};
+use klamm_coordinator::group::shard::{GroupMetrics, GroupShard};
 use klamm_coordinator::shard::CoordinatorShard;
 use klamm_log::disk::Disk;
 use klamm_log::format::partition_dir_name;
@@ -17,7 +17,7 @@ const TOPIC: &str = "__consumer_offsets";
 /// All groups of the node. On a cluster of several brokers, it coordinates only a part of them.
 #[derive(Debug, Default)]
 pub struct GroupsFound {
-    pub figures: GroupFigures,
+    pub metrics: GroupMetrics,
     /// Memory that they need, as it counts for `klamm.group.memory.max.bytes`.
     pub bytes: usize,
 }
@@ -25,12 +25,12 @@ pub struct GroupsFound {
 impl GroupsFound {
     /// Number of groups of any type.
     pub fn count(&self) -> u64 {
-        self.figures.groups.values().sum()
+        self.metrics.groups.values().sum()
     }
 
     /// Number of groups of one type, as named in ListGroups.
     pub fn of_type(&self, name: &str) -> u64 {
-        let of_type = self.figures.groups.iter().filter(|((group_type, _), _)| *group_type == name);
+        let of_type = self.metrics.groups.iter().filter(|((group_type, _), _)| *group_type == name);
         of_type.map(|(_, count)| count).sum()
     }
 }
@@ -50,7 +50,7 @@ pub fn read(disk: &dyn Disk, log_dirs: &[PathBuf], now_ms: i64) -> Result<Groups
                 Ok::<_, LogFault>(())
             })?;
             found.bytes += shard.memory().kept;
-            found.figures.add(shard.figures());
+            found.metrics.add(shard.metrics());
         }
     }
     Ok(found)
@@ -133,7 +133,7 @@ mod tests {
         write(7, &[(foreign_key(11, "s"), Some(vec![0, 0])), (foreign_key(17, "x"), Some(vec![0, 0]))]);
         disk.create_dir(Path::new("/data/orders-0")).expect("created");
         let found = read(&disk, &["/data".into()], 0).expect("readable");
-        assert_eq!((found.count(), found.figures.offsets), (3, 2));
+        assert_eq!((found.count(), found.metrics.offsets), (3, 2));
         assert_eq!((found.of_type("share"), found.of_type("streams"), found.of_type("classic")), (1, 1, 1));
         assert!(found.bytes > 1_000, "{}", found.bytes);
     }

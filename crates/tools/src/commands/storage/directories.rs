@@ -36,7 +36,7 @@ pub fn meta_properties_path(dir: &str) -> PathBuf {
 /// The identity of one directory; None when it was never formatted.
 pub fn read_identity(disk: &dyn Disk, dir: &str) -> Result<Option<MetaProperties>, LogFault> {
     let path = meta_properties_path(dir);
-    let Some(bytes) = read_file(disk, &path, meta_properties::MAX_BYTES)? else { return Ok(None) };
+    let Some(bytes) = read_file(disk, &path, meta_properties::BYTES_MAX)? else { return Ok(None) };
     meta_properties::decode(&bytes).map(Some).map_err(|why| LogFault::malformed(&path, why))
 }
 

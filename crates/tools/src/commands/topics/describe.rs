@@ -114,7 +114,7 @@ async fn reassignments(cluster: &Cluster, topics: &[TopicDescription]) -> Result
         partition_indexes: topic.partitions.iter().map(|partition| partition.index).collect(),
     });
     let request = ListPartitionReassignmentsRequest { topics: Some(asked.collect()), ..Default::default() };
-    let response = cluster.ask_controller(&request, |response| response.error_code).await;
+    let response = cluster.send_to_controller(&request, |response| response.error_code).await;
     let response = response.and_then(|response| {
         ClientFault::check(response.error_code, response.error_message.clone()).map(|()| response)
     });

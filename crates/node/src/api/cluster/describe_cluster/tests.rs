@@ -22,7 +22,7 @@ fn ask(
         listener,
         role,
         version,
-        rights: Rights::ALL,
+        rights: AuthorizationContext::ALL,
     };
     let response = asking.answer(request).map_err(|(error, _)| error)?;
     assert_eq!(response.cluster_id, "cluster");
@@ -89,7 +89,7 @@ fn controllers_can_be_asked_since_they_register() {
             listener: "CONTROLLER",
             role: ListenerRole::Controller,
             version: 1,
-            rights: Rights::ALL,
+            rights: AuthorizationContext::ALL,
         };
         let error = asking.answer(&of(CONTROLLERS)).err().map(|(error, _)| error);
         assert_eq!(error, (!is_answered).then_some(ErrorCode::UnsupportedVersion));
@@ -107,7 +107,7 @@ fn rights_are_told_to_those_who_ask() {
         listener,
         role,
         version: 0,
-        rights: Rights::ALL,
+        rights: AuthorizationContext::ALL,
     };
     let rights = |include_cluster_authorized_operations| {
         let request = DescribeClusterRequest { include_cluster_authorized_operations, ..Default::default() };

@@ -18,7 +18,7 @@ fn named(names: &[&str], limit: i32, cursor: Option<(&str, i32)>) -> DescribeTop
 
 /// `topic: partitions`, with the error if there is one, and the cursor at the end.
 fn outline(request: &DescribeTopicPartitionsRequest) -> Vec<String> {
-    let response = answer(&example::cluster(), "PLAINTEXT", Rights::ALL, 2000, request);
+    let response = answer(&example::cluster(), "PLAINTEXT", AuthorizationContext::ALL, 2000, request);
     let line = |topic: &DescribeTopicPartitionsResponseTopic| {
         let name = topic.name.as_deref().unwrap_or("-");
         let indexes: Vec<i32> = topic.partitions.iter().map(|p| p.partition_index).collect();
@@ -57,7 +57,13 @@ fn a_full_page_names_the_first_that_did_not_fit() {
 
 #[test]
 fn the_settings_bound_what_clients_ask() {
-    let response = answer(&example::cluster(), "PLAINTEXT", Rights::ALL, 2, &named(&["mixed"], 2000, None));
+    let response = answer(
+        &example::cluster(),
+        "PLAINTEXT",
+        AuthorizationContext::ALL,
+        2,
+        &named(&["mixed"], 2000, None),
+    );
     assert_eq!(response.topics[0].partitions.len(), 2);
 }
 
@@ -84,8 +90,13 @@ fn invalid_cursors_fail_what_is_named() {
 
 #[test]
 fn partitions_in_full() {
-    let response =
-        answer(&example::cluster(), "PLAINTEXT", Rights::ALL, 2000, &named(&["mixed"], 2000, None));
+    let response = answer(
+        &example::cluster(),
+        "PLAINTEXT",
+        AuthorizationContext::ALL,
+        2000,
+        &named(&["mixed"], 2000, None),
+    );
     assert_eq!(response.topics[0].topic_id, example::MIXED);
     assert_eq!(response.topics[0].topic_authorized_operations, 3576);
     let line = |p: &DescribeTopicPartitionsResponsePartition| {
@@ -116,7 +127,13 @@ fn pages_put_together_are_the_whole() {
         let mut cursor: Option<(String, i32)> = None;
         loop {
             let at = cursor.as_ref().map(|(name, index)| (name.as_str(), *index));
-            let page = answer(&example::cluster(), "PLAINTEXT", Rights::ALL, 2000, &named(&[], limit, at));
+            let page = answer(
+                &example::cluster(),
+                "PLAINTEXT",
+                AuthorizationContext::ALL,
+                2000,
+                &named(&[], limit, at),
+            );
             for topic in &page.topics {
                 let name = topic.name.clone().expect("a name");
                 seen.extend(topic.partitions.iter().map(|p| (name.clone(), p.partition_index)));

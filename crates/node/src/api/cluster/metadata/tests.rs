@@ -15,7 +15,7 @@ fn ask(version: i16, listener: &str, request: &MetadataRequest) -> MetadataRespo
         listener,
         version,
         request,
-        rights: Rights::ALL,
+        rights: AuthorizationContext::ALL,
         not_creatable: BTreeSet::new(),
     };
     let mut writer = Writer::new();
@@ -206,7 +206,7 @@ fn only_legal_names_of_missing_topics_are_created() {
             listener,
             version,
             request,
-            rights: Rights::ALL,
+            rights: AuthorizationContext::ALL,
             not_creatable: BTreeSet::new(),
         };
         asking.missing().into_iter().map(str::to_owned).collect::<Vec<_>>()

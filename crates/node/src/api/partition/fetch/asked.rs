@@ -47,7 +47,7 @@ pub(super) fn forgotten(version: i16, topics: Vec<ForgottenTopic>) -> Forgotten 
 pub(super) fn may_exist(request: &FetchRequest) -> bool {
     let asked = request.topics.iter().map(|topic| &topic.topic);
     let forgotten = request.forgotten_topics_data.iter().map(|topic| &topic.topic);
-    asked.chain(forgotten).all(|name| name.len() <= topic_name::MAX_NAME_LENGTH)
+    asked.chain(forgotten).all(|name| name.len() <= topic_name::NAME_LENGTH_MAX)
 }
 
 fn fetch_topic(version: i16, name: &str, id: Uuid) -> FetchTopic {

@@ -45,12 +45,12 @@ use self::response::{FetchedPartition, refuse, respond};
 pub use self::sender::is_of_follower;
 use self::sender::{is_node, is_other_broker, replica_of};
 use crate::api::usage::Usage;
-use crate::api::{Api, Authorisation, Cost, Handler, Listeners, Owner};
+use crate::api::{Api, Authorization, Cost, Handler, Listeners, Owner};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, MetadataManager, ReplicaManager};
 use crate::host::request::RequestContext;
 use crate::metadata::image::ImageView;
-use crate::partitions::{FetchPlaces, Partition, PartitionRead, Read, Sleeper};
+use crate::partitions::{FetchPlaces, Partition, PartitionRead, Read, WaitingRequest};
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::request_memory::Charged;
 
@@ -60,7 +60,7 @@ pub const API: Api = Api {
     owner: Owner::PartitionLeader,
     // `controller/fetch_metadata` has the row for the controller's listener.
     listeners: Listeners::BROKER,
-    authorisation: Authorisation::Resources(&[
+    authorization: Authorization::Resources(&[
         (Operation::Read, ResourceType::Topic),
         (Operation::ClusterAction, ResourceType::Cluster),
     ]),
@@ -425,7 +425,7 @@ impl<'a> Fetch<'a> {
             if reading.throttled.binary_search(&at).is_ok() {
                 continue;
             }
-            let sleeper = Sleeper { gather: gather.clone(), part: at as u32 };
+            let sleeper = WaitingRequest { gather: gather.clone(), part: at as u32 };
             let read = Read { max_bytes: part.fetch.max_bytes.max(0) as u32, ..*read };
             let slot = partition.wait_for_bytes(&read, found, sleeper, &mut wakes);
             places.push(partition.clone(), slot);

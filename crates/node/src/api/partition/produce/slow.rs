@@ -24,7 +24,7 @@ pub struct Slow {
 }
 
 /// Validates the slow batches of one request.
-pub struct Examiner<'a> {
+pub struct SlowBatchValidator<'a> {
     replicas: &'a ReplicaManager,
     context: &'a RequestContext,
     zstd_allowed: bool,
@@ -32,13 +32,13 @@ pub struct Examiner<'a> {
     unavailable: Option<String>,
 }
 
-impl<'a> Examiner<'a> {
+impl<'a> SlowBatchValidator<'a> {
     pub fn new(
         replicas: &'a ReplicaManager,
         context: &'a RequestContext,
         zstd_allowed: bool,
-    ) -> Examiner<'a> {
-        Examiner { replicas, context, zstd_allowed, unavailable: None }
+    ) -> SlowBatchValidator<'a> {
+        SlowBatchValidator { replicas, context, zstd_allowed, unavailable: None }
     }
 
     /// Each round adds answers of the registry, until they decide all ids or the time of the request is over.

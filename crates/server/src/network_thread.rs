@@ -1,6 +1,6 @@
 //! One thread with its own runtime, which serves a part of the connections.
 //!
-//! A connection is on one shard at a time, so its state needs no locks. It may move to the shard's [`Partner`]. A shard
+//! A connection is on one network thread at a time, so its state needs no locks. It may move to the network thread's [`Partner`]. A network thread
 //! stops when its inbox is closed: its connections read no more requests, send the pending responses and close;
 //! requests that still wait after a short time are dropped.
 
@@ -23,26 +23,26 @@ use crate::admission::Ticket;
 use crate::connection::handshake::TlsListener;
 use crate::connection::{Connection, ConnectionLimits, End, Moving, Shared, closed, evict};
 use crate::handler::{Peer, Service};
-use crate::scheduling::partner::{Partner, Running, ShardKind};
+use crate::scheduling::partner::{Partner, Running, ThreadKind};
 use crate::scheduling::pool::Pools;
 use crate::scheduling::run_queue::note_rest;
 use crate::scheduling::{BySender, heap};
 
-/// Maximum time that a stopping shard waits for pending responses. Fetches may wait longer than that, but their clients
+/// Maximum time that a stopping network thread waits for pending responses. Fetches may wait longer than that, but their clients
 /// continue with the next leader.
 const DRAIN_MAX: Duration = Duration::from_millis(300);
 
-/// A connection on its way from the listener to its shard.
+/// A connection on its way from the listener to its thread.
 pub struct Accepted {
     pub socket: Detached,
     pub peer: Peer,
-    /// The shard performs the handshake.
+    /// The network thread performs the handshake.
     pub tls: Option<Arc<TlsListener>>,
     pub ticket: Ticket,
     pub limits: ConnectionLimits,
 }
 
-/// What arrives in the inbox of a shard.
+/// What arrives in the inbox of a network thread.
 enum Arrival {
     Accepted(Box<Accepted>),
     Moved(Box<(Moving, Client)>),
@@ -66,8 +66,8 @@ impl Drop for Live {
     }
 }
 
-/// The handle that the listeners have of a pair of shards.
-pub struct Shard {
+/// The handle that the listeners have of a pair of network threads.
+pub struct NetworkThread {
     running: Running<Arrival>,
     counts: Arc<Counts>,
 }
@@ -76,28 +76,28 @@ pub struct Shard {
 struct Counts {
     /// Number of connections in the inbox.
     given: AtomicUsize,
-    /// Number of connections that were given to the shard and have not ended.
+    /// Number of connections that were given to the network thread and have not ended.
     live: AtomicUsize,
 }
 
-impl Shard {
-    /// Starts the first shard of a pair. `make_service` runs on the thread of each.
+impl NetworkThread {
+    /// Starts the first thread of a pair. `make_service` runs on the thread of each.
     pub fn start<S: Service>(
         number: usize,
         pools: BySender<Arc<Pools>>,
-        make_service: impl Fn(ShardKind) -> S + Send + Sync + 'static,
-    ) -> io::Result<Shard> {
+        make_service: impl Fn(ThreadKind) -> S + Send + Sync + 'static,
+    ) -> io::Result<NetworkThread> {
         let counts = Arc::new(Counts::default());
         let pair =
             Arc::new(Pair { number, pools, counts: counts.clone(), make_service: Box::new(make_service) });
-        let running = pair.clone().spawn(ShardKind::Small, |inbox| {
-            let start = move || pair.clone().spawn(ShardKind::Bulk, |_| Partner::Small(inbox.clone()));
+        let running = pair.clone().spawn(ThreadKind::Small, |inbox| {
+            let start = move || pair.clone().spawn(ThreadKind::Bulk, |_| Partner::Small(inbox.clone()));
             Partner::Unstarted(Box::new(start))
         })?;
-        Ok(Shard { running, counts })
+        Ok(NetworkThread { running, counts })
     }
 
-    /// Connections given to this shard that have not ended.
+    /// Connections given to this thread that have not ended.
     pub fn connections(&self) -> usize {
         self.counts.live.load(Ordering::Relaxed)
     }
@@ -110,36 +110,36 @@ impl Shard {
     pub fn give(&self, accepted: Accepted) {
         self.counts.live.fetch_add(1, Ordering::Relaxed);
         self.counts.given.fetch_add(1, Ordering::Relaxed);
-        // A shard that is gone has panicked outside any request; the connection then closes by being dropped.
+        // A network thread that is gone has panicked outside any request; the connection then closes by being dropped.
         let _ = self.running.inbox.send(Arrival::Accepted(Box::new(accepted)));
     }
 
-    /// Tells the shard to stop and gives its thread, which ends soon.
+    /// Tells the network thread to stop and gives its thread, which ends soon.
     pub fn stop(self) -> JoinHandle<()> {
         self.running.thread
     }
 }
 
-/// What both shards of a pair have in common.
+/// What both network threads of a pair have in common.
 struct Pair<S> {
     number: usize,
     pools: BySender<Arc<Pools>>,
     counts: Arc<Counts>,
-    make_service: Box<dyn Fn(ShardKind) -> S + Send + Sync>,
+    make_service: Box<dyn Fn(ThreadKind) -> S + Send + Sync>,
 }
 
 impl<S: Service> Pair<S> {
-    /// Starts a shard. `partner` gets its inbox.
+    /// Starts a network thread. `partner` gets its inbox.
     fn spawn(
         self: Arc<Self>,
-        kind: ShardKind,
+        kind: ThreadKind,
         partner: impl FnOnce(WeakUnboundedSender<Arrival>) -> Partner<Arrival>,
     ) -> io::Result<Running<Arrival>> {
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         let runtime = runtime.enable_io().enable_time().on_thread_park(note_rest).build()?;
         let (inbox, arrivals) = unbounded_channel();
         let partner = partner(inbox.downgrade());
-        let name = if kind == ShardKind::Bulk { "bulk" } else { "shard" };
+        let name = if kind == ThreadKind::Bulk { "bulk" } else { "shard" };
         let thread = std::thread::Builder::new().name(format!("klamm-{name}-{}", self.number));
         let thread = thread.spawn(move || {
             let bulk = LocalSet::new().block_on(&runtime, serve(arrivals, &self, kind, partner));
@@ -150,10 +150,10 @@ impl<S: Service> Pair<S> {
     }
 }
 
-/// What the tasks of a shard's connections use.
+/// What the tasks of a network thread's connections use.
 struct State<S> {
     service: Rc<S>,
-    kind: ShardKind,
+    kind: ThreadKind,
     partner: RefCell<Partner<Arrival>>,
     shared: BySender<Rc<Shared>>,
     /// Of the broker's listeners, then of the controller's: voters do not wait behind clients.
@@ -161,11 +161,11 @@ struct State<S> {
     counts: Arc<Counts>,
 }
 
-/// Returns the thread of the bulk shard, if this shard has started one.
+/// Returns the thread of the bulk thread, if this thread has started one.
 async fn serve<S: Service>(
     mut arrivals: UnboundedReceiver<Arrival>,
     pair: &Pair<S>,
-    kind: ShardKind,
+    kind: ThreadKind,
     partner: Partner<Arrival>,
 ) -> Option<JoinHandle<()>> {
     let state = Rc::new(State {
@@ -189,12 +189,12 @@ async fn serve<S: Service>(
 }
 
 /// State for connections with these memory limits, with its tasks.
-fn share(pools: Arc<Pools>, kind: ShardKind) -> Rc<Shared> {
+fn share(pools: Arc<Pools>, kind: ThreadKind) -> Rc<Shared> {
     let shared = Rc::new(Shared::new(pools));
     tokio::task::spawn_local(evict(shared.clone()));
     let queued = shared.clone();
     tokio::task::spawn_local(async move { queued.run_queue.run().await });
-    if kind == ShardKind::Bulk {
+    if kind == ThreadKind::Bulk {
         let unused = shared.clone();
         tokio::task::spawn_local(async move { unused.free_when_unused(heap::trim).await });
     }
@@ -210,7 +210,7 @@ async fn run<S: Service>(arrival: Arrival, state: Rc<State<S>>) {
             end => break end,
         }
         if let Some(inbox) = state.partner.borrow_mut().inbox() {
-            // As in `Shard::give`.
+            // As in `NetworkThread::give`.
             let _ = inbox.send(Arrival::Moved(Box::new((connection.leave(), client))));
             return;
         }

@@ -10,37 +10,37 @@ use klamm_metadata::image::{BrokerRegistration, PartitionRegistration};
 
 use super::Node;
 use crate::broker::Broker;
-pub use crate::coordinators::{GroupOffset, GroupsFigures, LoadTimes, RuntimeFigures, TransactionsFigures};
+pub use crate::coordinators::{GroupOffset, GroupsMetrics, LoadTimes, RuntimeMetrics, TransactionsMetrics};
 use crate::host::peers::FetcherId;
 pub use crate::lifecycle::scrubber::ScrubCounts;
 use crate::metadata::raft_client::quorum::QuorumView;
-use crate::partitions::{Directory, LogFigures, TopicCounts};
+use crate::partitions::{Directory, LogMetrics, TopicCounts};
 use crate::replication::isr_changes::IsrCounts;
 
 /// All metrics. They are not from exactly the same moment, because each owner has its own lock.
 #[derive(Clone, Debug)]
-pub struct NodeFigures {
+pub struct NodeMetrics {
     pub node_id: i32,
     pub cluster_id: String,
-    pub cluster: ClusterFigures,
+    pub cluster: ClusterMetrics,
     pub quorum: QuorumView,
-    pub directories: Vec<DirectoryFigures>,
+    pub directories: Vec<DirectoryMetrics>,
     /// By name.
-    pub topics: Vec<TopicFigures>,
+    pub topics: Vec<TopicMetrics>,
     /// Totals of all topics, including deleted ones.
     pub counts: TopicCounts,
-    pub sessions: SessionFigures,
+    pub sessions: SessionMetrics,
     pub isr_changes: IsrCounts,
     pub scrubbed: ScrubCounts,
-    pub groups: GroupsFigures,
-    pub transactions: TransactionsFigures,
+    pub groups: GroupsMetrics,
+    pub transactions: TransactionsMetrics,
 }
 
 /// The cluster in the newest image.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ClusterFigures {
+pub struct ClusterMetrics {
     pub is_controller_active: bool,
-    pub brokers: Vec<BrokerFigures>,
+    pub brokers: Vec<BrokerMetrics>,
     /// Number of partitions without a leader.
     pub offline_partitions: usize,
     /// Number of partitions with a leader other than their first replica.
@@ -62,7 +62,7 @@ pub struct ClusterFigures {
 
 /// A registered broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BrokerFigures {
+pub struct BrokerMetrics {
     pub id: i32,
     /// Host and port of its first listener.
     pub address: String,
@@ -78,7 +78,7 @@ pub enum RegistrationState {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DirectoryFigures {
+pub struct DirectoryMetrics {
     pub path: PathBuf,
     pub is_offline: bool,
     /// Only its reserve is free.
@@ -90,15 +90,15 @@ pub struct DirectoryFigures {
 }
 
 #[derive(Clone, Debug)]
-pub struct TopicFigures {
+pub struct TopicMetrics {
     pub name: Arc<str>,
     pub counts: TopicCounts,
     /// By number.
-    pub partitions: Vec<PartitionFigures>,
+    pub partitions: Vec<PartitionMetrics>,
 }
 
 #[derive(Clone, Debug)]
-pub struct PartitionFigures {
+pub struct PartitionMetrics {
     pub partition: i32,
     /// -1 without a leader.
     pub leader: i32,
@@ -109,11 +109,11 @@ pub struct PartitionFigures {
     /// The fetcher that copies the partition to this node.
     pub fetcher: Option<FetcherId>,
     /// The replica on this node.
-    pub log: Option<LogFigures>,
+    pub log: Option<LogMetrics>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct SessionFigures {
+pub struct SessionMetrics {
     pub sessions: usize,
     pub partitions: usize,
     pub evictions: u64,
@@ -132,25 +132,25 @@ pub struct Condition {
 impl Node {
     /// Collects all metrics, with at most `groups_max` each of groups' offsets and members. Takes each owner's lock
     /// once, and the partitions' locks one after the other.
-    pub fn figures(&self, groups_max: usize) -> NodeFigures {
+    pub fn metrics(&self, groups_max: usize) -> NodeMetrics {
         let broker = &*self.broker;
         let image = broker.common.image.get();
-        let topics: Vec<_> = image.topics.iter().map(|topic| topic_figures(broker, topic)).collect();
+        let topics: Vec<_> = image.topics.iter().map(|topic| topic_metrics(broker, topic)).collect();
         let mut counts = broker.replicas.partitions.counts_of_removed();
         topics.iter().for_each(|topic| counts.add(&topic.counts));
-        NodeFigures {
+        NodeMetrics {
             node_id: broker.common.node_id,
             cluster_id: broker.common.cluster_id.clone(),
-            cluster: cluster_figures(&image, broker),
+            cluster: cluster_metrics(&image, broker),
             quorum: broker.metadata.raft.quorum(),
-            directories: self.directory_figures(),
+            directories: self.directory_metrics(),
             topics,
             counts,
-            sessions: session_figures(broker),
+            sessions: session_metrics(broker),
             isr_changes: broker.replicas.isr_changes.counts(),
             scrubbed: self.scrubber.counts(),
-            groups: broker.coordinators.groups.figures(groups_max),
-            transactions: broker.coordinators.transactions.figures(),
+            groups: broker.coordinators.groups.metrics(groups_max),
+            transactions: broker.coordinators.transactions.metrics(),
         }
     }
 
@@ -162,7 +162,7 @@ impl Node {
     /// Reasons for which the node cannot serve requests. Cheap.
     pub fn condition(&self) -> Condition {
         let broker = &*self.broker;
-        let offline = self.directory_figures().into_iter().filter(|directory| directory.is_offline);
+        let offline = self.directory_metrics().into_iter().filter(|directory| directory.is_offline);
         Condition {
             is_fenced: is_fenced(&broker.common.image.get(), broker) == Some(true),
             offline_directories: offline.map(|directory| directory.path).collect(),
@@ -171,30 +171,30 @@ impl Node {
     }
 
     /// Directories in use by their numbers, followed by configured directories that cannot be used.
-    pub fn directory_figures(&self) -> Vec<DirectoryFigures> {
+    pub fn directory_metrics(&self) -> Vec<DirectoryMetrics> {
         let settings = self.broker.common.settings();
-        let figures = |path: &Path, online: Option<&Arc<Directory>>| DirectoryFigures {
+        let metrics = |path: &Path, online: Option<&Arc<Directory>>| DirectoryMetrics {
             path: path.to_owned(),
             is_offline: online.is_none(),
             is_full: online.is_some_and(|directory| directory.space.is_full()),
             is_stalled: online.is_some_and(|directory| directory.is_stalled()),
             is_cordoned: settings.log.cordoned_dirs.iter().any(|cordoned| cordoned == path),
         };
-        let in_use = self.directories.iter().map(|it| figures(it.path(), (!it.is_offline()).then_some(it)));
+        let in_use = self.directories.iter().map(|it| metrics(it.path(), (!it.is_offline()).then_some(it)));
         let mut all: Vec<_> = in_use.collect();
         for path in &self.broker.common.static_settings.log.dirs {
             if all.iter().all(|directory| directory.path != *path) {
-                all.push(figures(path, None));
+                all.push(metrics(path, None));
             }
         }
         all
     }
 }
 
-pub(super) fn session_figures(broker: &Broker) -> SessionFigures {
+pub(super) fn session_metrics(broker: &Broker) -> SessionMetrics {
     let sessions = broker.replicas.fetch_sessions.lock();
     let (count, evictions) = (sessions.len(), sessions.evictions());
-    SessionFigures { sessions: count, partitions: sessions.partitions(), evictions }
+    SessionMetrics { sessions: count, partitions: sessions.partitions(), evictions }
 }
 
 /// `None` on a node without the broker role.
@@ -203,10 +203,10 @@ fn is_fenced(image: &MetadataImage, broker: &Broker) -> Option<bool> {
     broker.common.settings().identity.is_broker.then(is_fenced)
 }
 
-fn cluster_figures(image: &MetadataImage, broker: &Broker) -> ClusterFigures {
+fn cluster_metrics(image: &MetadataImage, broker: &Broker) -> ClusterMetrics {
     let partitions =
         || image.topics.iter().flat_map(|topic| topic.partitions().map(|(_, partition)| partition));
-    let figures = |registration: &Arc<BrokerRegistration>| {
+    let metrics = |registration: &Arc<BrokerRegistration>| {
         let endpoint = registration.listeners.values().next();
         let address = endpoint.map(|endpoint| format!("{}:{}", endpoint.host, endpoint.port));
         let state = match &**registration {
@@ -214,14 +214,14 @@ fn cluster_figures(image: &MetadataImage, broker: &Broker) -> ClusterFigures {
             _ if registration.in_controlled_shutdown => RegistrationState::ControlledShutdown,
             _ => RegistrationState::Active,
         };
-        BrokerFigures { id: registration.id, address: address.unwrap_or_default(), state }
+        BrokerMetrics { id: registration.id, address: address.unwrap_or_default(), state }
     };
     let mut finalized = image.features.finalized();
     finalized.insert(KRAFT_VERSION.name, broker.metadata.raft.kraft_version());
     let (unclean_elections, elections_from_elr) = broker.metadata.controller.elections_outside_isr();
-    ClusterFigures {
+    ClusterMetrics {
         is_controller_active: broker.metadata.controller.is_active(),
-        brokers: image.cluster.brokers().map(figures).collect(),
+        brokers: image.cluster.brokers().map(metrics).collect(),
         offline_partitions: partitions().filter(|partition| !partition.has_leader()).count(),
         imbalanced_partitions: partitions().filter(|partition| !partition.has_preferred_leader()).count(),
         unclean_elections,
@@ -234,14 +234,14 @@ fn cluster_figures(image: &MetadataImage, broker: &Broker) -> ClusterFigures {
     }
 }
 
-fn topic_figures(broker: &Broker, topic: &klamm_metadata::image::TopicImage) -> TopicFigures {
+fn topic_metrics(broker: &Broker, topic: &klamm_metadata::image::TopicImage) -> TopicMetrics {
     let mut counts = TopicCounts::default();
-    let figures = |(partition, registration): (i32, &Arc<PartitionRegistration>)| {
+    let metrics = |(partition, registration): (i32, &Arc<PartitionRegistration>)| {
         let here = broker.replicas.partitions.by_id(topic.id, partition);
         if let Some(here) = &here {
             counts.add(&here.counters.read());
         }
-        PartitionFigures {
+        PartitionMetrics {
             partition,
             leader: registration.leader,
             replicas: registration.replicas.len(),
@@ -250,9 +250,9 @@ fn topic_figures(broker: &Broker, topic: &klamm_metadata::image::TopicImage) -> 
             is_reassigning: !registration.adding_replicas.is_empty()
                 || !registration.removing_replicas.is_empty(),
             fetcher: here.as_ref().and_then(|here| broker.replicas.fetchers.of(here.id)),
-            log: here.map(|here| here.figures()),
+            log: here.map(|here| here.metrics()),
         }
     };
-    let partitions = topic.partitions().map(figures).collect();
-    TopicFigures { name: topic.name.clone(), counts, partitions }
+    let partitions = topic.partitions().map(metrics).collect();
+    TopicMetrics { name: topic.name.clone(), counts, partitions }
 }

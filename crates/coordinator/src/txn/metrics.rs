@@ -7,7 +7,7 @@ use super::transitions::status;
 
 /// The transactional ids of one shard, or of several.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TransactionFigures {
+pub struct TransactionMetrics {
     /// Number of ids by state, named as in ListTransactions.
     pub ids: BTreeMap<&'static str, u64>,
     /// Transactions with partitions that have refused the marker.
@@ -17,12 +17,12 @@ pub struct TransactionFigures {
 }
 
 impl TransactionShard {
-    /// Adds the figures of this shard.
-    pub fn count(&self, figures: &mut TransactionFigures) {
+    /// Adds the metrics of this shard.
+    pub fn count(&self, metrics: &mut TransactionMetrics) {
         for transaction in self.all() {
-            *figures.ids.entry(status::name(transaction.value.transaction_status)).or_default() += 1;
-            figures.refused_markers += u64::from(transaction.has_refused_markers());
-            figures.incomplete += u64::from(transaction.is_incomplete());
+            *metrics.ids.entry(status::name(transaction.value.transaction_status)).or_default() += 1;
+            metrics.refused_markers += u64::from(transaction.has_refused_markers());
+            metrics.incomplete += u64::from(transaction.is_incomplete());
         }
     }
 }
@@ -47,9 +47,9 @@ mod tests {
             let record = TransactionRecord { transactional_id: number.to_string(), value: Some(value) };
             shard.replay(0, None, record, 0);
         }
-        let mut figures = TransactionFigures::default();
-        shard.count(&mut figures);
-        assert_eq!(figures.ids, BTreeMap::from([("CompleteAbort", 1), ("Ongoing", 1), ("PrepareCommit", 1)]));
-        assert_eq!((figures.refused_markers, figures.incomplete), (0, 0));
+        let mut metrics = TransactionMetrics::default();
+        shard.count(&mut metrics);
+        assert_eq!(metrics.ids, BTreeMap::from([("CompleteAbort", 1), ("Ongoing", 1), ("PrepareCommit", 1)]));
+        assert_eq!((metrics.refused_markers, metrics.incomplete), (0, 0));
     }
 }

@@ -2,16 +2,16 @@
 
 use std::sync::atomic::Ordering;
 
-use klamm_coordinator::group::shard::GroupFigures;
+use klamm_coordinator::group::shard::GroupMetrics;
 pub use klamm_coordinator::group::shard::GroupOffset;
-use klamm_coordinator::txn::figures::TransactionFigures;
+use klamm_coordinator::txn::metrics::TransactionMetrics;
 
 use super::groups::GroupCoordinators;
 use super::transactions::TransactionCoordinators;
 
 /// Partitions of an internal topic that this broker leads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RuntimeFigures {
+pub struct RuntimeMetrics {
     pub active: usize,
     pub loading: usize,
     /// Their logs cannot be read.
@@ -37,9 +37,9 @@ impl LoadTimes {
 
 /// All coordinators of groups.
 #[derive(Clone, Debug, Default)]
-pub struct GroupsFigures {
-    pub all: GroupFigures,
-    pub runtime: RuntimeFigures,
+pub struct GroupsMetrics {
+    pub all: GroupMetrics,
+    pub runtime: RuntimeMetrics,
     /// Sorted; cut at the number that was asked for.
     pub offsets: Vec<GroupOffset>,
     pub members: Vec<(String, usize)>,
@@ -47,40 +47,40 @@ pub struct GroupsFigures {
 
 /// All coordinators of transactions.
 #[derive(Clone, Debug, Default)]
-pub struct TransactionsFigures {
-    pub all: TransactionFigures,
-    pub runtime: RuntimeFigures,
+pub struct TransactionsMetrics {
+    pub all: TransactionMetrics,
+    pub runtime: RuntimeMetrics,
     /// Partitions that a coordinator has not confirmed or added when their leader asked.
     pub verification_failures: u64,
 }
 
 impl GroupCoordinators {
-    /// The figures of all shards, with at most `max` offsets and `max` members.
-    pub fn figures(&self, max: usize) -> GroupsFigures {
-        let mut figures = GroupsFigures { runtime: self.runtime.figures(), ..GroupsFigures::default() };
+    /// The metrics of all shards, with at most `max` offsets and `max` members.
+    pub fn metrics(&self, max: usize) -> GroupsMetrics {
+        let mut metrics = GroupsMetrics { runtime: self.runtime.metrics(), ..GroupsMetrics::default() };
         for hosted in self.runtime.all() {
-            // What is loading or failed has no figures.
+            // What is loading or failed has no metrics.
             let _ = hosted.read(|shard| {
-                figures.all.add(shard.figures());
-                figures.offsets.extend(shard.group_offsets(max - figures.offsets.len()));
-                figures.members.extend(shard.group_members(max - figures.members.len()));
+                metrics.all.add(shard.metrics());
+                metrics.offsets.extend(shard.group_offsets(max - metrics.offsets.len()));
+                metrics.members.extend(shard.group_members(max - metrics.members.len()));
             });
         }
-        figures.offsets.sort_unstable();
-        figures.members.sort_unstable();
-        figures
+        metrics.offsets.sort_unstable();
+        metrics.members.sort_unstable();
+        metrics
     }
 }
 
 impl TransactionCoordinators {
-    pub fn figures(&self) -> TransactionsFigures {
-        let mut all = TransactionFigures::default();
+    pub fn metrics(&self) -> TransactionsMetrics {
+        let mut all = TransactionMetrics::default();
         for hosted in self.runtime.all() {
             let _ = hosted.read(|shard| shard.count(&mut all));
         }
-        TransactionsFigures {
+        TransactionsMetrics {
             all,
-            runtime: self.runtime.figures(),
+            runtime: self.runtime.metrics(),
             verification_failures: self.verification_failures.load(Ordering::Relaxed),
         }
     }

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use klamm_client_core::consumer::ConsumedRecord;
 
-use super::chunk::{Keep, Sifted};
+use super::chunk::{FilteredRecords, Keep};
 use super::cursor::Mark;
 use super::fetch::Want;
 use crate::records::selection::Order;
@@ -16,7 +16,7 @@ use crate::records::selection::Order;
 /// Maximum size of a request; a little more than the largest batch that topics accept by default.
 const BYTES_MAX: usize = 1280 << 10;
 
-pub struct Lane {
+pub struct PartitionReader {
     partition: i32,
     order: Order,
     range: Range<i64>,
@@ -39,10 +39,25 @@ pub struct FirstStep {
     pub bytes: usize,
 }
 
-impl Lane {
-    pub fn new(partition: i32, order: Order, (range, mark): (Range<i64>, Mark), step: FirstStep) -> Lane {
+impl PartitionReader {
+    pub fn new(
+        partition: i32,
+        order: Order,
+        (range, mark): (Range<i64>, Mark),
+        step: FirstStep,
+    ) -> PartitionReader {
         let (matches, window, bytes) = (VecDeque::new(), step.offsets as i64, step.bytes);
-        Lane { partition, order, range, read: mark, time: mark.time, matches, held: 0, window, bytes }
+        PartitionReader {
+            partition,
+            order,
+            range,
+            read: mark,
+            time: mark.time,
+            matches,
+            held: 0,
+            window,
+            bytes,
+        }
     }
 
     /// Before the first match that was not taken.
@@ -101,8 +116,8 @@ impl Lane {
         if self.order == Order::Newest { Keep::Last(count) } else { Keep::First(count) }
     }
 
-    /// Applies the response to [`Lane::want`]. Returns whether the lane has advanced.
-    pub fn accept(&mut self, sifted: Option<Sifted>) -> bool {
+    /// Applies the response to [`PartitionReader::want`]. Returns whether the lane has advanced.
+    pub fn accept(&mut self, sifted: Option<FilteredRecords>) -> bool {
         self.bytes = (self.bytes * 4).min(BYTES_MAX);
         let Some(sifted) = sifted else { return false };
         let fitting = (self.bytes * 3 / 4 / sifted.cost_per_offset()).max(1) as i64;
@@ -116,7 +131,10 @@ impl Lane {
         true
     }
 
-    fn advance(&mut self, Sifted { mut matches, dropped, offsets, times, cost, .. }: Sifted) {
+    fn advance(
+        &mut self,
+        FilteredRecords { mut matches, dropped, offsets, times, cost, .. }: FilteredRecords,
+    ) {
         let (offset, time) = match (self.order, matches.front()) {
             (Order::Oldest, _) => (offsets.end, times.map(|(_, last)| last)),
             (Order::Newest, Some(oldest)) if dropped > 0 => (oldest.offset, None),
@@ -180,7 +198,8 @@ mod tests {
         let matcher = Matcher::new(&Selection::default(), Default::default()).unwrap();
         let mut offsets = Vec::new();
         loop {
-            let mut lane = Lane::new(0, order, (7..5_000_742, mark), FirstStep { offsets: page, bytes: 500 });
+            let mut lane =
+                PartitionReader::new(0, order, (7..5_000_742, mark), FirstStep { offsets: page, bytes: 500 });
             while !lane.has_match() {
                 if lane.is_done() {
                     return offsets;

@@ -17,7 +17,7 @@ const PART_BYTES: u32 = 256 << 10;
 
 /// The bytes are copied, because a slice would keep the whole buffer of its request alive.
 #[derive(Default)]
-pub struct Group {
+pub struct CommitGroup {
     pub(super) entries: Vec<u8>,
     /// For each entry: its segment, and whether it has created the segment's file.
     pub(super) segments: Vec<(Arc<Segment>, bool)>,
@@ -25,7 +25,7 @@ pub struct Group {
     full_parts: Vec<(Arc<Segment>, Range<u32>)>,
 }
 
-impl Group {
+impl CommitGroup {
     /// Adds bytes that were written to a segment.
     pub fn add(&mut self, segment: &Arc<Segment>, position: u32, slices: &[IoSlice<'_>]) {
         let path = segment.home().dir();

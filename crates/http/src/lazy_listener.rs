@@ -8,16 +8,16 @@ use std::task::{Context, Poll};
 use tokio::net::TcpStream;
 
 /// The socket as a stream: tokio's listeners cannot wait for a connection without accepting it.
-pub struct Dormant(TcpStream);
+pub struct LazyListener(TcpStream);
 
-impl Dormant {
+impl LazyListener {
     /// Must be called in a runtime.
     ///
     /// # Errors
     /// The runtime cannot watch the socket.
-    pub fn new(socket: TcpListener) -> io::Result<Dormant> {
+    pub fn new(socket: TcpListener) -> io::Result<LazyListener> {
         socket.set_nonblocking(true)?;
-        TcpStream::from_std(OwnedFd::from(socket).into()).map(Dormant)
+        TcpStream::from_std(OwnedFd::from(socket).into()).map(LazyListener)
     }
 
     /// Ready when a client waits to be accepted.

@@ -14,13 +14,13 @@ const PAUSE: Duration = Duration::from_millis(500);
 const QUEUES: usize = 32;
 
 #[derive(Default)]
-pub struct Guesses {
+pub struct LoginThrottle {
     /// The time before which no attempt is made.
     queues: [Mutex<Option<Instant>>; QUEUES],
     hasher: RandomState,
 }
 
-impl Guesses {
+impl LoginThrottle {
     /// Right credentials wait in the queue too: otherwise the lack of a quick response would reveal wrong ones.
     pub async fn attempt<T>(&self, address: IpAddr, check: impl Future<Output = Result<T>>) -> Result<T> {
         let mut not_before = self.queues[self.hasher.hash_one(address) as usize % QUEUES].lock().await;

@@ -11,7 +11,7 @@ use crate::segment::Segment;
 
 /// Segments by the name of their partition's directory.
 #[derive(Default)]
-pub(super) struct Logged(BTreeMap<String, OfLog>);
+pub(super) struct UnsyncedSegments(BTreeMap<String, OfLog>);
 
 #[derive(Default)]
 struct OfLog {
@@ -19,7 +19,7 @@ struct OfLog {
     has_new_file: bool,
 }
 
-impl Logged {
+impl UnsyncedSegments {
     pub fn add(&mut self, segment: &Arc<Segment>, is_new: bool) {
         let path = segment.home().dir();
         match self.0.get_mut(name_of(&path)) {
@@ -28,7 +28,7 @@ impl Logged {
         }
     }
 
-    pub fn merge(&mut self, other: &Logged) {
+    pub fn merge(&mut self, other: &UnsyncedSegments) {
         for (name, other) in &other.0 {
             let log = self.0.entry(name.clone()).or_default();
             other.segments.iter().for_each(|segment| log.add(segment, other.has_new_file));

@@ -27,7 +27,7 @@ impl Counts {
 
 /// The groups of one shard, or of several.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct GroupFigures {
+pub struct GroupMetrics {
     /// Number of groups by type (`classic`, `consumer`, `share`, `streams`) and state, named as in ListGroups.
     pub groups: BTreeMap<(&'static str, &'static str), u64>,
     pub offsets: u64,
@@ -40,8 +40,8 @@ pub struct GroupFigures {
     pub offset_deletions: u64,
 }
 
-impl GroupFigures {
-    pub fn add(&mut self, other: GroupFigures) {
+impl GroupMetrics {
+    pub fn add(&mut self, other: GroupMetrics) {
         for (key, count) in other.groups {
             *self.groups.entry(key).or_default() += count;
         }
@@ -69,13 +69,13 @@ impl GroupShard {
         self.counts.memory_refusals.load(Ordering::Relaxed)
     }
 
-    pub fn figures(&self) -> GroupFigures {
+    pub fn metrics(&self) -> GroupMetrics {
         let mut groups: BTreeMap<_, u64> = BTreeMap::new();
         for group in self.groups.values() {
             *groups.entry((group.type_name(), group.state_name())).or_default() += 1;
         }
         let read = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
-        GroupFigures {
+        GroupMetrics {
             groups,
             offsets: self.offsets.count() as u64,
             rebalances: read(&self.counts.rebalances),
@@ -121,11 +121,11 @@ mod tests {
             let value = OffsetCommitValue { offset: 7, ..OffsetCommitValue::default() };
             shard.replay(record, None, GroupRecord::OffsetCommit(key, Some(value)), 0);
         }
-        let mut figures = shard.figures();
-        assert_eq!(figures.groups, BTreeMap::from([(("classic", "Empty"), 1), (("share", "Empty"), 1)]));
-        assert_eq!(figures.offsets, 2);
-        figures.add(shard.figures());
-        assert_eq!((figures.groups[&("classic", "Empty")], figures.offsets), (2, 4));
+        let mut metrics = shard.metrics();
+        assert_eq!(metrics.groups, BTreeMap::from([(("classic", "Empty"), 1), (("share", "Empty"), 1)]));
+        assert_eq!(metrics.offsets, 2);
+        metrics.add(shard.metrics());
+        assert_eq!((metrics.groups[&("classic", "Empty")], metrics.offsets), (2, 4));
         let first = GroupOffset { group_id: "g".to_owned(), topic: "t".to_owned(), partition: 3, offset: 7 };
         assert_eq!(shard.group_offsets(1), [first]);
         assert_eq!(shard.group_offsets(10).len(), 2);

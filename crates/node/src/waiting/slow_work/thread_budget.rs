@@ -1,4 +1,4 @@
-//! How much of one Produce request a shard validates. The rest is slow work, so that a small request with batches that
+//! How much of one Produce request a network thread validates. The rest is slow work, so that a small request with batches that
 //! decompress to many bytes, or that a topic recompresses with a strong codec, delays only its own client.
 //!
 //! | | Counts |
@@ -9,22 +9,22 @@
 
 use klamm_records::{Compression, CompressionType};
 
-/// Number of batches, and of bytes in them, that the shard may still validate.
+/// Number of batches, and of bytes in them, that the network thread may still validate.
 #[derive(Debug)]
-pub struct ShardBudget {
+pub struct ThreadBudget {
     batches: usize,
     bytes: u64,
 }
 
-impl ShardBudget {
+impl ThreadBudget {
     /// The budget of a request with `records_bytes` bytes of batches. Requests of usual producers stay within it.
-    pub fn of_request(records_bytes: usize) -> ShardBudget {
+    pub fn of_request(records_bytes: usize) -> ThreadBudget {
         const BYTES_MIN: u64 = 1 << 20;
         const BYTES_MAX: u64 = 4 << 20;
-        ShardBudget { batches: 2_000, bytes: (4 * records_bytes as u64).clamp(BYTES_MIN, BYTES_MAX) }
+        ThreadBudget { batches: 2_000, bytes: (4 * records_bytes as u64).clamp(BYTES_MIN, BYTES_MAX) }
     }
 
-    /// Counts a batch. Returns false if the shard may not validate it.
+    /// Counts a batch. Returns false if the network thread may not validate it.
     pub fn begin_batch(&mut self) -> bool {
         let has_room = self.batches > 0;
         self.batches = self.batches.saturating_sub(1);
@@ -60,7 +60,7 @@ mod tests {
 
     #[test]
     fn batches_share_the_bytes() {
-        let mut budget = ShardBudget::of_request(1_000);
+        let mut budget = ThreadBudget::of_request(1_000);
         assert_eq!(budget.bytes_max(None), 1 << 20);
         (0..3).for_each(|_| budget.spend(300_000, None));
         assert_eq!(budget.bytes_max(None), (1 << 20) - 900_000);
@@ -70,7 +70,7 @@ mod tests {
 
     #[test]
     fn strong_codecs_count_more() {
-        let budget = ShardBudget::of_request(1 << 20);
+        let budget = ThreadBudget::of_request(1 << 20);
         let bytes_max = |level| budget.bytes_max(Some(Compression { codec: CompressionType::Zstd, level }));
         assert_eq!((bytes_max(3), bytes_max(9), bytes_max(22)), (1 << 20, 1 << 18, 1 << 13));
     }

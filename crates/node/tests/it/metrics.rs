@@ -1,4 +1,4 @@
-//! The figures of a node: counters and current sizes, also after deletions.
+//! The metrics of a node: counters and current sizes, also after deletions.
 
 use klamm_node::{RegistrationState, RequestOutcome};
 use klamm_sim::Client;
@@ -19,8 +19,8 @@ fn counters_remain_after_the_deletion_of_their_topic() {
     let size = bytes.len() as u64;
     script.produce(&produce("t", &[(0, bytes.clone()), (1, bytes)]));
     script.fetch(&fetch("t", &[(0, 0)]));
-    let figures = script.sim.node().figures(10);
-    let topic = figures.topics.iter().find(|topic| &*topic.name == "t").expect("it is there");
+    let metrics = script.sim.node().metrics(10);
+    let topic = metrics.topics.iter().find(|topic| &*topic.name == "t").expect("it is there");
     assert_eq!(
         (topic.counts.messages_in, topic.counts.bytes_in, topic.counts.bytes_out),
         (4, 2 * size, size)
@@ -32,14 +32,14 @@ fn counters_remain_after_the_deletion_of_their_topic() {
         (0, 2, 2, size, 1)
     );
     assert!(log.is_leader && !log.is_offline);
-    let states: Vec<_> = figures.cluster.brokers.iter().map(|broker| broker.state).collect();
+    let states: Vec<_> = metrics.cluster.brokers.iter().map(|broker| broker.state).collect();
     assert_eq!(states, [RegistrationState::Active]);
-    assert_eq!(figures.cluster.finalized_features["metadata.version"], 33);
-    let before = figures.counts;
+    assert_eq!(metrics.cluster.finalized_features["metadata.version"], 33);
+    let before = metrics.counts;
     script.delete_topic("t");
-    let figures = script.sim.node().figures(10);
-    assert!(figures.topics.iter().all(|topic| &*topic.name != "t"));
-    assert_eq!(figures.counts, before, "counters never go back");
+    let metrics = script.sim.node().metrics(10);
+    assert!(metrics.topics.iter().all(|topic| &*topic.name != "t"));
+    assert_eq!(metrics.counts, before, "counters never go back");
 }
 
 #[test]
@@ -53,8 +53,8 @@ fn a_failed_directory_is_seen() {
     fail(&mut sim, &mut client, "/two", "t", 1);
     let condition = sim.node().condition();
     assert_eq!(condition.offline_directories, [std::path::Path::new("/two")]);
-    let figures = sim.node().figures(10);
-    let offline = figures.topics.iter().flat_map(|topic| &topic.partitions);
+    let metrics = sim.node().metrics(10);
+    let offline = metrics.topics.iter().flat_map(|topic| &topic.partitions);
     assert_eq!(offline.filter(|partition| partition.log.is_some_and(|log| log.is_offline)).count(), 1);
 }
 
