@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::fmt;
 use std::path::PathBuf;
 
-use klamm_server::nearest;
+use klamm_assembly::nearest;
 
 use crate::names::{self, REGISTRY_START, RUN_CLASS, SERVER_START};
 use crate::usage::Topic;

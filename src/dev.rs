@@ -14,11 +14,11 @@ use std::io::{IsTerminal, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use klamm_server::listener::{BindFault, bind};
-use klamm_server::{
-    Clock, ConsoleSettings, OsRng, RealDisk, RegistrySettings, Rng, ServerFault, Settings, StartFault,
-    dev_properties, logging,
+use klamm_assembly::{
+    ConsoleSettings, RealDisk, RegistrySettings, Rng, ServerFault, Settings, StartFault, dev_properties,
 };
+use klamm_server::listener::{BindFault, bind};
+use klamm_server::{Clock, OsRng, logging};
 use klamm_tools::Environment;
 use klamm_tools::command_line::print_stream::print_error;
 use klamm_tools::commands::storage::fresh::format_for_development;
@@ -100,7 +100,7 @@ fn serve(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Resul
             write_port(dir, settings);
             show(settings, arguments.ephemeral, secure);
         };
-        match klamm_server::serve(settings, ready) {
+        match klamm_assembly::serve(settings, ready) {
             Ok(_) => return Ok(()),
             // Another process took the free port that was found for the controller.
             Err(ServerFault::Listener { name, .. })

@@ -4,11 +4,11 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use klamm_server::listener::BindFault;
-use klamm_server::{
+use klamm_assembly::{
     ConfigFault, ConsoleSettings, EnvironmentFault, MalformedEscape, RealDisk, RegistrySettings, ServerFault,
     Settings, StartFault,
 };
+use klamm_server::listener::BindFault;
 use klamm_tools::commands::storage::directories::cluster_id;
 use klamm_tools::commands::storage::fault::{FlagFault, IdentityFault, StorageFault};
 

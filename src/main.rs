@@ -97,7 +97,7 @@ fn exists(name: &str) -> bool {
     if klamm_tools::is_tool(name) {
         return true;
     }
-    match klamm_server::nearest(name, klamm_tools::names()) {
+    match klamm_assembly::nearest(name, klamm_tools::names()) {
         Some(meant) => print_error(format_args!("klamm: unknown tool {name}; did you mean {meant}?\n")),
         None => {
             let names: Vec<_> = klamm_tools::names().collect();

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use klamm_server::{LogDir, LogFault, RealDisk, Replayed, Settings, text_variables};
+use klamm_assembly::{LogDir, LogFault, RealDisk, Replayed, Settings, text_variables};
 use klamm_tools::command_line::print_stream::{print, print_error};
 
 use crate::arguments::{ServeArguments, SettingsArguments};

@@ -1,8 +1,8 @@
 //! `klamm schema-registry`: a Schema Registry without a broker, configured by a properties file, `SCHEMA_REGISTRY_*`
 //! variables, or both. Variables override the file.
 
+use klamm_assembly::{registry_properties, serve_registry, text_variables};
 use klamm_server::logging::{self, Levels};
-use klamm_server::{registry_properties, serve_registry, text_variables};
 
 use crate::arguments::SettingsArguments;
 use crate::fault::CommandFault;

@@ -17,11 +17,12 @@ use std::io;
 use std::path::Path;
 use std::process::ExitCode;
 
-use klamm_server::logging::{self, Levels};
-use klamm_server::{
-    Clock, OsRng, Properties, RealDisk, Settings, SettingsFindings, StoppedBy, ignored_options,
-    parse_properties, properties_of_variables, text_variables,
+use klamm_assembly::{
+    Properties, RealDisk, Settings, SettingsFindings, StoppedBy, ignored_options, parse_properties,
+    properties_of_variables, text_variables,
 };
+use klamm_server::logging::{self, Levels};
+use klamm_server::{Clock, OsRng};
 use klamm_tools::Environment;
 use klamm_tools::command_line::print_stream::print;
 use klamm_tools::commands::start_check::{self, Configuration};
@@ -80,7 +81,7 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
         );
     }
     let faulted = settings.clone();
-    klamm_server::serve(settings, |_| {}).map_err(|fault| CommandFault::Server {
+    klamm_assembly::serve(settings, |_| {}).map_err(|fault| CommandFault::Server {
         fault: Box::new(fault),
         started_as: StartedAs::Serve(origin),
         settings: Box::new(faulted),
@@ -119,10 +120,10 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
 
 /// Reads key stores and logins as a start does, and returns why they cannot be used.
 pub fn check_files(settings: &Settings) -> Vec<String> {
-    klamm_server::check_security(settings)
+    klamm_assembly::check_security(settings)
         .into_iter()
-        .chain(klamm_server::check_validation(settings))
-        .chain(klamm_server::check_console(settings))
+        .chain(klamm_assembly::check_validation(settings))
+        .chain(klamm_assembly::check_console(settings))
         .collect()
 }
 

@@ -16,7 +16,7 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 
-use klamm_server::NOHUP_VARIABLE;
+use klamm_assembly::NOHUP_VARIABLE;
 use klamm_server::logging::{self, Levels};
 use klamm_tools::command_line::exit::KAFKA_VERSION;
 use klamm_tools::command_line::jopt::{Opt, Parser};

@@ -22,11 +22,11 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use klamm_server::listener::{Bound, bind};
-use klamm_server::{
+use klamm_assembly::{
     ConsoleSettings, INPUT_END_VARIABLE, Properties, RealDisk, RegistrySettings, ServerFault, Settings,
     StartFault, dev_properties, forward_signals,
 };
+use klamm_server::listener::{Bound, bind};
 use klamm_tools::command_line::print_stream::print_error;
 use klamm_tools::commands::storage::directories::cluster_id;
 
@@ -98,7 +98,7 @@ fn lock(arguments: &DevArguments, dir: &Path) -> Result<File, CommandFault> {
 
 /// Port of node 1, as its settings have it.
 fn port_of_first(dir: &Path) -> Option<u16> {
-    let properties = klamm_server::parse_properties(&fs::read(properties_file(dir, 1)).ok()?).ok()?;
+    let properties = klamm_assembly::parse_properties(&fs::read(properties_file(dir, 1)).ok()?).ok()?;
     let (_, port) = properties.get("advertised.listeners")?.rsplit_once(':')?;
     port.parse().ok()
 }
@@ -144,7 +144,7 @@ fn properties_file(dir: &Path, id: u16) -> PathBuf {
 /// Ids of the controllers: those in the settings of the last start, because the voters of a quorum must not change with the
 /// number of nodes.
 fn controllers(nodes: u16, last: Option<&[u8]>) -> Vec<u16> {
-    let last = last.and_then(|text| klamm_server::parse_properties(text).ok()).unwrap_or_default();
+    let last = last.and_then(|text| klamm_assembly::parse_properties(text).ok()).unwrap_or_default();
     let voters = last.get(VOTERS).map(String::as_str).unwrap_or_default();
     let known: Vec<u16> =
         voters.split(',').filter_map(|voter| voter.split_once('@')?.0.trim().parse().ok()).collect();
@@ -368,7 +368,7 @@ mod tests {
         let ports: Controllers = [(1, 9991), (2, 9992), (3, 9993)].into();
         let of_node = |id, port| {
             let properties = properties(&arguments, Path::new("/data"), (id, port), &ports, None);
-            let read = klamm_server::parse_properties(properties_text(&properties).as_bytes())
+            let read = klamm_assembly::parse_properties(properties_text(&properties).as_bytes())
                 .expect("valid escapes");
             assert_eq!(read, properties);
             Settings::from_properties(&properties, &[]).expect("valid settings")

@@ -1,7 +1,7 @@
 //! The web console of `klamm dev`. It starts at its first request, so it costs nothing where it is not used.
 
+use klamm_assembly::{ConfigFault, ConsoleSettings, Properties, Settings, check_console};
 use klamm_server::listener::{BindFault, bind};
-use klamm_server::{ConfigFault, ConsoleSettings, Properties, Settings, check_console};
 
 use crate::arguments::{DevArguments, ServicePort};
 

@@ -5,7 +5,8 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-use klamm_server::{OsRng, Properties, Rng};
+use klamm_assembly::{Properties, Rng};
+use klamm_server::OsRng;
 
 use crate::fault::CommandFault;
 
@@ -46,6 +47,6 @@ mod tests {
         let properties = Properties::from([("path".to_owned(), "/d\u{e4}ta \u{1f4c1}\\x\r\n".to_owned())]);
         let text = properties_text(&properties);
         assert!(text.is_ascii() && text.lines().count() == 1, "{text}");
-        assert_eq!(klamm_server::parse_properties(text.as_bytes()).ok(), Some(properties));
+        assert_eq!(klamm_assembly::parse_properties(text.as_bytes()).ok(), Some(properties));
     }
 }

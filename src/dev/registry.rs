@@ -1,7 +1,7 @@
 //! The Schema Registry of `klamm dev`. It starts at its first request, so it costs nothing where it is not used.
 
+use klamm_assembly::{Properties, RegistrySettings, Settings};
 use klamm_server::listener::{BindFault, bind};
-use klamm_server::{Properties, RegistrySettings, Settings};
 
 use crate::arguments::{DevArguments, ServicePort};
 

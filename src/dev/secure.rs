@@ -14,7 +14,8 @@ use std::io::{self, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use klamm_server::{Clock, Issued, OsRng, Profile, Properties, Rng, parse_properties};
+use klamm_assembly::{Issued, Profile, Properties, Rng, parse_properties};
+use klamm_server::{Clock, OsRng};
 
 use super::files::{at, properties_text, write_private};
 use crate::fault::CommandFault;

@@ -12,7 +12,7 @@ pub const FILES: [(&str, &str); 5] = [
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klamm_server::{Settings, parse_properties};
+    use klamm_assembly::{Settings, parse_properties};
 
     #[test]
     fn nodes_start_with_the_sample_files() {

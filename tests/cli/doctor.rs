@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::time::Instant;
 
-use klamm_server::{Issued, Profile};
+use klamm_assembly::{Issued, Profile};
 use serde_json::Value;
 
 use crate::harness::{Dev, Shell};

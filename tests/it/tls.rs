@@ -5,7 +5,7 @@ use std::io::Write;
 use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use klamm_server::{Issued, Profile};
+use klamm_assembly::{Issued, Profile};
 use tempfile::TempDir;
 
 use crate::process::{Client, Node, klamm, refusal_of};

@@ -10,9 +10,9 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use klamm_base::owned;
 use tracing::error;
 
-use crate::activity::answering;
 use crate::handler::RequestKind;
 use crate::logging::RateLimit;
+use crate::observing::activity::answering;
 
 const LOGGER: &str = "kafka.server.KafkaRequestHandler";
 

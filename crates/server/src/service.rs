@@ -8,10 +8,10 @@ use klamm_node::api::RequestClass;
 use klamm_wire::ApiKey;
 
 use crate::handler::{Answering, Peer, RequestKind, Service};
+use crate::host::work::Work;
 use crate::metrics::requests::{Begun, Meter};
 use crate::scheduling::partner::ThreadKind;
 use crate::scheduling::request_threads::RequestThreads;
-use crate::work::Work;
 
 pub struct NodeService {
     work: Arc<Work>,

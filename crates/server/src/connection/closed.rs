@@ -22,7 +22,7 @@ pub fn report(peer: &Peer, end: &End) {
     if !matches!(end, End::Refused(CloseReason::Authentication(_)))
         && let Some(failure) = peer.connection.abandoned_authentication()
     {
-        return crate::sasl::report(peer, &failure);
+        return super::failed_logins::report(peer, &failure);
     }
     match end {
         End::Client | End::Stopped | End::Misplaced | End::Panic => {}
@@ -53,7 +53,7 @@ pub fn report(peer: &Peer, end: &End) {
             ),
         ),
         End::Frame(fault) => warn_of(peer, &wrong_frame(peer, fault)),
-        End::Refused(CloseReason::Authentication(failure)) => crate::sasl::report(peer, failure),
+        End::Refused(CloseReason::Authentication(failure)) => super::failed_logins::report(peer, failure),
         End::Refused(reason) => warn_of(peer, &refusal(reason)),
     }
 }

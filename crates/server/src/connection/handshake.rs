@@ -33,19 +33,19 @@ impl TlsListener {
     }
 
     /// New connections get the certificates and rules of `other`.
-    pub(crate) fn replace(&self, other: &TlsListener) {
+    pub fn replace(&self, other: &TlsListener) {
         self.acceptor.replace(&other.acceptor);
         let rules = other.rules.lock().clone();
         *self.rules.lock() = rules;
     }
 
     /// Follows later replacements.
-    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+    pub fn acceptor(&self) -> TlsAcceptor {
         self.acceptor.clone()
     }
 
     /// The user whose certificate has this distinguished name, if a rule applies.
-    pub(crate) fn user_of(&self, name: &str) -> Option<String> {
+    pub fn user_of(&self, name: &str) -> Option<String> {
         let rules = self.rules.lock().clone();
         rules.principal_of(name)
     }

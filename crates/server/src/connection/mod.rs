@@ -18,7 +18,8 @@
 mod buffers;
 pub(crate) mod closed;
 mod eviction;
-pub(crate) mod handshake;
+mod failed_logins;
+pub mod handshake;
 mod in_flight;
 mod limits;
 mod memory_use;

@@ -2,6 +2,7 @@
 
 mod accept;
 mod bind;
+pub mod descriptors;
 mod machine;
 
 use std::sync::Arc;

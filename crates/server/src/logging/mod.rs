@@ -24,7 +24,6 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_base::lock::Mutex;
 use klamm_config::settings::ObservingSettings;
-use klamm_console::node::LogLine;
 use klamm_node::{LogLevel, Loggers};
 use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
@@ -37,6 +36,7 @@ use site_limits::{SiteLimits, Suppressed};
 
 pub use levels::Levels;
 pub use rate_limit::RateLimit;
+pub use recent::RecentLine;
 pub use tracing::level_filters::LevelFilter as Level;
 
 /// `text` or `json`.
@@ -90,7 +90,7 @@ pub fn keep_recent() {
 }
 
 /// The kept lines with an id above `after`.
-pub fn recent_lines(after: u64) -> Vec<LogLine> {
+pub fn recent_lines(after: u64) -> Vec<RecentLine> {
     LOG.recent.get().map(|recent| recent.lock().after(after)).unwrap_or_default()
 }
 

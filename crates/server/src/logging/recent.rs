@@ -2,15 +2,24 @@
 
 use std::collections::VecDeque;
 
-use klamm_console::node::{LogLevel, LogLine};
 use tracing::Level;
 
 /// Maximum memory of the lines.
 const BYTES_MAX: usize = 256 * 1024;
 
+#[derive(Clone)]
+pub struct RecentLine {
+    /// Increases with each line, also across restarts.
+    pub id: u64,
+    pub time_ms: u64,
+    pub level: Level,
+    pub logger: String,
+    pub message: String,
+}
+
 #[derive(Default)]
 pub struct Recent {
-    lines: VecDeque<LogLine>,
+    lines: VecDeque<RecentLine>,
     bytes: usize,
 }
 
@@ -19,7 +28,7 @@ impl Recent {
         // Ids follow the clock, so that a reader can continue after a restart.
         let id = self.lines.back().map_or(time_ms * 1_000, |last| last.id + 1);
         message.shrink_to_fit();
-        let line = LogLine { id, time_ms, level: named(level), logger: logger.to_owned(), message };
+        let line = RecentLine { id, time_ms, level, logger: logger.to_owned(), message };
         self.bytes += size(&line);
         while self.bytes > BYTES_MAX
             && let Some(oldest) = self.lines.pop_front()
@@ -29,23 +38,13 @@ impl Recent {
         self.lines.push_back(line);
     }
 
-    pub fn after(&self, id: u64) -> Vec<LogLine> {
+    pub fn after(&self, id: u64) -> Vec<RecentLine> {
         self.lines.range(self.lines.partition_point(|line| line.id <= id)..).cloned().collect()
     }
 }
 
-fn size(line: &LogLine) -> usize {
-    size_of::<LogLine>() + line.logger.len() + line.message.len()
-}
-
-fn named(level: Level) -> LogLevel {
-    match level {
-        Level::ERROR => LogLevel::Error,
-        Level::WARN => LogLevel::Warn,
-        Level::INFO => LogLevel::Info,
-        Level::DEBUG => LogLevel::Debug,
-        _ => LogLevel::Trace,
-    }
+fn size(line: &RecentLine) -> usize {
+    size_of::<RecentLine>() + line.logger.len() + line.message.len()
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::pin::pin;
 use klamm_base::Mono;
 use klamm_node::{NodeMetrics, PartitionName, TopicMetrics};
 
-use crate::work::Work;
+use crate::host::work::Work;
 
 /// Minimum time between two questions about the same partitions, so that frequent scrapes cost other brokers nothing.
 const PAUSE_MS: i64 = 5_000;

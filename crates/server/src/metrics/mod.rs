@@ -17,7 +17,7 @@ mod groups;
 mod meters;
 mod network;
 mod partitions;
-pub(crate) mod process;
+pub mod process;
 mod quotas;
 mod rates;
 pub mod requests;
@@ -30,8 +30,8 @@ use std::sync::Arc;
 use klamm_base::lock::Mutex;
 
 use crate::admission::Admission;
+use crate::host::work::Work;
 use crate::scheduling::pool::Pools;
-use crate::work::Work;
 use end_offsets::{Ends, LeaderEnds};
 use meters::Meters;
 use process::Process;

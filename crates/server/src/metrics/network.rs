@@ -11,7 +11,7 @@ use super::requests::{ApiMetrics, RequestMetrics, VERSIONS};
 use super::text::Text;
 use super::windows::Windows;
 use crate::admission::{Admission, ListenerMetrics};
-use crate::counting::{Counts, Histogram};
+use crate::observing::counting::{Counts, Histogram};
 use crate::scheduling::pool::PoolMetrics;
 
 const QUANTILES: [(&str, f64); 6] =

@@ -22,10 +22,10 @@ use klamm_base::Mono;
 use klamm_node::{CloseReason, RequestOutcome};
 use klamm_wire::ApiKey;
 
-use crate::activity::waiting::{WaitingRequest, WaitingRequests};
 use crate::clock::Clock;
-use crate::counting::{Counter, Histogram};
 use crate::handler::RequestKind;
+use crate::observing::activity::waiting::{WaitingRequest, WaitingRequests};
+use crate::observing::counting::{Counter, Histogram};
 
 /// API keys are below this number.
 const KEYS: usize = 96;
@@ -232,8 +232,8 @@ impl Meter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::activity::waiting;
-    use crate::counting::Counts;
+    use crate::observing::activity::waiting;
+    use crate::observing::counting::Counts;
     use std::task::{Context, Poll, Waker};
 
     const PRODUCE: RequestKind = RequestKind { api_key: 0, api_version: 11 };

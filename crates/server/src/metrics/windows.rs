@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use klamm_base::Mono;
 
-use crate::counting::Counts;
+use crate::observing::counting::Counts;
 
 /// Minimum length of a window if the metrics are read regularly.
 const WINDOW_MS: i64 = 5 * 60 * 1000;
@@ -48,7 +48,7 @@ impl Windows {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::counting::Histogram;
+    use crate::observing::counting::Histogram;
 
     #[test]
     fn the_window_ends_behind_looks_that_are_old_enough() {

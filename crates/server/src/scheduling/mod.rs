@@ -34,13 +34,13 @@
 //! listener count as connections of nodes. On a listener that clients use too, a connection belongs to a follower from
 //! its first Fetch on. An Envelope has a client's request inside, and is in the class `Long`.
 
-pub(crate) mod heap;
+pub mod heap;
 pub mod partner;
 pub mod pool;
 pub mod priority;
 pub mod request_threads;
 pub mod run_queue;
-pub(crate) mod start_threads;
+pub mod start_threads;
 
 /// What connections of clients share with each other, and the same for connections of other nodes.
 #[derive(Clone)]

@@ -1,0 +1,166 @@
+//! What each path answers.
+
+use klamm_http::{Head, Response, Status};
+use klamm_node::{Condition, ReplicaSync};
+
+use super::Subject;
+use klamm_server::host::work::Work;
+use klamm_server::metrics::{Dialects, Format};
+
+/// Maximum number of partitions that a response names.
+const NAMED_MAX: usize = 10;
+
+/// The page at `/`.
+const INDEX: &str = "\
+/metrics          metrics for Prometheus; ?dialect=a, d or e chooses the names
+/livez            fails if the node must be restarted
+/healthz          also fails during the start
+/readyz           also fails if the broker is fenced or a log directory is offline
+/readyz?in-sync   also fails if replicas on this node are not in sync";
+
+/// The response to a request.
+pub async fn respond(head: &Head, subject: &Subject) -> Response {
+    let subject = subject.borrow().clone();
+    let condition = subject.as_ref().map(|observed| observed.work.node.condition());
+    match (head.path.as_str(), subject.as_ref()) {
+        ("/metrics", None) => Response::text(Status::ServiceUnavailable, "starting"),
+        ("/metrics", Some(observed)) => {
+            let settings = observed.work.node.settings();
+            let by_default = settings.observing.metrics_dialects.iter().map(String::as_str);
+            let asked = head.parameter("dialect").map(Dialects::parse);
+            let Some(dialects) = asked.unwrap_or_else(|| Dialects::of(by_default)) else {
+                return Response::text(Status::BadRequest, "unknown dialect: use a, d or e");
+            };
+            let format = format(&head.field("accept"));
+            let body = observed.text(format, dialects).await;
+            Response::new(Status::Ok, format.content_type(), body)
+        }
+        ("/livez", _) => verdict(live(condition.as_ref())),
+        ("/", _) => Response::text(Status::Ok, INDEX),
+        ("/healthz", _) => verdict(healthy(condition.as_ref())),
+        ("/readyz", Some(observed)) if head.has_flag("in-sync") => {
+            let Work { node, clock, .. } = &*observed.work;
+            let sync = node.replica_sync(clock.now());
+            in_sync(ready(condition.as_ref()), &sync, node.settings().identity.is_broker)
+        }
+        ("/readyz", _) => verdict(ready(condition.as_ref())),
+        _ => Response::text(
+            Status::NotFound,
+            "not found; try /metrics, /healthz, /livez, /readyz, or / for a description",
+        ),
+    }
+}
+
+fn verdict(reasons: Vec<String>) -> Response {
+    match reasons.is_empty() {
+        true => Response::text(Status::Ok, "ok"),
+        false => Response::text(Status::ServiceUnavailable, reasons.join("\n")),
+    }
+}
+
+fn live(condition: Option<&Condition>) -> Vec<String> {
+    let failed = condition.is_some_and(|condition| condition.has_failed);
+    if failed { vec!["the node has failed and is stopping".to_owned()] } else { Vec::new() }
+}
+
+fn healthy(condition: Option<&Condition>) -> Vec<String> {
+    match condition {
+        None => vec!["starting".to_owned()],
+        some => live(some),
+    }
+}
+
+fn ready(condition: Option<&Condition>) -> Vec<String> {
+    let mut reasons = healthy(condition);
+    if let Some(condition) = condition {
+        if condition.is_fenced {
+            reasons.push("the controller has not unfenced this broker".to_owned());
+        }
+        let offline = condition.offline_directories.iter();
+        reasons.extend(offline.map(|path| format!("log directory {} is offline", path.display())));
+    }
+    reasons
+}
+
+/// The response that a rolling restart waits for.
+fn in_sync(mut reasons: Vec<String>, sync: &ReplicaSync, is_broker: bool) -> Response {
+    if !sync.has_metadata {
+        reasons.push("the metadata log lacks committed records, or no controller responds".to_owned());
+    }
+    let (replicas, missing) = (sync.replicas, sync.out_of_sync.len());
+    if missing > 0 {
+        reasons.push(format!("{missing} of {replicas} replicas are not in sync"));
+        let named = sync.out_of_sync.iter().take(NAMED_MAX);
+        reasons.extend(named.map(|(topic, partition)| format!("{topic}-{partition} is not in sync")));
+    }
+    match reasons.is_empty() {
+        true if is_broker => Response::text(Status::Ok, format!("ok: {replicas} replicas are in sync")),
+        true => Response::text(Status::Ok, "ok: the metadata log is in sync"),
+        false => verdict(reasons),
+    }
+}
+
+/// OpenMetrics only for clients that accept it explicitly.
+fn format(accept: &str) -> Format {
+    let is_open = |part: &str| part.trim().starts_with("application/openmetrics-text");
+    let weight = |part: &str| {
+        let mut weights = part.split(';').filter_map(|word| word.trim().strip_prefix("q="));
+        weights.next_back().and_then(|weight| weight.parse::<f32>().ok()).unwrap_or(1.0)
+    };
+    let wanted = accept.split(',').any(|part| is_open(part) && weight(part) > 0.0);
+    if wanted { Format::OpenMetrics } else { Format::Prometheus }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scrapers_get_the_format_they_ask_for() {
+        let prometheus =
+            "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.3,*/*;q=0.1";
+        assert_eq!(format(prometheus), Format::OpenMetrics);
+        assert_eq!(format("text/plain,application/openmetrics-text;q=0"), Format::Prometheus);
+        assert_eq!(format("*/*"), Format::Prometheus);
+        assert_eq!(format(""), Format::Prometheus);
+    }
+
+    #[test]
+    fn a_node_that_is_not_ready_gives_the_reasons() {
+        let fine = Condition { is_fenced: false, offline_directories: Vec::new(), has_failed: false };
+        assert!(ready(Some(&fine)).is_empty() && healthy(Some(&fine)).is_empty());
+        assert_eq!(ready(None), ["starting"]);
+        assert!(live(None).is_empty(), "a starting node is alive");
+        let poor =
+            Condition { is_fenced: true, offline_directories: vec!["/data".into()], has_failed: false };
+        assert_eq!(ready(Some(&poor)).len(), 2);
+        assert!(healthy(Some(&poor)).is_empty());
+        let failed = Condition { has_failed: true, ..fine };
+        assert_eq!((live(Some(&failed)).len(), ready(Some(&failed)).len()), (1, 1));
+    }
+
+    #[test]
+    fn replicas_that_are_not_in_sync_are_named() {
+        let sync = |missing: i32| ReplicaSync {
+            has_metadata: true,
+            replicas: 214,
+            out_of_sync: (0..missing).map(|partition| ("orders".into(), partition)).collect(),
+        };
+        let page = in_sync(Vec::new(), &sync(0), true);
+        assert_eq!((page.status, &page.body[..]), (Status::Ok, &b"ok: 214 replicas are in sync\n"[..]));
+        let page = in_sync(Vec::new(), &sync(2), true);
+        let reasons = "2 of 214 replicas are not in sync\norders-0 is not in sync\norders-1 is not in sync\n";
+        assert_eq!((page.status, &page.body[..]), (Status::ServiceUnavailable, reasons.as_bytes()));
+        assert_eq!(
+            in_sync(Vec::new(), &sync(200), true).body.split(|byte| *byte == b'\n').count(),
+            2 + NAMED_MAX
+        );
+        // A controller without the broker role has no replicas of partitions.
+        let controller = ReplicaSync { has_metadata: true, ..ReplicaSync::default() };
+        assert_eq!(in_sync(Vec::new(), &controller, false).body, "ok: the metadata log is in sync\n");
+        let behind = in_sync(Vec::new(), &ReplicaSync::default(), false);
+        assert_eq!(behind.status, Status::ServiceUnavailable);
+        let fenced = in_sync(vec!["fenced".to_owned()], &sync(0), true);
+        assert_eq!((fenced.status, &fenced.body[..]), (Status::ServiceUnavailable, &b"fenced\n"[..]));
+    }
+}

@@ -1,0 +1,35 @@
+//! Assembles a process from a node, the server that serves it, and the services next to it. No request passes through this
+//! crate.
+//!
+//! * `boot` – the order of starting and stopping; `signals` – what stops a process; `fault` – why it does not start
+//! * `security` – TLS and SASL of the listeners and of connections to other nodes
+//! * `registry` – runs the Schema Registry, next to a broker or alone; `console` – runs the web console
+//! * `http` – serves metrics and health checks; `thread_dump` – prints threads and requests in progress at SIGQUIT
+
+mod boot;
+mod console;
+mod fault;
+mod http;
+mod registry;
+mod security;
+mod signals;
+mod thread_dump;
+
+pub use boot::serve;
+pub use console::check_console;
+pub use fault::ServerFault;
+pub use registry::{check_validation, registry_properties, serve_registry};
+pub use security::{check_security, properties_of_variables};
+pub use signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, forward_signals};
+
+// Used by the `klamm` program, which depends on this crate and the server only.
+pub use klamm_base::rng::Rng;
+pub use klamm_config::environment::{EnvironmentFault, text_variables};
+pub use klamm_config::jvm::ignored_options;
+pub use klamm_config::properties::MalformedEscape;
+pub use klamm_config::settings::{ConsoleSettings, RegistrySettings, dev_properties};
+pub use klamm_config::{ConfigFault, Properties, Settings, SettingsFindings, nearest, parse_properties};
+pub use klamm_log::disk::real::RealDisk;
+pub use klamm_log::{LogDir, LogFault, Replayed};
+pub use klamm_node::StartFault;
+pub use klamm_transport::tls::{Issued, Profile};

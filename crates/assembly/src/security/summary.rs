@@ -1,0 +1,70 @@
+//! The log line that tells how a listener is protected.
+
+use chrono::DateTime;
+use klamm_config::Settings;
+use klamm_config::settings::Endpoint;
+use klamm_config::settings::security::tls::ClientAuth;
+use klamm_security::sasl::SaslListener;
+use klamm_transport::tls::{Credentials, OwnCertificate};
+use tracing::{info, warn};
+
+use super::certificates::Certificates;
+use klamm_server::clock::Clock;
+
+const LOGGER: &str = "kafka.network.SocketServer";
+
+pub fn log(
+    endpoint: &Endpoint,
+    tls: Option<&Certificates>,
+    sasl: Option<&SaslListener>,
+    settings: &Settings,
+) {
+    let (name, protocol, loaded) = (&endpoint.name, endpoint.protocol.name(), tls.map(Certificates::current));
+    let credentials = loaded.as_ref().map(|loaded| &loaded.credentials);
+    let encryption = credentials
+        .map_or("none".to_owned(), |it| format!("{}, {}", it.versions().join(" or "), own_certificates(it)));
+    let authentication =
+        authentication(credentials.map_or(ClientAuth::None, |it| it.options().client_auth), sasl);
+    let authorization = match &settings.security.authorization {
+        settings if !settings.is_enabled => "none, every client may do everything",
+        settings if settings.allow_everyone_if_no_acl_found => {
+            "ACLs, and resources without one are open to all"
+        }
+        _ => "ACLs",
+    };
+    info!(
+        target: LOGGER,
+        "listener {name} ({protocol}): encryption: {encryption}; authentication: {authentication}; authorization: {authorization}"
+    );
+    if loaded.as_ref().is_some_and(|loaded| loaded.settings.ignores_client_auth) {
+        let own = format!("listener.name.{}.ssl.client.auth", name.to_lowercase());
+        warn!(target: LOGGER, "listener {name}: ssl.client.auth has no effect on a listener with SASL; set {own}");
+    }
+    if let Some(Err(fault)) =
+        credentials.map(|credentials| credentials.check_time(Clock::start().now().wall_ms))
+    {
+        warn!(target: LOGGER, "listener {name}: {fault}; clients will refuse it");
+    }
+}
+
+fn authentication(certificates: ClientAuth, sasl: Option<&SaslListener>) -> String {
+    match (sasl.map(SaslListener::describe), certificates) {
+        (None, ClientAuth::None) => "none, every client is User:ANONYMOUS".to_owned(),
+        (None, ClientAuth::Requested) => "client certificate, or else User:ANONYMOUS".to_owned(),
+        (None, ClientAuth::Required) => "client certificate".to_owned(),
+        (Some(sasl), ClientAuth::Required) => format!("client certificate and {sasl}"),
+        (Some(sasl), ClientAuth::None | ClientAuth::Requested) => sasl,
+    }
+}
+
+pub fn own_certificates(credentials: &Credentials) -> String {
+    let describe = |certificate: &OwnCertificate| {
+        let until =
+            DateTime::from_timestamp_millis(certificate.not_after_ms).unwrap_or_default().date_naive();
+        format!("certificate {} valid until {until}", certificate.subject)
+    };
+    match &credentials.own_certificates()[..] {
+        [] => "no certificate".to_owned(),
+        all => all.iter().map(describe).collect::<Vec<_>>().join(", "),
+    }
+}

@@ -1,0 +1,9 @@
+//! Does what the node asks of its host.
+//!
+//! * [`work`] – threads and timers for writes, syncs and background work
+//! * [`peers`] – requests to other nodes
+//! * [`events`] – log lines about events in the node
+
+pub mod events;
+pub mod peers;
+pub mod work;

@@ -1,0 +1,250 @@
+//! Sends the node's requests to other nodes. Each pair of peer and [`Channel`] has its own task and connection, so that
+//! a long poll delays no heartbeat. The task opens the connection for the first request. Copies of records have threads
+//! of their own.
+//!
+//! * [`probe`] – connections that only find out whether a broker listens
+
+mod probe;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+use klamm_client_core::{Address, ClientFault, Connection, ConnectionOptions, Security};
+use klamm_node::{Channel, Failover, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::{JoinSet, LocalSet};
+use tokio::time::Instant;
+use tracing::warn;
+
+use crate::host::work::Work;
+use crate::logging::RateLimit;
+use crate::scheduling::priority::lower_priority;
+
+const LOGGER: &str = "org.apache.kafka.common.network.Selector";
+
+/// Rate of the lines about failed authentications. Every channel tries again and again.
+static LINES: RateLimit = RateLimit::per_second(1);
+
+/// How this node presents itself to others.
+#[derive(Clone)]
+pub struct Caller {
+    pub client_id: String,
+    /// For the inter-broker listener.
+    pub to_brokers: Security,
+    /// For the first of `controller.listener.names`.
+    pub to_controllers: Security,
+}
+
+impl Caller {
+    fn route(&self, to: &Peer, channel: Channel) -> Route {
+        use Channel as C;
+        let security = match channel {
+            C::Transactions | C::Markers | C::Metrics | C::Replication(_) | C::CatchUp(_) => &self.to_brokers,
+            C::Metadata | C::Lifecycle | C::Quorum | C::Forwarding | C::ProducerIds | C::IsrChanges => {
+                &self.to_controllers
+            }
+        };
+        let options = ConnectionOptions { client_id: self.client_id.clone(), ..Default::default() };
+        Route { address: Address::new(&*to.host, to.port), options, security: security.clone() }
+    }
+}
+
+/// All that is needed to open the connection of a channel.
+struct Route {
+    address: Address,
+    options: ConnectionOptions,
+    security: Security,
+}
+
+impl Route {
+    async fn open(&self, timeout: Duration) -> Result<Connection, PeerFault> {
+        let options = ConnectionOptions {
+            setup_timeout: self.options.setup_timeout.min(timeout),
+            ..self.options.clone()
+        };
+        Connection::open_with(self.address.clone(), options, &self.security).await.map_err(setup_fault)
+    }
+}
+
+/// A thread that copies records. Dropping it ends the thread, after what it is doing now.
+struct CopyingThread {
+    stop: Option<oneshot::Sender<()>>,
+    thread: Option<JoinHandle<()>>,
+    /// Fails when the thread has ended.
+    ended: oneshot::Receiver<()>,
+}
+
+impl CopyingThread {
+    fn start(work: Arc<Work>, caller: Caller, traffic: Traffic) -> io::Result<CopyingThread> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let (stop, stopped) = oneshot::channel();
+        let (running, ended) = oneshot::channel();
+        let catches_up = traffic == Traffic::CatchUp;
+        let run = move || {
+            if catches_up {
+                lower_priority();
+            }
+            let _running: oneshot::Sender<()> = running;
+            LocalSet::new().block_on(&runtime, async {
+                tokio::select! {
+                    _ = stopped => {}
+                    () = send_requests(work, caller, traffic) => {}
+                }
+            });
+        };
+        let name = if catches_up { "klamm-catch-up" } else { "klamm-replication" };
+        let thread = std::thread::Builder::new().name(name.to_owned()).spawn(run)?;
+        Ok(CopyingThread { stop: Some(stop), thread: Some(thread), ended })
+    }
+}
+
+impl Drop for CopyingThread {
+    fn drop(&mut self) {
+        drop(self.stop.take());
+        // A panic has been logged.
+        let _ = self.thread.take().map(JoinHandle::join);
+    }
+}
+
+/// Starts the thread that copies new or old records when there is the first such request. Returns only if the thread has
+/// panicked.
+pub async fn copy_records(work: Arc<Work>, caller: Caller, traffic: Traffic) {
+    work.outgoing(traffic).await;
+    match CopyingThread::start(work.clone(), caller.clone(), traffic) {
+        Ok(mut thread) => drop((&mut thread.ended).await),
+        // The system allows no further thread.
+        Err(_) => send_requests(work, caller, traffic).await,
+    }
+}
+
+/// Takes requests from the node and passes each to the task of its channel. Never returns.
+pub async fn send_requests(work: Arc<Work>, caller: Caller, traffic: Traffic) {
+    let mut channels = BTreeMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
+    // Dropping the sets ends the tasks together with this one.
+    let (mut tasks, mut probes) = (JoinSet::new(), JoinSet::new());
+    loop {
+        for outgoing in work.node.take_outgoing(traffic) {
+            let channel = channels.entry((outgoing.to.clone(), outgoing.channel)).or_insert_with(|| {
+                let (sender, requests) = mpsc::unbounded_channel();
+                let route = caller.route(&outgoing.to, outgoing.channel);
+                let work = work.clone();
+                let deliver = move |recipient, response| work.deliver(traffic, recipient, response);
+                tasks.spawn_local(run_channel(deliver, route, requests));
+                sender
+            });
+            // Cannot fail: the channel's task ends only together with this one.
+            let _ = channel.send((Instant::now(), outgoing));
+        }
+        if traffic == Traffic::Control {
+            while probes.try_join_next().is_some() {}
+            for probe in Failover(&work.node).take_probes() {
+                probes.spawn_local(probe::run(work.clone(), probe));
+            }
+        }
+        work.outgoing(traffic).await;
+    }
+}
+
+/// Sends the requests of one channel in order, and passes each response to `deliver`. The timeout of a request includes
+/// the time for which it waits for the connection.
+async fn run_channel(
+    deliver: impl Fn(Recipient, PeerResponse) + Clone + 'static,
+    route: Route,
+    mut requests: mpsc::UnboundedReceiver<(Instant, Outgoing)>,
+) {
+    let mut connection: Option<Connection> = None;
+    let mut responses = JoinSet::new();
+    while let Some((taken_at, outgoing)) = requests.recv().await {
+        while responses.try_join_next().is_some() {}
+        let timeout = Duration::from_millis(outgoing.timeout_ms.into()).saturating_sub(taken_at.elapsed());
+        if timeout.is_zero() {
+            deliver(outgoing.recipient, Err(PeerFault::TimedOut));
+            continue;
+        }
+        let open = match connection.take().filter(Connection::is_open) {
+            Some(open) => Ok(open),
+            None => route.open(timeout).await,
+        };
+        let begun = open.and_then(|open| {
+            let encode = |writer: &mut _, version| outgoing.encode(writer, version);
+            let begun = open.begin_encoded(outgoing.key, &encode, timeout);
+            connection = Some(open);
+            begun.map_err(peer_fault)
+        });
+        let (deliver, recipient) = (deliver.clone(), outgoing.recipient);
+        match begun {
+            Ok(response) => drop(responses.spawn_local(async move {
+                let response = response.await.map_err(peer_fault);
+                deliver(recipient, response);
+            })),
+            Err(fault) => deliver(recipient, Err(fault)),
+        }
+    }
+}
+
+/// A connection that is closed before the exchange of versions counts as refused: a proxy accepts it also when no process
+/// listens behind it.
+fn setup_fault(fault: ClientFault) -> PeerFault {
+    match peer_fault(fault) {
+        PeerFault::Disconnected => PeerFault::Unreachable,
+        other => other,
+    }
+}
+
+fn peer_fault(fault: ClientFault) -> PeerFault {
+    if fault.authentication().is_some()
+        && let Some(suppressed) = LINES.admit()
+    {
+        warn!(target: LOGGER, suppressed, "cannot connect to another node: {fault}");
+    }
+    match fault {
+        ClientFault::TimedOut { .. } => PeerFault::TimedOut,
+        ClientFault::UnsupportedVersion { .. } => PeerFault::UnsupportedVersion,
+        ClientFault::Malformed { error, .. } => PeerFault::Malformed(error),
+        _ => PeerFault::Disconnected,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::net::TcpListener;
+    use std::rc::Rc;
+
+    use klamm_node::Peers;
+    use klamm_wire::AllocateProducerIdsRequest;
+    use tokio::task::LocalSet;
+
+    use super::*;
+
+    /// The clock advances as soon as all tasks wait.
+    #[tokio::test(start_paused = true)]
+    async fn requests_to_a_peer_that_does_not_respond_time_out_together() {
+        let silent = TcpListener::bind("127.0.0.1:0").expect("a free port");
+        let port = silent.local_addr().expect("bound").port();
+        let to = Peer { host: "127.0.0.1".to_owned(), port };
+        let (peers, (sender, requests)) = (Peers::default(), mpsc::unbounded_channel());
+        for _ in 0..3 {
+            let request = AllocateProducerIdsRequest::default();
+            peers.send((to.clone(), Channel::Forwarding), 200, request, Recipient::Discard);
+        }
+        let begin = Instant::now();
+        peers.take(Traffic::Control).into_iter().for_each(|outgoing| drop(sender.send((begin, outgoing))));
+        drop(sender);
+        let faults = Rc::new(Cell::new(0));
+        let counted = faults.clone();
+        let deliver =
+            move |_, response: PeerResponse| counted.set(counted.get() + i32::from(response.is_err()));
+        let route = Route {
+            address: Address::new(&*to.host, port),
+            options: ConnectionOptions::default(),
+            security: Security::default(),
+        };
+        let channel = run_channel(deliver, route, requests);
+        LocalSet::new().run_until(channel).await;
+        assert_eq!((faults.get(), begin.elapsed().as_millis() / 100), (3, 2));
+    }
+}

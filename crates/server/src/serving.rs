@@ -1,0 +1,157 @@
+//! The threads and tasks that serve one node.
+//!
+//! Nothing here is generic or async for its callers: otherwise connections and requests would be compiled in their crate,
+//! which `release` does not optimise.
+
+use std::io;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::thread::JoinHandle;
+
+use klamm_config::Settings;
+use klamm_config::settings::SocketSettings;
+use klamm_node::{ListenerRole, Traffic};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+use crate::admission::Admission;
+use crate::admission::limits::admission;
+use crate::connection::ConnectionLimits;
+use crate::host::peers::{self, Caller};
+use crate::host::work::Work;
+use crate::listener::{Acceptor, Listener, accept};
+use crate::metrics::Observed;
+use crate::metrics::requests::{Meter, RequestMetrics};
+use crate::network_thread::NetworkThread;
+use crate::scheduling::BySender;
+use crate::scheduling::pool::Pools;
+use crate::scheduling::request_threads::RequestThreads;
+use crate::service::NodeService;
+
+/// The open listeners of a node, its other tasks, and the threads of its connections.
+pub struct Serving {
+    /// Tasks on the caller's thread. They end only by a panic.
+    pub tasks: JoinSet<()>,
+    network_threads: Rc<Vec<NetworkThread>>,
+    request_threads: [JoinHandle<()>; 2],
+    /// The limits of the controller's listeners, then those of the broker's.
+    admissions: [Arc<Admission>; 2],
+    pools: BySender<Arc<Pools>>,
+}
+
+/// The threads that remain when the listeners are closed.
+pub struct ServingThreads {
+    network_threads: Vec<NetworkThread>,
+    request_threads: [JoinHandle<()>; 2],
+}
+
+impl Serving {
+    /// Starts the threads. Also returns the sources of the metrics.
+    ///
+    /// # Errors
+    /// A thread cannot be started.
+    pub fn start(work: &Arc<Work>, sockets: &SocketSettings) -> io::Result<(Serving, Observed)> {
+        let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get());
+        let pools = pools(sockets, 2 * cores);
+        let looked_after = work.clone();
+        let (queues, request_threads) = RequestThreads::start(&pools, move || looked_after.look_after())?;
+        let (network_threads, requests) = start_network_threads(work, &pools, queues, cores)?;
+        let admissions = [admission(&work.node), admission(&work.node)];
+        let observed =
+            Observed::new(work.clone(), requests, admissions.clone().into(), pools.clients.clone());
+        let (tasks, network_threads) = (JoinSet::new(), Rc::new(network_threads));
+        Ok((Serving { tasks, network_threads, request_threads, admissions, pools }, observed))
+    }
+
+    /// Starts the tasks that run until the node stops: timers, and requests to other nodes.
+    pub fn start_tasks(&mut self, work: &Arc<Work>, caller: &Caller) {
+        let timed = work.clone();
+        self.tasks.spawn_local(async move { timed.run_timers().await });
+        self.tasks.spawn_local(peers::send_requests(work.clone(), caller.clone(), Traffic::Control));
+        for traffic in [Traffic::Replication, Traffic::CatchUp] {
+            self.tasks.spawn_local(peers::copy_records(work.clone(), caller.clone(), traffic));
+        }
+    }
+
+    /// Accepts connections on the sockets of a listener.
+    ///
+    /// # Errors
+    /// A socket cannot be watched.
+    pub fn accept(
+        &mut self,
+        sockets: Vec<std::net::TcpListener>,
+        listener: Listener,
+        settings: &Settings,
+    ) -> io::Result<()> {
+        let is_brokers = listener.role == ListenerRole::Broker;
+        let is_for_brokers = is_brokers
+            && settings.listeners.broker.len() > 1
+            && *listener.name == settings.listeners.inter_broker;
+        let gate = self.admissions[usize::from(is_brokers)].gate(listener.name.clone(), is_for_brokers);
+        let mut limits = ConnectionLimits::of_listener(&settings.sockets, &listener.name);
+        if let Some(sasl) = &listener.sasl {
+            limits.unauthenticated_frame_bytes_max = sasl.frame_bytes_max().min(limits.frame_bytes_max);
+        }
+        let pools = self.pools.of(!is_brokers).clone();
+        let acceptor = Acceptor { gate, listener, limits, pools };
+        for socket in sockets {
+            let socket = TcpListener::from_std(socket)?;
+            self.tasks.spawn_local(accept(socket, acceptor.clone(), self.network_threads.clone()));
+        }
+        Ok(())
+    }
+
+    /// Stops accepting connections, and ends the tasks.
+    pub async fn close(mut self) -> ServingThreads {
+        self.tasks.shutdown().await;
+        let network_threads =
+            Rc::into_inner(self.network_threads).unwrap_or_else(|| panic!("a listener is still open"));
+        ServingThreads { network_threads, request_threads: self.request_threads }
+    }
+}
+
+impl ServingThreads {
+    /// Completes the running requests, closes the connections, and waits for the threads.
+    pub fn stop(self) {
+        let threads: Vec<_> = self.network_threads.into_iter().map(NetworkThread::stop).collect();
+        threads.into_iter().for_each(join);
+        // They end with the last network thread.
+        self.request_threads.into_iter().for_each(join);
+    }
+}
+
+/// Memory limits of all connections of clients, and of all connections of other nodes. A setting that is not positive
+/// means no limit.
+fn pools(sockets: &SocketSettings, network_threads: usize) -> BySender<Arc<Pools>> {
+    let limit = |bytes: i64| usize::try_from(bytes).ok().filter(|bytes| *bytes > 0).unwrap_or(usize::MAX / 2);
+    let (requests, responses) =
+        (limit(sockets.queued_max_request_bytes), limit(sockets.queued_max_response_bytes));
+    BySender {
+        clients: Pools::new(requests, responses, network_threads),
+        nodes: Pools::new(requests, responses, network_threads),
+    }
+}
+
+/// Starts a pair of network threads for each core, with the metrics of each network thread.
+fn start_network_threads(
+    work: &Arc<Work>,
+    pools: &BySender<Arc<Pools>>,
+    request_threads: RequestThreads,
+    cores: usize,
+) -> io::Result<(Vec<NetworkThread>, Vec<Arc<RequestMetrics>>)> {
+    let metrics: Vec<[Arc<RequestMetrics>; 2]> = (0..cores).map(|_| Default::default()).collect();
+    let start = |(number, metrics): (usize, &[Arc<RequestMetrics>; 2])| {
+        let (work, threads, meters) =
+            (work.clone(), request_threads.clone(), metrics.clone().map(Meter::new));
+        let service =
+            move |kind| NodeService::new(work.clone(), kind, meters[kind as usize].clone(), threads.clone());
+        NetworkThread::start(number, pools.clone(), service)
+    };
+    let network_threads = metrics.iter().enumerate().map(start).collect::<io::Result<_>>()?;
+    Ok((network_threads, metrics.into_flattened()))
+}
+
+/// Waits for a thread. The log has its panic, if there was one.
+pub fn join(thread: JoinHandle<()>) {
+    let _ = thread.join();
+}
