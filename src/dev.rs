@@ -19,8 +19,8 @@ use klamm_assembly::{
 };
 use klamm_server::listener::{BindFault, bind};
 use klamm_server::{Clock, OsRng, logging};
-use klamm_tools::Environment;
-use klamm_tools::command_line::print_stream::print_error;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::print_stream::print_error;
 use klamm_tools::commands::storage::fresh::format_for_development;
 
 use crate::arguments::{DevArguments, ServicePort};

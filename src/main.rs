@@ -22,7 +22,7 @@ use arguments::Command;
 use fault::CommandFault;
 use klamm_cli::Program;
 use klamm_server::OsRng;
-use klamm_tools::command_line::print_stream::{print, print_error};
+use klamm_tool_base::command_line::print_stream::{print, print_error};
 
 const PROGRAM: Program = Program { commands: usage::other_commands, check_files: serve::check_files };
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use klamm_assembly::{LogDir, LogFault, RealDisk, Replayed, Settings, text_variables};
-use klamm_tools::command_line::print_stream::{print, print_error};
+use klamm_tool_base::command_line::print_stream::{print, print_error};
 
 use crate::arguments::{ServeArguments, SettingsArguments};
 use crate::fault::CommandFault;

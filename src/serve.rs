@@ -23,8 +23,8 @@ use klamm_assembly::{
 };
 use klamm_server::logging::{self, Levels};
 use klamm_server::{Clock, OsRng};
-use klamm_tools::Environment;
-use klamm_tools::command_line::print_stream::print;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::print_stream::print;
 use klamm_tools::commands::start_check::{self, Configuration};
 use klamm_tools::commands::storage::fault::StorageFault;
 use klamm_tools::commands::storage::fresh::{format_first_start, format_fresh};

@@ -18,9 +18,9 @@ use std::process::{Command, ExitCode, Stdio};
 
 use klamm_assembly::NOHUP_VARIABLE;
 use klamm_server::logging::{self, Levels};
-use klamm_tools::command_line::exit::KAFKA_VERSION;
-use klamm_tools::command_line::jopt::{Opt, Parser};
-use klamm_tools::command_line::print_stream::{print, print_error};
+use klamm_tool_base::command_line::exit::KAFKA_VERSION;
+use klamm_tool_base::command_line::jopt::{Opt, Parser};
+use klamm_tool_base::command_line::print_stream::{print, print_error};
 
 use crate::arguments::{ServeArguments, StartArguments};
 use crate::fault::CommandFault;

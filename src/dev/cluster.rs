@@ -27,7 +27,7 @@ use klamm_assembly::{
     StartFault, dev_properties, forward_signals,
 };
 use klamm_server::listener::{Bound, bind};
-use klamm_tools::command_line::print_stream::print_error;
+use klamm_tool_base::command_line::print_stream::print_error;
 use klamm_tools::commands::storage::directories::cluster_id;
 
 use crate::arguments::DevArguments;

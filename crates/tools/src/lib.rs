@@ -7,11 +7,8 @@
 //! The server is not part of this crate. Commands read and write directories through `klamm-log`, and send requests
 //! through `klamm-client`.
 //!
-//! - [`commands`]: a folder for each command, and the table of all
-//! - [`cluster`]: the cluster behind `--bootstrap-server`, and what goes there
-//! - [`command_line`]: options, streams, and the end of a command
-//! - [`json`]: messages, records and files as JSON
-//! - [`exception`]: the exceptions of Kafka's tools
+//! [`commands`] has a folder for each administrative command, and the table of all commands. Those that handle records are in
+//! `klamm-record-tools`, and what they have in common is in `klamm-tool-base`.
 //!
 //! # How to write a command
 //!
@@ -19,9 +16,9 @@
 //! io::Result<u8>`, and a row in `commands/mod.rs`. Its options are constants; they name themselves `[topic]` in messages:
 //!
 //! ```
-//! # use klamm_tools::{Environment, exception::Exception, exit::{Ending, Exit, Thrown}};
-//! # use klamm_tools::cluster::{connect, settings};
-//! # use klamm_tools::command_line::jopt::{Kind, Opt, Options, Parser, checks};
+//! # use klamm_tool_base::{Environment, exception::Exception, exit::{Ending, Exit, Thrown}};
+//! # use klamm_tool_base::cluster::{connect, settings};
+//! # use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 //! # use std::io;
 //! const SERVER: Opt = Opt::new("bootstrap-server", "Brokers to connect to.").takes("server to connect to");
 //! const COUNT: Opt = Opt::new("count", "Number of nodes.").takes("count").of(Kind::Integer).or("1");
@@ -53,7 +50,7 @@
 //! }
 //! ```
 //!
-//! `?` converts invalid options and exceptions to [`exit::Exit`]; writing to the streams of an [`Environment`] does
+//! `?` converts invalid options and exceptions to [`Exit`](klamm_tool_base::exit::Exit); writing to the streams of an [`Environment`] does
 //! not fail.
 //! The value of an option is checked when it is read, as in Kafka. The name of the call (`listNodes`) is part of timeout
 //! messages: see Kafka's `KafkaAdminClient`. Standard input is [`Environment::input`], or taken to a thread by
@@ -61,21 +58,16 @@
 
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
-pub mod cluster;
-pub mod command_line;
 pub mod commands;
-pub mod exception;
-pub mod json;
 
-pub use command_line::environment::Environment;
-pub use command_line::exit;
 pub use commands::{is_tool, names};
+use klamm_tool_base::Environment;
 
-use command_line::print_stream::{PrintStream, lost_output, print_error};
-use command_line::{environment, interrupt};
 use commands::command;
 use klamm_base::rng::Rng;
 use klamm_log::disk::real::RealDisk;
+use klamm_tool_base::command_line::print_stream::{PrintStream, lost_output, print_error};
+use klamm_tool_base::command_line::{environment, interrupt};
 use std::io::{self, BufReader, IsTerminal, Write};
 use std::process::ExitCode;
 

@@ -4,14 +4,9 @@ pub mod acls;
 pub mod broker_api_versions;
 pub mod cluster;
 pub mod configs;
-pub mod console_consumer;
-pub mod console_producer;
 pub mod consumer_groups;
-pub mod consumer_perf_test;
 pub mod delegation_tokens;
 pub mod delete_records;
-pub mod dump_log;
-pub mod e2e_latency;
 pub mod features;
 pub mod get_offsets;
 pub mod groups;
@@ -19,22 +14,22 @@ pub mod leader_election;
 pub mod log_dirs;
 pub mod metadata_quorum;
 pub mod metadata_shell;
-pub mod producer_perf_test;
 pub mod reassign_partitions;
-pub mod replica_verification;
 pub mod server_stop;
 pub mod start_check;
 pub mod storage;
 pub mod topics;
 pub mod transactions;
-pub mod verifiable_consumer;
-pub mod verifiable_producer;
 
 use std::io;
 
 use klamm_client_core::registry::Format::{Avro, Json, Protobuf};
 
-use crate::Environment;
+use klamm_record_tools::{
+    console_consumer, console_producer, consumer_perf_test, dump_log, e2e_latency, producer_perf_test,
+    replica_verification, verifiable_consumer, verifiable_producer,
+};
+use klamm_tool_base::Environment;
 
 pub(crate) type Command = fn(&[String], &mut Environment<'_>) -> io::Result<u8>;
 

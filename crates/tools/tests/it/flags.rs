@@ -3,7 +3,7 @@
 
 use klamm_base::rng::SeededRng;
 use klamm_log::disk::real::RealDisk;
-use klamm_tools::Environment;
+use klamm_tool_base::Environment;
 
 type Command = fn(&[String], &mut Environment<'_>) -> std::io::Result<u8>;
 

@@ -2,7 +2,7 @@
 
 use klamm_base::rng::SeededRng;
 use klamm_log::disk::real::RealDisk;
-use klamm_tools::Environment;
+use klamm_tool_base::Environment;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::fs;

@@ -14,11 +14,11 @@ use klamm_client_core::admin::acls::{
 };
 use klamm_client_core::{ClientFault, Cluster};
 
-use crate::Environment;
-use crate::cluster::{connect, settings};
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::jopt::{Options, checks};
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::{connect, settings};
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::jopt::{Options, checks};
+use klamm_tool_base::exception::Exception;
 use options::{ADD, COMMAND_CONFIG, CONTROLLER, FORCE, PARSER, PRINCIPAL, REMOVE, SERVER};
 
 /// What the tool prints when it ends early.

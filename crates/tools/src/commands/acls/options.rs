@@ -1,7 +1,7 @@
 //! The options of `kafka-acls`, and their valid combinations.
 
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::{Kind, Opt, Options, Parser, checks};
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 
 pub const SERVER: Opt =
     Opt::new("bootstrap-server", "Brokers to connect to, host:port,host:port.").takes("server to connect to");

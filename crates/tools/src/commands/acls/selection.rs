@@ -10,10 +10,10 @@ use klamm_client_core::admin::acls::{
 use klamm_java::java_list;
 
 use super::options::*;
-use crate::cluster::settings::principals;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::{JoptFault, Opt, Options};
-use crate::exception::Exception;
+use klamm_tool_base::cluster::settings::principals;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::{JoptFault, Opt, Options};
+use klamm_tool_base::exception::Exception;
 
 const LITERAL: PatternFilter = PatternFilter::Exactly(PatternType::Literal);
 const THE_CLUSTER: Resources<'_> =

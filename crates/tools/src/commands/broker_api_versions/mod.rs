@@ -9,13 +9,13 @@ use klamm_base::codec::{Listener, Versions};
 use klamm_client_core::{ApiRanges, Cluster, Node, properties};
 use klamm_wire::ApiKey;
 
-use crate::Environment;
-use crate::cluster::connect::{self, class_of};
-use crate::cluster::settings;
-use crate::cluster::warnings;
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::jopt::{Opt, Parser, checks};
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect::{self, class_of};
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::cluster::warnings;
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::jopt::{Opt, Parser, checks};
+use klamm_tool_base::exception::Exception;
 
 const BOOTSTRAP_SERVER: Opt =
     Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")

@@ -2,10 +2,10 @@
 
 use klamm_client_core::{Cluster, Node};
 
-use crate::Environment;
-use crate::command_line::exit::Exit;
 use crate::commands::broker_api_versions;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::Exception;
 
 /// Message of Java's client if the cluster does not report fenced brokers.
 pub const NO_FENCED: &str = "Including fenced broker endpoints is not supported with version 1";

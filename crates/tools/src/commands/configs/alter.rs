@@ -13,9 +13,9 @@ use super::describe::check_name;
 use super::entity::{Entity, Source};
 use super::options::Target;
 use super::{of_future, quotas, users};
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::exception::{self, Exception};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::{self, Exception};
 
 pub async fn alter(
     cluster: &Cluster,

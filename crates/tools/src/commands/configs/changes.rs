@@ -3,10 +3,10 @@
 use klamm_config::Properties;
 
 use super::options::{ADD_CONFIG, ADD_CONFIG_FILE, DELETE_CONFIG};
-use crate::cluster::settings::load_properties;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
-use crate::exception::Exception;
+use klamm_tool_base::cluster::settings::load_properties;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::Exception;
 
 /// Settings to set and to remove.
 pub struct Changes {

@@ -12,9 +12,9 @@ use klamm_wire::describe_configs::DescribeConfigsResourceResult;
 
 use super::entity::{Entity, Source};
 use super::of_future;
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::Exception;
 
 /// All settings or the changed ones, of one or of all.
 pub async fn describe(

@@ -17,14 +17,14 @@ use std::io;
 use klamm_base::ErrorCode;
 use klamm_client_core::{ClientFault, Cluster};
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings::command_config;
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::jopt::{Options, checks};
-use crate::exception::{self, Exception};
 use changes::Changes;
 use entity::Entity;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings::command_config;
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::jopt::{Options, checks};
+use klamm_tool_base::exception::{self, Exception};
 use options::{ALL, ALTER, COMMAND_CONFIG, CONTROLLER, PARSER, SERVER, Target};
 
 /// What the tool prints when it ends early.

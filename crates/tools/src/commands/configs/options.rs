@@ -3,9 +3,9 @@
 use std::net::ToSocketAddrs;
 
 use super::entity::Entity;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::{Opt, Options, Parser, checks};
-use crate::exception::Exception;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::{Opt, Options, Parser, checks};
+use klamm_tool_base::exception::Exception;
 
 pub const SERVER: Opt =
     Opt::new("bootstrap-server", "Brokers to connect to, host:port,host:port.").takes("server to connect to");

@@ -10,9 +10,9 @@ use super::changes::Changes;
 use super::entity::Entity;
 use super::of_future;
 use super::options::Target;
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::exception::{self, Exception};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::{self, Exception};
 
 /// Kafka: `QuotaConfig.userAndClientQuotaConfigs`.
 pub const OF_CLIENTS: [&str; 4] =

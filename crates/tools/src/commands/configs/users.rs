@@ -7,11 +7,11 @@ use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MIN};
 
 use super::changes::Changes;
 use super::of_future;
-use crate::Environment;
-use crate::command_line::exit::Exit;
 pub(super) use crate::commands::storage::scram::mechanism;
 use crate::commands::storage::scram::{random_salt, salted};
-use crate::exception::{self, Exception};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::{self, Exception};
 
 fn name_of(mechanism: i8) -> &'static str {
     match mechanism {

@@ -8,10 +8,10 @@ use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::JavaHashMap;
 
 use super::{chosen_groups, of_group_call, options, print_error, tables, topics};
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
-use crate::exception::{self, Exception};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::{self, Exception};
 
 /// `--delete`
 pub async fn groups(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {

@@ -15,10 +15,10 @@ use klamm_java::JavaHashMap;
 
 use super::tables::{self, MISSING, OffsetRow};
 use super::{chosen_groups, committed, in_runtime, of_group_call, options, print_error, topics};
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
-use crate::exception::{Exception, KAFKA};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::{Exception, KAFKA};
 
 /// Collects everything, then prints it, by group.
 pub async fn run(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {

@@ -3,7 +3,7 @@
 use klamm_client_core::admin::group_state::{GroupState, GroupType};
 use klamm_java::hash_order;
 
-use crate::exception::Exception;
+use klamm_tool_base::exception::Exception;
 
 /// Groups of consumers are in no others (Kafka: `GroupState.groupStatesForType`).
 const STATES: [GroupState; 7] = [

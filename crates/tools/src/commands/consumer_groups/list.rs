@@ -6,10 +6,10 @@ use klamm_client_core::{ClientFault, Cluster, Node};
 use klamm_java::JavaHashMap;
 
 use super::{filters, in_runtime, options, tables};
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
-use crate::exception::{Exception, KAFKA};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::{Exception, KAFKA};
 
 /// Protocols of consumers: theirs, and none for offsets that are committed without members.
 pub const PROTOCOLS: [&str; 2] = ["", "consumer"];

@@ -33,12 +33,12 @@ use klamm_client_core::group::commits::Committed;
 use klamm_client_core::{ClientFault, Cluster, ClusterOptions};
 use klamm_config::Properties;
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings;
-use crate::command_line::exit::{Ending, Exit};
-use crate::command_line::jopt::Options;
-use crate::exception::{Exception, ILLEGAL_ARGUMENT, TIMEOUT};
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::exit::{Ending, Exit};
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::{Exception, ILLEGAL_ARGUMENT, TIMEOUT};
 use options::PARSER;
 
 /// What the tool prints when it ends early.

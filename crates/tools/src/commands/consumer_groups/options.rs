@@ -1,8 +1,8 @@
 //! What the command line may hold, and which options go together (Kafka: `ConsumerGroupCommandOptions`).
 
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::{Kind, Opt, Options, Parser, checks};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 
 pub const BOOTSTRAP_SERVER: Opt = Opt::new(
     "bootstrap-server",

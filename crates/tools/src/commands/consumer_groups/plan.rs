@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use klamm_base::TopicPartition;
 use klamm_java::JavaHashMap;
 
-use crate::exception::Exception;
+use klamm_tool_base::exception::Exception;
 
 /// An offset for each partition, in the order in which Kafka's tool prints them.
 pub type Offsets = JavaHashMap<TopicPartition, i64>;

@@ -14,11 +14,11 @@ use super::plan::{self, Offsets};
 use super::{
     chosen_groups, committed, csv, datetime, in_runtime, of_group_call, options, print_error, tables, topics,
 };
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
-use crate::command_line::log;
-use crate::exception::{self, Exception};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::command_line::log;
+use klamm_tool_base::exception::{self, Exception};
 
 /// There is no record at or after the timestamp.
 const UNKNOWN_OFFSET: i64 = -1;

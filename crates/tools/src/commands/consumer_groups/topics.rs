@@ -6,8 +6,8 @@ use klamm_base::TopicPartition;
 use klamm_client_core::admin::topics::{TopicDescription, describe_topics};
 use klamm_client_core::{ClientFault, Cluster};
 
-use crate::cluster::connect::PARTITIONS_PER_ANSWER;
-use crate::exception::Exception;
+use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
+use klamm_tool_base::exception::Exception;
 
 /// The partitions of `topic:0,1`.
 ///

@@ -11,12 +11,12 @@ use klamm_client_core::admin::delegation_tokens::{
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::java_list;
 
-use crate::Environment;
-use crate::cluster::{connect, settings};
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 use crate::commands::storage::scram;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::{connect, settings};
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
+use klamm_tool_base::exception::Exception;
 
 const SERVER: Opt =
     Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.").takes("");

@@ -7,8 +7,8 @@
 use klamm_base::TopicPartition;
 use serde_json::Value;
 
-use crate::exception::Exception;
-use crate::json::value::{self, array, field, integer, long, object};
+use klamm_tool_base::exception::Exception;
+use klamm_tool_base::json::value::{self, array, field, integer, long, object};
 
 /// The only version.
 const VERSION: i64 = 1;

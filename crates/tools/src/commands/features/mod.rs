@@ -8,13 +8,15 @@ use klamm_client_core::admin::features::{UpgradeType, describe_features, update_
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::feature::FEATURES;
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings;
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches, Parsed, UsageFault, expand_files};
-use crate::command_line::exit::{Ending, Exit, Thrown};
 use crate::commands::storage::versions;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::argparse::{
+    ArgOpt, ArgParser, ArgTakes, Matches, Parsed, UsageFault, expand_files,
+};
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::exception::Exception;
 
 const FEATURES_TOOL: ArgParser = ArgParser {
     prog: "kafka-features",

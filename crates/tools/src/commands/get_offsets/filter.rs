@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::cluster::topic_filter::TopicFilter;
-use crate::exception::Exception;
+use klamm_tool_base::cluster::topic_filter::TopicFilter;
+use klamm_tool_base::exception::Exception;
 
 /// Selects each partition that one of the rules selects.
 #[derive(Clone, Debug)]

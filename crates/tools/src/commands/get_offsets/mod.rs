@@ -12,15 +12,15 @@ use klamm_client_core::admin::{records, topics};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{ClientFault, Cluster};
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::connect::PARTITIONS_PER_ANSWER;
-use crate::cluster::settings;
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::jopt::{Opt, Options, Parser, checks};
-use crate::command_line::log;
-use crate::exception::Exception;
 use filter::TopicPartitionFilter;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::jopt::{Opt, Options, Parser, checks};
+use klamm_tool_base::command_line::log;
+use klamm_tool_base::exception::Exception;
 
 const PURPOSE: &str = "An interactive shell for getting topic-partition offsets.";
 

@@ -6,13 +6,13 @@ use klamm_client_core::Cluster;
 use klamm_client_core::admin::group_state::GroupType;
 use klamm_client_core::admin::groups::{GroupFilter, GroupListing};
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings;
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::jopt::{Opt, Options, Parser, checks};
 use crate::commands::consumer_groups::list;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::jopt::{Opt, Options, Parser, checks};
+use klamm_tool_base::exception::Exception;
 
 const BOOTSTRAP_SERVER: Opt =
     Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use klamm_base::TopicPartition;
 use klamm_java::{JavaHashMap, java_list};
 
-use crate::exception::Exception;
-use crate::json::value;
+use klamm_tool_base::exception::Exception;
+use klamm_tool_base::json::value;
 
 /// # Errors
 /// What Kafka throws.

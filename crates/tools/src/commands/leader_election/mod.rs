@@ -11,13 +11,13 @@ use klamm_client_core::admin::elections::{Elected, ElectionType, elect_leaders};
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::JavaHashMap;
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings;
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::files;
-use crate::command_line::jopt::{Kind, Opt, Options, Parser, checks};
-use crate::exception::{Exception, TIMEOUT};
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::files;
+use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
+use klamm_tool_base::exception::{Exception, TIMEOUT};
 
 const BOOTSTRAP_SERVER: Opt =
     Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.").takes("host:port");

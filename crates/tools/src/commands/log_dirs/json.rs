@@ -7,7 +7,7 @@ use klamm_base::TopicPartition;
 use klamm_client_core::admin::log_dirs::{LogDirDescription, ReplicaInfo};
 use klamm_java::JavaHashMap;
 
-use crate::exception;
+use klamm_tool_base::exception;
 
 /// Directories by broker; of `topics` only, unless that is empty.
 pub fn text(brokers: &[(i32, Vec<LogDirDescription>)], topics: &BTreeSet<&str>) -> String {

@@ -10,12 +10,12 @@ use klamm_client_core::admin::log_dirs::describe_log_dirs;
 use klamm_client_core::admin::nodes::describe_cluster;
 use klamm_java::JavaHashMap;
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings;
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::jopt::{Opt, Options, Parser, checks};
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::jopt::{Opt, Options, Parser, checks};
+use klamm_tool_base::exception::Exception;
 
 const BOOTSTRAP_SERVER: Opt =
     Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")

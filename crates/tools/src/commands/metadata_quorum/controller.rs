@@ -7,8 +7,8 @@ use klamm_base::Uuid;
 use klamm_client_core::admin::quorum::ControllerEndpoint;
 use klamm_config::Properties;
 
-use crate::cluster::settings::load_properties;
-use crate::command_line::exit::Exit;
+use klamm_tool_base::cluster::settings::load_properties;
+use klamm_tool_base::command_line::exit::Exit;
 
 const HINT: &str = "Is this a valid controller configuration file?";
 
@@ -25,7 +25,7 @@ pub fn id(properties: &Properties) -> Result<i32, Exit> {
         .ok_or_else(|| Exit::line(format!("node.id not found in configuration file. {HINT}")))?;
     let id: i32 = text.trim().parse().map_err(|_| {
         let why = format!("For input string: \"{text}\"");
-        crate::exception::Exception::new("java.lang.NumberFormatException", why)
+        klamm_tool_base::exception::Exception::new("java.lang.NumberFormatException", why)
     })?;
     if id < 0 {
         return Err(Exit::line(format!("node.id was negative in configuration file. {HINT}")));
@@ -66,7 +66,7 @@ pub fn endpoints(properties: &Properties) -> Result<Vec<ControllerEndpoint>, Exi
         {
             let endpoint = endpoint(text.trim()).ok_or_else(|| {
                 let why = format!("Unable to parse {} to a broker endpoint", text.trim());
-                crate::exception::Exception::new("org.apache.kafka.common.KafkaException", why)
+                klamm_tool_base::exception::Exception::new("org.apache.kafka.common.KafkaException", why)
             })?;
             listeners.insert(endpoint.listener.clone(), endpoint);
         }

@@ -7,11 +7,11 @@ use klamm_client_core::admin::quorum::{ControllerEndpoint, QuorumDescription, de
 use klamm_wire::describe_quorum::response::ReplicaState;
 
 use super::{known, url};
-use crate::Environment;
-use crate::command_line::environment::wall_clock_ms;
-use crate::command_line::exit::Exit;
-use crate::command_line::tables;
-use crate::exception::{Exception, KAFKA};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::environment::wall_clock_ms;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::tables;
+use klamm_tool_base::exception::{Exception, KAFKA};
 
 const HEADERS: [&str; 7] =
     ["NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"];

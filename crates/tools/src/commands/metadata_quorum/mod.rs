@@ -11,13 +11,13 @@ use klamm_client_core::admin::quorum::{ControllerEndpoint, add_voter, remove_vot
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::kafka_uuid;
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings;
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::sub_commands::{SubCommand, SubCommands};
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::sub_commands::{SubCommand, SubCommands};
+use klamm_tool_base::exception::Exception;
 
 const QUORUM: ArgParser = ArgParser {
     prog: "kafka-metadata-quorum",

@@ -1,6 +1,6 @@
 //! The commands of the shell, and how their words are read (Kafka: `Commands`).
 
-use crate::command_line::argparse::{ArgParser, UsageFault};
+use klamm_tool_base::command_line::argparse::{ArgParser, UsageFault};
 
 /// What follows the name of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use klamm_metadata::batch::{self, Content, MetadataBatchFault};
 use klamm_metadata::{ImageHistory, MetadataImage, ReplayFault};
 use klamm_records::BatchFault;
 
-use crate::command_line::files::unreadable;
-use crate::command_line::secrets::Secrets;
-use crate::exception::Exception;
+use klamm_tool_base::command_line::files::unreadable;
+use klamm_tool_base::command_line::secrets::Secrets;
+use klamm_tool_base::exception::Exception;
 
 /// Why a file has no image.
 #[derive(Debug)]

@@ -14,11 +14,11 @@ mod text;
 use std::io::{self, BufRead};
 use std::path::Path;
 
-use crate::Environment;
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches, Parsed, expand_files};
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::secrets::Secrets;
 use command::Command;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches, Parsed, expand_files};
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::secrets::Secrets;
 use shell::Shell;
 
 const SNAPSHOT: ArgOpt = ArgOpt::new(

@@ -10,7 +10,7 @@ use klamm_metadata::image::{ConfigMap, ConfigResource, ConfigResourceType, Quota
 use klamm_security::sasl::scram::Hash as Mechanism;
 
 use super::text;
-use crate::command_line::exit::KAFKA_VERSION;
+use klamm_tool_base::command_line::exit::KAFKA_VERSION;
 
 /// A place in the tree.
 pub enum Node<'a> {

@@ -1,7 +1,7 @@
 //! Paths with patterns: `*`, `?` and `{a,b}` in each of their names (Kafka: `GlobVisitor`, `GlobComponent`).
 
 use super::node::Node;
-use crate::command_line::pattern::JavaPattern;
+use klamm_tool_base::command_line::pattern::JavaPattern;
 
 /// A node that a path leads to.
 pub struct Found<'a> {

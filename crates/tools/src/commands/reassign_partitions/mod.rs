@@ -24,14 +24,14 @@ use klamm_metadata::placement::{PlacementSpec, UsableBroker, place};
 
 use self::options::{PARSER, ReassignmentAction};
 use self::plan::{Plan, Replica, Replicas, names};
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::connect::PARTITIONS_PER_ANSWER;
-use crate::cluster::settings;
-use crate::command_line::exit::{Ending, Exit};
-use crate::command_line::files;
-use crate::command_line::jopt::Options;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::exit::{Ending, Exit};
+use klamm_tool_base::command_line::files;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::Exception;
 
 const UNKNOWN_TOPIC: &str = "org.apache.kafka.common.errors.UnknownTopicOrPartitionException";
 const FAILED: &str = "org.apache.kafka.tools.AdminCommandFailedException";

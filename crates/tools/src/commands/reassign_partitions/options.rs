@@ -1,7 +1,7 @@
 //! The command line of `kafka-reassign-partitions`, and which options go together.
 
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::{Kind, Opt, Options, Parser, checks};
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 
 const VERIFY: Opt = Opt::new(
     "verify",

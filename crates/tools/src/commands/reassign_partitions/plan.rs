@@ -12,8 +12,8 @@ use klamm_java::java_list;
 use serde_json::Value;
 
 use super::{FAILED, REFUSED};
-use crate::exception::Exception;
-use crate::json::value;
+use klamm_tool_base::exception::Exception;
+use klamm_tool_base::json::value;
 
 /// Stands for any log directory.
 const ANY: &str = "any";

@@ -10,9 +10,9 @@ use klamm_java::JavaHashMap;
 
 use super::plan::{Replica, Replicas};
 use super::{nodes, not_altered, options};
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
 
 const LEADER_RATE: &str = "leader.replication.throttled.rate";
 const FOLLOWER_RATE: &str = "follower.replication.throttled.rate";

@@ -9,10 +9,10 @@ use klamm_client_core::admin::topics::describe_topics;
 
 use super::plan::{Plan, Replica, name, names};
 use super::{PARTITIONS_PER_ANSWER, options, reassignments, throttles};
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::Exception;
 
 pub async fn verify(
     cluster: &Cluster,

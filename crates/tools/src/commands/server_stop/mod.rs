@@ -15,7 +15,7 @@ use std::io;
 
 use rustix::process::{Signal, kill_process};
 
-use crate::Environment;
+use klamm_tool_base::Environment;
 use processes::Server;
 
 const HELP: &str = "\

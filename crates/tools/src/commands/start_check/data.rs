@@ -9,8 +9,8 @@ use klamm_metadata::{MetadataImage, not_applied};
 use super::groups::{self, GroupsFound};
 use super::metadata;
 use super::report::{Report, Section};
-use crate::Environment;
 use crate::commands::storage::directories::{Directories, names};
+use klamm_tool_base::Environment;
 
 /// Examines the directories of `settings`. If the start `formats` them, they may be empty.
 pub fn examine(settings: &Settings, formats: bool, report: &mut Report, env: &mut Environment<'_>) {

@@ -22,7 +22,7 @@ use std::io;
 use klamm_config::jvm::ignored_options;
 use klamm_config::{Properties, Settings, SettingsFindings, nearest, table};
 
-use crate::Environment;
+use klamm_tool_base::Environment;
 use report::{Report, Section};
 
 /// The configuration of a node.

@@ -1,14 +1,14 @@
 //! Why `kafka-storage` failed, with Kafka's messages where Kafka has them.
 
 use super::scram::ScramFault;
-use crate::command_line::files::unreadable;
-use crate::exception::{CONFIG, ILLEGAL_ARGUMENT};
 use klamm_base::Uuid;
 use klamm_config::ConfigFault;
 use klamm_config::properties::MalformedEscape;
 use klamm_log::{DiskFault, LogFault};
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::bootstrap::FormatFault;
+use klamm_tool_base::command_line::files::unreadable;
+use klamm_tool_base::exception::{CONFIG, ILLEGAL_ARGUMENT};
 use std::fmt;
 use std::io;
 

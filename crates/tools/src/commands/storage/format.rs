@@ -9,8 +9,6 @@ use super::directories::{Directories, meta_properties_path, names};
 use super::fault::{FlagFault, StorageFault};
 use super::versions::release;
 use super::{CONFIG, scram, voters};
-use crate::Environment;
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
 use klamm_base::Uuid;
 use klamm_base::rng::{Rng, random_uuid};
 use klamm_config::Settings;
@@ -23,6 +21,8 @@ use klamm_metadata::MetadataVersion;
 use klamm_metadata::bootstrap::{BootstrapMetadata, Format, FormatQuorum, Formatted};
 use klamm_metadata::record::{MetadataRecord, VersionedRecord};
 use klamm_raft::{ReplicaKey, VoterEndpoint, VoterSet};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
 use std::collections::BTreeMap;
 use std::path::Path;
 

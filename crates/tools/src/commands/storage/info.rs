@@ -2,10 +2,10 @@
 
 use super::directories::{explain, meta_properties_path, names, read_identity};
 use super::fault::StorageFault;
-use crate::Environment;
 use klamm_config::Settings;
 use klamm_log::MetaProperties;
 use klamm_log::disk::{Disk, EntryKind};
+use klamm_tool_base::Environment;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::Path;

@@ -13,14 +13,14 @@ pub(crate) mod scram;
 pub(crate) mod versions;
 mod voters;
 
-use crate::Environment;
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
-use crate::command_line::exit::Ending;
-use crate::command_line::sub_commands::{SubCommand, SubCommands};
 pub(crate) use fault::StorageFault;
 use klamm_base::rng::random_uuid;
 use klamm_config::parse_properties;
 use klamm_config::settings::Settings;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
+use klamm_tool_base::command_line::exit::Ending;
+use klamm_tool_base::command_line::sub_commands::{SubCommand, SubCommands};
 use std::io;
 
 const CONFIG: ArgOpt = ArgOpt::new("config", 'c', ArgTakes::Value, "Properties file of the node.").required();

@@ -2,9 +2,9 @@
 //! what a level needs.
 
 use super::fault::{FlagFault, StorageFault};
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::feature::{FEATURES, Feature, FeatureFault};
+use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
 use std::io::Write;
 
 pub(super) const MAPPING: ArgParser = ArgParser {
@@ -96,7 +96,7 @@ pub(crate) fn dependencies(matches: &Matches, out: &mut dyn Write) -> Result<(),
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command_line::argparse::Parsed;
+    use klamm_tool_base::command_line::argparse::Parsed;
 
     fn printed(line: &str) -> Result<String, String> {
         let words: Vec<String> = line.split(' ').map(str::to_string).collect();

@@ -7,9 +7,9 @@ use klamm_wire::create_partitions::{CreatePartitionsAssignment, CreatePartitions
 use super::create::NewTopic;
 use super::options::TOPIC;
 use super::{all, names};
-use crate::cluster::connect::PARTITIONS_PER_ANSWER;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
+use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
 
 pub async fn alter(options: &Options, cluster: &Cluster) -> Result<(), Exit> {
     let asked = NewTopic::of(options)?;

@@ -12,10 +12,10 @@ use klamm_wire::create_topics::{CreatableReplicaAssignment, CreatableTopic, Crea
 
 use super::all;
 use super::options::{CONFIG, IF_NOT_EXISTS, PARTITIONS, REPLICA_ASSIGNMENT, REPLICATION_FACTOR, TOPIC};
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
-use crate::exception::{self, Exception};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::{self, Exception};
 
 /// The cluster's default.
 const DEFAULT: i32 = -1;

@@ -20,10 +20,10 @@ use super::options::{
     AT_MIN_ISR, IF_EXISTS, LIMIT, TOPIC_ID, UNAVAILABLE, UNDER_MIN_ISR, UNDER_REPLICATED, WITH_OVERRIDES,
 };
 use super::{all, names};
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::Options;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::Exception;
 
 /// Kafka: `ConfigEntry.ConfigSource.DEFAULT_CONFIG`.
 const DEFAULT_CONFIG: i8 = 5;

@@ -14,13 +14,13 @@ use std::io;
 use klamm_client_core::admin::topics::{ByTopic, delete_topics};
 use klamm_client_core::{ClientFault, Cluster};
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings::command_config;
-use crate::command_line::exit::{Ending, Exit, Thrown};
-use crate::command_line::jopt::Options;
-use crate::command_line::log;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings::command_config;
+use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::command_line::log;
+use klamm_tool_base::exception::Exception;
 use options::{COMMAND_CONFIG, PARSER, SERVER, TopicAction};
 
 const LOGGER: &str = "org.apache.kafka.tools.TopicCommand";

@@ -1,9 +1,9 @@
 //! The flags of `kafka-topics`, and which of them go together.
 
-use crate::Environment;
-use crate::command_line::exit::Exit;
-use crate::command_line::jopt::{Kind, Opt, Options, Parser, checks};
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
+use klamm_tool_base::exception::Exception;
 
 pub const SERVER: Opt = Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")
     .takes("server to connect to");

@@ -5,8 +5,8 @@ use klamm_client_core::Cluster;
 use klamm_client_core::admin::transactions::{OpenTransaction, abort_transaction, terminate_transaction};
 
 use super::{PARTITION, TOPIC, failed, number, partition_of, producers_not_described, producers_of, sub};
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
-use crate::command_line::exit::Exit;
+use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
+use klamm_tool_base::command_line::exit::Exit;
 
 const START_OFFSET: ArgOpt = ArgOpt::long_only(
     "start-offset",
@@ -45,7 +45,7 @@ pub async fn abort(cluster: &Cluster, matches: &Matches) -> Result<(), Exit> {
                 ErrorCode::TransactionCoordinatorFenced => format!(
                     "since the provided coordinator epoch {coordinator_epoch} has been fenced by the active coordinator"
                 ),
-                _ => format!("due to unexpected error: {}", crate::exception::default_message(error)),
+                _ => format!("due to unexpected error: {}", klamm_tool_base::exception::default_message(error)),
             };
             format!("WriteTxnMarkers request with {spec} failed {why}")
         })

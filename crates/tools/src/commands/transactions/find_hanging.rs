@@ -13,13 +13,13 @@ use klamm_java::JavaHashMap;
 use super::{
     BROKER_ID, PARTITION, TOPIC, failed, listed, not_described, number, producers_not_described, sub,
 };
-use crate::Environment;
-use crate::cluster::connect::PARTITIONS_PER_ANSWER;
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
-use crate::command_line::environment::wall_clock_ms;
-use crate::command_line::exit::Exit;
-use crate::command_line::tables;
-use crate::exception::default_message;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
+use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
+use klamm_tool_base::command_line::environment::wall_clock_ms;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::tables;
+use klamm_tool_base::exception::default_message;
 
 /// Maximum number of topics or partitions in a request.
 const BATCH: usize = 500;

@@ -17,16 +17,16 @@ use klamm_client_core::admin::transactions::{
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::JavaHashMap;
 
-use crate::Environment;
-use crate::cluster::connect;
-use crate::cluster::settings;
-use crate::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
-use crate::command_line::environment::wall_clock_ms;
-use crate::command_line::exit::{Ending, Exit, KAFKA_VERSION};
-use crate::command_line::log;
-use crate::command_line::sub_commands::{SubCommand, SubCommands};
-use crate::command_line::tables;
-use crate::exception::Exception;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::connect;
+use klamm_tool_base::cluster::settings;
+use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
+use klamm_tool_base::command_line::environment::wall_clock_ms;
+use klamm_tool_base::command_line::exit::{Ending, Exit, KAFKA_VERSION};
+use klamm_tool_base::command_line::log;
+use klamm_tool_base::command_line::sub_commands::{SubCommand, SubCommands};
+use klamm_tool_base::command_line::tables;
+use klamm_tool_base::exception::Exception;
 
 const VERSION: ArgOpt = ArgOpt::new("version", 'v', ArgTakes::Nothing, "Print the version.").shown_short();
 const COMMAND_CONFIG: ArgOpt = settings::COMMAND_CONFIG.metavar("FILE");
