@@ -4,7 +4,7 @@
 //! console's API and the output of `-o json`, so fields may be added, but not removed or changed. A [`Change`] is a value
 //! that can be tried without effect, and knows its command line.
 //!
-//! Not in this crate: HTTP, terminals, parts of a broker.
+//! Not in this crate: HTTP, terminals, parts of a broker, the contents of records (`klamm-record-operations`).
 //!
 //! - [`change`]: changes and dry runs; [`command_line`]: their commands; [`fault`]: errors; [`units`]: durations and sizes
 //! - [`cluster`]: nodes, disks, problems and history
@@ -12,7 +12,6 @@
 //! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions
 //! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
 //! - [`access`]: ACLs, users and quotas; [`schemas`]: the Schema Registry; [`words`]: enums that people type
-//! - [`records`]: reads, searches and writes records
 
 pub mod access;
 pub mod brokers;
@@ -25,7 +24,6 @@ pub mod fault;
 pub mod groups;
 pub mod page;
 pub mod reassignments;
-pub mod records;
 pub mod schemas;
 pub mod topics;
 pub mod transactions;

@@ -3,10 +3,10 @@
 use klamm_client_core::Cluster;
 use klamm_operations::Result;
 use klamm_operations::brokers::ask::Missing;
-use klamm_operations::records::content::schemas::Schemas;
-use klamm_operations::records::read::scan::Scan;
-use klamm_operations::records::read::tail::Tail;
-use klamm_operations::records::selection::{Order, Selection};
+use klamm_record_operations::content::schemas::Schemas;
+use klamm_record_operations::read::scan::Scan;
+use klamm_record_operations::read::tail::Tail;
+use klamm_record_operations::selection::{Order, Selection};
 
 use super::flags::{Consume, Start};
 use super::print::Printer;

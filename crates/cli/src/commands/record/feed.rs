@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use klamm_client_core::Compression;
 use klamm_client_core::producer::Delivery;
-use klamm_operations::records::lines;
-use klamm_operations::records::write::encode::Encoder;
-use klamm_operations::records::write::produce::Produce;
-use klamm_operations::records::write::writer::{Draft, Writer};
 use klamm_operations::{Fault, FaultKind, Result};
+use klamm_record_operations::lines;
+use klamm_record_operations::write::encode::Encoder;
+use klamm_record_operations::write::produce::Produce;
+use klamm_record_operations::write::writer::{Draft, Writer};
 use serde::Serialize;
 use tokio::sync::mpsc;
 

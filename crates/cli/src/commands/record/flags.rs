@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use klamm_client_core::CompressionType;
-use klamm_operations::records::content::decode::FormatChoice;
-use klamm_operations::records::write::encode::{Encoding, Input};
-use klamm_operations::records::write::produce::{NewHeader, NewRecord};
+use klamm_record_operations::content::decode::FormatChoice;
+use klamm_record_operations::write::encode::{Encoding, Input};
+use klamm_record_operations::write::produce::{NewHeader, NewRecord};
 
 use super::template::Template;
 use crate::change::ChangeFlags;

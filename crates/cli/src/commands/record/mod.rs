@@ -36,8 +36,8 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
 #[cfg(test)]
 mod tests {
     use klamm_operations::Change;
-    use klamm_operations::records::write::encode::{Encoding, Input};
-    use klamm_operations::records::write::produce::{NewHeader, NewRecord, Produce};
+    use klamm_record_operations::write::encode::{Encoding, Input};
+    use klamm_record_operations::write::produce::{NewHeader, NewRecord, Produce};
 
     use super::*;
     use crate::testing::parsed;

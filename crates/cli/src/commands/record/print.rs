@@ -5,8 +5,8 @@ use std::io::{self, IsTerminal, Write};
 
 use chrono::{DateTime, Local};
 use klamm_client_core::consumer::ConsumedRecord;
-use klamm_operations::records::content::decode::{Decoded, Decoder, FormatChoice, Part};
-use klamm_operations::records::lines;
+use klamm_record_operations::content::decode::{Decoded, Decoder, FormatChoice, Part};
+use klamm_record_operations::lines;
 
 use super::flags::Consume;
 use super::template::{Piece, Template};

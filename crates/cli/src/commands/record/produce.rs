@@ -1,6 +1,6 @@
 //! `klamm record produce`
 
-use klamm_operations::records::write::produce::{Produce, Produced};
+use klamm_record_operations::write::produce::{Produce, Produced};
 
 use super::{feed, flags};
 use crate::context::Context;

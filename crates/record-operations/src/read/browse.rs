@@ -9,11 +9,11 @@ use serde::Serialize;
 
 use super::scan::Scan;
 use super::source::Source;
-use crate::brokers::ask::{Missing, TIME_LIMIT};
-use crate::records::content::schemas::Schemas;
-use crate::records::content::view::RecordView;
-use crate::records::selection::{Order, Selection};
-use crate::{Fault, Result};
+use crate::content::schemas::Schemas;
+use crate::content::view::RecordView;
+use crate::selection::{Order, Selection};
+use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
+use klamm_operations::{Fault, Result};
 
 const LIMIT_DEFAULT: usize = 50;
 const LIMIT_MAX: usize = 500;

@@ -6,8 +6,8 @@ use klamm_client_core::producer::partitioner::{partition_by_crc32, partition_by_
 use super::decode::{Decoder, Part};
 use super::filter::{Candidate, Field, Filter};
 use super::schemas::Schemas;
-use crate::Result;
-use crate::records::selection::Selection;
+use crate::selection::Selection;
+use klamm_operations::Result;
 
 pub struct Matcher {
     pub decoder: Decoder,

@@ -9,11 +9,11 @@ use klamm_client_core::{Cluster, TopicPartition};
 
 use super::cursor::{Cursor, Mark};
 use super::fetch::{Fetch, Want};
-use crate::brokers::ask::Missing;
-use crate::brokers::layout::{Layout, TopicLayout};
-use crate::brokers::offsets;
-use crate::records::selection::{Order, Selection};
-use crate::{Fault, FaultKind, Result};
+use crate::selection::{Order, Selection};
+use klamm_operations::brokers::ask::Missing;
+use klamm_operations::brokers::layout::{Layout, TopicLayout};
+use klamm_operations::brokers::offsets;
+use klamm_operations::{Fault, FaultKind, Result};
 
 pub type ByIndex<T> = BTreeMap<i32, Result<T>>;
 

@@ -6,8 +6,8 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::BytesMut;
 use klamm_records::varint::put_varlong;
 
-use crate::records::selection::Order;
-use crate::{Fault, Result};
+use crate::selection::Order;
+use klamm_operations::{Fault, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cursor {

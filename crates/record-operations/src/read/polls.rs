@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 
 use super::chunk::Chunk;
 use super::fetch::{Bounds, Fetch};
-use crate::Result;
+use klamm_operations::Result;
 
 const WAIT: Duration = Duration::from_secs(2);
 

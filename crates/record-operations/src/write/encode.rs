@@ -5,8 +5,8 @@ use klamm_schema::Document;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::records::content::binary::{from_base64, from_hex};
-use crate::{Fault, FaultKind, Result};
+use crate::content::binary::{from_base64, from_hex};
+use klamm_operations::{Fault, FaultKind, Result};
 
 /// How a text becomes bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]

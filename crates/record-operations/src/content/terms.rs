@@ -12,7 +12,7 @@
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
 use super::decode::Part;
-use crate::{Fault, Result};
+use klamm_operations::{Fault, Result};
 
 /// Maximum number of terms, each of which reads the whole record.
 const TERMS_MAX: usize = 32;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use klamm_client_core::registry::{Registry, Schema, SchemaId};
 
-use crate::brokers::ask::TIME_LIMIT;
+use klamm_operations::brokers::ask::TIME_LIMIT;
 
 /// Maximum number of cached schemas, and of cached failures.
 const CAPACITY: usize = 256;

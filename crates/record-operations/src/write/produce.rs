@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::encode::{Encoder, Encoding, Input};
 use super::writer::{Draft, Writer};
-use crate::{Change, CommandLine, Mode, Result};
+use klamm_operations::{Change, CommandLine, Mode, Result};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum length of a value in a command. A longer one is read from a file.

@@ -1,4 +1,8 @@
-//! Reads, searches and writes records. Reading needs no consumer group and creates no topic.
+//! Reads, searches and writes records, for the console and `klamm record`. Reading needs no consumer group and creates no
+//! topic.
+//!
+//! Unlike `klamm-operations`, this crate is optimised in `release`. Its public functions return boxed futures, because an
+//! `async fn` is compiled in the crate that awaits it.
 //!
 //! - [`selection`]: which records a user asks for
 //! - [`content`]: keys and values as text, and filters for them

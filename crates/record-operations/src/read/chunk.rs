@@ -7,8 +7,8 @@ use klamm_client_core::TopicPartition;
 use klamm_client_core::consumer::{ConsumedRecord, Fetched, Read};
 use klamm_records::{AnyBatch, Scratch};
 
-use crate::records::content::matcher::Matcher;
-use crate::{Fault, FaultKind, Result};
+use crate::content::matcher::Matcher;
+use klamm_operations::{Fault, FaultKind, Result};
 
 /// Work and memory are measured in bytes. This is the cost of a record or header without its contents.
 pub const ITEM_COST: usize = 128;

@@ -11,7 +11,7 @@ use klamm_client_core::consumer::ConsumedRecord;
 use super::chunk::{FilteredRecords, Keep};
 use super::cursor::Mark;
 use super::fetch::Want;
-use crate::records::selection::Order;
+use crate::selection::Order;
 
 /// Maximum size of a request; a little more than the largest batch that topics accept by default.
 const BYTES_MAX: usize = 1280 << 10;
@@ -158,8 +158,8 @@ mod tests {
 
     use super::super::chunk::Chunk;
     use super::*;
-    use crate::records::content::matcher::Matcher;
-    use crate::records::selection::Selection;
+    use crate::content::matcher::Matcher;
+    use crate::selection::Selection;
 
     /// Batches as (first offset, number of records, size of each). One without records is a transaction marker.
     const LOG: [(i64, i64, usize); 8] = [

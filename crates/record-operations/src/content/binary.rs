@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 
-use crate::{Fault, Result};
+use klamm_operations::{Fault, Result};
 
 /// The bytes, if they are UTF-8 with no other control characters than those of log lines.
 pub fn as_text(bytes: &[u8]) -> Option<&str> {

@@ -11,9 +11,9 @@ use klamm_wire::FetchRequest;
 use klamm_wire::fetch::{FetchPartition, FetchTopic, PartitionData};
 
 use super::chunk::Chunk;
-use crate::brokers::ask::within;
-use crate::brokers::permission::refusal;
-use crate::{Fault, FaultKind, Result};
+use klamm_operations::brokers::ask::within;
+use klamm_operations::brokers::permission::refusal;
+use klamm_operations::{Fault, FaultKind, Result};
 
 /// Later versions name topics only by id.
 const LAST_VERSION_WITH_NAMES: i16 = 12;

@@ -9,7 +9,7 @@ use klamm_schema::Document;
 
 use super::decode::{Decoded, Format, FormatChoice, Part};
 use super::terms::{self, Target, Term, Test};
-use crate::Result;
+use klamm_operations::Result;
 
 pub struct Filter(Vec<Vec<Term>>);
 

@@ -6,9 +6,9 @@ use klamm_client_core::producer::{Delivery, ProduceFault, RecordRef};
 use klamm_client_core::{Cluster, Compression, ErrorCode, Producer, ProducerOptions};
 use klamm_records::Header;
 
-use crate::brokers::layout::Layout;
-use crate::brokers::permission::{may_write, refusal};
-use crate::{Fault, FaultKind, Result};
+use klamm_operations::brokers::layout::Layout;
+use klamm_operations::brokers::permission::{may_write, refusal};
+use klamm_operations::{Fault, FaultKind, Result};
 
 /// Maximum size of a record; that of a request to a broker by default. The topic's limit is usually lower.
 const RECORD_BYTES_MAX: usize = 100 << 20;

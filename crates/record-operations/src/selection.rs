@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::content::decode::{FormatChoice, Formats};
 use super::write::encode::Encoding;
-use crate::{Fault, Result};
+use klamm_operations::{Fault, Result};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
