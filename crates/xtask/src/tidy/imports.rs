@@ -21,7 +21,7 @@ const fn with_io(name: &'static str, may_import: &'static [&'static str]) -> Ent
     Entry { name, may_import, is_pure: false }
 }
 
-const CRATES: [Entry; 29] = [
+const CRATES: &[Entry] = &[
     pure("base", &[]),
     pure("java", &["base"]),
     with_io("wire-derive", &[]),
@@ -72,10 +72,37 @@ const CRATES: [Entry; 29] = [
         "operations",
         &["base", "java", "wire", "records", "config", "security", "schema", "client-core"],
     ),
-    with_io("console", &["base", "config", "security", "transport", "http", "client-core", "operations"]),
-    with_io("cli", &["base", "wire", "config", "security", "transport", "client-core", "operations"]),
+    with_io("record-operations", &["base", "wire", "records", "schema", "client-core", "operations"]),
     with_io(
-        "server",
+        "console",
+        &[
+            "base",
+            "config",
+            "security",
+            "transport",
+            "http",
+            "client-core",
+            "operations",
+            "record-operations",
+        ],
+    ),
+    with_io(
+        "cli",
+        &[
+            "base",
+            "wire",
+            "config",
+            "security",
+            "transport",
+            "client-core",
+            "operations",
+            "record-operations",
+        ],
+    ),
+    with_io("server", &["base", "wire", "config", "security", "log", "node", "client-core", "transport"]),
+    // Only this crate knows both the server and the services next to it (ADR 0012).
+    with_io(
+        "assembly",
         &[
             "base",
             "wire",
@@ -87,8 +114,27 @@ const CRATES: [Entry; 29] = [
             "client-core",
             "transport",
             "http",
+            "server",
             "registry",
             "console",
+        ],
+    ),
+    with_io("tool-base", &["base", "java", "wire", "config", "log", "metadata", "client-core"]),
+    with_io(
+        "record-tools",
+        &[
+            "base",
+            "java",
+            "wire",
+            "config",
+            "security",
+            "records",
+            "raft",
+            "log",
+            "metadata",
+            "coordinator",
+            "client-core",
+            "tool-base",
         ],
     ),
     with_io(
@@ -105,9 +151,11 @@ const CRATES: [Entry; 29] = [
             "metadata",
             "coordinator",
             "client-core",
+            "tool-base",
+            "record-tools",
         ],
     ),
-    with_io("klamm", &["server", "tools", "cli"]),
+    with_io("klamm", &["assembly", "server", "tool-base", "tools", "cli"]),
     with_io(
         "sim",
         &["base", "wire", "records", "config", "raft", "replica", "metadata", "coordinator", "log", "node"],
@@ -215,7 +263,7 @@ mod tests {
 
     #[test]
     fn the_table_has_no_cycle() {
-        for entry in &CRATES {
+        for entry in CRATES {
             let mut reached = vec![entry.name];
             let mut at = 0;
             while at < reached.len() {
