@@ -12,19 +12,19 @@ mod prepare;
 mod registry;
 mod serve;
 mod start;
-mod usage;
 
 use std::ffi::OsString;
 use std::fmt::Display;
 use std::process::ExitCode;
 
-use arguments::Command;
+use arguments::{Command, NodeCommand};
 use fault::CommandFault;
 use klamm_cli::Program;
 use klamm_server::OsRng;
 use klamm_tool_base::command_line::print_stream::{print, print_error};
 
-const PROGRAM: Program = Program { commands: usage::other_commands, check_files: serve::check_files };
+const PROGRAM: Program =
+    Program { commands: arguments::commands, tools: arguments::tool_names, check_files: serve::check_files };
 
 fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
@@ -32,24 +32,25 @@ fn main() -> ExitCode {
         Ok(Command::Tool { name, arguments }) => return run_tool(&name, &arguments),
         Ok(Command::Noun(words)) => return klamm_cli::run(&words, PROGRAM),
         Ok(Command::ToolHelp(name)) => return show_help(&name),
-        Ok(Command::Help(topic)) => {
-            print(usage::text(topic));
+        Ok(Command::Help(text)) => {
+            print(text);
             Ok(())
         }
         Ok(Command::Version) => {
             print(concat!("klamm ", env!("CARGO_PKG_VERSION"), "\n"));
             Ok(())
         }
-        Ok(Command::Dev(arguments)) => dev::run(&arguments),
-        Ok(Command::Serve(arguments)) if arguments.check => match serve::check(&arguments) {
+        Ok(Command::Node(NodeCommand::Dev(arguments))) => dev::run(&arguments),
+        Ok(Command::Node(NodeCommand::Serve(arguments))) if arguments.check => match serve::check(&arguments)
+        {
             Ok(code) => return code,
             Err(fault) => Err(fault),
         },
-        Ok(Command::Serve(arguments)) => serve::run(&arguments).map(drop),
-        Ok(Command::Registry(arguments)) => registry::run(&arguments),
-        Ok(Command::PrepareForKafka(arguments)) => return prepare::run(arguments),
+        Ok(Command::Node(NodeCommand::Serve(arguments))) => serve::run(&arguments).map(drop),
+        Ok(Command::Node(NodeCommand::SchemaRegistry(arguments))) => registry::run(&arguments),
+        Ok(Command::Node(NodeCommand::PrepareForKafka(arguments))) => return prepare::run(arguments),
         Ok(Command::Start(arguments)) => return start::run(&arguments),
-        Ok(Command::InstallLinks { dir }) => links::install(&dir),
+        Ok(Command::Node(NodeCommand::InstallLinks { dir })) => links::install(&dir),
         Ok(Command::RunClassUsage(program)) => {
             print(run_class_usage(program.display()));
             return ExitCode::FAILURE;

@@ -6,10 +6,25 @@ fn parsed(line: &str) -> Result<Command, UsageFault> {
     parse(&line.split_whitespace().map(OsString::from).collect::<Vec<_>>())
 }
 
+fn dev(arguments: DevArguments) -> Command {
+    Command::Node(NodeCommand::Dev(arguments))
+}
+
+#[test]
+fn the_definition_is_consistent() {
+    <NodeCommand as clap::CommandFactory>::command().debug_assert();
+}
+
+#[test]
+fn the_last_of_repeated_options_counts() {
+    let expected = DevArguments { port: 2, secure: true, dir: Some("-a".into()), ..DevArguments::default() };
+    assert_eq!(parsed("klamm dev --port 1 --secure --dir -a --port 2 --secure"), Ok(dev(expected)));
+}
+
 #[test]
 fn no_arguments_are_dev() {
-    assert_eq!(parsed("klamm"), Ok(Command::Dev(DevArguments::default())));
-    assert_eq!(parsed("/usr/bin/klamm dev"), Ok(Command::Dev(DevArguments::default())));
+    assert_eq!(parsed("klamm"), Ok(dev(DevArguments::default())));
+    assert_eq!(parsed("/usr/bin/klamm dev"), Ok(dev(DevArguments::default())));
 }
 
 #[test]
@@ -17,8 +32,8 @@ fn options_may_be_joined_with_their_values() {
     let expected = || DevArguments {
         dir: Some("/data".into()),
         port: 1234,
-        registry: ServicePort::Usual,
-        console: ServicePort::Usual,
+        registry: None,
+        console: None,
         nodes: 3,
         secure: false,
         ephemeral: false,
@@ -28,7 +43,7 @@ fn options_may_be_joined_with_their_values() {
         "klamm dev --dir /data --port 1234 --nodes 3 --override a.b=c=d --override e=",
         "klamm dev --dir=/data --port=1234 --nodes=3 --override=a.b=c=d --override=e=",
     ] {
-        assert_eq!(parsed(line), Ok(Command::Dev(expected())), "{line}");
+        assert_eq!(parsed(line), Ok(dev(expected())), "{line}");
     }
 }
 
@@ -71,7 +86,7 @@ fn invalid_command_lines_are_explained() {
             "klamm dev --ephemeral --override log.dirs=/data",
             "--ephemeral deletes the data at the end, so it cannot be used with --override log.dirs",
         ),
-        ("klamm dev --ephemeral=yes", "dev has no option yes"),
+        ("klamm dev --ephemeral=yes", "--ephemeral takes no value"),
         ("klamm dev here", "dev has no option here"),
         ("klamm serve a b", "serve takes only one properties file; unexpected argument b"),
         ("klamm serve a --port 1", "serve has no option --port"),
@@ -88,22 +103,23 @@ fn invalid_command_lines_are_explained() {
 
 #[test]
 fn each_command_has_its_help() {
-    for (line, topic) in [
-        ("klamm help", Topic::Everything),
-        ("klamm --help", Topic::Everything),
-        ("klamm help dev", Topic::Dev),
-        ("klamm dev --help", Topic::Dev),
-        ("klamm serve a -h", Topic::Serve),
-        ("klamm help install-links", Topic::InstallLinks),
+    for (line, text) in [
+        ("klamm help", "klamm help COMMAND"),
+        ("klamm --help", "klamm help COMMAND"),
+        ("klamm help dev", "Usage: klamm dev [OPTIONS]"),
+        ("klamm dev --help", "Usage: klamm dev [OPTIONS]"),
+        ("klamm serve a -h", "Usage: klamm serve [OPTIONS] [FILE]"),
+        ("klamm help install-links", "Usage: klamm install-links <DIR>"),
     ] {
-        assert_eq!(parsed(line), Ok(Command::Help(topic)), "{line}");
+        let help = parsed(line);
+        assert!(matches!(&help, Ok(Command::Help(help)) if help.contains(text)), "{line}: {help:?}");
     }
     assert_eq!(parsed("klamm help kafka-topics.sh"), Ok(Command::ToolHelp("kafka-topics".into())));
 }
 
 fn served(line: &str) -> ServeArguments {
     match parsed(line) {
-        Ok(Command::Serve(arguments)) => arguments,
+        Ok(Command::Node(NodeCommand::Serve(arguments))) => arguments,
         other => panic!("{line}: {other:?}"),
     }
 }
@@ -149,15 +165,15 @@ fn java_classes_are_mapped_to_tools() {
 
 #[test]
 fn the_registry_has_a_port_and_two_names() {
-    let dev = |registry| Ok(Command::Dev(DevArguments { registry, ..DevArguments::default() }));
-    assert_eq!(parsed("klamm dev --registry-port off"), dev(ServicePort::Off));
-    assert_eq!(parsed("klamm dev --registry-port=1"), dev(ServicePort::Given(1)));
+    let with = |registry| Ok(dev(DevArguments { registry, ..DevArguments::default() }));
+    assert_eq!(parsed("klamm dev --registry-port off"), with(Some(ServicePort::Off)));
+    assert_eq!(parsed("klamm dev --registry-port=1"), with(Some(ServicePort::Given(1))));
     assert_eq!(
         parsed("klamm dev --registry-port no"),
         Err(UsageFault::BadServicePort("--registry-port", "no".into()))
     );
     for line in ["klamm schema-registry a", "klamm schema-registry-start a", "/bin/schema-registry-start a"] {
         let arguments = SettingsArguments { file: Some("a".into()), overrides: Vec::new() };
-        assert_eq!(parsed(line), Ok(Command::Registry(arguments)), "{line}");
+        assert_eq!(parsed(line), Ok(Command::Node(NodeCommand::SchemaRegistry(arguments))), "{line}");
     }
 }

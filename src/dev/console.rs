@@ -15,11 +15,9 @@ pub const DEV_NODE_VARIABLE: &str = "KLAMM_DEV_NODE";
 pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
     let is_free = || !matches!(bind("localhost", USUAL_PORT), Err(BindFault::PortTaken { .. }));
     match (arguments.console, index) {
-        (ServicePort::Off, _) => None,
-        (ServicePort::Given(port), 0) => Some(port),
-        (ServicePort::Usual, 0) if arguments.port != 0 && !uses_usual_port(arguments) && is_free() => {
-            Some(USUAL_PORT)
-        }
+        (Some(ServicePort::Off), _) => None,
+        (Some(ServicePort::Given(port)), 0) => Some(port),
+        (None, 0) if arguments.port != 0 && !uses_usual_port(arguments) && is_free() => Some(USUAL_PORT),
         _ => Some(0),
     }
 }
@@ -28,7 +26,7 @@ pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
 fn uses_usual_port(arguments: &DevArguments) -> bool {
     let is_reached_from = |first: u16| (first..first.saturating_add(arguments.nodes)).contains(&USUAL_PORT);
     is_reached_from(arguments.port)
-        || matches!(arguments.registry, ServicePort::Given(first) if is_reached_from(first))
+        || matches!(arguments.registry, Some(ServicePort::Given(first)) if is_reached_from(first))
         || arguments.overrides.iter().any(|(_, value)| value.contains(&format!(":{USUAL_PORT}")))
 }
 
@@ -44,7 +42,7 @@ pub fn settings(
     let overrides: Vec<_> = own.into_iter().chain(arguments.overrides.iter().cloned()).collect();
     let mut settings = Settings::from_properties(properties, &overrides)?;
     settings.console.is_for_development = !arguments.secure;
-    match port.is_some() && arguments.console == ServicePort::Usual && check_console(&settings).is_some() {
+    match port.is_some() && arguments.console == None && check_console(&settings).is_some() {
         true => self::settings(properties, arguments, None),
         false => Ok(settings),
     }
@@ -64,11 +62,11 @@ mod tests {
         for arguments in [
             DevArguments { overrides, ..DevArguments::default() },
             DevArguments { port: 8078, nodes: 3, ..DevArguments::default() },
-            DevArguments { registry: ServicePort::Given(8080), ..DevArguments::default() },
+            DevArguments { registry: Some(ServicePort::Given(8080)), ..DevArguments::default() },
         ] {
             assert_eq!(port(&arguments, 0), Some(0), "{arguments:?}");
         }
-        let given = DevArguments { console: ServicePort::Given(1234), ..DevArguments::default() };
+        let given = DevArguments { console: Some(ServicePort::Given(1234)), ..DevArguments::default() };
         assert_eq!((port(&given, 0), port(&given, 1)), (Some(1234), Some(0)));
     }
 }

@@ -12,11 +12,11 @@ const USUAL_PORT: u16 = 8081;
 pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
     let is_free = |port| !matches!(bind("localhost", port), Err(BindFault::PortTaken { .. }));
     match arguments.registry {
-        ServicePort::Off => None,
-        ServicePort::Given(0) => Some(0),
-        ServicePort::Given(port) => Some(port.saturating_add(index)),
-        ServicePort::Usual if arguments.port != 0 && is_free(USUAL_PORT + index) => Some(USUAL_PORT + index),
-        ServicePort::Usual => Some(0),
+        Some(ServicePort::Off) => None,
+        Some(ServicePort::Given(0)) => Some(0),
+        Some(ServicePort::Given(port)) => Some(port.saturating_add(index)),
+        None if arguments.port != 0 && is_free(USUAL_PORT + index) => Some(USUAL_PORT + index),
+        None => Some(0),
     }
 }
 

@@ -29,5 +29,5 @@ mod program;
 pub mod testing;
 mod tree;
 
-pub use program::{OtherCommand, Program};
+pub use program::Program;
 pub use tree::{accepts, nouns, run};

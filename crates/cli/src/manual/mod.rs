@@ -2,17 +2,16 @@
 //!
 //! The script of a shell only passes the line to `klamm complete`, so it stays valid when the program is updated.
 //!
-//! - `others`: commands with other parsers; `pages`: man pages
+//! - `pages`: man pages
 //! - `position`: what a line expects next; `candidates`: the words for that
 
 mod candidates;
-mod others;
 mod pages;
 mod position;
 
 use std::path::PathBuf;
 
-use clap::{Command, Subcommand, ValueEnum};
+use clap::{Arg, Command, Subcommand, ValueEnum};
 
 use crate::context::Context;
 use crate::exit::Done;
@@ -48,16 +47,18 @@ pub enum Shell {
 }
 
 pub async fn run(manual: Manual, mut root: Command, context: &Context) -> Done {
-    let others = (context.program.commands)();
-    // Adds the global flags to the commands. The others do not have them.
+    // Adds the global flags to the commands. Those of the rest of the program are added later, and do not have them.
     root.build();
     match manual {
         Manual::Completions { shell: Shell::Bash } => Ok(print(include_str!("klamm.bash"))?),
         Manual::Completions { shell: Shell::Zsh } => Ok(print(include_str!("klamm.zsh"))?),
         Manual::Completions { shell: Shell::Fish } => Ok(print(include_str!("klamm.fish"))?),
-        Manual::Man { dir } => pages::write(root, &others, &dir, context),
+        Manual::Man { dir } => pages::write(root, &dir, context),
         Manual::Complete { line } => {
-            let root = root.subcommands(others.iter().map(others::command));
+            let tool = |name| Command::new(name).arg(Arg::new("FILE").num_args(0..));
+            let root = root
+                .subcommands((context.program.commands)())
+                .subcommands((context.program.tools)().into_iter().map(tool));
             Ok(print(candidates::of(&root, &line).await)?)
         }
     }

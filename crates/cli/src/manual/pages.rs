@@ -8,23 +8,18 @@ use clap::Command;
 use clap_mangen::Man;
 use klamm_operations::Fault;
 
-use super::others;
 use crate::context::Context;
 use crate::exit::Done;
 use crate::output::units::count;
-use crate::program::OtherCommand;
 
 const ENVIRONMENT: &str = "KLAMM_BOOTSTRAP, KLAMM_REGISTRY and KLAMM_PROFILE are the defaults of -b, --registry and \
                            --profile. NO_COLOR turns colours off. Profiles are in ~/.config/klamm/profiles.toml, or \
                            below XDG_CONFIG_HOME.";
 
-pub fn write(root: Command, others: &[OtherCommand], dir: &Path, context: &Context) -> Done {
-    let (own, tools): (Vec<_>, Vec<_>) = others.iter().partition(|other| other.help.is_some());
-    let tools: Vec<_> = tools.iter().map(|tool| tool.name).collect();
+pub fn write(root: Command, dir: &Path, context: &Context) -> Done {
+    let tools = (context.program.tools)();
     let tools = format!("Kafka's tools are commands too, each with its own --help: {}.", tools.join(", "));
-    let root = root
-        .after_help(format!("{tools}\n\n{ENVIRONMENT}"))
-        .subcommands(own.into_iter().map(others::command));
+    let root = root.after_help(format!("{tools}\n\n{ENVIRONMENT}")).subcommands((context.program.commands)());
     let mut files = Vec::new();
     fs::create_dir_all(dir)
         .and_then(|()| write_tree(&root, "klamm", dir, &mut files))

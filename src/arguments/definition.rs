@@ -1,0 +1,187 @@
+//! Flags and help of the commands that start or prepare a node. Completions and man pages come from the same definition.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+use clap::builder::{OsStringValueParser, TypedValueParser};
+use clap::{Args, CommandFactory, Parser};
+
+use super::fault::UsageFault;
+
+/// Maximum number of nodes of `klamm dev`: more do not fit on its screen.
+const NODES_MAX: u16 = 9;
+const DEFAULT_PORT: u16 = 9092;
+
+const STOPPING: &str = "Ctrl-C or SIGTERM stops a node; a second signal kills it.";
+
+const SERVE_NOTES: &str = "\
+Settings can also be environment variables, as in Kafka's container image: capitals, and _ for dots, such as
+KAFKA_NODE_ID=1. Without FILE and variables, the node serves clients on this machine.
+
+CLUSTER_ID=ID formats the log directories for this cluster before the first start; with FILE, they are otherwise not
+formatted.";
+
+const REGISTRY_NOTES: &str = "\
+FILE is Confluent's schema-registry.properties; kafkastore.bootstrap.servers is required. Settings can also be environment
+variables: capitals, and _ for dots, such as SCHEMA_REGISTRY_HOST_NAME=a.
+
+The same command has the name schema-registry-start. Ctrl-C or SIGTERM stops it.";
+
+const PREPARE_NOTES: &str = "\
+FILE is the node's server.properties; KAFKA_* variables apply as for klamm serve.
+
+Topics with klamm.durability=commit use a write-ahead log, and Kafka refuses a log directory that still has one.
+This command writes its records to the partitions and removes it. It also removes the partition.metadata files that
+a power failure has left empty. It is not needed after a clean stop, or before Klamm starts. The node must not be
+running.";
+
+const LINKS_NOTES: &str = "\
+Creates a directory with the layout of Kafka's archive: DIR/bin with links to this program under the names of
+Kafka's scripts (kafka-topics.sh ...), DIR/config with sample properties files, and an empty DIR/libs.";
+
+#[derive(Debug, PartialEq, Eq, Parser)]
+#[command(name = "klamm", disable_help_subcommand = true, args_override_self = true)]
+pub enum NodeCommand {
+    /// Start one node or a cluster for development
+    #[command(after_help = STOPPING)]
+    Dev(DevArguments),
+    /// Start a node with a properties file and environment variables
+    #[command(after_help = format!("{SERVE_NOTES}\n\n{STOPPING}"))]
+    Serve(ServeArguments),
+    /// Start a Schema Registry for any Kafka cluster
+    #[command(after_help = REGISTRY_NOTES)]
+    SchemaRegistry(SettingsArguments),
+    /// Make the log directories of a crashed node readable for Kafka
+    #[command(after_help = PREPARE_NOTES)]
+    PrepareForKafka(SettingsArguments),
+    /// Create links with the names of Kafka's scripts
+    #[command(after_help = LINKS_NOTES)]
+    InstallLinks {
+        /// The directory to create
+        #[arg(value_parser = OsStringValueParser::new().try_map(directory))]
+        dir: PathBuf,
+    },
+}
+
+/// The definition of each command.
+pub fn commands() -> Vec<clap::Command> {
+    NodeCommand::command().get_subcommands().cloned().collect()
+}
+
+#[derive(Debug, PartialEq, Eq, Args)]
+pub struct DevArguments {
+    /// Data directory (default: ~/.local/share/klamm)
+    #[arg(long, allow_hyphen_values = true, value_parser = OsStringValueParser::new().try_map(directory))]
+    pub dir: Option<PathBuf>,
+    /// Port for clients; 0 chooses a free port
+    #[arg(long, allow_hyphen_values = true, default_value_t = DEFAULT_PORT, value_parser = port)]
+    pub port: u16,
+    /// Port of the web console (default: 8080, or a free port if that is taken
+    /// or --port is 0); off starts none. Further nodes use free ports
+    #[arg(long = "console-port", value_name = "PORT", allow_hyphen_values = true, verbatim_doc_comment)]
+    #[arg(value_parser = |text: &str| service_port("--console-port", text))]
+    pub console: Option<ServicePort>,
+    /// Port of the Schema Registry (default: 8081, or a free port if that is taken
+    /// or --port is 0); off starts none
+    #[arg(long = "registry-port", value_name = "PORT", allow_hyphen_values = true, verbatim_doc_comment)]
+    #[arg(value_parser = |text: &str| service_port("--registry-port", text))]
+    pub registry: Option<ServicePort>,
+    /// Number of nodes, on consecutive ports; several nodes have their data
+    /// in ~/.local/share/klamm-cluster
+    #[arg(long, value_name = "N", allow_hyphen_values = true, verbatim_doc_comment)]
+    #[arg(default_value_t = 1, value_parser = nodes)]
+    pub nodes: u16,
+    /// Use TLS, SCRAM and ACLs: create an authority, passwords and files for
+    /// clients in the data directory, whose default name then ends in -secure
+    #[arg(long, verbatim_doc_comment)]
+    pub secure: bool,
+    /// Delete the data when the node stops
+    #[arg(long)]
+    pub ephemeral: bool,
+    /// Setting as in server.properties; may be repeated
+    #[arg(long = "override", value_name = "NAME=VALUE", allow_hyphen_values = true, value_parser = setting)]
+    pub overrides: Vec<(String, String)>,
+}
+
+impl Default for DevArguments {
+    fn default() -> Self {
+        DevArguments {
+            dir: None,
+            port: DEFAULT_PORT,
+            console: None,
+            registry: None,
+            nodes: 1,
+            secure: false,
+            ephemeral: false,
+            overrides: Vec::new(),
+        }
+    }
+}
+
+/// Port of the first node's console or Schema Registry. Without one, the usual port is used if it is free.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ServicePort {
+    Given(u16),
+    Off,
+}
+
+// `kafka-server-start` is translated to these arguments too.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+pub struct ServeArguments {
+    /// Kafka's server.properties
+    pub file: Option<PathBuf>,
+    /// Do not start, but list what Klamm refuses, ignores or does not support in the settings
+    /// and the data directories, also while Kafka is running on them. Exit status: 0 ready,
+    /// 1 cannot read something, 2 the node would not start, 3 it would start, but something
+    /// would no longer work
+    #[arg(long, verbatim_doc_comment)]
+    pub check: bool,
+    /// Format the log directories for a new cluster, unless they are formatted
+    #[arg(long)]
+    pub format: bool,
+    /// Setting that overrides the file; may be repeated
+    #[arg(long = "override", value_name = "NAME=VALUE", allow_hyphen_values = true, value_parser = setting)]
+    pub overrides: Vec<(String, String)>,
+    /// Whether `KAFKA_*` variables are read, as in Kafka's image. Kafka's script ignores them.
+    #[arg(skip = true)]
+    pub variables: bool,
+}
+
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+pub struct SettingsArguments {
+    /// The properties file
+    pub file: Option<PathBuf>,
+    /// Setting that overrides the file; may be repeated
+    #[arg(long = "override", value_name = "NAME=VALUE", allow_hyphen_values = true, value_parser = setting)]
+    pub overrides: Vec<(String, String)>,
+}
+
+fn service_port(option: &'static str, text: &str) -> Result<ServicePort, UsageFault> {
+    match text {
+        "off" => Ok(ServicePort::Off),
+        _ => {
+            text.parse().map(ServicePort::Given).map_err(|_| UsageFault::BadServicePort(option, text.into()))
+        }
+    }
+}
+
+/// An empty name, as of an unset variable, would mean the working directory.
+fn directory(name: OsString) -> Result<PathBuf, UsageFault> {
+    if name.is_empty() { Err(UsageFault::EmptyDir) } else { Ok(name.into()) }
+}
+
+fn port(text: &str) -> Result<u16, UsageFault> {
+    text.parse().map_err(|_| UsageFault::BadPort(text.into()))
+}
+
+fn nodes(text: &str) -> Result<u16, UsageFault> {
+    let nodes = text.parse().ok().filter(|nodes| (1..=NODES_MAX).contains(nodes));
+    nodes.ok_or_else(|| UsageFault::BadNodes(text.into(), NODES_MAX))
+}
+
+fn setting(text: &str) -> Result<(String, String), UsageFault> {
+    match text.split_once('=') {
+        Some((name, value)) if !name.is_empty() => Ok((name.to_owned(), value.to_owned())),
+        _ => Err(UsageFault::BadOverride(text.into())),
+    }
+}

@@ -1,0 +1,183 @@
+//! The command line of `klamm`: chooses a command by the program's name or the first word. Kafka's tools and `klamm topic`
+//! and the like parse their own arguments.
+//!
+//! - `definition`: the commands that start a node; `overview`: the text of `klamm --help`; `fault`: errors
+
+mod definition;
+mod fault;
+mod overview;
+
+use std::ffi::OsString;
+
+use clap::error::ErrorKind;
+use clap::{Parser, Subcommand};
+use klamm_assembly::nearest;
+
+use crate::names::{self, REGISTRY_START, RUN_CLASS, SERVER_START};
+pub use definition::{DevArguments, NodeCommand, ServeArguments, ServicePort, SettingsArguments, commands};
+pub use fault::UsageFault;
+pub use overview::tool_names;
+
+/// Name of a daemon, as Kafka's script gives it.
+const DAEMON_NAME: &str = "kafkaServer";
+
+/// Settings that contain log directories.
+const DIR_SETTINGS: [&str; 3] = ["log.dir", "log.dirs", "metadata.log.dir"];
+
+/// The command to run.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Command {
+    Node(NodeCommand),
+    /// `kafka-server-start`
+    Start(StartArguments),
+    /// `kafka-run-class` without a class, with the name that it was called by.
+    RunClassUsage(OsString),
+    /// One of Kafka's tools, called by its own name or as `klamm kafka-...`.
+    Tool {
+        name: String,
+        arguments: Vec<OsString>,
+    },
+    /// `klamm topic` and the like, with all words after the program's name.
+    Noun(Vec<OsString>),
+    /// The text to print.
+    Help(String),
+    /// The help of one of Kafka's tools, by its name.
+    ToolHelp(String),
+    Version,
+}
+
+/// Arguments of `kafka-server-start`.
+#[derive(Debug, PartialEq, Eq)]
+pub struct StartArguments {
+    /// The name that it was called by.
+    pub program: OsString,
+    pub daemon: bool,
+    /// Name of a daemon's log file: `kafkaServer`, or the `-name` of `kafka-run-class`.
+    pub name: OsString,
+    pub words: Vec<OsString>,
+}
+
+/// Parses the whole command line, including the program's name.
+pub fn parse(arguments: &[OsString]) -> Result<Command, UsageFault> {
+    if let Some((program, rest)) = arguments.split_first()
+        && let Some(name) = names::tool(program)
+    {
+        return tool(name, program.clone(), rest);
+    }
+    let [program, first, rest @ ..] = arguments else { return node_command("dev", &[]) };
+    if let Some(name) = names::tool(first) {
+        let mut called = program.clone();
+        called.push(" ");
+        called.push(first);
+        return tool(name, called, rest);
+    }
+    match first.to_string_lossy().as_ref() {
+        "help" | "--help" | "-h" => help(rest),
+        "version" | "--version" | "-V" => Ok(Command::Version),
+        word if NodeCommand::has_subcommand(word) => node_command(word, rest),
+        word if klamm_cli::accepts(word) => Ok(Command::Noun(arguments[1..].to_vec())),
+        word => Err(unknown_command(word)),
+    }
+}
+
+fn node_command(name: &str, words: &[OsString]) -> Result<Command, UsageFault> {
+    match NodeCommand::try_parse_from([&["klamm".into(), name.into()], words].concat()) {
+        Ok(NodeCommand::Dev(dev)) => check_dev(&dev).map(|()| Command::Node(NodeCommand::Dev(dev))),
+        Ok(command) => Ok(Command::Node(command)),
+        Err(help) if help.kind() == ErrorKind::DisplayHelp => Ok(Command::Help(help.to_string())),
+        Err(error) => Err(UsageFault::of_parser(name, &error)),
+    }
+}
+
+/// Refuses flags that contradict each other.
+fn check_dev(dev: &DevArguments) -> Result<(), UsageFault> {
+    if dev.ephemeral && dev.dir.is_some() {
+        return Err(UsageFault::DirAndEphemeral);
+    }
+    match dev.overrides.iter().any(|(name, _)| DIR_SETTINGS.contains(&name.as_str())) {
+        true if dev.ephemeral => Err(UsageFault::LogDirsAndEphemeral),
+        true if dev.secure => Err(UsageFault::LogDirsAndSecure),
+        _ => Ok(()),
+    }
+}
+
+/// `klamm help [COMMAND]`
+fn help(words: &[OsString]) -> Result<Command, UsageFault> {
+    let Some(word) = words.first() else { return Ok(Command::Help(overview::text())) };
+    if let Some(name) = names::tool(word).filter(|name| name != REGISTRY_START) {
+        return Ok(Command::ToolHelp(name));
+    }
+    let flag = ["--help".into()];
+    match word.to_string_lossy().as_ref() {
+        REGISTRY_START => node_command("schema-registry", &flag),
+        word if NodeCommand::has_subcommand(word) => node_command(word, &flag),
+        word if klamm_cli::accepts(word) => Ok(Command::Noun([words, &flag].concat())),
+        word => Err(unknown_command(word)),
+    }
+}
+
+fn unknown_command(word: &str) -> UsageFault {
+    let tool = klamm_tools::names().find(|name| name.strip_prefix("kafka-") == Some(word));
+    let (own, nouns) = (commands(), klamm_cli::nouns());
+    let dev_flags =
+        own.iter().filter(|command| command.get_name() == "dev").flat_map(clap::Command::get_arguments);
+    let dev_flags: Vec<_> = dev_flags.filter_map(clap::Arg::get_long).collect();
+    let flag = word.strip_prefix("--").and_then(|flag| flag.split('=').next());
+    let commands = own.iter().map(clap::Command::get_name).chain(nouns.iter().map(|(noun, _)| noun.as_str()));
+    let meant = match word {
+        // Options without a command are those of `dev`.
+        _ if flag.is_some_and(|flag| dev_flags.contains(&flag)) => Some(format!("dev {word}")),
+        "start" | "run" | "broker" => Some("dev".to_owned()),
+        _ if word.strip_suffix('s').is_some_and(klamm_cli::accepts) => {
+            let noun = word.trim_end_matches('s');
+            Some(tool.map_or(noun.to_owned(), |tool| format!("{noun} or klamm {tool}")))
+        }
+        "produce" | "consume" => Some(format!("record {word}")),
+        _ => tool.or_else(|| nearest(word, commands)).map(str::to_owned),
+    };
+    UsageFault::UnknownCommand { word: word.to_owned(), meant }
+}
+
+/// One of Kafka's programs. Those that start a broker or another program are not tools.
+fn tool(name: String, program: OsString, words: &[OsString]) -> Result<Command, UsageFault> {
+    match name.as_str() {
+        SERVER_START => {
+            let daemon = words.first().is_some_and(|word| word == "-daemon");
+            let words = words[usize::from(daemon)..].to_vec();
+            Ok(Command::Start(StartArguments { program, daemon, name: DAEMON_NAME.into(), words }))
+        }
+        REGISTRY_START => node_command("schema-registry", words),
+        RUN_CLASS => run_class(program, words),
+        _ => Ok(Command::Tool { name, arguments: words.to_vec() }),
+    }
+}
+
+/// `[-daemon] [-name NAME] [-loggc] CLASS ARGUMENTS`
+fn run_class(program: OsString, mut words: &[OsString]) -> Result<Command, UsageFault> {
+    let (mut daemon, mut daemon_name) = (false, OsString::from(DAEMON_NAME));
+    while let Some((word, rest)) = words.split_first() {
+        words = match word.to_string_lossy().as_ref() {
+            "-daemon" => {
+                daemon = true;
+                rest
+            }
+            "-name" => {
+                daemon_name = rest.first().cloned().unwrap_or(daemon_name);
+                rest.get(1..).unwrap_or_default()
+            }
+            "-loggc" => rest,
+            class => match names::of_class(class) {
+                Some(SERVER_START) => {
+                    let (name, words) = (daemon_name, rest.to_vec());
+                    return Ok(Command::Start(StartArguments { program, daemon, name, words }));
+                }
+                Some(name) => return tool(name.to_owned(), program, rest),
+                None => return Err(UsageFault::UnknownClass(class.to_owned())),
+            },
+        };
+    }
+    Ok(Command::RunClassUsage(program))
+}
+
+#[cfg(test)]
+mod tests;
