@@ -1,10 +1,12 @@
 //! Runs the binary: processes, ports, signals, one-line errors.
 
 mod check;
+mod cli;
 mod client_api;
 mod clients;
 mod cluster;
 mod command_line;
+mod console;
 mod durability;
 mod earlier;
 mod examples;

@@ -6,7 +6,7 @@ use klamm_client_core::TopicPartition;
 use klamm_client_core::admin::groups::alter_offsets;
 use serde_json::{Value, json};
 
-use crate::harness::{Dev, eventually};
+use crate::console::harness::{Dev, eventually};
 
 /// Appends records to a topic with one partition.
 fn produce(dev: &Dev, topic: &str, count: usize) {

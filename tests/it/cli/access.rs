@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::harness::Dev;
+use crate::cli::harness::Dev;
 
 /// With one space between columns.
 fn rows(table: &str) -> Vec<String> {

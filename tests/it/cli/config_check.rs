@@ -1,6 +1,6 @@
 //! `klamm config check`
 
-use crate::harness::Shell;
+use crate::cli::harness::Shell;
 
 const VALID: &str = "\
 process.roles=broker,controller

@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::json;
 
-use crate::harness::{Api, Dev, eventually};
+use crate::console::harness::{Api, Dev, eventually};
 
 fn is_logged_in(api: &Api) -> bool {
     api.get("/session").ok()["logged_in"] == true

@@ -1,9 +1,5 @@
 //! Runs `klamm topic` and the other commands for people against nodes of `klamm dev`.
 
-#[allow(dead_code, reason = "shared with the tests in `it`")]
-#[path = "../it/process.rs"]
-mod process;
-
 mod access;
 mod cluster;
 mod config_check;

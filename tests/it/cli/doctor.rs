@@ -7,7 +7,7 @@ use std::time::Instant;
 use klamm_assembly::{Issued, Profile};
 use serde_json::Value;
 
-use crate::harness::{Dev, Shell};
+use crate::cli::harness::{Dev, Shell};
 use crate::process::{Node, PATIENCE, free_port, klamm};
 
 /// The checks with this verdict, each as `name: evidence remedy`.

@@ -2,7 +2,7 @@
 
 use std::net::TcpListener;
 
-use crate::harness::Dev;
+use crate::console::harness::Dev;
 use crate::process::{Node, klamm, refusal, refusal_of};
 
 const DEV: [&str; 4] = ["dev", "--ephemeral", "--port", "0"];

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::harness::{Api, Dev, eventually};
+use crate::console::harness::{Api, Dev, eventually};
 
 fn names(api: &Api, query: &str) -> Value {
     let list = api.get(&format!("/topics?{query}")).ok();

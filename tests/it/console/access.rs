@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::harness::Dev;
+use crate::console::harness::Dev;
 
 fn on_topic(name: &str, pattern: &str, operations: &[&str]) -> Value {
     json!({"principals": ["app"], "resources": [{"type": "topic", "name": name, "pattern": pattern}], "operations": operations})

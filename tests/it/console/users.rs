@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::harness::{Dev, eventually};
+use crate::console::harness::{Dev, eventually};
 
 const TAIL: &str = "/topics/t/tail";
 

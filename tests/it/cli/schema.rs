@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::harness::Dev;
+use crate::cli::harness::Dev;
 
 fn trip(more: &str) -> String {
     format!(

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::harness::Dev;
+use crate::console::harness::Dev;
 
 #[test]
 fn the_registry_applies_the_rights_of_the_user() {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::harness::Dev;
+use crate::console::harness::Dev;
 
 #[test]
 fn pages_of_other_origins_can_use_no_route() {

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::harness::{Api, Dev, eventually};
+use crate::console::harness::{Api, Dev, eventually};
 
 /// One field of each item of a list.
 fn each(list: &Value, field: &str) -> Value {

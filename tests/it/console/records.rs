@@ -6,8 +6,8 @@ use klamm_client_core::producer::NewRecord;
 use klamm_client_core::{Compression, CompressionType, Producer, ProducerOptions};
 use serde_json::{Value, json};
 
-use crate::cluster::kill;
-use crate::harness::{Api, Dev, eventually};
+use crate::console::cluster::kill;
+use crate::console::harness::{Api, Dev, eventually};
 
 const EPOCH: i64 = 1_000_000_000_000;
 

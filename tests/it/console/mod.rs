@@ -3,9 +3,6 @@
 // Not every test uses every part.
 #[allow(dead_code)]
 mod harness;
-#[allow(dead_code)]
-#[path = "../it/process.rs"]
-mod process;
 
 mod access;
 mod cluster;
