@@ -13,7 +13,9 @@ pub fn text() -> String {
     let starting =
         definition::commands().into_iter().filter(|command| ["dev", "serve"].contains(&command.get_name()));
     let options = starting.map(|command| {
-        let template = format!("{}\n{{options}}", command.get_name());
+        // The notes of `serve` end with those of `dev`.
+        let notes = if command.get_name() == "serve" { "{after-help}" } else { "" };
+        let template = format!("{}\n{{options}}{notes}", command.get_name());
         let command = command.disable_help_flag(true);
         command.help_template(template).render_help().to_string()
     });

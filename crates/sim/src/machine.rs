@@ -121,7 +121,7 @@ struct Process {
     stop_at: Option<Mono>,
 }
 
-/// See the module.
+/// A simulated disk, clock and process.
 pub struct Machine {
     pub id: i32,
     pub disk: SimDisk,

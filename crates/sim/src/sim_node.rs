@@ -21,7 +21,7 @@ use crate::machine::{Clocks, DIR, Machine, WALL_MS};
 pub const PORT: u16 = 9092;
 const NODE_ID: i32 = 1;
 
-/// See the module.
+/// A node whose disk, time and requests a script controls.
 pub struct SimNode {
     pub machine: Machine,
     pub now: Now,

@@ -29,7 +29,7 @@ use klamm_server::connection::handshake::TlsListener;
 use klamm_server::host::peers::Caller;
 pub use variables::properties_of_variables;
 
-/// See the module.
+/// The certificates and SASL mechanisms that a node uses.
 pub struct NodeSecurity {
     /// Of all listeners with TLS that the node binds or connects to.
     certificates: Arc<[Certificates]>,

@@ -19,7 +19,7 @@ pub use klamm_security::sasl::SetupFault as SaslFault;
 
 const LOGGER: &str = "org.apache.kafka.common.network.SaslChannelBuilder";
 
-/// See the module.
+/// The SASL mechanisms of the listeners, and the logins of this node.
 #[derive(Clone, Default)]
 pub struct Sasl {
     login_file: Option<LoginFile>,

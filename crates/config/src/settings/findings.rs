@@ -6,7 +6,7 @@ use crate::properties::Properties;
 use crate::settings::values::Values;
 use crate::zookeeper::Replacement;
 
-/// See the module.
+/// The errors in a node's properties, and the properties that have no effect.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SettingsFindings {
     /// Why the node does not start; empty if [`Settings::from_properties`] accepts the properties.

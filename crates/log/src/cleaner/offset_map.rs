@@ -21,7 +21,7 @@ pub struct MapSize {
     pub load_factor: f64,
 }
 
-/// See the module. Keys are never removed.
+/// A hash table from keys of records to their newest offsets. Keys are never removed.
 pub struct OffsetMap {
     slots: Vec<Slot>,
     hashers: [RandomState; 2],

@@ -22,7 +22,7 @@ pub const BOOTSTRAP_CHECKPOINT: &str = "bootstrap.checkpoint";
 /// Maximum size of a snapshot.
 const SNAPSHOT_MAX_BYTES: u64 = 4 << 30;
 
-/// See the module.
+/// The directory of the metadata partition, with its vote and snapshots.
 #[derive(Clone)]
 pub struct MetadataDir {
     disk: Arc<dyn Disk>,

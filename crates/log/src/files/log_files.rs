@@ -20,7 +20,7 @@ pub const UNNUMBERED: u64 = 1;
 /// because that call also waits for the records of all other topics.
 pub const MANY_SYNCS: usize = 256;
 
-/// See the module.
+/// The directory of one log, and the state that its segments, readers and writer share.
 pub struct LogFiles {
     files: Arc<FileCache>,
     segments: Arc<SegmentCount>,

@@ -27,7 +27,7 @@ impl BatchMetadata {
     }
 }
 
-/// See the module.
+/// The epoch, the last batches and the open transaction of one producer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerEntry {
     pub epoch: i16,

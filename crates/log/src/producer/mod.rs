@@ -37,7 +37,7 @@ struct TxnMetadata {
     last_offset: Option<i64>,
 }
 
-/// See the module.
+/// All producers that a log remembers.
 #[derive(Debug, Default)]
 pub struct ProducerState {
     producers: Entries,

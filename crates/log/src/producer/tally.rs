@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-/// See the module.
+/// The number of producers in all logs that share a limit.
 #[derive(Debug, Default)]
 pub struct ProducerTally {
     producers: AtomicUsize,

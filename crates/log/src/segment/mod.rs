@@ -35,7 +35,7 @@ use crate::files::log_files::{LogFiles, UNNUMBERED};
 use crate::files::segment_count::Counted;
 use crate::format::file_name::{FileKind, FileName, Suffix};
 
-/// See the module.
+/// One log file with its indexes.
 pub struct Segment {
     home: Arc<LogFiles>,
     base_offset: i64,

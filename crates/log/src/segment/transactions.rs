@@ -9,7 +9,7 @@ use crate::files::log_files::read_file;
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::transaction_index::{self, AbortedTxn};
 
-/// See the module. Most segments hold none and have no file.
+/// The aborted transactions of a segment. Most segments hold none and have no file.
 #[derive(Debug)]
 pub struct Transactions {
     /// `None` while the file has not been read.

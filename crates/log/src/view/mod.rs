@@ -36,7 +36,7 @@ impl From<LogFault> for ReadError {
     }
 }
 
-/// See the module.
+/// The segments of a log at one moment, for reading without its lock.
 #[derive(Clone, Debug)]
 pub struct LogView {
     segments: Arc<Vec<Arc<Segment>>>,

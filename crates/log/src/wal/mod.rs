@@ -46,7 +46,7 @@ const FILES_MAX: usize = 4;
 /// Minimum size of a write for which a sync of its segment is cheaper than a second copy.
 const LARGE_BYTES: usize = 256 << 10;
 
-/// See the module.
+/// The write-ahead log of one log directory.
 pub struct Wal {
     disk: Arc<dyn Disk>,
     log_dir: PathBuf,

@@ -44,7 +44,7 @@ pub struct DeadBroker {
     pub address: Endpoint,
 }
 
-/// See the module.
+/// Decides which brokers to probe, and which of them have ended.
 #[derive(Clone, Debug)]
 pub struct BrokerWatch {
     /// Its broker is not watched: it runs in this process.

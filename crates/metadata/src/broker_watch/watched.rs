@@ -60,7 +60,7 @@ struct InFlight {
     began: Mono,
 }
 
-/// See the module.
+/// The state of the probes of one broker in one broker epoch.
 #[derive(Clone, Debug)]
 pub(super) struct Watched {
     registration: Arc<BrokerRegistration>,

@@ -15,7 +15,7 @@ use crate::broker::Common;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
 
-/// See the module.
+/// The partitions that one request has created or deleted, counted against its quota.
 pub struct Mutations<'a> {
     common: &'a Common,
     context: &'a RequestContext,

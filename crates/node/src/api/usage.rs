@@ -24,7 +24,7 @@ use crate::broker::Common;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
 
-/// See the module. The fields are atomic only because requests move between threads.
+/// The use of quotas by one request. The fields are atomic only because requests move between threads.
 pub struct Usage<'a> {
     common: &'a Common,
     context: &'a RequestContext,

@@ -15,7 +15,7 @@ use crate::host::request::RequestContext;
 use crate::partitions::{Partition, Partitions};
 use crate::waiting::gather::Wakes;
 
-/// See the module.
+/// The group and transaction coordinators of this broker.
 pub struct Coordinators {
     pub common: Arc<Common>,
     pub groups: GroupCoordinators,

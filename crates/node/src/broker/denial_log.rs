@@ -32,7 +32,7 @@ pub struct Denial<'a> {
     pub rule: Option<Rule<'a>>,
 }
 
-/// See the module.
+/// Limits the lines about denied requests in the authorizer log.
 pub struct DenialLog {
     events: Arc<EventLog>,
     period: Mutex<Period>,

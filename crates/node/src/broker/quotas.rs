@@ -12,7 +12,7 @@ use klamm_security::quota::{AddressQuotas, Client, ClientQuotas, QuotaKind, Usag
 
 use crate::host::request::RequestContext;
 
-/// See the module.
+/// The current quotas, and how much of them clients have used.
 pub struct Quotas {
     /// A bit for each kind of which some client has a quota. Without quotas, a request reads nothing else.
     kinds: AtomicU8,

@@ -21,7 +21,7 @@ use crate::replication::requests::Replica;
 use crate::waiting::gather::Wakes;
 use crate::waiting::idle_partitions::IdleChanges;
 
-/// See the module.
+/// Owns the replicas of this broker, both leaders and followers.
 pub struct ReplicaManager {
     pub common: Arc<Common>,
     /// They have their logs in partitions of this broker.

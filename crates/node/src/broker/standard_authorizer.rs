@@ -15,7 +15,7 @@ use super::denial_log::{Denial, DenialLog};
 use crate::host::events::EventLog;
 use crate::host::request::{Connection, RequestContext};
 
-/// See the module.
+/// Decides requests by the ACLs in the metadata.
 pub struct StandardAuthorizer {
     policy: Policy,
     early_start_listeners: Vec<String>,

@@ -21,7 +21,7 @@ use crate::waiting::gather::Wakes;
 /// Interval at which a full directory is measured.
 const FULL_CHECK_MS: i64 = 1_000;
 
-/// See the module.
+/// Watches the log directories for lack of space, stalls and failed reads.
 pub struct DiskWatch {
     directories: Vec<(Arc<Directory>, Seen)>,
     repairs: Repairs,

@@ -17,7 +17,7 @@ use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::log_config;
 use crate::waiting::gather::Wakes;
 
-/// See the module.
+/// Applies committed images to this broker.
 pub struct Publisher {
     pub deletion_queue: DeletionQueue,
     /// False during the start: then only the image is published, and the partitions do not follow it.

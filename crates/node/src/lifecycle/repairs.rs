@@ -29,7 +29,7 @@ const ATTEMPT_MS: i64 = 5_000;
 /// Minimum time between two attempts, and two lines in the log: the other replicas may be damaged too.
 const RETRY_MS: i64 = 300_000;
 
-/// See the module.
+/// The damaged replicas that wait to be copied again.
 #[derive(Default)]
 pub struct Repairs {
     damaged: BTreeMap<TopicIdPartition, Damaged>,

@@ -19,7 +19,7 @@ const STEP_BYTES_MAX: i64 = 1 << 20;
 /// A smaller step counts as this much, so that the rate also limits the number of files that are opened.
 const STEP_BYTES_MIN: i64 = 64 << 10;
 
-/// See the module.
+/// Reads all replicas in the background to find damage.
 #[derive(Default)]
 pub struct Scrubber {
     /// One for each directory that is not finished.

@@ -24,7 +24,7 @@ use crate::metadata::controller::QuorumController;
 use crate::metadata::controller::requests::ControllerRequest;
 use crate::metadata::fetcher::MetadataFetcher;
 
-/// See the module.
+/// Sends this node's requests to the active controller.
 pub struct ControllerChannel {
     controller: Arc<QuorumController>,
     metadata_fetcher: Arc<Mutex<MetadataFetcher>>,

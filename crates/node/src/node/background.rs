@@ -11,7 +11,7 @@ use crate::lifecycle::jobs;
 use crate::partitions::Directory;
 use crate::waiting::gather::Wakes;
 
-/// See the module.
+/// A kind of slow work, with a thread of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Background {
     /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers.

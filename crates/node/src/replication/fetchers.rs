@@ -42,7 +42,7 @@ const WAIT_FOR_MOVES_MS: i32 = 20;
 /// Maximum bytes of a response to a fetcher that has a partition which must move.
 const BYTES_BEFORE_MOVES: i32 = 64 * 1024;
 
-/// See the module.
+/// All fetchers of this broker, by leader.
 #[derive(Default)]
 pub struct Fetchers {
     table: Mutex<Table>,

@@ -16,7 +16,7 @@ const PERIOD_MS: i64 = 1_000;
 /// Maximum time in milliseconds for which a fetch waits in that period.
 const WAIT_MAX_MS: i32 = 10;
 
-/// See the module.
+/// The waiting fetches of followers, which end when this broker leads new partitions.
 #[derive(Debug, Default)]
 pub struct FollowerWaits(Mutex<Waits>);
 

@@ -29,7 +29,7 @@ pub struct IsrCounts {
     pub failed: u64,
 }
 
-/// See the module.
+/// The changes of ISRs that wait for the controller.
 #[derive(Default)]
 pub struct IsrChanges {
     state: Scheduled<State>,

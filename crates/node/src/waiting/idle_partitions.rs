@@ -28,7 +28,7 @@ pub struct Watch {
     pub changes: Arc<IdleChanges>,
 }
 
-/// See the module.
+/// The idle partitions of a fetch session that have changed.
 #[derive(Debug, Default)]
 pub struct IdleChanges(Mutex<State>);
 

@@ -11,7 +11,7 @@ pub trait HasDeadline {
     fn next_due(&self) -> Mono;
 }
 
-/// See the module.
+/// State behind a lock, with a deadline that can be read without the lock.
 pub struct Scheduled<T> {
     state: Mutex<T>,
     /// In microseconds.

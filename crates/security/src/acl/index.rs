@@ -15,7 +15,7 @@ use super::filter::{AclFilter, PatternFilter};
 use super::host::Hosts;
 use super::patterns::{Patterns, change_value};
 
-/// See the module.
+/// The ACLs of a cluster, indexed by principal and resource.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AclIndex {
     by_principal: SharedMap<Arc<str>, Patterns<Vec<Entry>>>,

@@ -21,7 +21,7 @@ pub fn parse_address(name: &str) -> Option<IpAddr> {
     Some(address.to_canonical())
 }
 
-/// See the module. Addresses without a quota have no account.
+/// The accounts of new connections, by address. Addresses without a quota have no account.
 #[derive(Debug)]
 pub struct AddressQuotas {
     window: QuotaWindow,

@@ -82,7 +82,7 @@ pub struct UsageMetrics {
     pub throttle_ms: f64,
 }
 
-/// See the module. Clients without a quota have no account.
+/// The accounts of one kind of quota, by user and client id. Clients without a quota have no account.
 #[derive(Debug)]
 pub struct ClientQuotas {
     kind: QuotaKind,

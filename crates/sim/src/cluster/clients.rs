@@ -57,7 +57,7 @@ pub enum Goal {
     },
 }
 
-/// See the module.
+/// A simulated client that pursues one goal at a time.
 #[derive(Default)]
 pub struct SimClient {
     pub goal: Option<Goal>,

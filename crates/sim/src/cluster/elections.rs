@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use klamm_node::QuorumView;
 use klamm_raft::ReplicaKey;
 
-/// See the module.
+/// The leader of each epoch of the quorum, as controllers have reported it.
 #[derive(Default)]
 pub struct Elections {
     /// By epoch.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use klamm_metadata::MetadataImage;
 
-/// See the module.
+/// The committed images that nodes have published, by their last offset.
 #[derive(Default)]
 pub struct Images {
     pub by_offset: BTreeMap<i64, Arc<MetadataImage>>,

@@ -142,7 +142,7 @@ impl Delays {
     }
 }
 
-/// See the module.
+/// The simulated connections between nodes and clients.
 #[derive(Default)]
 pub struct Network {
     pub delays: Delays,

@@ -37,7 +37,7 @@ pub struct Moment {
     power_cuts: u64,
 }
 
-/// See the module.
+/// What the cluster has acknowledged to its clients.
 #[derive(Debug, Default)]
 pub struct Promises {
     pub topics: BTreeMap<String, Topic>,

@@ -22,7 +22,7 @@ struct Seen {
     log_end: i64,
 }
 
-/// See the module.
+/// Checks the replicas of the test's topic on all brokers.
 #[derive(Debug, Default)]
 pub struct Replicas {
     /// By node and partition.

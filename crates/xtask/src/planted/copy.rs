@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use super::list::Plant;
 use crate::repo::Repo;
 
-/// See the module.
+/// The copy of the workspace into which bugs are planted.
 pub struct Copy {
     pub root: PathBuf,
     /// Its own target folder.

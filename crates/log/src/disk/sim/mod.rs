@@ -47,7 +47,7 @@ pub struct Faults {
     pub read_only: BTreeSet<PathBuf>,
 }
 
-/// See the module. Clones share the disk; [`SimDisk::fork`] does not.
+/// A file system in memory that can crash. Clones share the disk; [`SimDisk::fork`] does not.
 #[derive(Clone)]
 pub struct SimDisk {
     state: Arc<Mutex<State>>,

@@ -21,7 +21,7 @@ use crate::metadata::fetcher::MetadataFetcher;
 use crate::metadata::loader::MetadataLoader;
 use crate::metadata::raft_client::RaftClient;
 
-/// See the module.
+/// Owns the quorum, the images and the controller of this node.
 pub struct MetadataManager {
     pub common: Arc<Common>,
     /// This node's replica of the metadata log.

@@ -8,7 +8,7 @@ use klamm_wire::ApiKey;
 use super::line::Severity;
 use crate::host::fault::NODE_REMEDY;
 
-/// See the module.
+/// An event of the authorizer that the host logs.
 #[derive(Clone, Debug)]
 pub enum AuthorizerEvent {
     /// A client was denied an operation: the line of Kafka's authorizer log.

@@ -7,7 +7,7 @@ use klamm_base::TopicPartition;
 use super::line::Severity;
 use crate::host::fault::CoordinatorLogFault;
 
-/// See the module.
+/// An event of a coordinator that the host logs.
 #[derive(Clone, Debug)]
 pub enum CoordinatorEvent {
     /// The group coordinators have loaded their logs.

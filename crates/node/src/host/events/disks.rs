@@ -8,7 +8,7 @@ use klamm_log::LogFault;
 
 use super::line::Severity;
 
-/// See the module.
+/// An event of a full, slow or failing disk that the host logs.
 #[derive(Clone, Debug)]
 pub enum DiskEvent {
     /// Partitions in this log directory are not served from now on; other directories are.

@@ -10,7 +10,7 @@ use klamm_raft::ReplicaKey;
 use super::line::{PARTITIONS_SHOWN, Severity};
 use crate::host::fault::RegistrationFault;
 
-/// See the module.
+/// An event of the quorum or the metadata that the host logs.
 #[derive(Clone, Debug)]
 pub enum MetadataEvent {
     /// A snapshot of the metadata is on the disk.

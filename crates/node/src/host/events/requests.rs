@@ -6,7 +6,7 @@ use klamm_base::ErrorCode;
 
 use super::line::Severity;
 
-/// See the module.
+/// An event that a client's request has caused, and that the host logs.
 #[derive(Clone, Debug)]
 pub enum RequestEvent {
     /// A topic that a request needs could not be created automatically. `setting` has the value that was refused.

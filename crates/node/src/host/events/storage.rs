@@ -8,7 +8,7 @@ use klamm_log::{AppendError, LogFault, Replayed, Truncation};
 
 use super::line::{PARTITIONS_SHOWN, Severity};
 
-/// See the module.
+/// An event of a log or log directory that the host logs.
 #[derive(Clone, Debug)]
 pub enum StorageEvent {
     /// A directory that is not in the metadata was renamed.

@@ -25,7 +25,7 @@ const ASSIGNMENTS_PER_REQUEST: usize = 2_250;
 /// Ids of directories by replica.
 type Reports = BTreeMap<TopicIdPartition, Uuid>;
 
-/// See the module.
+/// The directories of replicas that the controller has yet to confirm.
 #[derive(Default)]
 pub struct Assignments(Scheduled<State>);
 

@@ -16,7 +16,7 @@ use crate::waiting::scheduled::{HasDeadline, Scheduled};
 /// controller was unregistered.
 const IMAGE_DELAY_MAX_MS: i64 = 10_000;
 
-/// See the module.
+/// Registers this node's controller until the image contains the registration.
 #[derive(Default)]
 pub struct ControllerRegistration(Scheduled<State>);
 

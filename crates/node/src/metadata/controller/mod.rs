@@ -40,7 +40,7 @@ use crate::waiting::gather::{Gather, Wakes};
 use deferred::DeferredResponses;
 use watch::SharedWatch;
 
-/// See the module.
+/// Decides requests while this node is the active controller.
 pub struct QuorumController {
     raft: Arc<RaftClient>,
     loader: Arc<MetadataLoader>,

@@ -20,7 +20,7 @@ use crate::host::fault::LoadFault;
 use crate::metadata::raft_client::RaftClient;
 use crate::metadata::raft_client::log_change::LogChange;
 
-/// See the module.
+/// Turns the metadata log into images.
 pub struct MetadataLoader {
     state: Mutex<State>,
     /// Held while a step of the image is published. This may take long, because it creates and deletes directories.

@@ -45,7 +45,7 @@ pub struct Known {
     pub log_time_ms: Option<i64>,
 }
 
-/// See the module.
+/// The schedule of metadata snapshots and of their deletion.
 #[derive(Debug)]
 pub struct Snapshots {
     limits: Limits,

@@ -27,7 +27,7 @@ pub struct Wanted {
     pub progress: (i64, u64),
 }
 
-/// See the module.
+/// The replicas that are moving between log directories.
 pub struct Moves {
     wanted: Mutex<BTreeMap<TopicIdPartition, Wanted>>,
     /// Used by the storage thread only.

@@ -8,7 +8,7 @@ use klamm_base::{TopicIdPartition, TopicPartition, Uuid};
 
 use crate::partitions::Directory;
 
-/// See the module. Lost when the process ends, as in Kafka.
+/// What is known about replicas that do not exist on this broker yet. Lost when the process ends, as in Kafka.
 #[derive(Default)]
 pub struct PlannedReplicas(Mutex<State>);
 

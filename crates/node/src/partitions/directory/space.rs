@@ -35,7 +35,7 @@ pub enum Claim {
     Metadata,
 }
 
-/// See the module. All numbers are bytes.
+/// The free space of a log directory. All numbers are bytes.
 pub struct Space {
     /// `klamm.log.dir.reserve.bytes`
     setting: AtomicI64,

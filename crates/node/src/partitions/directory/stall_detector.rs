@@ -16,7 +16,7 @@ const SLOW_MS: i64 = 500;
 /// Minimum time between two checks, and their interval while turns are overdue.
 pub const CHECK_MS: i64 = 250;
 
-/// See the module.
+/// Measures how long the writes or syncs of a log directory have made no progress.
 pub struct StallDetector {
     running: AtomicU32,
     /// From when there has been work, but no turn has ended.

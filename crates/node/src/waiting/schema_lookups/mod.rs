@@ -33,7 +33,7 @@ const WAIT_MS: i64 = 10_000;
 /// Maximum length of the cause of a failure, which a response repeats for each partition.
 const CAUSE_CHARS_MAX: usize = 300;
 
-/// See the module.
+/// The pending and cached answers of the Schema Registry.
 #[derive(Default)]
 pub struct SchemaLookups {
     state: Mutex<State>,

@@ -7,7 +7,7 @@ use super::controller::Controller;
 use super::log::{Record, digest};
 use crate::{ControlRecord, RaftLog, VoterNode, VoterSet};
 
-/// See the module. The first controller that commits a record decides what it is.
+/// The records that any controller has committed. The first controller that commits a record decides what it is.
 pub struct Committed {
     records: Vec<Record>,
     /// For each offset, the digest of the records before it.

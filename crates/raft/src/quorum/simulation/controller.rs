@@ -18,7 +18,7 @@ use crate::{
 /// Number of voters in the bootstrap snapshots. One controller joins later.
 const VOTERS: i32 = NODES - 1;
 
-/// See the module. The times are those of its next own actions.
+/// One simulated controller with its disk. The times are those of its next own actions.
 pub struct Controller {
     pub quorum: Quorum,
     directory: Uuid,

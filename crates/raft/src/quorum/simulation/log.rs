@@ -25,7 +25,7 @@ pub struct Snapshot {
     pub control: Vec<ControlRecord>,
 }
 
-/// See the module. Snapshots are synced when they are written.
+/// The simulated log and snapshots of a controller. Snapshots are synced when they are written.
 #[derive(Debug, Default)]
 pub struct Log {
     /// Offset of the first record on the disk. Segments contain records before the log start.

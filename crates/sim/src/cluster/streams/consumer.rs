@@ -9,7 +9,7 @@ use crate::cluster::requests::values;
 /// Every n-th request reads from the end.
 const FETCHES_PER_LATEST: u32 = 4;
 
-/// See the module.
+/// A simulated consumer of one partition.
 #[derive(Debug, Default)]
 pub struct Consumer {
     position: i64,

@@ -12,7 +12,7 @@ fn producer_of(key: u64) -> u64 {
     key >> 32
 }
 
-/// See the module.
+/// What clients have written to and read from one partition.
 #[derive(Debug, Default)]
 pub struct Journal {
     sent: BTreeSet<u64>,

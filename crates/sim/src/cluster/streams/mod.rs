@@ -64,7 +64,7 @@ struct Client {
     role: Role,
 }
 
-/// See the module.
+/// The simulated producers and consumers of one topic.
 #[derive(Debug, Default)]
 pub struct Streams {
     clients: Vec<Client>,

@@ -43,7 +43,7 @@ struct Batch {
     after: i64,
 }
 
-/// See the module.
+/// A simulated idempotent producer of one partition.
 #[derive(Debug)]
 pub struct Producer {
     /// Changes with each new producer.
