@@ -62,7 +62,7 @@ impl Banner<'_> {
 pub struct ClusterBanner<'a> {
     /// The command that runs this program.
     pub program: &'a str,
-    /// From node 1 on: its port, and whether it is a controller too.
+    /// The port of each node from node 1 on, and whether the node is a controller too.
     pub nodes: &'a [(u16, bool)],
     pub urls: &'a Urls,
     pub dir: &'a Path,
@@ -108,7 +108,7 @@ impl ClusterBanner<'_> {
 pub struct SecureBanner<'a> {
     /// The command that runs this program.
     pub program: &'a str,
-    /// From node 1 on.
+    /// The address of each node from node 1 on.
     pub addresses: &'a [String],
     pub urls: &'a Urls,
     pub dir: &'a Path,

@@ -90,7 +90,7 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
 
 /// The cluster that unformatted log directories are formatted for.
 enum Cluster<'a> {
-    /// By `CLUSTER_ID`; formatted directories must belong to it.
+    /// The cluster that `CLUSTER_ID` names; formatted directories must belong to it.
     Given(&'a str),
     Default,
     New,

@@ -24,7 +24,7 @@ pub enum UsageFault {
     BadServicePort(&'static str, String),
     /// The value and its maximum.
     BadNodes(String, u16),
-    /// Not `name=value`.
+    /// An override is not of the form `name=value`.
     BadOverride(String),
     DirAndEphemeral,
     /// `--ephemeral` with a directory in `--override`.

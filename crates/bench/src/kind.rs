@@ -32,13 +32,13 @@ pub enum Kind {
 
 /// A node and its place in the cluster.
 pub struct Place<'a> {
-    /// Of all nodes. The first [`VOTERS`] are also controllers, each on its next port.
+    /// Ports of all nodes. The first [`VOTERS`] nodes are also controllers, each on its next port.
     pub ports: &'a [u16],
     /// Index of the node.
     pub index: usize,
     /// The node's own directory.
     pub dir: &'a Path,
-    /// With it, the listener for clients uses TLS.
+    /// If there is a certificate, the listener for clients uses TLS.
     pub certificate: Option<&'a Certificate>,
 }
 

@@ -42,7 +42,7 @@ impl Put {
         self.varint(text.len() + 1).bytes(text.as_bytes())
     }
 
-    /// Names are short.
+    /// Writes a string, whose length must fit into 16 bits.
     pub fn text(&mut self, text: &str) -> &mut Put {
         self.i16(text.len() as i16).bytes(text.as_bytes())
     }
@@ -113,13 +113,13 @@ impl<'a> Take<'a> {
         Err(malformed())
     }
 
-    /// Null is empty.
+    /// Reads a compact string; null is read as an empty one.
     pub fn compact_text(&mut self) -> io::Result<&'a str> {
         let len = self.varint()?.saturating_sub(1);
         std::str::from_utf8(self.bytes(len)?).map_err(|_| malformed())
     }
 
-    /// Null is empty.
+    /// Reads a string; null is read as an empty one.
     pub fn text(&mut self) -> io::Result<&'a str> {
         let len = usize::try_from(self.i16()?).unwrap_or(0);
         std::str::from_utf8(self.bytes(len)?).map_err(|_| malformed())

@@ -17,7 +17,7 @@ use crate::server::Service;
 const JAVA_CONFIG: &str = "java.security.krb5.conf";
 const CONFIG_VARIABLE: &str = "KRB5_CONFIG";
 const DEFAULT_CONFIG: &str = "/etc/krb5.conf";
-/// As in Java, the server then accepts tickets for all principals of its keytab.
+/// The principal that makes the server accept tickets for all principals of its keytab, as in Java.
 const ANY_PRINCIPAL: &str = "*";
 
 pub struct Mit;

@@ -114,7 +114,7 @@ pub enum Malformed {
     TooLarge,
     /// Ends in the middle of a field, a line or an entry.
     Truncated,
-    /// Not UTF-8 where text is expected.
+    /// The content is not UTF-8 where text is expected.
     NotText,
     /// A line or field with an invalid format.
     BadLine { line: u32 },

@@ -5,7 +5,7 @@
 //!                         Node::advance(now), next_deadline()      time comes from outside
 //!                         Node::write_turn(dir, now), sync_turn    the disk work, on the caller's thread
 //! ```
-//! Requests are futures without a runtime (docs/internals/adr/0001). A waiting request is registered in the partition or log that
+//! Requests are futures without a runtime (ADR 0001). A waiting request is registered in the partition or log that
 //! wakes it. No lock is held across an await, and two owners' locks are taken only in the order that ARCHITECTURE.md
 //! names.
 //!

@@ -25,11 +25,11 @@ pub struct Selection {
     pub time: Option<i64>,
     /// Continues from an earlier response. The other parameters must be the same as then.
     pub cursor: Option<String>,
-    /// Only records with exactly this key. The partitions to which it hashes are read first.
+    /// Selects only records with exactly this key. The partitions to which it hashes are read first.
     pub key: Option<String>,
     #[serde(default)]
     pub key_encoding: Encoding,
-    /// Only records that match, such as `timeout -key:test value.amount>100`.
+    /// Selects only records that match this filter, such as `timeout -key:test value.amount>100`.
     pub filter: Option<String>,
     /// Hides aborted and open transactions.
     #[serde(default)]

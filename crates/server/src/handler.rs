@@ -27,13 +27,13 @@ pub struct RequestKind {
 }
 
 impl RequestKind {
-    /// Of a frame too short for them, -1.
+    /// Reads the API key and version of a frame. Each is -1 if the frame is too short for it.
     pub fn of(frame: &[u8]) -> Self {
         let word = |at: usize| frame.get(at..at + 2).map_or(-1, |b| i16::from_be_bytes([b[0], b[1]]));
         RequestKind { api_key: word(0), api_version: word(2) }
     }
 
-    /// As [`RequestKind::of`], but a SASL token without a header, which may begin with a password, counts as
+    /// Like [`RequestKind::of`], but a SASL token without a header, which may begin with a password, counts as
     /// SaslAuthenticate.
     pub fn on(connection: &Connection, frame: &[u8]) -> Self {
         let (kind, api_key) = (RequestKind::of(frame), ApiKey::SaslAuthenticate.key());
@@ -44,7 +44,7 @@ impl RequestKind {
     }
 }
 
-/// As log lines name it: `Fetch 12`.
+/// Formats the kind as log lines name it: `Fetch 12`.
 impl fmt::Display for RequestKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match ApiKey::from_key(self.api_key) {

@@ -1,7 +1,7 @@
 //! One thread with its own runtime, which serves a part of the connections.
 //!
-//! A connection is on one network thread at a time, so its state needs no locks. It may move to the network thread's [`Partner`]. A network thread
-//! stops when its inbox is closed: its connections read no more requests, send the pending responses and close;
+//! A connection is on one network thread at a time, so its state needs no locks. It may move to the thread's [`Partner`].
+//! A thread stops when its inbox is closed: its connections read no more requests, send the pending responses and close;
 //! requests that still wait after a short time are dropped.
 
 use std::cell::RefCell;
@@ -28,8 +28,8 @@ use crate::scheduling::pool::Pools;
 use crate::scheduling::run_queue::note_rest;
 use crate::scheduling::{BySender, heap};
 
-/// Maximum time that a stopping network thread waits for pending responses. Fetches may wait longer than that, but their clients
-/// continue with the next leader.
+/// Maximum time that a stopping network thread waits for pending responses. Fetches may wait longer than that, but their
+/// clients continue with the next leader.
 const DRAIN_MAX: Duration = Duration::from_millis(300);
 
 /// A connection on its way from the listener to its thread.
@@ -120,7 +120,7 @@ impl NetworkThread {
     }
 }
 
-/// What both network threads of a pair have in common.
+/// What both threads of a pair have in common.
 struct Pair<S> {
     number: usize,
     pools: BySender<Arc<Pools>>,
@@ -156,7 +156,7 @@ struct State<S> {
     kind: ThreadKind,
     partner: RefCell<Partner<Arrival>>,
     shared: BySender<Rc<Shared>>,
-    /// Of the broker's listeners, then of the controller's: voters do not wait behind clients.
+    /// Handshake queues of the broker's listeners and of the controller's, so that voters do not wait behind clients.
     handshakes: [HandshakeQueue; 2],
     counts: Arc<Counts>,
 }

@@ -132,7 +132,7 @@ fn pools(sockets: &SocketSettings, network_threads: usize) -> BySender<Arc<Pools
     }
 }
 
-/// Starts a pair of network threads for each core, with the metrics of each network thread.
+/// Starts a pair of network threads for each core. Also returns the metrics of each thread.
 fn start_network_threads(
     work: &Arc<Work>,
     pools: &BySender<Arc<Pools>>,

@@ -69,7 +69,7 @@ pub fn produce(
     sent.unwrap_or_else(|error| panic!("{topic}-{index} answers {error}"))
 }
 
-/// As [`produce`], but returns the error code of a refused batch.
+/// Like [`produce`], but returns the error code of a refused batch.
 pub fn try_produce(
     sim: &mut SimNode,
     client: &mut Client,

@@ -55,7 +55,7 @@ struct Topic {
 #[derive(Default)]
 struct Partition {
     values: Vec<Vec<u8>>,
-    /// Everything below was acknowledged.
+    /// All records below this offset were acknowledged.
     acked: usize,
     /// Everything below is on the disk.
     settled: usize,

@@ -124,7 +124,7 @@ pub fn whole(reply: &Reply) -> Bytes {
     try_whole(reply).expect("the records of an answer can be read")
 }
 
-/// As [`whole`]; `None` when the disk has failed.
+/// Like [`whole`]; `None` when the disk has failed.
 pub fn try_whole(reply: &Reply) -> Option<Bytes> {
     let mut out = BytesMut::new();
     let mut at = 0;

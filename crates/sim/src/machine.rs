@@ -126,7 +126,7 @@ pub struct Machine {
     pub id: i32,
     pub disk: SimDisk,
     pub cluster_id: String,
-    /// Of [`DIR`]; a new disk gets another one.
+    /// The id of [`DIR`]; a new disk gets another one.
     pub directory_id: Uuid,
     /// Those of the next process.
     pub settings: Settings,

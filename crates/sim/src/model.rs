@@ -21,7 +21,7 @@ pub struct PartitionModel {
     syncs: bool,
     /// Records in the order in which they were sent to the log; the last ones may not have arrived.
     appended: Vec<RecordId>,
-    /// Everything below was acknowledged.
+    /// All records below this offset were acknowledged.
     acked: usize,
     /// Everything below survived a power cut or was synced by a clean stop.
     settled: usize,
@@ -67,7 +67,7 @@ impl PartitionModel {
         );
     }
 
-    /// After a restart the log holds `found`. Returns how many acknowledged records are gone.
+    /// Records that the log holds `found` after a restart. Returns how many acknowledged records are gone.
     pub fn restarted(&mut self, end: End, found: &[RecordId]) -> usize {
         assert!(found.len() <= self.appended.len(), "{} found, {} sent", found.len(), self.appended.len());
         assert_eq!(found, &self.appended[..found.len()], "not a prefix of what was sent");

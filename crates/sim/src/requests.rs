@@ -18,7 +18,7 @@ pub fn batch_of(options: BatchOptions, values: &[&str]) -> Bytes {
     batch_at(WALL_MS, options, values)
 }
 
-/// As [`batch_of`], with the timestamp of all records.
+/// Like [`batch_of`], with the timestamp of all records.
 pub fn batch_at(timestamp_ms: i64, options: BatchOptions, values: &[impl AsRef<[u8]>]) -> Bytes {
     let mut builder = BatchBuilder::new(options);
     for value in values {

@@ -50,11 +50,10 @@
 //! }
 //! ```
 //!
-//! `?` converts invalid options and exceptions to [`Exit`](klamm_tool_base::exit::Exit); writing to the streams of an [`Environment`] does
-//! not fail.
-//! The value of an option is checked when it is read, as in Kafka. The name of the call (`listNodes`) is part of timeout
-//! messages: see Kafka's `KafkaAdminClient`. Standard input is [`Environment::input`], or taken to a thread by
-//! [`Environment::take_input`].
+//! `?` converts invalid options and exceptions to [`Exit`](klamm_tool_base::exit::Exit); writing to the streams of an
+//! [`Environment`] does not fail. The value of an option is checked when it is read, as in Kafka. The name of the call
+//! (`listNodes`) is part of timeout messages: see Kafka's `KafkaAdminClient`. Standard input is [`Environment::input`],
+//! or taken to a thread by [`Environment::take_input`].
 
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 

@@ -1,12 +1,12 @@
 //! Starts and stops the node. Kafka: `KafkaRaftServer`, `BrokerServer`, `SocketServer`.
 //!
-//! Start: bind the listeners, which finds ports in use → read key stores and logins → open the node → disk threads and network threads → accept connections on the
-//! controller's listener → the broker registers, opens its logs and is unfenced → accept connections on the broker's
-//! listeners → log the start.
+//! Start: bind the listeners, which finds ports in use → read key stores and logins → open the node → disk threads and
+//! network threads → accept connections on the controller's listener → the broker registers, opens its logs and is
+//! unfenced → accept connections on the broker's listeners → log the start.
 //!
-//! Stop: the Schema Registry leaves its group → the controller allows the broker to stop → close the listeners → network threads complete the running requests and close
-//! their connections → disk threads end → the node writes checkpoints and clean-shutdown markers, and unlocks the
-//! directories.
+//! Stop: the Schema Registry leaves its group → the controller allows the broker to stop → close the listeners → network
+//! threads complete the running requests and close their connections → disk threads end → the node writes checkpoints and
+//! clean-shutdown markers, and unlocks the directories.
 
 mod controlled_shutdown;
 mod space;

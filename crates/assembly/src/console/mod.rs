@@ -91,7 +91,8 @@ impl BoundConsole {
     }
 }
 
-/// Without logins only the configured names count: others on the network may be able to answer for the machine's name.
+/// The host names of the console. Without logins only the configured names count: others on the network may be able to
+/// answer for the machine's name.
 fn host_names(settings: &Settings, broker: &Endpoint) -> Vec<String> {
     let mut names = settings.console.host_names.clone();
     if broker.protocol.uses_sasl() {

@@ -18,9 +18,9 @@ use klamm_server::connection::handshake::TlsListener;
 
 pub struct Certificates {
     usage: Usage,
-    /// If the node binds the listener.
+    /// Accepts TLS connections; `None` unless the node binds the listener.
     pub listener: Option<Arc<TlsListener>>,
-    /// If the node connects to it.
+    /// Opens TLS connections; `None` unless the node connects to the listener.
     pub connector: Option<TlsConnector>,
     current: Mutex<Arc<Loaded>>,
 }
@@ -38,7 +38,7 @@ struct Usage {
 /// Settings with the contents of their files.
 pub struct Loaded {
     pub settings: ListenerTls,
-    /// As they were before they were read.
+    /// Versions of the files, taken before they were read.
     pub files: Files,
     pub credentials: Credentials,
     listener: Option<Arc<TlsListener>>,

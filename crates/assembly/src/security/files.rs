@@ -4,7 +4,7 @@ use std::os::unix::fs::MetadataExt;
 
 use klamm_config::settings::security::tls::TlsOptions;
 
-/// Of the key store and the trust store. `None` if there is no such file.
+/// Versions of the key store and the trust store. A version is `None` if there is no such file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Files([Option<Version>; 2]);
 

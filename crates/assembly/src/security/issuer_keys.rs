@@ -44,7 +44,7 @@ struct Failure {
 }
 
 impl IssuerKeys {
-    /// Without keys, until they are loaded.
+    /// Creates an empty set of keys, which are loaded later.
     pub fn new(endpoint: KeyEndpoint) -> IssuerKeys {
         IssuerKeys { endpoint, keys: RwLock::default(), unknown_key: Notify::new() }
     }

@@ -3,6 +3,7 @@
 //!
 //! * `certificates` – the stores of one listener, and their replacement
 //! * `reload` – notices changed settings and `files`
+//! * `sasl` – the mechanisms of the listeners and the logins of this node; `issuer_keys` – public keys of OAuth issuers
 //! * `summary` – the log line about each listener
 //! * `variables` – stores and passwords as Kafka's container image names them
 
@@ -31,7 +32,7 @@ pub use variables::properties_of_variables;
 
 /// The certificates and SASL mechanisms that a node uses.
 pub struct NodeSecurity {
-    /// Of all listeners with TLS that the node binds or connects to.
+    /// Certificates of all listeners with TLS that the node binds or connects to.
     certificates: Arc<[Certificates]>,
     sasl: Sasl,
     caller: Caller,

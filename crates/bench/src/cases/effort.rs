@@ -30,7 +30,7 @@ impl Effort {
         paced_for: Duration::from_secs(3),
         handshakes_for: Duration::from_secs(3),
     };
-    /// Encryption takes time.
+    /// The full effort with fewer bytes, because encryption takes time.
     pub const TLS: Effort = Effort { flow_bytes: 512 << 20, ..Effort::FULL };
     /// Processor time is reported in hundredths of a second; a shorter round is too inaccurate.
     pub const SHORT: Effort = Effort {

@@ -38,9 +38,9 @@ impl On {
 /// How often a case runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Rounds {
-    /// In each round, after one that warms up.
+    /// The case runs in each round, after one round that warms up.
     Warm,
-    /// In each round. It starts new processes, which nothing can warm up.
+    /// The case runs in each round, without a warm-up: it starts new processes.
     Cold,
     /// It repeats its measurement itself.
     Once,

@@ -19,7 +19,7 @@ pub struct Turn<'a> {
     pub server: &'a mut Server,
     /// A name that no topic has had.
     pub topic: &'a str,
-    /// Of all topics that the case creates.
+    /// A setting for all topics that the case creates.
     pub setting: Option<Setting>,
     pub effort: Effort,
 }

@@ -21,9 +21,9 @@ pub struct Broker {
 
 /// Where a response is.
 pub enum Reply {
-    /// In the buffer, to be sent with others.
+    /// The response is in the buffer, to be sent with others.
     Put,
-    /// On its way, with everything that was in the buffer.
+    /// The response was sent, with everything that was in the buffer.
     Sent,
 }
 
@@ -118,7 +118,7 @@ fn produce(broker: &Broker, body: &mut [u8], put: &mut Put) -> io::Result<()> {
     Ok(())
 }
 
-/// One partition only.
+/// Answers a Fetch request for a single partition.
 fn fetch(
     broker: &Broker,
     take: &mut Take<'_>,

@@ -40,7 +40,7 @@ impl Amount {
 pub struct Produced {
     took: Duration,
     pub gigabytes: f64,
-    /// For each request, the time from its first byte until its response was read.
+    /// Time from the first byte of each request until its response was read.
     pub latencies: Vec<Duration>,
 }
 

@@ -42,7 +42,7 @@ impl Socket {
         }
     }
 
-    /// With TLS the server closes first, so that the client's port does not stay in `TIME_WAIT`.
+    /// Closes the connection. With TLS the server closes first, so that the client's port does not stay in `TIME_WAIT`.
     pub fn close(self) -> io::Result<()> {
         match self {
             Socket::Plain(_) => Ok(()),

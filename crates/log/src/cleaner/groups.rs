@@ -62,7 +62,8 @@ impl<'a> Groups<'a> {
 
     /// Writes the next group again. The log does not change yet: [`Cleaned::rename`] and
     /// [`Log::exchange`](crate::Log::exchange) follow, before the next call. `None` after the last group, and when the
-    /// round is aborted. Files of an aborted round are removed at the next start, those of a failed one also when the disk is full.
+    /// round is aborted. Files of an aborted round are removed at the next start, those of a failed one also when the
+    /// disk is full.
     ///
     /// # Errors
     /// [`LogFault`]: of the disk, or of a batch that cannot be read.

@@ -39,7 +39,7 @@ fn rules() -> CleanRules {
     }
 }
 
-/// With a map that holds `keys` keys.
+/// Rules whose offset map holds `keys` keys.
 fn rules_for(keys: usize) -> CleanRules {
     // 24 bytes a key, and one empty slot.
     CleanRules { map_size: MapSize { bytes: 24 * (keys + 1), load_factor: 1.0 }, ..rules() }
@@ -101,7 +101,7 @@ fn clean(subject: &mut Subject, rules: &CleanRules, checkpoint: Option<i64>, now
     clean_into(subject, rules, checkpoint, now_ms, i32::MAX as u32)
 }
 
-/// As [`clean`], with new segments of at most `size_max` bytes.
+/// Like [`clean`], with new segments of at most `size_max` bytes.
 fn clean_into(
     subject: &mut Subject,
     rules: &CleanRules,
@@ -114,7 +114,7 @@ fn clean_into(
     Some(end)
 }
 
-/// As [`clean_into`], but the replaced segments are returned, not removed.
+/// Like [`clean_into`], but the replaced segments are returned, not removed.
 fn round(
     subject: &mut Subject,
     rules: &CleanRules,

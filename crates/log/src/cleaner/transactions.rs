@@ -35,8 +35,8 @@ pub fn all_aborted(segments: &[Arc<Segment>]) -> Result<Vec<AbortedTxn>, LogFaul
 }
 
 impl CleanedTransactions {
-    /// For batches from `first_offset` on. Transactions that end before it are left out: their markers do not come, so
-    /// that all later batches of their producers would count as aborted.
+    /// Tracks the transactions of the batches from `first_offset` on. Transactions that end before it are left out: their
+    /// markers are never read, so all later batches of their producers would count as aborted.
     pub fn new(aborted: &[AbortedTxn], first_offset: i64) -> CleanedTransactions {
         let mut ahead: Vec<_> =
             aborted.iter().filter(|txn| txn.last_offset >= first_offset).copied().collect();

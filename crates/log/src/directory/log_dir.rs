@@ -33,7 +33,7 @@ const REMOTE_INDEX_CACHE: &str = "remote-log-index-cache";
 const MANY_LOGS: usize = 16;
 /// Default of [`LogDir::set_open_files_max`]: fits into a descriptor limit of 1024.
 const OPEN_FILES_MAX: usize = 512;
-/// As [`OPEN_FILES_MAX`], for the metadata log, which writes to one segment and its indexes.
+/// Maximum number of open files of the metadata log, which writes to one segment and its indexes.
 const METADATA_FILES_MAX: usize = 16;
 
 /// How the last process that had the directory ended.
@@ -73,9 +73,9 @@ pub struct PartitionDir {
     pub name: String,
     pub topic_partition: TopicPartition,
     pub kind: DirKind,
-    /// From `partition.metadata`. `None` when that file is absent (directories from before KIP-516) or unreadable (it
-    /// is synced with the log's first sync only): the metadata then decides by name, and [`Log::set_topic_id`]
-    /// repairs it.
+    /// The topic id in `partition.metadata`. `None` when that file is absent (directories from before KIP-516) or
+    /// unreadable (it is synced with the log's first sync only): the metadata then decides by name, and
+    /// [`Log::set_topic_id`] repairs it.
     pub topic_id: Option<Uuid>,
 }
 
@@ -211,7 +211,7 @@ impl LogDir {
         self.partition_names()?.into_iter().map(with_id).collect()
     }
 
-    /// As [`LogDir::partition_dirs`], without topic ids: [`LogDir::identify`] reads one.
+    /// Like [`LogDir::partition_dirs`], without topic ids: [`LogDir::identify`] reads one.
     pub fn partition_names(&self) -> Result<Vec<PartitionDir>, LogFault> {
         let is_live =
             |name: &str| partition_dir_name::parse(name).is_some_and(|(_, kind)| kind == DirKind::Live);
@@ -240,7 +240,7 @@ impl LogDir {
         Ok(Some(PartitionDir { name, topic_partition, kind: DirKind::Live, topic_id }))
     }
 
-    /// See [`PartitionDir::topic_id`].
+    /// Reads the topic id of a partition's directory; see [`PartitionDir::topic_id`].
     pub(crate) fn topic_id_of(&self, dir: &str) -> Result<Option<Uuid>, LogFault> {
         Ok(self.read_topic_id(dir)?.ok().flatten())
     }
@@ -323,7 +323,7 @@ impl LogDir {
         self.open_promised_log(dir, open, 0)
     }
 
-    /// As [`LogDir::open_log`], but a sync that [`OpenLog::sync_recovered`] asks for is left to
+    /// Like [`LogDir::open_log`], but a sync that [`OpenLog::sync_recovered`] asks for is left to
     /// [`LogDir::sync_recovered`], which many logs share. `summary` is from [`LogDir::identify`].
     pub fn open_log_to_sync(
         &self,
@@ -340,8 +340,8 @@ impl LogDir {
         self.close_logs(logs)
     }
 
-    /// As [`LogDir::open_log`], for a log that must report lost batches: all offsets below `promised` were synced. Recovery
-    /// reads and checks the batches up to there, from the segment of the recovery point on.
+    /// Like [`LogDir::open_log`], for a log that must report lost batches: all offsets below `promised` were synced.
+    /// Recovery reads and checks the batches up to there, from the segment of the recovery point on.
     ///
     /// # Errors
     /// [`LogFault::Malformed`] with the segment's name when a batch below `promised` is damaged or missing. No batch has

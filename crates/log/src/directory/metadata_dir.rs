@@ -54,7 +54,7 @@ impl MetadataDir {
         quorum_state::decode(&bytes).map(Some).map_err(|why| LogFault::malformed(path, why))
     }
 
-    /// Durable when it returns.
+    /// Replaces the file with the quorum's state. It is durable when this returns.
     pub fn write_quorum_state(&self, state: &QuorumState) -> Result<(), LogFault> {
         let path = self.path.join(quorum_state::FILE_NAME);
         Ok(replace_file(&*self.disk, &path, &quorum_state::encode(state))?)

@@ -35,7 +35,8 @@ impl LogDir {
         Ok(LogSummaries::default())
     }
 
-    /// Sets the topic id of a directory of [`LogDir::partition_names`]. Returns its summary, unless the directory has changed.
+    /// Sets the topic id of a directory of [`LogDir::partition_names`]. Returns its summary, unless the directory has
+    /// changed.
     pub fn identify(
         &self,
         dir: &mut PartitionDir,

@@ -45,7 +45,7 @@ pub enum EntryKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DirEntry {
     pub name: String,
-    /// Of the target, when the entry is a symbolic link.
+    /// Kind of the entry, or of its target if it is a symbolic link.
     pub kind: EntryKind,
     pub is_link: bool,
 }
@@ -129,7 +129,7 @@ pub trait DiskFile: Send + Sync {
     /// Content and length survive a power cut (fdatasync).
     fn sync_data(&self) -> io::Result<()>;
 
-    /// As `sync_data`, with all attributes (fsync).
+    /// Like `sync_data`, but also syncs all attributes (fsync).
     fn sync_all(&self) -> io::Result<()>;
 
     /// Asks the kernel to begin writing these bytes to the disk, without waiting. The next sync reports errors.

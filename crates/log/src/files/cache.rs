@@ -59,7 +59,8 @@ struct Held {
 }
 
 impl FileSlot {
-    /// Stores an opened file, unless another thread has opened it for writing meanwhile; returns the descriptor that is not needed.
+    /// Stores an opened file, unless another thread has opened it for writing meanwhile; returns the descriptor that is
+    /// not needed.
     fn put(&self, new: Held) -> Option<Held> {
         let mut held = self.held.lock();
         if held.as_ref().is_some_and(|held| held.writable && !new.writable) {

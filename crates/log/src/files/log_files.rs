@@ -173,7 +173,8 @@ pub fn names_of(
 /// Removes a directory with everything below it, about `left` files; false when some are left. Missing entries are no
 /// fault. Of symbolic links below it, only the links are removed.
 ///
-/// The oldest segments go first, each with all its files: Kafka opens what is left, and reports incomplete segments as errors.
+/// The oldest segments go first, each with all its files: Kafka opens what is left, and reports incomplete segments as
+/// errors.
 pub fn remove_tree(disk: &dyn Disk, dir: &Path, left: &mut usize) -> Result<bool, DiskFault> {
     let gone = |error: &std::io::Error| error.kind() == std::io::ErrorKind::NotFound;
     let mut entries = match disk.list(dir) {
@@ -234,8 +235,8 @@ pub fn read_file(disk: &dyn Disk, path: &Path, max: u64) -> Result<Option<Vec<u8
     }
 }
 
-/// As [`read_file`], but without a system call for the length of a small file. For formats that detect truncated content,
-/// since a read may return less than the whole file.
+/// Like [`read_file`], but without a system call for the length of a small file. For formats that detect truncated
+/// content, since a read may return less than the whole file.
 pub fn read_counted_file(disk: &dyn Disk, path: &Path, max: u64) -> Result<Option<Vec<u8>>, LogFault> {
     const SMALL: usize = 512;
     let file = match disk.open(path, OpenMode::Read) {

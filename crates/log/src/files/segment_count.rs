@@ -19,7 +19,7 @@ pub struct SegmentCount {
 }
 
 impl Default for SegmentCount {
-    /// Without a limit.
+    /// A count without a limit.
     fn default() -> SegmentCount {
         SegmentCount {
             count: AtomicUsize::new(0),

@@ -20,7 +20,7 @@ use super::time_index::TimeEntry;
 
 pub const FILE_NAME: &str = "klamm-log-summaries";
 
-/// Larger files are ignored.
+/// Maximum size of the file; larger ones are ignored.
 pub const BYTES_MAX: u64 = 1 << 30;
 
 const VERSION: i16 = 0;

@@ -18,7 +18,7 @@ use crate::Malformed;
 /// File name in a log directory.
 pub const FILE_NAME: &str = "meta.properties";
 
-/// Larger files are refused.
+/// Maximum size of the file; larger ones are refused.
 pub const BYTES_MAX: u64 = 64 << 10;
 
 /// Content of the file.
@@ -26,9 +26,9 @@ pub const BYTES_MAX: u64 = 64 << 10;
 pub struct MetaProperties {
     /// 0 or 1. Kafka 4.4 writes 1.
     pub version: u8,
-    /// Always present in version 1.
+    /// The cluster's id, which is always present in version 1.
     pub cluster_id: Option<String>,
-    /// Always present in version 1; `broker.id` in version 0.
+    /// The node's id, which is always present in version 1. Version 0 calls it `broker.id`.
     pub node_id: Option<i32>,
     /// Generated and added at the first start when absent.
     pub directory_id: Option<Uuid>,

@@ -12,7 +12,7 @@ use super::field;
 /// Bytes of an entry.
 pub const ENTRY_BYTES: usize = 8;
 
-/// One entry.
+/// An entry of the offset index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OffsetEntry {
     pub relative_offset: u32,

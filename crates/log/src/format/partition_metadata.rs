@@ -14,7 +14,7 @@ use crate::Malformed;
 /// File name in a partition directory.
 pub const FILE_NAME: &str = "partition.metadata";
 
-/// Larger files are refused.
+/// Maximum size of the file; larger ones are refused.
 pub const BYTES_MAX: u64 = 4096;
 
 pub fn decode(bytes: &[u8]) -> Result<Uuid, Malformed> {

@@ -20,7 +20,7 @@ use crate::Malformed;
 /// File name in the metadata partition's directory.
 pub const FILE_NAME: &str = "quorum-state";
 
-/// Larger files are refused.
+/// Maximum size of the file; larger ones are refused.
 pub const BYTES_MAX: u64 = 1 << 20;
 
 /// Content of the file.

@@ -12,7 +12,7 @@ use super::field;
 /// Bytes of an entry.
 pub const ENTRY_BYTES: usize = 12;
 
-/// One entry.
+/// An entry of the time index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimeEntry {
     pub timestamp: i64,

@@ -58,7 +58,7 @@ impl Log {
         self.save(LogQueue::write_out)
     }
 
-    /// The part behind it.
+    /// The part of a close after the sync of the whole file system.
     pub(crate) fn all_synced(&mut self, renames: bool) -> Result<(), LogFault> {
         let done = self.log_queue.all_synced(renames);
         done.inspect_err(|fault| self.log_queue.home().fail(fault.clone()))?;

@@ -3,6 +3,8 @@
 //! returns the [`WriteOp`] that the directory's [`Writer`](crate::Writer) carries out.
 //!
 //! * [`append`] – appends a batch; begins a new segment when the last one is full.
+//! * `syncs` – decides how each append is synced.
+//! * `producer_load` – loads the producer state. `repeats` – finds batches that producers send again after a load.
 //! * [`retention`] – deletes old segments.
 //! * [`truncation`] – removes records from the end.
 //! * [`exchange`] – replaces segments, for compaction.
@@ -55,7 +57,8 @@ pub struct Log {
     first_unstable: Option<LogOffset>,
     /// Where segments begin whose predecessors are not finished on the disk yet.
     unfinished_rolls: VecDeque<i64>,
-    /// Of producers, taken by a roll: on the disk once the recovery point has come there.
+    /// Offset of the last producer snapshot that a roll has taken. The snapshot is on the disk once the recovery point
+    /// has reached this offset.
     snapshot_on_its_way: i64,
     syncs: SyncState,
     jitter: SeededRng,
@@ -205,7 +208,8 @@ impl Log {
         self.epochs.assign(epoch, self.ends.assigned.offset);
     }
 
-    /// Number of truncations since the log was opened. Records that were read before a truncation may no longer be in the log.
+    /// Number of truncations since the log was opened. Records that were read before a truncation may no longer be in the
+    /// log.
     pub fn truncations(&self) -> u64 {
         self.truncations
     }
@@ -298,7 +302,7 @@ impl Log {
         self.producers.remove_expired(now_ms, self.config.producer_id_expiration_ms);
     }
 
-    /// From now on its producers count together with those of other logs.
+    /// Counts the producers of this log in `tally`, together with those of other logs.
     pub fn count_producers_in(&mut self, tally: Arc<ProducerTally>) {
         self.producers.count_in(tally);
     }
@@ -359,7 +363,7 @@ impl Log {
         });
     }
 
-    /// Invariants of the ends.
+    /// Asserts that the start and end offsets of the log are in order.
     fn validate(&self) {
         let LogEnds { log_start, local_log_start, assigned, written, durable, recovery_point } = self.ends;
         assert!(

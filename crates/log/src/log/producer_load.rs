@@ -26,7 +26,7 @@ pub(crate) struct ProducerLoad<'a> {
     pub now_ms: i64,
     /// `producer.id.expiration.ms`.
     pub expiration_ms: i64,
-    /// Producers that are remembered.
+    /// Maximum number of producers that are remembered.
     pub producers_max: usize,
     /// The directory was left clean.
     pub clean: bool,
@@ -76,7 +76,8 @@ impl ProducerLoad<'_> {
         Ok(bad_snapshots)
     }
 
-    /// Only snapshots at segment bases are of use, and the newest one if it lies behind all of them.
+    /// Drops all snapshots except those at the base offsets of segments, and the newest one if it lies behind all of
+    /// them.
     fn drop_stray_snapshots(&mut self) {
         let bases: Vec<i64> = self.segments.iter().map(|segment| segment.base_offset()).collect();
         let newest = self.producers.snapshots().last().copied();

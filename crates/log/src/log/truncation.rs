@@ -30,8 +30,8 @@ struct Cut {
 }
 
 impl Log {
-    /// Removes everything from `offset` on; a batch that contains `offset` is removed completely. Nothing but epochs that begin
-    /// there is lost when the log ends before. Returns what lies renamed on the disk, to be
+    /// Removes everything from `offset` on; a batch that contains `offset` is removed completely. Nothing but epochs that
+    /// begin there is lost when the log ends before. Returns what lies renamed on the disk, to be
     /// [removed](DeletedSegments::remove) after `file.delete.delay.ms`; `None` when the log ended before `offset`.
     ///
     /// Blocks on the disk. All appends have been written and [reported](Log::advance), and none may come meanwhile. The

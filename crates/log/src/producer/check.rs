@@ -19,9 +19,9 @@ use crate::offset::LogOffset;
 /// How strictly a batch is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Strictness {
-    /// Everything.
+    /// All checks apply.
     Client,
-    /// Epochs, no sequences.
+    /// Epochs are checked, but sequences are not.
     Coordinator,
     /// Nothing that the leader has checked already.
     Replication,
@@ -62,7 +62,7 @@ pub(super) enum UpdateKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Checked {
     New(Update),
-    /// Appended before.
+    /// The batch was appended before.
     Duplicate(BatchMetadata),
 }
 

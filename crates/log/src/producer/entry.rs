@@ -31,12 +31,12 @@ impl BatchMetadata {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerEntry {
     pub epoch: i16,
-    /// -1 before any marker.
+    /// Coordinator epoch of the last marker; -1 before the first one.
     pub coordinator_epoch: i32,
     pub last_timestamp: i64,
     /// First offset of the open transaction.
     pub current_txn_first_offset: Option<i64>,
-    /// Oldest first.
+    /// The producer's last batches, oldest first.
     batches: [BatchMetadata; BATCHES_KEPT],
     batch_count: u8,
     /// The [tally](super::tally)'s mark when the producer last wrote; 0 without a tally.

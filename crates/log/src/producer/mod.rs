@@ -158,7 +158,7 @@ impl ProducerState {
         self.recount();
     }
 
-    /// From now on the producers count together with those of other logs.
+    /// Counts these producers in `tally`, together with those of other logs.
     pub fn count_in(&mut self, tally: Arc<ProducerTally>) {
         self.share = Some(tally::Share::new(tally));
         self.recount();

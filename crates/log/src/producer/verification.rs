@@ -24,7 +24,7 @@ pub struct Verification(u64);
 #[derive(Debug, Default)]
 pub(super) struct Verifications {
     last: u64,
-    /// By producer id.
+    /// Verifications in progress, by producer id.
     pending: BTreeMap<i64, Pending>,
 }
 
@@ -32,7 +32,8 @@ pub(super) struct Verifications {
 struct Pending {
     verification: Verification,
     epoch: i16,
-    /// Of all batches that were sent for this transaction. A later one must not be appended before the first.
+    /// Lowest sequence of all batches that were sent for this transaction. A later batch must not be appended before the
+    /// first.
     lowest_sequence: i32,
     /// See [`Beginning::has_new_epoch`].
     has_new_epoch: bool,

@@ -47,9 +47,9 @@ pub struct OpenLog {
     pub config: LogConfig,
     /// The directory was left clean: recovery is skipped.
     pub clean: bool,
-    /// From the recovery-point checkpoint, 0 when absent.
+    /// The offset in the recovery-point checkpoint, 0 when absent.
     pub recovery_point: i64,
-    /// From the log-start checkpoint, 0 when absent.
+    /// The offset in the log-start checkpoint, 0 when absent.
     pub log_start: i64,
     pub now_ms: i64,
     /// Seeds the roll jitter.
@@ -94,7 +94,7 @@ struct Loading {
     open: OpenLog,
     /// Everything below had been synced before this start.
     known_synced: i64,
-    /// And there is nothing else.
+    /// Nothing was written since the recovery point, so the log needs no sync.
     is_untouched: bool,
     /// An index is invalid, so it is not enough to check the end.
     must_scan: bool,

@@ -115,7 +115,7 @@ pub struct Spill {
     pub is_unsynced: bool,
 }
 
-/// Which of the two.
+/// Which index of a segment is meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IndexKind {
     Offset,
@@ -297,7 +297,7 @@ fn lookup<E: Copy>(entries: &Entries<E>, is_at_most: impl Fn(&E) -> bool) -> Loo
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IndexDamage {
     Missing,
-    /// Not a whole number of entries.
+    /// The file's length is not a whole number of entries.
     BadLength,
     /// The last entry is that of a preallocated file, or lies outside the segment.
     BadLastEntry,

@@ -72,7 +72,7 @@ impl Segment {
         Ok(self.scan_near(offset, log, limit)?.position())
     }
 
-    /// A walk from there.
+    /// Starts a scan of batch headers at the index entry near `offset`, or at the beginning if there is no valid one.
     pub fn scan_near<'a>(
         &self,
         offset: i64,

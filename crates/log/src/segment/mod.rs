@@ -56,7 +56,8 @@ pub struct Segment {
     index_slot: OnceLock<Arc<FileSlot>>,
     /// `None` until the indexes of an existing segment are first used.
     index: Mutex<Option<IndexState>>,
-    /// Number of the last found entry in the offset index file. The next lookup begins there, since most reads are sequential.
+    /// Number of the last found entry in the offset index file. The next lookup begins there, since most reads are
+    /// sequential.
     last_looked_up: AtomicU32,
     transactions: Mutex<Transactions>,
     verified: Verified,
@@ -187,7 +188,7 @@ impl Segment {
         self.sync_with(|file| file.sync_data())
     }
 
-    /// As [`Segment::sync`]. It takes longer, but delays other syncs less.
+    /// Like [`Segment::sync`]. It takes longer, but delays other syncs less.
     pub fn sync_in_steps(&self) -> Result<(), LogFault> {
         self.sync_with(|file| file.write_back_in_steps().and_then(|()| file.sync_data()))
     }

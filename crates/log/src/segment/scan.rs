@@ -16,7 +16,8 @@ pub struct BatchHead {
     pub position: u32,
     pub size: u32,
     pub magic: i8,
-    /// For magic 0 and 1 the same as `last_offset`, because only decompression shows the first offset.
+    /// Offset of the first record. For magic 0 and 1 it equals `last_offset`, because only decompression shows the first
+    /// offset.
     pub base_offset: i64,
     pub last_offset: i64,
     pub max_timestamp: i64,
@@ -82,7 +83,7 @@ impl<'a> HeaderScan<'a> {
         Ok(head)
     }
 
-    /// At least `wanted` bytes from the current position, if the file has them.
+    /// Returns at least `wanted` bytes from the current position, if the file has them.
     fn bytes(&mut self, wanted: usize) -> io::Result<&[u8]> {
         let cached = self.position.checked_sub(self.chunk_start).map(|skip| skip as usize);
         let skip = match cached {

@@ -15,7 +15,7 @@ const BLOCK_BYTES: usize = 4096;
 pub struct Found<E> {
     /// Entries before the place.
     pub count: u32,
-    /// The last of them.
+    /// The last entry before the place.
     pub before: Option<E>,
     /// The entry behind the place.
     pub behind: Option<E>,

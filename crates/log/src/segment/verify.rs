@@ -1,5 +1,6 @@
 //! Batches that this process neither wrote nor scanned are checked when they are read for the first time: a segment
-//! below the recovery point, or in a directory with a clean-shutdown marker, is opened without a check, and disks can lose data.
+//! below the recovery point, or in a directory with a clean-shutdown marker, is opened without a check, and disks can
+//! lose data.
 //!
 //! Which bytes have been checked is kept for each segment as a few ranges: a sequential reader extends one range; after
 //! too many reads at random positions, some bytes are checked again. Bytes behind those that were found need nothing.
@@ -30,7 +31,7 @@ struct State {
 }
 
 impl Verified {
-    /// For a segment that had `found` bytes when the node started.
+    /// The state of a segment that had `found` bytes when the node started.
     pub fn new(found: u32) -> Verified {
         Verified(Mutex::new(State { found, ranges: Vec::new() }))
     }

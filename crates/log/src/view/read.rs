@@ -39,7 +39,7 @@ pub struct AbortedTransaction {
 }
 
 impl LogView {
-    /// At most `max_bytes` of batches from the one that contains `offset`, ending at `upper` (high watermark, last
+    /// Reads at most `max_bytes` of batches from the one that contains `offset`, ending at `upper` (high watermark, last
     /// stable offset or written end; never beyond the written end). The last batch may be cut by `max_bytes`; with
     /// `min_one_batch` the first one comes whole even if it is larger. One call stays in one segment.
     pub fn read(
@@ -90,8 +90,8 @@ impl LogView {
         Ok(LogRead { start: upper, slice: None, first_batch_incomplete: false })
     }
 
-    /// As [`LogView::read`], for a reader that knows its position, such as from the upper bound of an earlier read,
-    /// so nothing has to be looked up. `None` if the bytes are not all in one segment, or were never checked.
+    /// Like [`LogView::read`], for a reader that knows its position, such as from the upper bound of an earlier read, so
+    /// nothing has to be looked up. `None` if the bytes are not all in one segment, or were never checked.
     pub fn read_from(&self, start: LogOffset, max_bytes: u32, upper: LogOffset) -> Option<LogRead> {
         let upper = if upper.offset > self.written.offset { self.written } else { upper };
         let len = upper.bytes_since(&start)?;
@@ -161,7 +161,7 @@ impl LogView {
         Ok(found)
     }
 
-    /// Never beyond what is written, and with a place.
+    /// Limits `upper` to the written end, and looks up its position if it is only an offset.
     fn clamp(&self, upper: LogOffset) -> Result<LogOffset, ReadError> {
         if upper.offset >= self.written.offset {
             return Ok(self.written);

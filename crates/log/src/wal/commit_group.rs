@@ -19,7 +19,7 @@ const PART_BYTES: u32 = 256 << 10;
 #[derive(Default)]
 pub struct CommitGroup {
     pub(super) entries: Vec<u8>,
-    /// For each entry: its segment, and whether it has created the segment's file.
+    /// The segment of each entry, and whether the entry has created the segment's file.
     pub(super) segments: Vec<(Arc<Segment>, bool)>,
     /// Parts of segments that these entries have completed.
     full_parts: Vec<(Arc<Segment>, Range<u32>)>,

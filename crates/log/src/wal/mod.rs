@@ -1,7 +1,7 @@
 //! The write-ahead log of a log directory: one sync makes small appends to any number of partitions durable.
 //!
-//! Batches are written to their segments as always, and copied into a [`CommitGroup`]. [`Wal::commit`] appends the group to the
-//! current file and syncs only this file. After a crash, [`replay`] writes the bytes to the segments again.
+//! Batches are written to their segments as always, and copied into a [`CommitGroup`]. [`Wal::commit`] appends the group
+//! to the current file and syncs only this file. After a crash, [`replay`] writes the bytes to the segments again.
 //!
 //! ```text
 //! new or spare ── first group ──► current ── full ──► sealed ── checkpoint: its segments are synced ──► spare
@@ -51,7 +51,7 @@ pub struct Wal {
     disk: Arc<dyn Disk>,
     log_dir: PathBuf,
     file_bytes: AtomicUsize,
-    /// Held during a commit.
+    /// The file that commits append to. Its lock is held during a commit.
     current: Mutex<Option<WalFile>>,
     /// Held during a checkpoint: the sealed files that it has taken.
     retiring: Mutex<Vec<WalFile>>,

@@ -26,9 +26,9 @@ pub enum Writes {
     All,
     /// All except old records that a replica copies ([`AppendOrigin::CatchUp`](crate::AppendOrigin::CatchUp)).
     Urgent,
-    /// Of the urgent ones, those of logs with small batches.
+    /// The urgent writes of logs with small batches.
     Small,
-    /// The other urgent ones.
+    /// All other urgent writes.
     Large,
 }
 

@@ -32,7 +32,7 @@ pub struct LogQueue {
     home: Arc<LogFiles>,
     /// `None` for the metadata log, which Kafka reads before it notices a write-ahead log.
     wal: Option<Arc<Wal>>,
-    /// Never held during disk operations.
+    /// What remains to be synced. Its lock is never held during disk operations.
     unsynced: Mutex<Unsynced>,
     /// Held during disk operations, so that a flush and a sync of one log do not run at the same time.
     io: Mutex<()>,
@@ -263,8 +263,8 @@ impl LogQueue {
         !unsynced.segments.is_empty() || unsynced.names || unsynced.directory
     }
 
-    /// As `finish_all` up to the point where files would have to be synced; true when the epochs wait under a temporary
-    /// name.
+    /// Like `finish_all`, up to the point where files would have to be synced. Returns true if the epochs were written
+    /// under a temporary name.
     pub fn write_out(
         &self,
         snapshot: Option<&(i64, Vec<u8>)>,
@@ -299,8 +299,8 @@ impl LogQueue {
         Ok(false)
     }
 
-    /// The rest of [`LogQueue::write_out`] once everything has been synced; `renames` is what that has returned. Needs another
-    /// sync for the name it gives the epochs then.
+    /// The rest of [`LogQueue::write_out`] once everything has been synced; `renames` is what that has returned. Needs
+    /// another sync for the name it gives the epochs then.
     pub fn all_synced(&self, renames: bool) -> Result<(), LogFault> {
         let _io = self.io.lock();
         if renames {

@@ -116,7 +116,7 @@ pub struct Done<T> {
 /// The writer of one log directory; `T` names the owner of a log (an `Arc` of the partition, say).
 pub struct Writer<T> {
     submitted: Mutex<Submitted<T>>,
-    /// Locked during a turn.
+    /// The write queues, each of which is locked during its turn.
     write_queues: [Mutex<WriteQueue<T>>; WRITE_QUEUES],
     /// Number of logs that are held back, by write queue, and the bytes of their batches.
     held: [AtomicUsize; WRITE_QUEUES],

@@ -85,7 +85,7 @@ struct Subject {
     files: BTreeMap<Kind, Vec<PathBuf>>,
     /// What it answers undamaged.
     answers: AllResponses,
-    /// By the names of directories.
+    /// Recovery points by the name of the partition's directory.
     recovery_points: BTreeMap<String, i64>,
 }
 

@@ -12,13 +12,13 @@ use crate::host::request::Connection;
 /// What the time and memory of a request grow with.
 #[derive(Clone, Copy, Debug)]
 pub enum Cost {
-    /// With its records, which remain in the frame.
+    /// The cost grows with the request's records, which remain in the frame.
     Records,
-    /// With the size of its frame.
+    /// The cost grows with the size of the frame.
     Request,
-    /// Like [`Cost::Request`], and with the fetch session of its connection.
+    /// The cost grows with the size of the frame and with the fetch session of the connection.
     FetchSession,
-    /// With the number of topics and partitions in the cluster.
+    /// The cost grows with the number of topics and partitions in the cluster.
     Cluster,
     /// Like [`Cost::Cluster`]; other nodes send it.
     ClusterForNode,

@@ -19,7 +19,7 @@ pub fn check_client(connection: &Connection) -> Result<(), ErrorCode> {
     }
 }
 
-/// As in the records of tokens and in the names of resources: `User:alice`.
+/// A principal as it is written in the records of tokens and in the names of resources: `User:alice`.
 pub fn text_of(principal: &Principal) -> String {
     format!("{}:{}", principal.kind, principal.name)
 }

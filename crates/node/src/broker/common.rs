@@ -45,7 +45,7 @@ pub struct Common {
 
 /// What clients may do, and how much memory they may use.
 pub struct Access {
-    /// Without one, every client has every right.
+    /// The authorizer, if one is configured. Without one, every client has every right.
     pub authorizer: OnceLock<Box<dyn Authorizer>>,
     pub quotas: Quotas,
     /// Memory of the decoded requests of clients.

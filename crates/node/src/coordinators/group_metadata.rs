@@ -17,7 +17,7 @@ pub struct PublishedTopics {
     image: Arc<MetadataImage>,
     changed_at: i64,
     created_at: i64,
-    /// By topic, computed when they are first needed.
+    /// Hashes by topic id, computed when they are first needed.
     hashes: Mutex<BTreeMap<Uuid, u64>>,
 }
 

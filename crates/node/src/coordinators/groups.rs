@@ -121,7 +121,7 @@ impl GroupCoordinators {
         self.ask_in_transaction(settings, group_id, TransactionCheck::Nothing, now, decide)
     }
 
-    /// As [`GroupCoordinators::ask`]. The partition of the group checks the transaction to which the records belong.
+    /// Like [`GroupCoordinators::ask`]. The partition of the group checks the transaction to which the records belong.
     ///
     /// # Errors
     /// As [`GroupCoordinators::ask`].

@@ -58,7 +58,7 @@ pub struct Shared {
     pub memory: SharedMemory,
     /// When the first shard has something to do, in microseconds. May be too early, but not too late.
     pub next_due: AtomicU64,
-    /// Some shards have tasks.
+    /// Whether any shard has tasks.
     pub has_tasks: AtomicBool,
 }
 

@@ -61,7 +61,7 @@ pub enum Traffic {
     Replication,
     /// Copies of old records, which may take all of a thread's time.
     CatchUp,
-    /// All others.
+    /// All other requests.
     Control,
 }
 
@@ -226,7 +226,7 @@ impl Drop for ResponseSlot {
 /// Requests that the host has not taken yet.
 #[derive(Default)]
 pub struct Peers {
-    /// By [`Traffic`].
+    /// One queue for each kind of [`Traffic`].
     queues: [Queue; Traffic::ALL.len()],
     /// They count as waiting requests of [`Traffic::Control`].
     probes: Mutex<Vec<Probe>>,

@@ -48,7 +48,7 @@ pub struct Connection {
     /// The client may only send requests about its authentication.
     must_authenticate: AtomicBool,
     is_token_authenticated: AtomicBool,
-    /// On listeners with SASL.
+    /// State of the authentication; `None` on listeners without SASL.
     pub(crate) sasl: Option<Box<SaslState>>,
     /// Name of the listener, for example `PLAINTEXT`. Responses contain the addresses of brokers on this listener.
     pub listener: Arc<str>,
@@ -136,7 +136,7 @@ impl Connection {
         self.sasl.as_ref().is_some_and(|sasl| sasl.is_exchanging_tokens())
     }
 
-    /// When the client has closed the connection: the failure of its authentication, if it has not waited for the error.
+    /// The failure of the authentication, if the client has closed the connection without waiting for the error.
     pub fn abandoned_authentication(&self) -> Option<AuthenticationFailure> {
         self.sasl.as_ref()?.change(|session| session.abandoned())
     }

@@ -9,7 +9,7 @@ use klamm_security::sasl::{Expectation, SaslListener, Session};
 
 #[derive(Debug)]
 pub struct SaslState {
-    /// Not shared with other connections, so a panic under this lock ends only this one.
+    /// The session is not shared with other connections, so a panic under its lock ends only this one.
     session: Mutex<Session>,
     /// All requests are allowed before this time, in microseconds.
     open_until: AtomicU64,

@@ -70,7 +70,8 @@ impl DiskWatch {
     }
 }
 
-/// With several directories, a slow one must leave a part of the memory for requests to the others.
+/// Maximum number of bytes that may wait for one directory. With several directories, a slow one must leave a part of the
+/// memory for requests to the others.
 fn waiting_bytes_max(settings: &Settings) -> u64 {
     match (u64::try_from(settings.sockets.queued_max_request_bytes), settings.log.dirs.len() as u64) {
         (Ok(pool @ 1..), dirs @ 2..) => pool / dirs / 2,

@@ -54,7 +54,8 @@ pub fn work_off(
         }
         Job::ExpireOffsets => broker.coordinators.groups.expire(),
         Job::Retain => {
-            // Compacted logs expire with the cleaner's rounds, which must not lose segments (Kafka: `LogManager.cleanupLogs`).
+            // Compacted logs expire with the cleaner's rounds, which must not lose segments (Kafka:
+            // `LogManager.cleanupLogs`).
             let by_cleaner = broker.common.settings().log.cleaner.is_enabled;
             let is_due = |config: &TopicConfig| !(by_cleaner && config.cleanup_compact);
             for directory in good() {

@@ -33,7 +33,7 @@ const RETRY_MS: i64 = 300_000;
 #[derive(Default)]
 pub struct Repairs {
     damaged: BTreeMap<TopicIdPartition, Damaged>,
-    /// With the time of the line in the log.
+    /// When a failed read of each replica was last logged.
     logged: BTreeMap<TopicIdPartition, Mono>,
     /// Each is replaced at most once, because every repair leaves a copy on a disk that may be failing.
     replaced: BTreeSet<TopicIdPartition>,

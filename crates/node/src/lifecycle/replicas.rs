@@ -40,7 +40,7 @@ pub struct Misplaced {
 #[derive(Default)]
 pub struct PendingActions {
     pub faults: Vec<DirectoryFault>,
-    /// To be reported to the controller.
+    /// Misplaced replicas, which must be reported to the controller.
     pub misplaced: Vec<Misplaced>,
     /// Replicas that no log directory can take.
     pub not_created: Vec<TopicPartition>,

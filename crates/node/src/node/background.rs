@@ -16,7 +16,8 @@ use crate::waiting::gather::Wakes;
 pub enum Background {
     /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers.
     Cluster,
-    /// Flushes of rolled segments, checkpoints of offsets and of the write-ahead log, log starts, retention, removal, moves between directories.
+    /// Flushes of rolled segments, checkpoints of offsets and of the write-ahead log, log starts, retention, removal,
+    /// moves between directories.
     Storage,
 }
 

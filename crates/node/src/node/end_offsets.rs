@@ -45,7 +45,7 @@ impl Node {
         ends
     }
 
-    /// By leader and topic.
+    /// Groups the partitions that other brokers lead by leader and topic, for ListOffsets requests.
     fn end_offset_requests(
         &self,
         partitions: impl IntoIterator<Item = PartitionName>,

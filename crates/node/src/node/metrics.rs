@@ -25,7 +25,7 @@ pub struct NodeMetrics {
     pub cluster: ClusterMetrics,
     pub quorum: QuorumView,
     pub directories: Vec<DirectoryMetrics>,
-    /// By name.
+    /// The topics, sorted by name.
     pub topics: Vec<TopicMetrics>,
     /// Totals of all topics, including deleted ones.
     pub counts: TopicCounts,
@@ -81,7 +81,7 @@ pub enum RegistrationState {
 pub struct DirectoryMetrics {
     pub path: PathBuf,
     pub is_offline: bool,
-    /// Only its reserve is free.
+    /// Whether only the directory's reserve is free.
     pub is_full: bool,
     /// Its writes or syncs do not end.
     pub is_stalled: bool,
@@ -93,7 +93,7 @@ pub struct DirectoryMetrics {
 pub struct TopicMetrics {
     pub name: Arc<str>,
     pub counts: TopicCounts,
-    /// By number.
+    /// The partitions, sorted by number.
     pub partitions: Vec<PartitionMetrics>,
 }
 

@@ -33,7 +33,7 @@ pub enum NextStep {
         lag: Option<i64>,
     },
     At(Mono),
-    /// When the appended records are written.
+    /// The next step is due when the appended records are written.
     WhenWritten {
         lag: Option<i64>,
     },
@@ -74,7 +74,7 @@ type Batch = (BatchHeader, Bytes);
 /// Result of a [`Truncation`].
 #[derive(Default)]
 pub struct Truncated {
-    /// To be removed after `file.delete.delay.ms`.
+    /// Segments whose files are removed after `file.delete.delay.ms`.
     pub deleted: Option<DeletedSegments>,
     /// Why batches of the leader were not appended afterwards.
     pub refused: Option<AppendError>,

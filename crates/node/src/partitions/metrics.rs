@@ -20,13 +20,13 @@ pub struct LogMetrics {
     pub last_stable: i64,
     pub size_bytes: u64,
     pub segments: usize,
-    /// That the log remembers.
+    /// Number of producers that the log remembers.
     pub producers: usize,
     /// Timestamp of the last records in the oldest open transaction.
     pub oldest_transaction_ms: Option<i64>,
-    /// Of the topic's settings.
+    /// The topic's `min.insync.replicas`.
     pub min_insync_replicas: i32,
-    /// Requests sleeping here.
+    /// Number of appends that wait in this partition.
     pub waiting_appends: usize,
     pub waiting_fetches: usize,
 }

@@ -63,7 +63,7 @@ pub(super) struct State {
     pub uncleanable: bool,
     /// Upper bound of the recovery point in the checkpoint, while the log is about to be truncated.
     pub recovery_bound: Option<i64>,
-    /// See [`KeptSegments`].
+    /// Whether a [`KeptSegments`] exists for this partition.
     pub keeps_segments: bool,
     /// The topic is gone; the log's directory has been given up.
     pub deleted: bool,

@@ -180,7 +180,7 @@ impl Fetchers {
         parts.collect()
     }
 
-    /// The same for ListOffsets.
+    /// Pairs the partitions of a fetcher's ListOffsets request with their answers in `response`.
     pub fn listed_offsets(&self, id: FetcherId, response: PeerResponse, retry_at: Mono) -> Vec<Part> {
         let response = read::<ListOffsetsRequest>(response);
         let mut table = self.table.lock();

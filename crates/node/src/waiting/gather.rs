@@ -115,7 +115,7 @@ impl Gather {
         if self.is_over() { Poll::Ready(()) } else { Poll::Pending }
     }
 
-    /// Complete or interrupted.
+    /// Whether the wait is complete or was interrupted.
     pub fn is_over(&self) -> bool {
         self.is_complete() || self.interrupted.load(Ordering::Acquire)
     }

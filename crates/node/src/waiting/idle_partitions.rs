@@ -34,7 +34,7 @@ pub struct IdleChanges(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// Not passed to the sessions yet.
+    /// Changed partitions that have not been passed to the sessions yet.
     changed: Vec<TopicIdPartition>,
     /// Number of changes since the start.
     count: u64,

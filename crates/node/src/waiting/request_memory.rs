@@ -14,7 +14,7 @@ const UNCOUNTED_BYTES: usize = 2 * 1024;
 /// Requests above this leave a part of the pool to smaller ones.
 const SMALL_BYTES: usize = 64 * 1024;
 
-/// The pools.
+/// The memory pools for active and for waiting requests.
 #[derive(Debug)]
 pub struct RequestMemory {
     active: Pool,
@@ -70,7 +70,7 @@ impl RequestMemory {
         RequestMemory { active: pool(max), waiting: pool(waiting_max), request_max }
     }
 
-    /// Nothing is held yet.
+    /// The share of a new request, which holds no memory yet.
     pub fn begin(&self) -> Held<'_> {
         Held { pool: &self.active, bytes: 0 }
     }

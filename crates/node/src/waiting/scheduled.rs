@@ -14,7 +14,7 @@ pub trait HasDeadline {
 /// State behind a lock, with a deadline that can be read without the lock.
 pub struct Scheduled<T> {
     state: Mutex<T>,
-    /// In microseconds.
+    /// The deadline of the state, in microseconds.
     next_due: AtomicU64,
 }
 

@@ -317,7 +317,7 @@ fn whichever_operation_fails_nothing_that_was_acknowledged_is_lost() {
     assert!(failures > 50, "{failures} failures");
 }
 
-/// As [`running`], with small segments, and acknowledgements that mean "on the disk".
+/// Like [`running`], with small segments, and acknowledgements that mean "on the disk".
 fn synced(seed: u64) -> (SimNode, Client) {
     let mut sim = three(seed);
     sim.set_overrides(&[THREE, ("metadata.max.idle.interval.ms", "20000")]);

@@ -19,9 +19,9 @@ use klamm_wire::{
 
 use crate::coordinators::group_requests::Groups;
 
-/// From this version on a new member gets its id first.
+/// First version in which a new member gets its id before it joins.
 const FIRST_WITH_REQUIRED_ID: i16 = 4;
-/// From this version on, the response names the protocol.
+/// First version whose response names the protocol.
 const FIRST_SYNC_WITH_PROTOCOL: i16 = 5;
 
 /// A node whose clients use versions of the same time: that of JoinGroup, and the newest of the other APIs then.

@@ -30,7 +30,7 @@ struct Follower {
 }
 
 impl Follower {
-    /// With a session whose partitions are all idle.
+    /// Creates a follower with a session whose partitions are all idle.
     fn new() -> Follower {
         let mut sim = SimNode::started(1, &[]);
         let mut controller = Client::on(sim.connect_to("CONTROLLER", ListenerRole::Controller));

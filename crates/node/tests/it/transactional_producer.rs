@@ -1,4 +1,5 @@
-//! Producers with a transactional id, of both protocols: which records and offsets are committed, and which requests are refused.
+//! Producers with a transactional id, of both protocols: which records and offsets are committed, and which requests are
+//! refused.
 
 use klamm_base::ErrorCode;
 use klamm_records::BatchOptions;

@@ -163,7 +163,7 @@ fn open_transaction(transaction_status: i8) -> TransactionLogValue {
     }
 }
 
-/// As [`left_by_another`], with the coordinator's log, and the node stopped.
+/// Like [`left_by_another`], with the coordinator's log, and the node stopped.
 fn with_coordinator(value: TransactionLogValue) -> Script {
     let mut script = left_by_another();
     create_topic(&mut script.sim, &mut script.client, "__transaction_state", 1, &[]);

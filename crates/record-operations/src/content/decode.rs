@@ -33,7 +33,7 @@ impl Part {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FormatChoice {
-    /// By a schema of the registry, or as text, or else in hex.
+    /// Decodes with a schema of the registry, or else shows text, or else hex.
     #[default]
     Auto,
     /// Bytes that are not UTF-8 are replaced.
@@ -50,7 +50,7 @@ pub struct Formats {
     pub value: FormatChoice,
 }
 
-/// With a schema the text is JSON.
+/// The format in which a key or value is shown. If it has a schema, its text is JSON.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "ContentFormat")]
@@ -68,7 +68,7 @@ pub enum Format {
 /// A key or value that is not null.
 pub struct Decoded<'a> {
     pub bytes: &'a [u8],
-    /// Never [`Format::Json`]: only views tell it from other text.
+    /// The format, which is never [`Format::Json`]: only views tell JSON from other text.
     pub format: Format,
     /// Empty for hex and base64, which are made when they are needed.
     text: Cow<'a, str>,
@@ -127,7 +127,7 @@ pub struct Decoder {
 }
 
 impl Decoder {
-    /// `None` for null.
+    /// Decodes the key or value of a record; `None` if it is null.
     pub async fn decode<'a>(&self, record: &'a ConsumedRecord, part: Part) -> Option<Decoded<'a>> {
         let bytes = part.of(record)?;
         let choice = if part == Part::Key { self.formats.key } else { self.formats.value };

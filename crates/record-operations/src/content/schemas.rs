@@ -27,7 +27,7 @@ pub struct SchemaCache(RefCell<Known>);
 struct Known {
     schemas: HashMap<SchemaId, Schema>,
     failures: HashMap<SchemaId, Rc<str>>,
-    /// Applies to all ids.
+    /// A failure that applies to all schema ids.
     outage: Option<Rc<str>>,
     first_failure: Option<Instant>,
 }

@@ -27,7 +27,7 @@ pub struct Term {
 #[derive(Debug, PartialEq)]
 pub enum Target {
     Anywhere,
-    /// With the path of a field in JSON, unless that is empty.
+    /// The key or value, or the JSON field at this path if the path is not empty.
     Part(Part, Vec<String>),
     /// The names and values of all headers, or the values of those with this name.
     Header(Option<String>),
@@ -35,7 +35,7 @@ pub enum Target {
 
 #[derive(Debug, PartialEq)]
 pub enum Test {
-    /// In lower case.
+    /// The target contains this text, which is in lower case.
     Contains(String),
     /// Comparing with the operand has one of these results.
     Compares(&'static [Ordering], String),

@@ -12,12 +12,12 @@ use super::decode::{Decoded, Decoder, Format, FormatChoice, Part};
 pub struct RecordView {
     pub partition: i32,
     pub offset: i64,
-    /// In ms since 1970.
+    /// Milliseconds since 1970.
     pub timestamp: Option<i64>,
     pub key: Option<Content>,
     /// Null for a tombstone.
     pub value: Option<Content>,
-    /// In a list, only the first ones.
+    /// The headers. A list of records shows only the first ones.
     pub headers: Vec<HeaderView>,
     pub header_count: usize,
 }

@@ -17,7 +17,7 @@ use klamm_operations::{Fault, Result};
 
 const LIMIT_DEFAULT: usize = 50;
 const LIMIT_MAX: usize = 500;
-/// After this much work or time, a page is returned although it is not full.
+/// Maximum work and time for one page. After either, the page is returned although it is not full.
 const COST_MAX: usize = 32 << 20;
 const TIME_MAX: Duration = Duration::from_millis(400);
 

@@ -35,7 +35,7 @@ pub enum Keep {
 
 #[derive(Default)]
 pub struct FilteredRecords {
-    /// By ascending offset.
+    /// The matching records, by ascending offset.
     pub matches: VecDeque<ConsumedRecord>,
     /// Number of matches that [`Keep::Last`] has dropped.
     pub dropped: usize,

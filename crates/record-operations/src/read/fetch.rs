@@ -62,7 +62,7 @@ impl Fetch {
         self.wants.iter().map(|want| want.partition).zip(self.wants.iter().map(result)).collect()
     }
 
-    /// Sorted by index.
+    /// Fetches from `leader`. Returns the partitions sorted by index.
     async fn ask(&self, cluster: &Cluster, leader: i32, bounds: Bounds) -> Result<Vec<PartitionData>> {
         let version_max = if self.topic_id.is_zero() { LAST_VERSION_WITH_NAMES } else { i16::MAX };
         let (response, _) =

@@ -1,7 +1,8 @@
 //! Reads one partition in either direction.
 //!
-//! Brokers read only forwards. So backwards a lane asks for a window of offsets that ends at its position. If the response
-//! does not reach the position, it is useless, and the window shrinks. A window of one offset always succeeds.
+//! Brokers read only forwards. To read backwards, the reader asks for a window of offsets that ends at its position. If
+//! the response does not reach the position, it is useless, and the window shrinks. A window of one offset always
+//! succeeds.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -20,11 +21,11 @@ pub struct PartitionReader {
     partition: i32,
     order: Order,
     range: Range<i64>,
-    /// After all that was read, in the direction of reading.
+    /// The position after all records that were read, in the direction of reading.
     read: Mark,
     /// The time of the last match that was taken. Times never go back, whatever the timestamps are.
     time: i64,
-    /// In the order of reading.
+    /// The matches that were not taken yet, in the order of reading.
     matches: VecDeque<ConsumedRecord>,
     /// The cost of the response to which the matches refer.
     held: usize,
@@ -60,7 +61,7 @@ impl PartitionReader {
         }
     }
 
-    /// Before the first match that was not taken.
+    /// The position before the first match that was not taken.
     pub fn mark(&self) -> Mark {
         match self.matches.front() {
             Some(next) => Mark {
@@ -116,7 +117,7 @@ impl PartitionReader {
         if self.order == Order::Newest { Keep::Last(count) } else { Keep::First(count) }
     }
 
-    /// Applies the response to [`PartitionReader::want`]. Returns whether the lane has advanced.
+    /// Applies the response to [`PartitionReader::want`]. Returns whether the reader has advanced.
     pub fn accept(&mut self, sifted: Option<FilteredRecords>) -> bool {
         self.bytes = (self.bytes * 4).min(BYTES_MAX);
         let Some(sifted) = sifted else { return false };
@@ -193,7 +194,7 @@ mod tests {
         Chunk { partition: TopicPartition::new("t", 0), offset, end: 5_000_742, fetched }
     }
 
-    /// Begins a new lane for each page, as a client with a cursor does.
+    /// Begins a new reader for each page, as a client with a cursor does.
     async fn read_all(log: &[(i64, Bytes)], order: Order, mut mark: Mark, page: usize) -> Vec<i64> {
         let matcher = Matcher::new(&Selection::default(), Default::default()).unwrap();
         let mut offsets = Vec::new();

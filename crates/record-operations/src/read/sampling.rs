@@ -32,7 +32,7 @@ pub(super) struct Position {
 /// The result of one round.
 #[derive(Default)]
 pub struct Arrivals {
-    /// In each partition by ascending offset.
+    /// The matching records, by ascending offset within each partition.
     pub records: Vec<ConsumedRecord>,
     /// Number of records that were tested.
     pub scanned: usize,
@@ -45,7 +45,7 @@ pub struct Arrivals {
 pub(super) struct Limits {
     own: Pace,
     shared: Rc<Pace>,
-    /// Before the next round.
+    /// Pause before the next round.
     pub pause: Duration,
     pub cost_per_offset: usize,
     pub is_sampling: bool,

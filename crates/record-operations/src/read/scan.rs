@@ -56,7 +56,7 @@ pub(super) struct Work {
 }
 
 impl Scan {
-    /// For reading many records with [`Scan::next`].
+    /// Starts a scan for reading many records with [`Scan::next`].
     ///
     /// # Errors
     /// The selection is invalid, or the topic cannot be described.
@@ -133,7 +133,7 @@ impl Scan {
         (likelihood, lane.mark().time, self.order().rank(partition.into()))
     }
 
-    /// At most `limit` further records, perhaps none, after one round of requests at most. `None` at the end.
+    /// Returns at most `limit` further records, perhaps none, after at most one round of requests. `None` at the end.
     ///
     /// # Errors
     /// The topic is gone, or the user may not read it. Faults of single partitions are in [`Scan::missing`].

@@ -211,7 +211,7 @@ impl Tail {
     }
 }
 
-/// By time, without changing the order within either list.
+/// Merges two lists by time, without changing the order within either list.
 fn merged(left: Vec<ConsumedRecord>, right: impl IntoIterator<Item = ConsumedRecord>) -> Vec<ConsumedRecord> {
     let (mut all, mut right) = (Vec::with_capacity(left.len()), right.into_iter().peekable());
     for record in left {

@@ -15,7 +15,7 @@ pub enum Encoding {
     /// UTF-8.
     #[default]
     Text,
-    /// As text, but it must be JSON.
+    /// UTF-8 text that must be valid JSON.
     Json,
     Hex,
     Base64,
@@ -55,7 +55,7 @@ impl Encoding {
 pub struct Input {
     pub text: String,
     pub encoding: Encoding,
-    /// Instead of `encoding`: the text is JSON, and is encoded with the latest schema of this subject.
+    /// A subject whose latest schema encodes the text, which must be JSON. It is used instead of `encoding`.
     pub subject: Option<String>,
     /// The full name of the Protobuf message, if it is not the first in the schema.
     pub message: Option<String>,
@@ -67,7 +67,7 @@ pub enum Encoder {
 }
 
 impl Encoder {
-    /// For all texts that are encoded like this input.
+    /// Creates an encoder for all texts that are encoded like `input`.
     ///
     /// # Errors
     /// The schema cannot be loaded.
@@ -96,7 +96,7 @@ impl Encoder {
         }
     }
 
-    /// As [`Encoder::encode`], for the contents of a file. As text, they need not be UTF-8.
+    /// Like [`Encoder::encode`], for the contents of a file. As text, they need not be UTF-8.
     ///
     /// # Errors
     /// As [`Encoder::encode`].

@@ -42,7 +42,7 @@ pub struct NewHeader {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Produced {
-    /// In a dry run, null unless the partition or the key is set.
+    /// The record's partition. In a dry run it is null unless the partition or the key is set.
     pub partition: Option<i32>,
     /// Null in a dry run.
     pub offset: Option<i64>,

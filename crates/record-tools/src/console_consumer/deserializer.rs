@@ -36,7 +36,7 @@ pub enum Encoding {
     Utf8,
     Ascii,
     Latin1,
-    /// With a mark of the byte order, or big-endian.
+    /// UTF-16 with a byte order mark, or else big-endian.
     Utf16,
     Utf16Be,
     Utf16Le,

@@ -205,7 +205,7 @@ impl DefaultFormatter {
         Ok(())
     }
 
-    /// For null, the deserializer gets the null literal.
+    /// Prints a key or value. If it is null, the deserializer gets the null literal.
     fn print_bytes(
         &self,
         bytes: Option<&Bytes>,

@@ -8,7 +8,8 @@
 //!
 //! - [`options`]: the command line; [`source`]: a partition, or a member of a group
 //! - [`session`]: from the first poll to leaving the group; [`output`]: the thread that writes
-//! - [`batch`]: the records of a poll as text; [`schemas`]: data as JSON, for `kafka-avro-console-consumer` and the two others
+//! - [`batch`]: the records of a poll as text; [`schemas`]: data as JSON, for `kafka-avro-console-consumer` and the two
+//!   others
 //! - [`formatter`]: records as lines; [`deserializer`]: bytes as objects
 //! - [`coordinator_records`]: records of Kafka's own topics as JSON
 
@@ -55,7 +56,7 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     run_for(None, arguments, env)
 }
 
-/// As [`run`]. With a format, the tool is Confluent's consumer for it.
+/// Like [`run`]. With a format, the tool is Confluent's consumer for it.
 pub fn run_for(format: Option<Format>, arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     let command = match ConsumerCommand::read(format, arguments, env) {
         Ok(command) => command,

@@ -30,7 +30,7 @@ pub struct SchemaDecoder {
     /// `None` if they are not printed.
     keys: Option<Decoding>,
     values: Option<Decoding>,
-    /// With `print.schema.ids`.
+    /// Separator for schema ids; `None` unless `print.schema.ids` is set.
     id_separator: Option<String>,
     null_literal: String,
 }

@@ -43,9 +43,9 @@ enum End {
     /// Standard output is closed.
     OutputClosed,
     Signal(u8),
-    /// Logged; the command succeeds.
+    /// Receiving has failed. The exception is logged, and the command succeeds.
     Receiving(Exception),
-    /// The command fails.
+    /// Formatting has failed, and so does the command.
     Formatting(Exception),
 }
 

@@ -39,7 +39,7 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     run_for(None, arguments, env)
 }
 
-/// As [`run`]. With a format, the tool is Confluent's producer for it.
+/// Like [`run`]. With a format, the tool is Confluent's producer for it.
 pub fn run_for(format: Option<Format>, arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     let ended = perform(format, arguments, env);
     ENDING.report(ended, env)

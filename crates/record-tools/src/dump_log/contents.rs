@@ -16,7 +16,7 @@ use klamm_tool_base::json::coordinator::{self, Renames, Unreadable, transaction_
 /// How keys and values are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Contents {
-    /// By one decoder for each.
+    /// Keys and values each have their own decoder.
     Decoded { key: Decoder, value: Decoder },
     /// Records of `__consumer_offsets`.
     Offsets,

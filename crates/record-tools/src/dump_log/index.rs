@@ -21,9 +21,9 @@ const WARM_ENTRIES: u64 = (8192 / ENTRY_BYTES) as u64;
 pub enum Mode {
     /// Compares it with its segment, and prints its entries.
     Print,
-    /// Only compares it.
+    /// Compares the index with its segment, without printing its entries.
     Verify,
-    /// Only the check of a broker at its start.
+    /// Runs only the check that a broker runs at its start.
     Sanity,
 }
 

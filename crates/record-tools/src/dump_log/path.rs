@@ -47,7 +47,7 @@ impl FilePath {
         stem.parse().map_err(|_| not_a_number(stem))
     }
 
-    /// With the directory in which the tool runs, unless the path begins with a slash.
+    /// The path, preceded by the working directory unless it begins with a slash.
     pub fn absolute(&self) -> String {
         if self.text.starts_with('/') {
             return self.text.clone();

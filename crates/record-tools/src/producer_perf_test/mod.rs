@@ -56,7 +56,7 @@ fn perform(test: ProducerTest, env: &mut Environment<'_>) -> Result<(), Exit> {
 /// A running measurement.
 struct Measured {
     all: Statistics,
-    /// Without the first records.
+    /// Statistics without the records of the warm-up.
     steady: Option<Statistics>,
     interval_ms: i64,
     max_block_ms: u128,

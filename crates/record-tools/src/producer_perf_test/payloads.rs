@@ -23,7 +23,7 @@ pub enum Keys {
 }
 
 enum Values {
-    /// One of these.
+    /// Each value is one of these.
     Given(Vec<Bytes>),
     /// Random capital letters.
     Random { size: usize },

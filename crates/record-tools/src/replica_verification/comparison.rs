@@ -80,7 +80,7 @@ struct Lag {
 /// The partitions with the offsets up to which their replicas are equal.
 #[derive(Clone, Debug)]
 pub struct Comparison {
-    /// In the order in which Kafka's tool compares them, which decides between equal lags.
+    /// The partitions in the order in which Kafka's tool compares them, which decides between equal lags.
     partitions: Vec<(TopicPartition, i64)>,
     lag: Lag,
 }

@@ -16,15 +16,15 @@ use super::comparison::{Fetched, Round};
 
 /// The replica id of requests that are neither a follower's nor a consumer's.
 const DEBUGGING_CONSUMER: i32 = -2;
-/// From this version on requests name topics by id.
+/// First version whose requests name topics by id.
 const FIRST_VERSION_WITH_IDS: i16 = 13;
-/// From this version on the replica id is in `replica_state`.
+/// First version that has the replica id in `replica_state`.
 const FIRST_VERSION_WITH_STATE: i16 = 15;
 
 /// The limits of each request.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// For each partition.
+    /// Maximum number of bytes for each partition.
     pub bytes_max: i32,
     pub wait_ms: i32,
 }

@@ -18,7 +18,7 @@ use klamm_tool_base::exception::{Exception, KAFKA};
 /// The partitions of the topics that match.
 pub struct Selection {
     pub topic_ids: BTreeMap<String, Uuid>,
-    /// With the broker ids of their replicas.
+    /// The partitions, each with the broker ids of its replicas.
     pub partitions: JavaHashMap<TopicPartition, Vec<i32>>,
 }
 

@@ -1,7 +1,7 @@
 //! Receive buffers, shared by the connections of a network thread.
 //!
 //! A connection holds a buffer only while it has an unfinished frame: one that was read empty goes back to the
-//! network thread, so an idle connection costs no buffer and busy ones read into memory that is still in the cache.
+//! thread, so an idle connection costs no buffer and busy ones read into memory that is still in the cache.
 
 use std::cell::RefCell;
 

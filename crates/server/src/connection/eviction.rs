@@ -25,7 +25,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// Estimated number of bytes that a resumed connection receives before the next check of the pool.
 const STEP_BYTES: usize = 256 * 1024;
 
-/// Of the idle connections, one in 64 is closed at a time.
+/// One in this many idle connections is closed at a time.
 const IDLE_PART: usize = 64;
 
 /// Runs until the network thread stops.
@@ -50,7 +50,8 @@ pub async fn evict(shared: Rc<Shared>) {
     }
 }
 
-/// A late check means that the network thread was blocked, by a disk or by other programs. That time does not count as a stall.
+/// A late check means that the network thread was blocked, by a disk or by other programs. That time does not count as a
+/// stall.
 fn discount_delay(shared: &Shared, looked: Instant, now: Instant) {
     let late = now.saturating_duration_since(looked).saturating_sub(LOOK_AGAIN);
     if late > Duration::ZERO {

@@ -1,5 +1,5 @@
-//! The TLS handshake of a new connection, and the principal that follows from it. Any client can make a handshake fail, so the
-//! rate of the log lines is limited.
+//! The TLS handshake of a new connection, and the principal that follows from it. Any client can make a handshake fail,
+//! so the rate of the log lines is limited.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -39,7 +39,7 @@ impl TlsListener {
         *self.rules.lock() = rules;
     }
 
-    /// Follows later replacements.
+    /// Returns an acceptor that also follows later replacements of the certificates.
     pub fn acceptor(&self) -> TlsAcceptor {
         self.acceptor.clone()
     }

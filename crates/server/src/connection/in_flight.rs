@@ -61,7 +61,8 @@ impl InFlight {
         self.frame_bytes
     }
 
-    /// Memory that is held for them. The first request of a connection does not count, since thousands of consumers may have one waiting.
+    /// Memory that is held for them. The first request of a connection does not count, since thousands of consumers may
+    /// have one waiting.
     pub fn held_bytes(&self) -> usize {
         self.frame_bytes + self.slots.len().saturating_sub(1) * REQUEST_BYTES
     }

@@ -36,7 +36,7 @@ pub struct ConnectionLimits {
     pub send_stall_max: Duration,
     /// `socket.receive.buffer.bytes`; `None` leaves the size to the kernel, which adapts it to the round-trip time.
     pub receive_buffer_bytes: Option<usize>,
-    /// `socket.send.buffer.bytes`; `None` as above.
+    /// `socket.send.buffer.bytes`; `None` leaves the size to the kernel.
     pub send_buffer_bytes: Option<usize>,
 }
 

@@ -25,9 +25,9 @@ const ANSWERED_BYTES_MIN: usize = 64 * 1024;
 /// Memory that a connection waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Want {
-    /// To continue reading, when fewer than `below` bytes of the request memory are used.
+    /// The connection continues to read when fewer than `below` bytes of the request memory are used.
     Read { below: usize },
-    /// To begin a request, when response memory is free.
+    /// The connection begins a request when response memory is free.
     Response,
 }
 
@@ -51,7 +51,7 @@ pub struct MemoryUse {
     pub unsent: Cell<usize>,
     pub arrived: Cell<Arrived>,
     pub wants: Cell<Option<Want>>,
-    /// In the run queue.
+    /// The connection's entry in the run queue.
     pub entry: Rc<Entry>,
     /// Whether requests are being answered.
     pub is_answering: Cell<bool>,

@@ -4,6 +4,7 @@
 //! sends all responses that are ready. Between turns the task sleeps until the socket or a response wakes it.
 //!
 //! * `handshake` – TLS before the first turn; `closed` – the log line after the last one
+//! * `failed_logins` – log lines about failed authentications
 //! * [`turn`] – the steps of a turn
 //! * [`receive`] – bytes to frames; [`buffers`] – receive buffers
 //! * [`in_flight`] – requests that are being answered
@@ -11,7 +12,7 @@
 //! * [`wakeup`] – the waker of the responses
 //! * [`limits`] – limits of one connection; [`times`] – its timeouts
 //! * [`memory_use`] – memory use of one connection; [`eviction`] – closes connections when memory is short
-//! * [`shared`] – what connections of a network thread share; [`placement`] – when a connection moves to another network thread
+//! * [`shared`] – what connections of a network thread share; [`placement`] – when a connection changes threads
 //!
 //! `scheduling` has the order of the connections on a busy network thread, and the memory limits.
 
@@ -108,7 +109,7 @@ pub struct Connection<S> {
     peer: Peer,
     service: Rc<S>,
     shared: Rc<Shared>,
-    /// For when the connection turns out to belong to a follower.
+    /// The shared state that the connection switches to if it turns out to belong to a follower.
     shared_by_nodes: Rc<Shared>,
     memory_use: Rc<MemoryUse>,
     limits: ConnectionLimits,
@@ -178,7 +179,7 @@ impl<S: Service> Connection<S> {
         self.placement = Placement::default();
     }
 
-    /// If the client has yet to authenticate itself: limits its frames until it has, and its time to `deadline`.
+    /// A client that has yet to authenticate itself must do so by `deadline`, and its frames are limited until it has.
     pub fn authenticated_by(mut self, deadline: Instant) -> Self {
         if self.peer.connection.must_authenticate() {
             self.times.await_authentication(deadline);

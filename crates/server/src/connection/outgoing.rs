@@ -256,7 +256,8 @@ fn read_slice(slice: &mut FileSlice, part: u32) -> io::Result<Bytes> {
     Ok(bytes.freeze())
 }
 
-/// Of the errors of sendfile, only EIO is the file's. The client's next fetch then gets it as a response.
+/// Reports a failed read to the slice's source, so that the client's next fetch gets the error as a response. Of the
+/// errors of sendfile, only EIO comes from the file.
 fn note(slice: &FileSlice, error: &io::Error) {
     if error.raw_os_error() == Some(rustix::io::Errno::IO.raw_os_error()) {
         slice.source.read_failed();

@@ -1,11 +1,11 @@
-//! On which network thread of a pair a connection belongs (`scheduling/partner`).
+//! Decides on which network thread of a pair a connection belongs (`scheduling/partner`).
 //!
 //! | After | It belongs on |
 //! |---|---|
 //! | the size field of a large request, or a large response | the bulk thread |
-//! | [`SMALL_IN_A_ROW`] responses without either | the network thread for small requests |
+//! | [`SMALL_IN_A_ROW`] responses without either | the thread for small requests |
 //!
-//! A connection on the wrong network thread begins no requests, and moves when the earlier ones are answered.
+//! A connection on the wrong thread begins no requests, and moves when the earlier ones are answered.
 
 use crate::scheduling::partner::ThreadKind;
 
@@ -19,12 +19,12 @@ const SMALL_IN_A_ROW: u8 = 32;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Placement {
     here: Option<ThreadKind>,
-    /// Number of small responses until the connection belongs on the network thread for small requests.
+    /// Number of small responses until the connection belongs on the thread for small requests.
     small_left: u8,
 }
 
 impl Placement {
-    /// For a connection that has just arrived on this thread.
+    /// The placement of a connection that has just arrived on a thread of the kind `here`.
     pub fn on(here: ThreadKind) -> Placement {
         Placement { here: Some(here), small_left: if here == ThreadKind::Bulk { SMALL_IN_A_ROW } else { 0 } }
     }

@@ -40,12 +40,12 @@ const TRUSTED_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Size class of a frame, which decides how much free memory it needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FrameSize {
-    /// At most 64 KiB, or the size has not arrived yet.
+    /// The frame has at most 64 KiB, or its size has not arrived yet.
     Small,
-    /// At most twice the size of the largest frame that this connection has completed.
+    /// The frame is at most twice as large as the largest one that this connection has completed.
     Proven,
     Large,
-    /// Larger than 4 MiB.
+    /// The frame is larger than 4 MiB.
     Huge,
 }
 

@@ -160,7 +160,7 @@ impl Times {
         Ok(unmuted)
     }
 
-    /// When to look again, if the connection may stay until then.
+    /// Returns when to check the timeouts again, or why the connection must end.
     fn next(&self, limits: &ConnectionLimits, moment: &Moment, now: Instant) -> Result<Instant, End> {
         let frame_bytes = moment.unfinished.unwrap_or(0);
         let ends = [

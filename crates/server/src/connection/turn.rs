@@ -117,7 +117,8 @@ impl<S: Service> Connection<S> {
         if done.requests > 0 {
             self.times.note_request();
         }
-        // A complete request needs no more memory, also while it waits for earlier ones. A throttled connection reads nothing.
+        // A complete request needs no more memory, also while it waits for earlier ones. A throttled connection reads
+        // nothing.
         if done.requests > 0 || arrived == Arrived::Queued || self.times.is_muted() {
             self.shared.pools.leave_turn(self.memory_use.id);
         }
@@ -170,8 +171,9 @@ impl<S: Service> Connection<S> {
         self.closing.is_none() && !self.times.is_muted() && !self.shared.is_stopping() && !self.must_move()
     }
 
-    /// Not while responses are unsent, because the client may read them only after it has sent its request. Not behind
-    /// a request other than Produce either, which may wait for minutes.
+    /// Whether the connection moves to the other thread now. It does not while responses are unsent, because the client
+    /// may read them only after it has sent its request, nor behind a request other than Produce, which may wait for
+    /// minutes.
     fn must_move(&self) -> bool {
         self.placement.is_wrong()
             && self.outgoing.is_empty()

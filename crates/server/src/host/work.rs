@@ -63,7 +63,7 @@ pub struct Work {
     phase: Notify,
     /// Duration of syncs in microseconds, by log directory.
     pub flushes: Vec<Histogram>,
-    /// By log directory; see [`Work::on_writer`].
+    /// The errand of each log directory; see [`Work::on_writer`].
     errands: Vec<Mutex<Option<Errand>>>,
 }
 
@@ -74,7 +74,7 @@ struct Threads {
     writers: Vec<Thread>,
     /// Empty with one log directory for partitions.
     appenders: Vec<Thread>,
-    /// By [`Background`].
+    /// One thread for each kind of [`Background`] work.
     background: Vec<Thread>,
     cleaner: Thread,
     slow_work: Thread,

@@ -127,8 +127,8 @@ fn prepare(stream: Stream, limits: &ConnectionLimits) -> io::Result<Detached> {
     stream.detach()
 }
 
-/// Gives the connection to the network thread with the fewest ones. A network thread that has not taken earlier connections yet,
-/// because a long request blocks it, comes last.
+/// Gives the connection to the network thread with the fewest connections. A thread that has not taken earlier
+/// connections yet, because a long request blocks it, comes last.
 fn hand_over(accepted: Accepted, network_threads: &[NetworkThread]) {
     if let Some(network_thread) = network_threads
         .iter()

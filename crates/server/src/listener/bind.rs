@@ -77,7 +77,7 @@ pub struct Bound {
 }
 
 impl Bound {
-    /// Lets clients in.
+    /// Starts listening on all sockets.
     pub fn listen(self, backlog: i32) -> Result<Vec<TcpListener>, BindFault> {
         let mut listeners = Vec::with_capacity(self.sockets.len());
         for (socket, address) in self.sockets {

@@ -30,7 +30,7 @@ pub fn is_of_the_reserve(connection: &impl AsFd) -> bool {
     limit.is_some_and(|limit| number >= limit - reserve(limit))
 }
 
-/// Of `limit` descriptors, those that are for files.
+/// Number of descriptors, out of `limit`, that are reserved for files.
 fn reserve(limit: u64) -> u64 {
     (limit / RESERVED_PART).clamp(RESERVED_MIN, RESERVED_MAX).min(limit / 2)
 }

@@ -12,7 +12,7 @@ pub struct Levels {
 }
 
 impl Levels {
-    /// The same for all.
+    /// The same level for all loggers.
     pub fn all(root: Level) -> Levels {
         Levels { root, loggers: Vec::new() }
     }
@@ -43,7 +43,7 @@ impl Levels {
     }
 }
 
-/// By its name in log4j, in any case.
+/// Parses the log4j name of a level, ignoring case.
 fn level(text: &str) -> Option<Level> {
     Some(match text.trim().to_ascii_uppercase().as_str() {
         "OFF" => Level::OFF,

@@ -23,7 +23,7 @@ enum Kind {
     Level,
     /// `Count`, percentiles, `Min`, `Max`, `Mean`, `StdDev`.
     Histogram,
-    /// All of them.
+    /// The attributes of a meter and of a histogram.
     Timer,
 }
 

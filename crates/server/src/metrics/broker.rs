@@ -5,7 +5,7 @@ use klamm_node::{IsrCounts, LogMetrics, NodeMetrics, PartitionMetrics, TopicCoun
 
 use super::text::Text;
 
-/// A figure of a topic: the name behind `brokertopicmetrics_`, its help, and where it is.
+/// A metric of a topic: the name behind `brokertopicmetrics_`, its help, and where it is.
 type TopicFigure = (&'static str, &'static str, fn(&TopicCounts) -> u64);
 
 const OF_TOPICS: [TopicFigure; 7] = [

@@ -64,7 +64,7 @@ impl LeaderEnds {
     }
 }
 
-/// Only a leader knows the end: followers learn it later.
+/// High watermarks of the partitions that this broker leads. Followers learn the end only later.
 fn ends_here(topics: &[TopicMetrics]) -> HashMap<(&str, i32), i64> {
     let partitions =
         topics.iter().flat_map(|topic| topic.partitions.iter().map(|partition| (&*topic.name, partition)));

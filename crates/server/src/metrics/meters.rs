@@ -15,7 +15,7 @@ const SPANS: [f64; 3] = [60.0, 300.0, 900.0];
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct MeterRates {
     pub mean: f64,
-    /// Of one, five and fifteen minutes.
+    /// Rates of the last one, five and fifteen minutes.
     pub recent: [f64; 3],
 }
 

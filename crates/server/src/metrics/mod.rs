@@ -48,11 +48,11 @@ const LATE_TRANSACTION_BUFFER_MS: i64 = 5 * 60 * 1000;
 /// Which names are wanted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Dialects {
-    /// Of jmx_exporter's sample rules.
+    /// The names that jmx_exporter produces with its sample rules.
     pub jmx: bool,
-    /// Of jmx_exporter without rules.
+    /// The names that jmx_exporter produces without rules.
     pub beans: bool,
-    /// Of kafka_exporter.
+    /// The names of kafka_exporter.
     pub exporter: bool,
 }
 
@@ -80,10 +80,10 @@ impl Dialects {
 /// The sources of the metrics.
 pub struct Observed {
     pub work: Arc<Work>,
-    /// By network thread.
+    /// The request metrics of each network thread.
     pub requests: Vec<Arc<RequestMetrics>>,
     pub admissions: Vec<Arc<Admission>>,
-    /// Of clients.
+    /// The memory pools for the connections of clients.
     pub pools: Arc<Pools>,
     memory: Mutex<Memory>,
     /// Scrapes at the same time wait for the same responses.

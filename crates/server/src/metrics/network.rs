@@ -62,7 +62,7 @@ struct Named {
     senders: Senders,
 }
 
-/// Whose requests count.
+/// The senders whose requests are counted.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Senders {
     All,
@@ -170,9 +170,9 @@ struct Counted<'a> {
     /// Label of its samples.
     of: &'a str,
     count: u64,
-    /// Of the last minutes.
+    /// Counts of the last minutes.
     recent: Counts,
-    /// Since the start.
+    /// Counts since the start.
     all: Counts,
 }
 

@@ -11,9 +11,9 @@ use super::text::Text;
 
 /// Prefixes of the names of threads whose idle time is shown; the number of their pair follows.
 const NETWORK_THREADS: [&str; 2] = ["klamm-shard-", "klamm-bulk-"];
-/// Of /proc (`USER_HZ`), on every machine that matters.
+/// Unit of the processor times in /proc (`USER_HZ`), on all common machines.
 const TICKS_PER_SECOND: f64 = 100.0;
-/// Of /proc/self/io, which Kafka shows too.
+/// The fields of /proc/self/io, which Kafka shows too.
 const DISK: [&str; 7] =
     ["rchar", "wchar", "syscr", "syscw", "read_bytes", "write_bytes", "cancelled_write_bytes"];
 /// Minimum time over which idle times are averaged.
@@ -25,7 +25,7 @@ pub struct Process {
     /// When the process began, in seconds since 1970.
     start_seconds: Option<f64>,
     looked: Mono,
-    /// Nanoseconds that each network thread's thread has run.
+    /// Nanoseconds that each pair of network threads has run.
     network_threads_ran: BTreeMap<usize, u64>,
     network_threads_idle: Vec<f64>,
 }
@@ -34,7 +34,7 @@ pub struct Process {
 #[derive(Debug, Default)]
 pub struct Look {
     pub start_seconds: Option<f64>,
-    /// Parts of the time between two looks, by network thread.
+    /// Idle share of the time between two looks, for each pair of network threads.
     pub network_threads_idle: Vec<f64>,
     pub cpu_seconds: Option<f64>,
     pub resident_bytes: Option<u64>,
@@ -84,7 +84,7 @@ impl Process {
     }
 }
 
-/// The sum for each pair of network threads, by its number.
+/// Nanoseconds that each pair of network threads has run, by the number of the pair.
 fn network_threads_ran() -> BTreeMap<usize, u64> {
     let tasks = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
     let of_task = |task: fs::DirEntry| {

@@ -12,7 +12,7 @@ const SAMPLE_MS: i64 = 10 * 1000;
 /// Earlier values of each counter.
 #[derive(Debug, Default)]
 pub struct Rates {
-    /// By name, oldest first.
+    /// Samples by the name of the counter, oldest first.
     samples: BTreeMap<&'static str, VecDeque<(Mono, u64)>>,
 }
 

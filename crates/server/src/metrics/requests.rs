@@ -50,7 +50,7 @@ pub struct RequestMetrics {
 pub struct ApiMetrics {
     pub responses: [Counter; VERSIONS],
     pub errors: Errors,
-    /// Microseconds.
+    /// Local time of requests. All times are in microseconds.
     pub local: Histogram,
     pub remote: Histogram,
     pub total: Histogram,
@@ -132,7 +132,7 @@ impl RequestMetrics {
     }
 }
 
-/// Of one request, in microseconds.
+/// The times of one request, in microseconds.
 #[derive(Clone, Copy, Default)]
 struct Times {
     local: u64,
@@ -181,7 +181,7 @@ impl Drop for InFlight {
 }
 
 impl Meter {
-    /// Only for the thread of the network thread: counters have a single writer.
+    /// Creates the meter of a network thread. Only that thread may use it, because counters have a single writer.
     pub fn new(metrics: Arc<RequestMetrics>) -> Meter {
         Meter(metrics)
     }

@@ -17,9 +17,9 @@ pub type Key = (&'static str, i16);
 
 #[derive(Debug, Default)]
 pub struct Windows {
-    /// Oldest first.
+    /// Counts of earlier reads, oldest first.
     kept: VecDeque<(Mono, BTreeMap<Key, Counts>)>,
-    /// Of the read in progress.
+    /// Counts of the read in progress.
     present: BTreeMap<Key, Counts>,
 }
 

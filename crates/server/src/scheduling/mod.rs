@@ -12,7 +12,7 @@
 //!
 //! Two steps of `Short` requests may take long too, and are left to `klamm-slow-work`, a thread of lower priority: the
 //! validation of batches that decompress to many bytes or are recompressed, and searches for a timestamp
-//! (`node/slow_work`).
+//! (`node/waiting/slow_work`).
 //!
 //! Connections with requests or responses of 128 KiB or more have their own network threads ([`partner`]).
 //!
@@ -27,7 +27,7 @@
 //! | `Listing`: for its turn | one listing of each other client address | 0.1 s for each, with 20,000 partitions |
 //! | slow work: for its turn | one batch or search of each other client address | 1 s for each, with batches of 256 MiB |
 //! | Produce with a schema id that is not cached: for the registry (`node/waiting/schema_lookups`) | one lookup of each other client address | 10 s |
-//! | Produce behind slow work or such a lookup (`node/slow_work/produce_order`) | its own connection | as long as that takes |
+//! | Produce behind slow work or such a lookup (`node/waiting/slow_work/produce_order`) | its own connection | as long as that takes |
 //!
 //! **Requests of other nodes never wait behind clients.** They have their own memory limits, run queue and thread
 //! ([`BySender`]); what remains is the current lap of clients on the same network thread. All connections to the controller's

@@ -1,5 +1,5 @@
-//! Network threads come in pairs, so that small requests do not wait while a large one is received, checked or written, or while
-//! a large response is read from the disk. The kernel may block a thread for each of these.
+//! Network threads come in pairs, so that small requests do not wait while a large one is received, checked or written,
+//! or while a large response is read from the disk. The kernel may block a thread for each of these.
 //!
 //! A connection begins on the first thread of a pair, and moves between the two (`connection/placement`). The bulk thread
 //! starts when the first connection moves there, and stops with the first thread.
@@ -28,7 +28,7 @@ pub enum Partner<T> {
     /// Has the function that starts the bulk thread.
     Unstarted(Box<dyn Fn() -> io::Result<Running<T>> + Send>),
     Bulk(Running<T>),
-    /// Weak, because each network thread would keep the other one running.
+    /// Weak, because otherwise each thread of the pair would keep the other one running.
     Small(WeakUnboundedSender<T>),
     Stopped,
 }

@@ -1,8 +1,8 @@
 //! Limits on the memory of all connections: one pool for requests, one for responses.
 //!
 //! The bytes of a request count from their arrival until the request is answered; a size that a client announces does
-//! not count. Responses count until they are in the socket, those of other threads from their creation. A network thread takes
-//! memory from a pool in pieces, so that most requests need no atomic operation.
+//! not count. Responses count until they are in the socket, those of other threads from their creation. A network thread
+//! takes memory from a pool in pieces, so that most requests need no atomic operation.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -94,7 +94,7 @@ pub struct Pools {
 }
 
 impl Pools {
-    /// Pools with these limits in bytes, for `network threads` network threads.
+    /// Pools with these limits in bytes, for the given number of network threads.
     pub fn new(request_bytes: usize, response_bytes: usize, network_threads: usize) -> Arc<Pools> {
         Pools::with_patience(request_bytes, response_bytes, network_threads, STALL_MAX)
     }

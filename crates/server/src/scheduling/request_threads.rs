@@ -1,5 +1,5 @@
-//! Threads that answer long requests: those that would block a network thread for many milliseconds, such as a megabyte of the
-//! smallest elements, or Metadata of ten thousand topics.
+//! Threads that answer long requests: those that would block a network thread for many milliseconds, such as a megabyte
+//! of the smallest elements, or Metadata of ten thousand topics.
 //!
 //! | Thread | Requests | Priority |
 //! |---|---|---|

@@ -1,11 +1,11 @@
-//! The order in which the connections of a network thread have their turns: those that have used the least processor time lately
-//! come first.
+//! The order in which the connections of a network thread have their turns: those that have used the least processor time
+//! lately come first.
 //!
 //! Each connection adds up the time of its turns; half of the sum is forgotten in each [`HALF_LIFE`].
 //!
 //! | Network thread | A turn begins |
 //! |---|---|
-//! | calm: no connection is queued, and turns took less than [`LAP_MAX`] in the current [`WINDOW`] or since the network thread had nothing to do | at once |
+//! | calm: no connection is queued, and turns took less than [`LAP_MAX`] in the current [`WINDOW`] or since the thread had nothing to do | at once |
 //! | busy | from the queue. Every lap calls the connections that have used the least, until [`LAP_MAX`] is used |
 //!
 //! So a client with few requests waits for about one lap, however many others have much to do. Those share the rest,
@@ -131,7 +131,7 @@ impl Entry {
 /// The order of the connections of a network thread.
 pub struct RunQueue {
     start: Instant,
-    /// By rank, then by arrival.
+    /// The queued connections, ordered by rank, then by arrival.
     queue: RefCell<BTreeMap<(i64, u64), Rc<Entry>>>,
     queued: Cell<u64>,
     arrived: Notify,

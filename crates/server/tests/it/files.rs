@@ -127,7 +127,7 @@ fn a_file_that_became_shorter_ends_the_connection() {
     }
 }
 
-/// As the simulated disk has them.
+/// A file without a descriptor, like those of the simulated disk.
 struct NoDescriptor(Arc<dyn DiskFile>);
 
 impl DiskFile for NoDescriptor {

@@ -31,7 +31,7 @@ pub const OVERLAPPING: i16 = 0;
 pub const WAITING: i16 = 1;
 /// Answered with a copy of the request.
 pub const ECHO: i16 = 2;
-/// Not answered.
+/// A request that gets no response.
 pub const QUIET: i16 = 3;
 /// Answered by closing the connection.
 pub const CLOSE: i16 = 4;
@@ -165,7 +165,7 @@ impl BoundsNow for OpenTo {
 /// A running server with one network thread, a listener for clients and one for other nodes.
 pub struct Server {
     pub stage: Arc<Stage>,
-    /// Of clients.
+    /// The memory pools for the connections of clients.
     pub pools: Arc<Pools>,
     port: u16,
     port_for_nodes: u16,

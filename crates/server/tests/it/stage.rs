@@ -22,7 +22,7 @@ pub struct Stage {
     /// Answered, given up or panicked.
     pub ended: AtomicUsize,
     pub turns: AtomicUsize,
-    /// After steps of long requests.
+    /// Number of calls of the hook that runs after each step of a long request.
     pub looks: AtomicUsize,
 }
 

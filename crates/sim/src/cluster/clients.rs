@@ -28,7 +28,7 @@ pub enum Goal {
         partitions: i32,
         syncs: bool,
     },
-    /// With three replicas. Its records have clients of their own, so nothing is promised here.
+    /// Creates a topic with three replicas. Its records have clients of their own, so nothing is promised here.
     CreateReplicated {
         name: String,
         partitions: i32,

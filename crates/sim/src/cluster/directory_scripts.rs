@@ -59,7 +59,7 @@ impl Cluster {
         follower
     }
 
-    /// Producers write records.
+    /// A cluster in which producers are writing records.
     fn busy(seed: u64) -> Cluster {
         let mut cluster = Cluster::with_directories(seed, std::env::var_os("KLAMM_SIM_EVENTS").is_some());
         cluster.network.delays = Delays::default();

@@ -8,7 +8,7 @@ use klamm_raft::ReplicaKey;
 /// The leader of each epoch of the quorum, as controllers have reported it.
 #[derive(Default)]
 pub struct Elections {
-    /// By epoch.
+    /// The leader of each epoch.
     leaders: BTreeMap<i32, ReplicaKey>,
     /// Last epoch that each replica has known. It is on the disk.
     epochs: BTreeMap<ReplicaKey, i32>,

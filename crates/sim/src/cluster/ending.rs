@@ -78,7 +78,7 @@ impl Cluster {
         }
     }
 
-    /// Also returns when the run is over its fault budget.
+    /// Runs until `is_reached` returns true or the run is over its fault budget.
     pub(super) fn run_until(&mut self, is_reached: impl Fn(&Cluster) -> bool) {
         let end: Mono = self.now.mono.plus_ms(RECOVERY_MAX_MS);
         while !is_reached(self) && !self.outcome.is_over_budget {

@@ -79,29 +79,29 @@ pub fn run(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     Cluster::new(seed, is_shown).run_to_end(steps)
 }
 
-/// As [`run`], with a topic that has three replicas. Fewer faults happen at a time: see `faults`.
+/// Like [`run`], with a topic that has three replicas. Fewer faults happen at a time: see `faults`.
 pub fn run_replicated(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     Cluster::replicated(seed, is_shown).run_to_end(steps)
 }
 
-/// As [`run_replicated`], with three nodes that are brokers and controllers.
+/// Like [`run_replicated`], with three nodes that are brokers and controllers.
 pub fn run_combined(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     Cluster::combined(seed, is_shown).run_to_end(steps)
 }
 
-/// As [`run_replicated`], on brokers with several log directories.
+/// Like [`run_replicated`], on brokers with several log directories.
 pub fn run_with_directories(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     Cluster::with_directories(seed, is_shown).run_to_end(steps)
 }
 
-/// As [`run`], with three controllers.
+/// Like [`run`], with three controllers.
 pub fn run_with_voters(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     let mut rng = SeededRng::new(seed);
     let brokers = 1 + rng.below(2) as i32;
     Cluster::with_nodes(3, brokers, rng, is_shown).run_to_end(steps)
 }
 
-/// As [`run`], with four controllers. Their votes change, and they lose their disks: see `voters`.
+/// Like [`run`], with four controllers. Their votes change, and they lose their disks: see `voters`.
 pub fn run_with_voter_changes(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     Cluster::with_voter_changes(seed, is_shown).run_to_end(steps)
 }
@@ -121,7 +121,7 @@ enum Event {
 /// How the last process of a broker has ended.
 #[derive(Clone, Copy, Debug)]
 struct UncleanEnd {
-    /// Of the process that has ended.
+    /// Broker epoch of the process that has ended.
     broker_epoch: i64,
     has_lost_data: bool,
 }
@@ -141,7 +141,7 @@ struct Cluster {
     replicas: Replicas,
     /// Brokers have several log directories.
     has_directories: bool,
-    /// In runs with changes of the voters.
+    /// The client that changes the voters; `None` in runs without such changes.
     administrator: Option<Administrator>,
     /// Brokers whose process has ended uncleanly, until they are in all ISRs again.
     unclean: BTreeMap<i32, UncleanEnd>,

@@ -146,7 +146,7 @@ impl Delays {
 #[derive(Default)]
 pub struct Network {
     pub delays: Delays,
-    /// Until then, a firewall refuses new connections. The others must have been closed before.
+    /// Until this time, a firewall refuses new connections. Existing ones must have been closed before.
     pub refused_until: Mono,
     /// Connections that have ended, with the nodes that have yet to notice it.
     pub closed: Vec<(i32, Arc<Connection>)>,

@@ -25,7 +25,7 @@ struct Seen {
 /// Checks the replicas of the test's topic on all brokers.
 #[derive(Debug, Default)]
 pub struct Replicas {
-    /// By node and partition.
+    /// What was last seen of each replica, by node and partition.
     seen: BTreeMap<(i32, i32), Seen>,
     /// Leader by partition and leader epoch.
     leaders: BTreeMap<(i32, i32), i32>,

@@ -87,7 +87,7 @@ pub fn remove_voter(replica: ReplicaKey) -> RemoveRaftVoterRequest {
     RemoveRaftVoterRequest { cluster_id: None, voter_id: replica.id, voter_directory_id }
 }
 
-/// As the voter itself would send it. `current_leader_epoch` is that of the leader that receives it.
+/// The request as the voter itself would send it. `current_leader_epoch` is that of the leader that receives it.
 pub fn update_voter(node: &VoterNode, current_leader_epoch: i32) -> UpdateRaftVoterRequest {
     let listeners = node.listeners.iter().map(|(name, endpoint)| update_raft_voter::Listener {
         name: name.clone(),
@@ -144,7 +144,7 @@ pub fn batch(options: BatchOptions, keys: impl Iterator<Item = u64>) -> Records 
     Records::Bytes(builder.build(&mut Scratch::new()))
 }
 
-/// With acks=all.
+/// A Produce request with acks=all.
 pub fn produce(topic: &str, index: i32, records: Records) -> ProduceRequest {
     let topic = TopicProduceData {
         name: topic.to_owned(),

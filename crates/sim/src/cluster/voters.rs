@@ -50,7 +50,7 @@ impl Administrator {
         next.unwrap_or_else(|| self.voters.clone())
     }
 
-    /// For the message of a change that is never confirmed.
+    /// Describes the state, for the message about a change that is never confirmed.
     pub fn state(&self) -> String {
         let voters = self.voters.voters().map(|voter| voter.key).collect::<Vec<_>>();
         format!("{:?}: {}, voters {voters:?}", self.change, self.last_error)

@@ -54,7 +54,7 @@ pub fn security(properties: &Properties, headline: &str) -> Result<(Security, Pr
     }
 }
 
-/// As [`security`], of a `client` (`producer`, `consumer`).
+/// Like [`security`], for a `client` (`producer`, `consumer`).
 ///
 /// # Errors
 /// The exception that constructing Kafka's client ends in.
@@ -78,7 +78,7 @@ pub fn consumer_settings(
     Ok((settings, security))
 }
 
-/// As [`consumer_settings`], of a producer.
+/// Like [`consumer_settings`], for a producer.
 ///
 /// # Errors
 /// The exception that constructing Kafka's producer ends in.
@@ -140,7 +140,7 @@ pub fn is_resolvable(bootstrap: &[Address], env: &mut Environment<'_>) -> io::Re
     resolve(&mut bootstrap.to_vec(), env)
 }
 
-/// As [`is_resolvable`]; hosts without an address go to the end of the list. Kafka's clients leave them out, but a host
+/// Like [`is_resolvable`]; hosts without an address go to the end of the list. Kafka's clients leave them out, but a host
 /// that restarts has one later.
 fn resolve(bootstrap: &mut Vec<Address>, env: &mut Environment<'_>) -> io::Result<bool> {
     let (mut resolved, mut others) = (Vec::new(), Vec::new());

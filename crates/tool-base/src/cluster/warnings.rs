@@ -112,7 +112,7 @@ fn not_established(client: &str, place: usize, Address { host, port }: &Address)
     )
 }
 
-/// As Java prints a broker that is known by its address only; `place` is its place in the list.
+/// A broker that is known by its address only, as Java prints it. `place` is its index in the list.
 pub fn node_text(place: usize, address: &Address) -> String {
     format!("{}:{} (id: -{} rack: null isFenced: false)", address.host, address.port, place + 1)
 }

@@ -95,12 +95,12 @@ enum CommandLine<'a> {
 }
 
 impl<'a> Ending<'a> {
-    /// For a tool that catches no exceptions, and whose options joptsimple parses.
+    /// The ending of a tool that catches no exceptions, and whose options joptsimple parses.
     pub const fn jopt(parser: &'a Parser) -> Ending<'a> {
         Ending { parser: CommandLine::Jopt(parser), exceptions: Thrown::Uncaught, options: Thrown::Uncaught }
     }
 
-    /// The same with argparse4j.
+    /// The ending of a tool that catches no exceptions, and whose options argparse4j parses.
     pub const fn argparse(parser: &'a ArgParser) -> Ending<'a> {
         Ending {
             parser: CommandLine::Argparse(parser),

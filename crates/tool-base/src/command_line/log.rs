@@ -19,7 +19,7 @@ pub fn warn(env: &mut Environment<'_>, class: &str, text: impl fmt::Display) -> 
     warn_to(env.err, class, text)
 }
 
-/// As [`warn`], without an [`Environment`].
+/// Like [`warn`], without an [`Environment`].
 pub fn warn_to(err: &mut dyn Write, class: &str, text: impl fmt::Display) -> io::Result<()> {
     line(err, "WARN", class, text)
 }

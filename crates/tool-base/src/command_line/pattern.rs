@@ -16,7 +16,7 @@ pub struct JavaPattern {
     whole: Regex,
 }
 
-/// Not a regular expression (Java: `PatternSyntaxException`).
+/// The text is not a regular expression (Java: `PatternSyntaxException`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NoPattern;
 
@@ -54,7 +54,7 @@ pub fn compile(text: &str) -> Result<Regex, NoPattern> {
 mod tests {
     use super::*;
 
-    /// As Java 17 answers `text.matches(pattern)`.
+    /// The expected values are those of `text.matches(pattern)` in Java 17.
     #[test]
     fn whole_texts_match_as_in_java() {
         for (pattern, matching, other) in [

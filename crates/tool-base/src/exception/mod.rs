@@ -105,8 +105,8 @@ impl Exception {
         }
     }
 
-    /// As [`Exception::of_fault`], for one of the partitions of a call. Errors of its topic come from the request for its
-    /// leader (Kafka: `PartitionLeaderStrategy`).
+    /// Like [`Exception::of_fault`], for one of the partitions of a call. Errors of its topic come from the request for
+    /// its leader (Kafka: `PartitionLeaderStrategy`).
     pub fn of_partition_fault(fault: ClientFault, call: &str, partition: &TopicPartition) -> Exception {
         let error = fault.error_code().unwrap_or(ErrorCode::None);
         let why = match error {
@@ -125,7 +125,7 @@ impl Exception {
         Exception { cause: Some(format!("{class}: {message}")), ..self }
     }
 
-    /// As `Throwable.getMessage` is printed, which may be nothing.
+    /// The message as Java prints `Throwable.getMessage`; it may be empty.
     pub fn message(&self) -> &str {
         self.message.as_deref().unwrap_or("null")
     }

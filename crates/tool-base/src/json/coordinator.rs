@@ -20,7 +20,7 @@ pub struct CoordinatorRecord {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unreadable {
     UnknownType(i16),
-    /// With the message of Kafka's exception.
+    /// The record cannot be decoded. The text is the message of Kafka's exception.
     Malformed(String),
 }
 

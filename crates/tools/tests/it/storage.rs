@@ -127,7 +127,7 @@ fn run(line: &str, directory: &Path, rng: &mut SeededRng, text: &mut String) {
     }
 }
 
-/// As the golden data was cleaned: no help behind the usage, no random ids.
+/// Cleans the output as the golden data was cleaned: no help behind the usage, no random ids.
 fn cleaned(printed: &str, directory: &Path) -> String {
     let mut text = printed.replace(&directory.display().to_string(), "$D");
     if text.starts_with("usage: ") {

@@ -15,7 +15,7 @@ use klamm_server::observing::counting::Counts;
 
 /// Minimum time between the two readings that are kept.
 const APART_MS: i64 = 30_000;
-/// After a pause, a window that is longer than the maximum is replaced as soon as one of the minimum exists.
+/// Maximum length of the window. After a pause, a longer one is replaced as soon as one of [`WINDOW_MIN_MS`] exists.
 const WINDOW_MAX_MS: i64 = 120_000;
 const WINDOW_MIN_MS: i64 = 1_000;
 
@@ -27,7 +27,7 @@ pub struct Readings(Mutex<[Reading; 2]>);
 struct Reading {
     at: Mono,
     cpu_seconds: f64,
-    /// By API key.
+    /// Counts of responses by API key.
     apis: BTreeMap<i16, Responses>,
 }
 

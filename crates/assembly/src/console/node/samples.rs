@@ -25,13 +25,13 @@ const DISK_SAMPLES_MAX: usize = 720;
 pub struct Samples {
     work: Arc<Work>,
     traffic: Mutex<VecDeque<TrafficSample>>,
-    /// By the number of the directory.
+    /// The samples of each log directory, by its number.
     disks: Vec<Arc<Disk>>,
 }
 
 struct Disk {
     path: PathBuf,
-    /// With the free bytes at the last sample.
+    /// The samples, and the number of free bytes at the last one.
     samples: Mutex<(VecDeque<DiskSample>, u64)>,
 }
 

@@ -38,7 +38,7 @@ fn a_crash_during_recovery_loses_nothing() {
     assert!(points > 200, "{points} points");
 }
 
-/// As [`filled`], with all batches synced.
+/// Like [`filled`], with all batches synced.
 fn durably_filled() -> Subject {
     let mut subject = filled();
     subject.work().unwrap();

@@ -5,9 +5,9 @@ use klamm_base::rng::{Rng, SeededRng};
 /// One kind of damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Damage {
-    /// One bit is another.
+    /// One bit is flipped.
     Bit,
-    /// Some bytes are others.
+    /// Some bytes are overwritten.
     Bytes,
     /// The end is missing.
     Cut,

@@ -100,7 +100,7 @@ impl SimDisk {
         self.power_cut_losing(Loss::Mixed, seed);
     }
 
-    /// As [`SimDisk::power_cut`], losing unsynced operations in one way.
+    /// Like [`SimDisk::power_cut`], losing unsynced operations in one way.
     pub fn power_cut_losing(&self, loss: Loss, seed: u64) {
         let mut chance = SeededRng::new(seed);
         let mut state = self.state.lock();

@@ -157,7 +157,7 @@ impl State {
         Ok(if self.faults.fail_at.contains(&self.operations) { Fate::Failed } else { Fate::Done })
     }
 
-    /// As [`State::operation`], when a power cut during the operation needs no special case.
+    /// Like [`State::operation`], when a power cut during the operation needs no special case.
     pub(super) fn plain_operation(&mut self) -> io::Result<()> {
         match self.operation()? {
             Fate::Failed => Err(input_output_error()),

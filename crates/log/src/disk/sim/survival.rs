@@ -12,9 +12,9 @@ const PAGE: usize = 4096;
 /// Which unsynced changes a power cut loses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
-    /// All unsynced changes.
+    /// All unsynced changes are lost.
     Everything,
-    /// None.
+    /// No change is lost.
     Nothing,
     /// Changes of file contents. Changes of directories survive, so new files exist, but are empty.
     Contents,

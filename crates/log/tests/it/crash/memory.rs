@@ -97,7 +97,7 @@ pub struct MetadataMemory {
     /// Being written or deleted: may be there, whole.
     pub uncertain: BTreeMap<SnapshotId, Vec<u8>>,
     pub vote: Option<QuorumState>,
-    /// Being written.
+    /// The vote that is being written.
     pub next_vote: Option<QuorumState>,
 }
 

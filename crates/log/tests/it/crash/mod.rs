@@ -29,7 +29,7 @@ fn asked() -> Option<u64> {
     std::env::var("KLAMM_CRASH_POINTS").ok()?.parse().ok()
 }
 
-/// With odd seeds, most appends go through the write-ahead log.
+/// Runs one world. With odd seeds, most appends go through the write-ahead log.
 fn run(seed: u64, effort: Effort) -> (Count, Deeds) {
     let mut world = World::begin(seed, Explorer::new(effort, seed));
     world.commits = seed % 2 == 1;

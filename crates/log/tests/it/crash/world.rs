@@ -39,7 +39,7 @@ pub struct Deeds {
     pub stops: u32,
     pub crashes: u32,
     pub repeats: u32,
-    /// Of the write-ahead log.
+    /// Number of checkpoints of the write-ahead log.
     pub wal_checkpoints: u32,
 }
 
@@ -126,7 +126,7 @@ impl World {
         self.explorer.visit(self.disk.take_crashes(), &self.memory, false);
     }
 
-    /// As `observe`, of a call that happens rarely.
+    /// Like `observe`, but skips no crash point. For calls that happen rarely.
     fn observe_closely(&mut self) {
         self.explorer.visit(self.disk.take_crashes(), &self.memory, true);
     }
@@ -198,7 +198,7 @@ impl World {
         self.submit(&name, &header, bytes, AppendOrigin::Client, sync);
     }
 
-    /// Only a marker of the producer lies behind the log start: a client takes the next epoch then.
+    /// Whether only a marker of the producer lies behind the log start. A client then takes the next epoch.
     fn has_lost_its_batches(&self, name: &TopicPartition, producer: i64) -> bool {
         let known = self.house.logs[name].producers().find(|(id, _)| *id == producer);
         known.is_some_and(|(_, entry)| entry.last_sequence() < 0)

@@ -74,7 +74,7 @@ fn refuse(error: ErrorCode, error_message: Option<String>) -> DescribeClusterRes
 struct Asking<'a> {
     image: &'a ImageView,
     cluster_id: &'a str,
-    /// In the response only if it is one of the nodes.
+    /// The controller's id. The response names it only if it is one of the listed nodes.
     controller_id: i32,
     listener: &'a str,
     role: ListenerRole,

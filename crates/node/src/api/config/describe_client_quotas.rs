@@ -106,7 +106,7 @@ fn filter(components: Vec<ComponentData>) -> Result<BTreeMap<String, Match>, Api
     Ok(filter)
 }
 
-/// Without a filter, `strict` matches nothing.
+/// Whether the entity matches the filter. With `strict`, it must have no other parts, so an empty filter matches nothing.
 fn matches(entity: &QuotaEntity, filter: &BTreeMap<String, Match>, strict: bool) -> bool {
     let is_wanted = |(entity_type, wanted): (&String, &Match)| match (entity.get(entity_type), wanted) {
         (None, _) => false,

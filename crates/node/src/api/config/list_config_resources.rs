@@ -32,7 +32,7 @@ pub const API: Api = Api {
 };
 
 const OF_VERSION_0: &[ConfigResourceType] = &[ConfigResourceType::ClientMetrics];
-/// In the order in which they are listed.
+/// All resource types, in the order in which they are listed.
 const ALL: &[ConfigResourceType] = &[
     ConfigResourceType::Group,
     ConfigResourceType::ClientMetrics,

@@ -1,5 +1,5 @@
-//! EndQuorumEpoch (key 54), versions 0-1: the leader of the quorum notifies the voters that it resigns, and which voter should lead next
-//! (KIP-595). Version 1 adds directory ids and addresses (KIP-853).
+//! EndQuorumEpoch (key 54), versions 0-1: the leader of the quorum notifies the voters that it resigns, and which voter
+//! should lead next (KIP-595). Version 1 adds directory ids and addresses (KIP-853).
 
 use klamm_base::ErrorCode;
 use klamm_raft::Event;

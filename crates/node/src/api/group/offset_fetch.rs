@@ -52,11 +52,11 @@ const AT_A_TIME: usize = 1_000;
 const PARTITION_BYTES: usize = 64;
 /// Number of bytes after which other requests have their turn.
 const BYTES_PER_TURN: usize = AT_A_TIME * PARTITION_BYTES;
-/// From this version on the response has an error that is not a partition's.
+/// First version whose response has an error that is not a partition's.
 const FIRST_WITH_GROUP_ERROR: i16 = 2;
-/// From this version on several groups may be asked for.
+/// First version that may ask for several groups.
 const FIRST_BATCHED: i16 = 8;
-/// From this version on topics are named by their ids.
+/// First version that names topics by their ids.
 const FIRST_WITH_TOPIC_IDS: i16 = 10;
 
 /// Each group is answered once: its name may be far shorter than all that it has.

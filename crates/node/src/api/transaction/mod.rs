@@ -81,7 +81,7 @@ async fn ask_for_producer(
     }
 }
 
-/// Before a version of each API, clients do not know PRODUCER_FENCED.
+/// Replaces PRODUCER_FENCED for clients whose version of the API does not know it.
 fn known_error(error: ErrorCode, knows_fenced: bool) -> ErrorCode {
     match error {
         ErrorCode::ProducerFenced if !knows_fenced => ErrorCode::InvalidProducerEpoch,

@@ -22,7 +22,7 @@ pub enum DiskEvent {
         cause: &'static str,
         remedy: &'static str,
     },
-    /// Only the reserve is left. Both numbers are bytes.
+    /// A directory has only its reserve left. Both numbers are bytes.
     Full {
         dir: PathBuf,
         usable: i64,
@@ -55,7 +55,8 @@ pub enum DiskEvent {
 }
 
 impl DiskEvent {
-    /// Without the name of the file, so that thousands of logs cause one line.
+    /// The event for work that `fault` has postponed. It does not name the file, so that thousands of logs cause one
+    /// line.
     pub fn postponed(dir: PathBuf, fault: &LogFault) -> DiskEvent {
         let cause = if fault.is_out_of_space() { "space" } else { "file descriptors" };
         DiskEvent::Postponed { dir, cause, remedy: fault.remedy() }

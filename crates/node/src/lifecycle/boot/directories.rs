@@ -30,7 +30,7 @@ use crate::partitions::Directory;
 /// All directories that can be used, locked and identified.
 pub struct Directories {
     pub cluster_id: String,
-    /// In the order of `log.dirs`; the metadata log's directory last when it is none of them.
+    /// All directories in the order of `log.dirs`, then the metadata log's directory if it is none of them.
     pub all: Vec<Arc<Directory>>,
     /// Number of directories that take partitions; they are the first ones in `all`.
     pub data: usize,

@@ -13,7 +13,7 @@ use crate::host::fault::StartFault;
 /// State of the data directories after the last process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Markers {
-    /// For each data directory in use: whether it has a valid marker.
+    /// Whether each data directory in use has a valid marker.
     pub clean: Vec<bool>,
     /// Broker epoch in the markers if all configured directories have a valid one, otherwise -1.
     pub previous_broker_epoch: i64,

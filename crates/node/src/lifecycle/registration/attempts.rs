@@ -7,7 +7,7 @@ const FIRST_PAUSE_MS: i64 = 100;
 /// Longest pause (Kafka: `AssignmentsManager.MAX_BACKOFF_INTERVAL_MS`).
 const LONGEST_PAUSE_MS: i64 = 10_000;
 
-/// At most one attempt is in flight.
+/// The attempts at a request, of which at most one is in flight.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Attempts {
     is_in_flight: bool,

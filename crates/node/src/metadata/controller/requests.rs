@@ -75,7 +75,7 @@ controller_requests! {
         |controller, request, _| controller.list_partition_reassignments(request), error_message;
 }
 
-/// For topics that this broker needs, which have no client to check.
+/// Creates topics that this broker needs. There is no client whose rights could be checked.
 impl ControllerRequest for CreateTopicsRequest {
     fn decide(
         &self,

@@ -25,7 +25,7 @@ impl SharedWatch {
         SharedWatch { watch, next_due: AtomicU64::new(Mono::NEVER.0) }
     }
 
-    /// One atomic read.
+    /// When the next probe is due. It takes one atomic read.
     pub fn next_due(&self) -> Mono {
         Mono(self.next_due.load(Ordering::Acquire))
     }

@@ -312,7 +312,7 @@ fn timeouts(settings: &Settings) -> Timeouts {
     }
 }
 
-/// Of the random parts of election timeouts, which must differ between the voters.
+/// Seed for the random parts of election timeouts, which must differ between the voters.
 fn seed(load: &Load<'_>) -> u64 {
     let node_id = i64::from(load.settings.identity.node_id);
     ((node_id << 48) ^ load.now.wall_ms).cast_unsigned()

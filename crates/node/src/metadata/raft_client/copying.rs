@@ -63,7 +63,7 @@ pub struct LeaderView {
     /// -1: unknown.
     pub id: i32,
     pub epoch: i32,
-    /// By listener name.
+    /// The leader's endpoints by listener name.
     pub endpoints: std::collections::BTreeMap<String, VoterEndpoint>,
 }
 

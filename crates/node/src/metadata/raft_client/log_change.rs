@@ -24,7 +24,7 @@ pub enum LogChange {
 #[derive(Debug)]
 pub struct Batch {
     pub base_offset: i64,
-    /// Inclusive.
+    /// Offset of the batch's last record.
     pub last_offset: i64,
     pub epoch: i32,
     pub append_time_ms: i64,

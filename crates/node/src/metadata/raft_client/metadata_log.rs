@@ -22,7 +22,7 @@ use crate::partitions::{Directory, LogOwner};
 /// The topic of the metadata log.
 pub const METADATA_TOPIC: &str = "__cluster_metadata";
 
-/// Its only partition.
+/// The only partition of the metadata topic.
 pub fn metadata_partition() -> TopicPartition {
     TopicPartition::new(METADATA_TOPIC, 0)
 }

@@ -41,7 +41,8 @@ use log_change::{Batch, LogChange};
 use metadata_log::{MetadataLog, Offline};
 use snapshots::Snapshots;
 
-/// This node's replica of the metadata log, and its part in the quorum. Its lock is never held while a request is decided or an image is published.
+/// This node's replica of the metadata log, and its part in the quorum. Its lock is never held while a request is decided
+/// or an image is published.
 pub struct RaftClient {
     state: Mutex<State>,
     /// Copy of the quorum's `kraft.version`, because every client requests it first.

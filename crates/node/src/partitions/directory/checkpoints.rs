@@ -88,7 +88,8 @@ pub fn close_logs(directory: &Arc<Directory>, partitions: &[Arc<Partition>]) -> 
     directory.log_dir.close_logs(states.iter_mut().map(|state| &mut state.log))
 }
 
-/// Writes all checkpoints of a directory, the marker of a clean stop, and the summaries of many logs. All its logs must be closed.
+/// Writes all checkpoints of a directory, the marker of a clean stop, and the summaries of many logs. All its logs must
+/// be closed.
 pub fn leave_clean(
     directory: &Arc<Directory>,
     partitions: &[Arc<Partition>],

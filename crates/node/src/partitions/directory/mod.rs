@@ -30,7 +30,7 @@ use super::Partition;
 pub use stall_detector::CHECK_MS;
 use stall_detector::StallDetector;
 
-/// Whose log a write belongs to.
+/// The owner of the log that a write belongs to.
 #[derive(Clone)]
 pub enum LogOwner {
     Partition(Arc<Partition>),

@@ -4,8 +4,8 @@
 //! AlterReplicaLogDirs ─► wanted ─► storage thread: the copy follows the log ─► no role for some milliseconds
 //!   ─► the copy gets the partition's name ─► a new Partition takes its role ─► the old directory is deleted
 //! ```
-//! A restart begins the copy again. When a process ends between the last two steps, both directories have the partition's name
-//! and its records; the next start takes the one in the directory that the metadata names.
+//! A restart begins the copy again. When a process ends between the last two steps, both directories have the partition's
+//! name and its records; the next start takes the one in the directory that the metadata names.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! In which directory a new log is created (Kafka: `Partition.createLogInAssignedDirectoryId`, `LogManager.createLog`,
+//! Chooses the directory of a new log (Kafka: `Partition.createLogInAssignedDirectoryId`, `LogManager.createLog`,
 //! `LogManager.nextLogDirs`).
 //!
 //! | The metadata says | The new log is created |

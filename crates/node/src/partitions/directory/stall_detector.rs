@@ -19,7 +19,7 @@ pub const CHECK_MS: i64 = 250;
 /// Measures how long the writes or syncs of a log directory have made no progress.
 pub struct StallDetector {
     running: AtomicU32,
-    /// From when there has been work, but no turn has ended.
+    /// Since when there has been work without the end of a turn.
     since: AtomicU64,
     was_overdue: AtomicBool,
     is_stalled: AtomicBool,

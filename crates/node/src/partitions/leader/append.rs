@@ -69,7 +69,7 @@ pub struct AppendResult {
     pub log_start_offset: i64,
     /// The log end that must be reached before the response.
     pub required_offset: i64,
-    /// Outcome of the append; `None` while it is pending; the sleeper is woken when it is set.
+    /// Outcome of the append; `None` while it is pending. The waiting request is woken when it is set.
     pub outcome: Option<ErrorCode>,
 }
 
@@ -108,7 +108,7 @@ impl AppendFailure {
 
 impl Partition {
     /// Validates a batch outside any lock, then appends it under the partition's lock. If the append is pending, the
-    /// sleeper is kept until it has ended.
+    /// waiting request is kept until it has ended.
     pub fn append(
         self: &Arc<Self>,
         append: &Append<'_>,
@@ -220,7 +220,7 @@ impl Partition {
         state.tell_readers(wakes);
     }
 
-    /// Removes the sleeper of an append. Returns the outcome of the append so far.
+    /// Removes the waiting request of an append. Returns the outcome of the append so far.
     pub fn give_up_append(&self, acks: Acks, landed: &AppendResult, sleeper: &WaitingRequest) -> ErrorCode {
         let mut state = self.lock();
         state.replica.forget_append(acks, landed.required_offset, |other| sleeper.is(other));

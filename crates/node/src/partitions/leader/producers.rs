@@ -85,7 +85,7 @@ impl Partition {
         Ok(state.log.producers().map(|(id, entry)| (id, entry.clone())).collect())
     }
 
-    /// From now on its producers count together with those of other partitions.
+    /// Counts the producers of this partition in `tally`, together with those of other partitions.
     pub fn count_producers_in(&self, tally: &Arc<ProducerTally>) {
         self.lock().log.count_producers_in(tally.clone());
     }

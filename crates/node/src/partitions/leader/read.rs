@@ -39,7 +39,7 @@ pub struct PartitionRead {
     /// The consumer should read from this follower instead (KIP-392). Then there are no records.
     pub preferred_replica: Option<i32>,
     pub slice: Option<FileSlice>,
-    /// Only under read_committed.
+    /// The aborted transactions; `None` unless the isolation level is read_committed.
     pub aborted: Option<Vec<AbortedTransaction>>,
     /// Where reading begins, for waiting and for reading on.
     start: LogOffsetMetadata,

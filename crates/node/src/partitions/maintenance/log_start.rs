@@ -2,7 +2,7 @@
 //! `UnifiedLog.deleteOldSegments`).
 //!
 //! ```text
-//! claim (DeleteRecords, retention) ─► checkpoint on the disk ─► log start moves, sleepers wake ─► files go
+//! claim (DeleteRecords, retention) ─► checkpoint on the disk ─► log start moves, requests wake ─► files are deleted
 //! ```
 //! The checkpoint comes first, so that a log start that clients have seen never decreases (invariant 18). Kafka writes
 //! it within a minute.
@@ -28,15 +28,15 @@ pub enum Deletion {
     Done {
         low_watermark: i64,
     },
-    /// Until the low watermark is at `offset`.
+    /// The request waits until the low watermark has reached `offset`.
     Waits {
         offset: i64,
     },
 }
 
 impl Partition {
-    /// Claims `offset` as the new log start, -1 for the high watermark. If the low watermark has not reached it, the sleeper is
-    /// woken when all live replicas have deleted the records.
+    /// Claims `offset` as the new log start, -1 for the high watermark. If the low watermark has not reached it, the waiting
+    /// request is woken when all live replicas have deleted the records.
     ///
     /// # Errors
     /// Role and storage errors, `POLICY_VIOLATION` where records may only be compacted, `OFFSET_OUT_OF_RANGE` below zero
@@ -64,7 +64,7 @@ impl Partition {
         Ok(Deletion::Waits { offset })
     }
 
-    /// Removes the sleeper of a deletion. Returns whether it still waited.
+    /// Removes the waiting request of a deletion. Returns whether it still waited.
     pub fn give_up_deletion(&self, offset: i64, sleeper: &WaitingRequest) -> bool {
         self.lock().replica.forget_deletion(offset, |other| sleeper.is(other))
     }

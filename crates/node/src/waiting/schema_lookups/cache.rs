@@ -34,7 +34,7 @@ impl Answer {
 
 #[derive(Default)]
 pub struct Cache {
-    /// With the time of the next refresh.
+    /// Answers by schema id, each with the time of its next refresh.
     answers: BTreeMap<i32, (Answer, Mono)>,
     ranks: BTreeSet<(bool, Mono, i32)>,
     bytes: usize,

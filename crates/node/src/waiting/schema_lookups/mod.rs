@@ -93,7 +93,8 @@ impl SchemaLookups {
         }
     }
 
-    /// The subjects of the id, none if it is unknown; or why the registry has not answered. An error leaves the cache as it is.
+    /// The subjects of the id, none if it is unknown; or why the registry has not answered. An error leaves the cache as
+    /// it is.
     pub fn deliver(
         &self,
         SchemaLookup { id, asked_at }: SchemaLookup,

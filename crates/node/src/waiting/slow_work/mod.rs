@@ -106,7 +106,7 @@ impl SlowWorkQueue {
         result.unwrap_or_else(|| resume_unwind(Box::new("slow work has panicked")))
     }
 
-    /// One atomic read.
+    /// Whether work is queued. It takes one atomic read.
     pub fn has_work(&self) -> bool {
         self.has_work.load(Ordering::Acquire)
     }

@@ -1,5 +1,5 @@
-//! How much of one Produce request a network thread validates. The rest is slow work, so that a small request with batches that
-//! decompress to many bytes, or that a topic recompresses with a strong codec, delays only its own client.
+//! How much of one Produce request a network thread validates. The rest is slow work, so that a small request with
+//! batches that decompress to many bytes, or that a topic recompresses with a strong codec, delays only its own client.
 //!
 //! | | Counts |
 //! |---|---|

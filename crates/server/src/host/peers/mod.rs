@@ -32,9 +32,9 @@ static LINES: RateLimit = RateLimit::per_second(1);
 #[derive(Clone)]
 pub struct Caller {
     pub client_id: String,
-    /// For the inter-broker listener.
+    /// Security of connections to the inter-broker listener.
     pub to_brokers: Security,
-    /// For the first of `controller.listener.names`.
+    /// Security of connections to the first listener of `controller.listener.names`.
     pub to_controllers: Security,
 }
 

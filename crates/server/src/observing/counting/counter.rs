@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Only the owning thread adds, so that adding is a plain load and store; any thread may read.
+/// A counter that any thread may read. Only the owning thread adds, so adding is a plain load and store.
 #[derive(Debug, Default)]
 pub struct Counter(AtomicU64);
 

@@ -73,7 +73,7 @@ impl Counts {
         self.values().map(|(value, count)| value * count).sum::<f64>() / self.total().max(1) as f64
     }
 
-    /// Of a sample.
+    /// The sample standard deviation, which divides by the number of values less one.
     pub fn standard_deviation(&self) -> f64 {
         let mean = self.mean();
         let squares: f64 = self.values().map(|(value, count)| (value - mean).powi(2) * count).sum();

@@ -68,7 +68,7 @@ struct Client {
 #[derive(Debug, Default)]
 pub struct Streams {
     clients: Vec<Client>,
-    /// By partition.
+    /// The journal of each partition.
     pub journals: Vec<Journal>,
 }
 

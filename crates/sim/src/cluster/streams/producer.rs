@@ -50,7 +50,7 @@ pub struct Producer {
     number: u32,
     pub id: Option<i64>,
     next_sequence: i32,
-    /// From the first one without an acknowledgement on.
+    /// The batches from the first unacknowledged one on.
     batches: VecDeque<Batch>,
     is_known: bool,
 }

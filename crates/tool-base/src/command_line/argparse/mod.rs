@@ -39,7 +39,7 @@ pub enum ArgTakes {
 /// One option.
 #[derive(Clone, Copy, Debug)]
 pub struct ArgOpt {
-    /// Without dashes, e.g. `cluster-id`.
+    /// The long name without dashes, e.g. `cluster-id`.
     pub long: &'static str,
     pub short: Option<char>,
     pub takes: ArgTakes,
@@ -100,7 +100,7 @@ pub enum UsageFault {
     Required {
         option: String,
     },
-    /// One of these is.
+    /// One of these options is required.
     OneRequired {
         options: Vec<String>,
     },
@@ -370,12 +370,12 @@ impl ArgParser {
         })
     }
 
-    /// What begins with dashes.
+    /// The options that begin with dashes.
     fn named(&self) -> impl Iterator<Item = &'static ArgOpt> {
         self.options.iter().filter(|option| option.takes != ArgTakes::Words)
     }
 
-    /// None = help.
+    /// Finds the option with this name or unambiguous prefix; `None` for `--help`.
     fn long_option(&self, name: &str, arg: &str) -> Result<Option<&'static ArgOpt>, UsageFault> {
         if name == "help" {
             return Ok(None);

@@ -19,9 +19,9 @@ pub use options::Options;
 
 use std::fmt;
 
-/// Every command has it.
+/// The option `--help`, which every command has.
 pub const HELP: Opt = Opt::new("help", "Print this help.");
-/// Every command has it.
+/// The option `--version`, which every command has.
 pub const VERSION: Opt = Opt::new("version", "Print the version of Kafka.");
 
 /// What follows an option.
@@ -47,7 +47,7 @@ pub enum Kind {
 /// One option.
 #[derive(Clone, Copy, Debug)]
 pub struct Opt {
-    /// Without dashes.
+    /// The name without dashes.
     pub name: &'static str,
     pub help: &'static str,
     pub takes: Takes,

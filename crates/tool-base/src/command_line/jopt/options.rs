@@ -72,7 +72,7 @@ impl Options {
         }
     }
 
-    /// As [`Options::value`], read as the option's [`super::Kind`].
+    /// Like [`Options::value`], read as the option's [`super::Kind`].
     ///
     /// # Errors
     /// [`JoptFault::Multiple`], [`JoptFault::Unreadable`]
@@ -84,7 +84,7 @@ impl Options {
         Ok(numbers.into_iter().next())
     }
 
-    /// As [`Options::values`], each read.
+    /// Like [`Options::values`], with each value read as a number.
     ///
     /// # Errors
     /// [`JoptFault::Unreadable`]

@@ -4,7 +4,7 @@ use super::{Kind, Opt, Parser, Takes};
 
 /// Columns of the whole table.
 const WIDTH: usize = 80;
-/// Columns between its two.
+/// Number of spaces between the two columns of the table.
 const GAP: usize = 2;
 /// Indentation of continued lines.
 const INDENT: &str = "  ";

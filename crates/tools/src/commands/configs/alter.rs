@@ -124,7 +124,7 @@ async fn alter_resource(
     altered.into_values().try_for_each(|result| result.map_err(of_alter))
 }
 
-/// For brokers that are too old, there is a special message.
+/// Converts a failure of IncrementalAlterConfigs. Brokers that are too old get a special message.
 fn of_alter(fault: ClientFault) -> Exit {
     let is_unsupported = matches!(fault, ClientFault::UnsupportedVersion { .. })
         || fault.error_code() == Some(ErrorCode::UnsupportedVersion);

@@ -15,7 +15,7 @@ pub enum Entity {
 }
 
 impl Entity {
-    /// In the order in which Kafka names them.
+    /// All entity types, in the order in which Kafka names them.
     pub const ALL: [Entity; 8] = [
         Entity::BrokerLoggers,
         Entity::Topics,

@@ -38,7 +38,8 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     }
 }
 
-/// For its own errors and unsupported versions, prints the message; for others also the first line of the stack trace.
+/// Prints the message of the tool's own errors and of unsupported versions; for others also the first line of the stack
+/// trace.
 fn report(exception: &Exception, arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
     let plain = [
         exception::ILLEGAL_ARGUMENT,

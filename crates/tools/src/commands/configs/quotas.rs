@@ -38,7 +38,7 @@ pub async fn describe(cluster: &Cluster, target: &Target, env: &mut Environment<
     Ok(())
 }
 
-/// In the order of Kafka's map.
+/// Formats the values in the order of Kafka's map.
 fn values(values: &[ValueData]) -> String {
     let mut names: Vec<&str> = values.iter().map(|value| value.key.as_str()).collect();
     let capacity = names.len();

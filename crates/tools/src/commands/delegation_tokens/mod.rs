@@ -174,7 +174,7 @@ fn table(tokens: &[DelegationToken]) -> String {
     [titles.map(str::to_owned)].into_iter().chain(tokens.iter().map(cells)).map(row).collect()
 }
 
-/// In the local time zone; a time beyond the calendar as its number.
+/// Formats a time in the local time zone, or as a number if it is beyond the calendar.
 fn date(ms: i64) -> String {
     let time = Local.timestamp_millis_opt(ms).earliest();
     time.map_or_else(|| ms.to_string(), |time| time.format("%Y-%m-%dT%H:%M").to_string())

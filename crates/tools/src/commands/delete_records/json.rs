@@ -1,4 +1,5 @@
-//! The file with the offsets up to which records are deleted (Kafka: `DeleteRecordsCommand.parseOffsetJsonStringWithoutDedup`).
+//! The file with the offsets up to which records are deleted (Kafka:
+//! `DeleteRecordsCommand.parseOffsetJsonStringWithoutDedup`).
 //!
 //! ```text
 //! {"partitions": [{"topic": "foo", "partition": 1, "offset": 1}], "version": 1}

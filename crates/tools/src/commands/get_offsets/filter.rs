@@ -122,7 +122,7 @@ fn integer(text: &str) -> Result<i32, Exception> {
     text.parse().map_err(no_number)
 }
 
-/// As Java's `String.split(",")`: without empty strings at the end; an empty text is one empty string.
+/// Splits like Java's `String.split(",")`: without empty strings at the end; an empty text is one empty string.
 fn split(text: &str) -> impl Iterator<Item = &str> {
     let kept = text.trim_end_matches(',');
     let count = if kept.is_empty() && !text.is_empty() { 0 } else { usize::MAX };

@@ -20,7 +20,7 @@ pub enum Command {
     /// An empty line.
     Nothing,
     Cat(Vec<String>),
-    /// To the root without a path.
+    /// Changes the directory, to the root if there is no path.
     Cd(Option<String>),
     Exit,
     Find(Vec<String>),

@@ -154,7 +154,7 @@ pub fn scram(data: &UserScramCredentialRecord) -> String {
     )
 }
 
-/// With the brackets as Kafka prints them.
+/// Formats a token, with the brackets as Kafka prints them.
 pub fn delegation_token(token: &DelegationTokenRecord) -> String {
     format!(
         "DelegationTokenDatatokenId={}(owner={}(tokenRequester={}(renewers={}, issueTimestamp={}, maxTimestamp={}), \

@@ -10,7 +10,7 @@ use rustix::process::{Pid, getpid};
 pub struct Server {
     pub pid: Pid,
     told: Told,
-    /// Where its paths begin.
+    /// The working directory of the process.
     dir: PathBuf,
 }
 

@@ -122,7 +122,8 @@ mod tests {
 
     use super::*;
 
-    /// Exit code and text about groups that need this memory, with limits of 2 MB, of which 1.5 MB are for groups, and ten groups.
+    /// Exit code and text about groups that need this memory, with limits of 2 MB, of which 1.5 MB are for groups, and
+    /// ten groups.
     fn reported(groups: &[(&'static str, u64)], bytes: usize) -> (u8, String) {
         let limits = [("klamm.group.memory.max.bytes", "2000000"), ("klamm.max.groups", "10")];
         let limits = limits.map(|(name, value)| (name.to_owned(), value.to_owned()));

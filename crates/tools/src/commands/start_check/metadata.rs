@@ -88,7 +88,8 @@ fn newest_snapshot(disk: &dyn Disk, dir: &Path) -> Result<Option<(SnapshotId, Ve
     Ok(Some((id, bytes)))
 }
 
-/// Of the snapshot that formatting writes (end offset 0) too: a directory that was never started has no other records.
+/// The provenance of a snapshot. That may be the one that formatting writes (end offset 0): a directory that was never
+/// started has no other records.
 fn provenance(id: SnapshotId) -> Provenance {
     Provenance {
         last_contained_offset: id.end_offset - 1,

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 pub struct Directories {
     pub formatted: BTreeMap<String, MetaProperties>,
     pub empty: Vec<String>,
-    /// With an unreadable identity.
+    /// Directories whose identity cannot be read.
     pub broken: Vec<(String, LogFault)>,
 }
 

@@ -78,7 +78,7 @@ pub enum FlagFault {
     UnknownRelease {
         name: String,
     },
-    /// Of `version-mapping`, which knows one more.
+    /// An unknown release in `version-mapping`, whose message lists one more version.
     UnknownMapping {
         name: String,
         also: &'static str,
@@ -94,7 +94,7 @@ pub enum FlagFault {
         level: String,
     },
     Voter(VoterFault),
-    /// Of `feature-dependencies`.
+    /// An argument of `feature-dependencies` that is not `feature=version`.
     DependencyForm {
         text: String,
     },

@@ -254,7 +254,7 @@ fn kind_of(dir: &str, request: &Request<'_>, formatted: &Formatted) -> &'static 
     }
 }
 
-/// As Kafka prints the records.
+/// Formats the records as Kafka prints them.
 fn describe(bootstrap: &BootstrapMetadata) -> String {
     let records: Vec<String> = bootstrap
         .records()

@@ -207,7 +207,7 @@ impl Topic {
     }
 }
 
-/// Without the replicas that are being added.
+/// Number of replicas, without those that are being added.
 fn replication_factor(
     partition: &PartitionDescription,
     reassignment: Option<&OngoingPartitionReassignment>,

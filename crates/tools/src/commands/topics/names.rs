@@ -27,7 +27,7 @@ pub async fn matching(options: &Options, cluster: &Cluster) -> Result<Vec<String
     Ok(wanted)
 }
 
-/// As [`matching`], but without a match it fails, unless `--if-exists` is given.
+/// Like [`matching`], but without a match it fails, unless `--if-exists` is given.
 pub async fn existing(options: &Options, cluster: &Cluster) -> Result<Vec<String>, Exit> {
     let names = matching(options, cluster).await?;
     let asked = options.value(&TOPIC)?.filter(|topic| !topic.is_empty());

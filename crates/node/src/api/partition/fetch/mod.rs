@@ -207,9 +207,9 @@ struct Fetch<'a> {
 
 /// Result of reading all partitions.
 struct Reading {
-    /// In the order of the parts; `Err` is the partition's error.
+    /// The result of each part, in order; `Err` is the partition's error.
     found: Vec<Result<PartitionRead, ErrorCode>>,
-    /// Per part, the read that was made.
+    /// The read that was made for each part.
     reads: Vec<Read>,
     bytes: u64,
     /// There is an error or a diverging epoch, so the response must not wait.
