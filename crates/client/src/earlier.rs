@@ -2,6 +2,8 @@
 //!
 //! Items are listed one by one, so that the engine can add and move others. Nothing is added to this list.
 
+#![allow(missing_docs, reason = "left out of the documentation")]
+
 pub use klamm_client_core::{
     Address, ApiRanges, AuthenticationFault, ClientFault, ClusterOptions, Compression, CompressionType,
     Connection, ConnectionOptions, ConsumerOptions, CoordinatorType, ErrorCode, HeaderRef, NoAddress, Node,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use klamm_client_core::producer::ProduceFault;
 use klamm_client_core::registry::{Cause, RegistryFault};
 use klamm_client_core::{ClientFault, ErrorCode};
 use schemars::JsonSchema;
@@ -61,6 +62,27 @@ impl Fault {
     #[must_use]
     pub fn context(self, failure: impl fmt::Display) -> Fault {
         Fault { message: format!("{failure}: {}", self.message), ..self }
+    }
+}
+
+impl From<ProduceFault> for Fault {
+    fn from(fault: ProduceFault) -> Fault {
+        match fault {
+            ProduceFault::Client(fault) if fault.error_code() == Some(ErrorCode::MessageTooLarge) => {
+                Fault::from(fault).with_remedy("Raise max.message.bytes of the topic.")
+            }
+            ProduceFault::Client(fault) => fault.into(),
+            ProduceFault::TooLarge { size, max } | ProduceFault::LargerThanMemory { size, max } => {
+                Fault::invalid(format!("the record has {size} bytes, and the maximum is {max}"))
+            }
+            ProduceFault::Expired { partition, age, .. } => {
+                let message = format!("{partition} has not confirmed the record within {} s", age.as_secs());
+                Fault::new(FaultKind::Unavailable, message).with_remedy(
+                    "Check its leader and in-sync replicas. The record may be stored nevertheless.",
+                )
+            }
+            fault => Fault::new(FaultKind::Unavailable, fault),
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use klamm_config::settings::HttpListener;
-use klamm_http::Dormant;
+use klamm_http::LazyListener;
 use tokio::sync::{mpsc, oneshot};
 use tracing::error;
 
@@ -18,7 +18,7 @@ use crate::trouble::Trouble;
 /// Pause after the system has given no thread or descriptor.
 const PAUSE: Duration = Duration::from_secs(1);
 
-type Sockets = Vec<(HttpListener, Dormant)>;
+type Sockets = Vec<(HttpListener, LazyListener)>;
 
 /// A registry. Dropping it stops the registry without waiting.
 pub struct Registry {
@@ -35,7 +35,7 @@ impl Registry {
     /// The runtime cannot watch the sockets.
     pub fn start(mut options: Options) -> io::Result<Registry> {
         let sockets = std::mem::take(&mut options.sockets).into_iter();
-        let sockets = sockets.map(|(listener, socket)| Ok((listener, Dormant::new(socket)?)));
+        let sockets = sockets.map(|(listener, socket)| Ok((listener, LazyListener::new(socket)?)));
         let sockets = sockets.collect::<io::Result<Sockets>>()?;
         let ((handle, questions), (stop, stopped)) = (Handle::new(), oneshot::channel());
         let (alive, end) = mpsc::channel(1);

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use klamm_client_core::producer::{Delivery, ProduceFault, RecordRef};
-use klamm_client_core::{Cluster, Compression, ErrorCode, Producer, ProducerOptions};
+use klamm_client_core::producer::{Delivery, RecordRef};
+use klamm_client_core::{Cluster, Compression, Producer, ProducerOptions};
 use klamm_records::Header;
 
 use klamm_operations::brokers::layout::Layout;
 use klamm_operations::brokers::permission::{may_write, refusal};
-use klamm_operations::{Fault, FaultKind, Result};
+use klamm_operations::{Fault, Result};
 
 /// Maximum size of a record; that of a request to a broker by default. The topic's limit is usually lower.
 const RECORD_BYTES_MAX: usize = 100 << 20;
@@ -90,26 +90,5 @@ impl Writer {
             timestamp_ms: draft.timestamp,
         };
         Ok(self.producer.send_one(&self.topic, record, |_| None).await?)
-    }
-}
-
-impl From<ProduceFault> for Fault {
-    fn from(fault: ProduceFault) -> Fault {
-        match fault {
-            ProduceFault::Client(fault) if fault.error_code() == Some(ErrorCode::MessageTooLarge) => {
-                Fault::from(fault).with_remedy("Raise max.message.bytes of the topic.")
-            }
-            ProduceFault::Client(fault) => fault.into(),
-            ProduceFault::TooLarge { size, max } | ProduceFault::LargerThanMemory { size, max } => {
-                Fault::invalid(format!("the record has {size} bytes, and the maximum is {max}"))
-            }
-            ProduceFault::Expired { partition, age, .. } => {
-                let message = format!("{partition} has not confirmed the record within {} s", age.as_secs());
-                Fault::new(FaultKind::Unavailable, message).with_remedy(
-                    "Check its leader and in-sync replicas. The record may be stored nevertheless.",
-                )
-            }
-            fault => Fault::new(FaultKind::Unavailable, fault),
-        }
     }
 }

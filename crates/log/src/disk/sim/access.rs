@@ -8,7 +8,7 @@ use std::sync::Arc;
 use klamm_base::owned::Mutex;
 
 use super::SimDisk;
-use super::state::{Access, Dir, DirOp, Fate, FileOp, Inode, State, input_output_error, split};
+use super::state::{Access, Dir, DirOp, EntryTarget, Fate, FileOp, Inode, State, input_output_error, split};
 use crate::disk::{DirEntry, Disk, DiskFile, DiskLock, DiskSpace, EntryKind, FileStat, OpenMode};
 
 /// Size in bytes when [`Faults::space_left`](super::Faults::space_left) is not set.
@@ -45,7 +45,7 @@ impl Disk for SimDisk {
                 state.plain_operation()?;
                 state.inodes.push(Arc::default());
                 let inode = state.inodes.len() - 1;
-                state.enter(dir, DirOp::Put { name, node: Inode::File(inode) });
+                state.enter(dir, DirOp::Put { name, node: EntryTarget::File(inode) });
                 state.answer()?;
                 inode
             }
@@ -67,8 +67,9 @@ impl Disk for SimDisk {
         let state = self.state.lock();
         state.allows(dir, Access::Look)?;
         let dir = state.dir(dir)?;
-        let entry = |(name, node): (&String, &Inode)| {
-            let kind = if matches!(node, Inode::File(_)) { EntryKind::File } else { EntryKind::Directory };
+        let entry = |(name, node): (&String, &EntryTarget)| {
+            let kind =
+                if matches!(node, EntryTarget::File(_)) { EntryKind::File } else { EntryKind::Directory };
             DirEntry { name: name.clone(), kind, is_link: false }
         };
         Ok(state.dirs[dir].current.iter().map(entry).collect())
@@ -84,7 +85,7 @@ impl Disk for SimDisk {
             if state.find(&path).is_err() {
                 state.plain_operation()?;
                 state.dirs.push(Arc::default());
-                let node = Inode::Dir(state.dirs.len() - 1);
+                let node = EntryTarget::Dir(state.dirs.len() - 1);
                 state.enter(parent, DirOp::Put { name: split(&path).1, node });
                 state.answer()?;
             }

@@ -26,7 +26,7 @@ use klamm_base::owned::Mutex;
 use klamm_base::rng::SeededRng;
 
 pub use self::damage::Damage;
-use self::state::{Inode, State};
+use self::state::{EntryTarget, State};
 pub use self::survival::Loss;
 
 /// Failures to come. Operations are counted from 1 since the last power cut: creations, writes, length changes, syncs,
@@ -117,7 +117,7 @@ impl SimDisk {
     pub fn image(&self, dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
         let state = self.state.lock();
         let mut files = BTreeMap::new();
-        if let Ok(Inode::Dir(root)) = state.find(dir) {
+        if let Ok(EntryTarget::Dir(root)) = state.find(dir) {
             state.collect(root, dir, &mut files);
         }
         files

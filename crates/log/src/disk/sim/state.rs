@@ -46,12 +46,12 @@ pub(super) enum FileOp {
 
 /// What a directory entry points to.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Inode {
+pub(super) enum EntryTarget {
     File(usize),
     Dir(usize),
 }
 
-pub(super) type Entries = BTreeMap<String, Inode>;
+pub(super) type Entries = BTreeMap<String, EntryTarget>;
 
 #[derive(Default, Clone)]
 pub(super) struct Dir {
@@ -62,9 +62,9 @@ pub(super) struct Dir {
 
 #[derive(Clone)]
 pub(super) enum DirOp {
-    Put { name: String, node: Inode },
+    Put { name: String, node: EntryTarget },
     Remove { name: String },
-    Rename { from: String, to: String, node: Inode },
+    Rename { from: String, to: String, node: EntryTarget },
 }
 
 /// Result of an operation.
@@ -182,11 +182,11 @@ impl State {
     }
 
     /// Resolves a path from the root.
-    pub(super) fn find(&self, path: &Path) -> io::Result<Inode> {
-        let mut node = Inode::Dir(0);
+    pub(super) fn find(&self, path: &Path) -> io::Result<EntryTarget> {
+        let mut node = EntryTarget::Dir(0);
         for component in path.components() {
             let Component::Normal(name) = component else { continue };
-            let Inode::Dir(dir) = node else { return Err(io::ErrorKind::NotADirectory.into()) };
+            let EntryTarget::Dir(dir) = node else { return Err(io::ErrorKind::NotADirectory.into()) };
             let entry = self.dirs[dir].current.get(&*name.to_string_lossy());
             node = *entry.ok_or(io::ErrorKind::NotFound)?;
         }
@@ -195,15 +195,15 @@ impl State {
 
     pub(super) fn file(&self, path: &Path) -> io::Result<usize> {
         match self.find(path)? {
-            Inode::File(inode) => Ok(inode),
-            Inode::Dir(_) => Err(io::ErrorKind::IsADirectory.into()),
+            EntryTarget::File(inode) => Ok(inode),
+            EntryTarget::Dir(_) => Err(io::ErrorKind::IsADirectory.into()),
         }
     }
 
     pub(super) fn dir(&self, path: &Path) -> io::Result<usize> {
         match self.find(path)? {
-            Inode::Dir(dir) => Ok(dir),
-            Inode::File(_) => Err(io::ErrorKind::NotADirectory.into()),
+            EntryTarget::Dir(dir) => Ok(dir),
+            EntryTarget::File(_) => Err(io::ErrorKind::NotADirectory.into()),
         }
     }
 
@@ -216,10 +216,10 @@ impl State {
     pub(super) fn collect(&self, dir: usize, path: &Path, files: &mut BTreeMap<PathBuf, Vec<u8>>) {
         for (name, node) in &self.dirs[dir].current {
             match node {
-                Inode::File(inode) => {
+                EntryTarget::File(inode) => {
                     files.insert(path.join(name), self.inodes[*inode].current.clone());
                 }
-                Inode::Dir(below) => self.collect(*below, &path.join(name), files),
+                EntryTarget::Dir(below) => self.collect(*below, &path.join(name), files),
             }
         }
     }

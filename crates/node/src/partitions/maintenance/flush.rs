@@ -22,7 +22,7 @@ impl Partition {
     }
 
     /// Asks for a sync of all that was appended.
-    pub(crate) fn flush(self: &Arc<Self>, state: &mut State) {
+    pub(in crate::partitions) fn flush(self: &Arc<Self>, state: &mut State) {
         if let Some(sync) = state.log.flush() {
             self.directory.writer.submit(sync, LogOwner::Partition(self.clone()));
         }
