@@ -23,7 +23,7 @@ use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::print_stream::print_error;
 use klamm_tools::commands::storage::fresh::format_for_development;
 
-use crate::arguments::{DevArguments, ServicePort};
+use crate::arguments::DevArguments;
 use crate::banner::{Banner, SecureBanner, Urls};
 use crate::fault::{CommandFault, StartedAs};
 pub use console::DEV_NODE_VARIABLE;
