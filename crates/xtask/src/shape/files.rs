@@ -1,7 +1,8 @@
 //! Imports between the files of a crate.
 //!
 //! A file imports the one that defines what it names, outside tests, by a path through `crate::`, `super::`, `self::` or a module
-//! below it. What a module re-exports belongs to the file that defines it; the re-export itself is no import.
+//! below it. What a module re-exports belongs to the file that defines it; the re-export itself is no import. Using a
+//! type of an enclosing module is no import either: that is how a type is divided into files.
 
 use super::graph::Graph;
 use crate::modules::Module;
@@ -46,8 +47,9 @@ impl Files<'_> {
         let imported = use_paths(code).into_iter().filter(|path| !only_exported.contains(path));
         let named = imported.chain(written_paths(code));
         let files = named.filter_map(|path| self.file_of(self.resolve(&module.path, &path)?, RE_EXPORTS));
-        let own = module.file.display().to_string();
-        files.filter(|file| *file != own).collect()
+        let enclosing: Vec<_> =
+            (0..=module.path.len()).filter_map(|len| self.names.get(&module.path[..len])).collect();
+        files.filter(|file| !enclosing.contains(&file)).collect()
     }
 
     /// A path as seen from the root of the crate; `None` if it leads to another crate or begins with a type.
@@ -129,6 +131,13 @@ mod tests {
                 [("lib", "mod b; pub use b::X;"), ("a", import), ("b", "mod c; pub use c::X;"), ("b/c", "")];
             assert_eq!(imports(&files, "a"), ["b/c"], "{import}");
         }
+    }
+
+    #[test]
+    fn enclosing_modules_are_no_imports() {
+        let files =
+            [("lib", ""), ("a", ""), ("a/b", "use super::X; use crate::Y; use super::c::Z;"), ("a/c", "")];
+        assert_eq!(imports(&files, "a/b"), ["a/c"]);
     }
 
     #[test]

@@ -1,9 +1,10 @@
-//! Sizes, import cycles and panics of the code as numbers, each with a limit.
+//! Sizes, import cycles, panics, packages and machine code as numbers, each with a limit.
 
 mod files;
 mod graph;
 mod items;
 mod limits;
+mod machine_code;
 mod measures;
 mod top_modules;
 
@@ -12,14 +13,29 @@ use crate::modules;
 use crate::repo::{self, Repo};
 use measures::{Measure, Package};
 
-/// Prints all measures and returns those that differ from their limits.
+const OTHER_COMPILER: &str = "the limits of the build apply to Rust 1.95 on x86-64";
+
+/// Prints all measures and returns those that differ from their limits. Needs the release build.
 pub fn run(repo: &Repo) -> Findings {
-    limits::check(repo, &measure(repo))
+    if !machine_code::is_comparable(repo) {
+        println!("{OTHER_COMPILER}, so they are not checked");
+        return run_on_sources(repo);
+    }
+    all_measures(repo).map_or_else(|cause| vec![cause], |measures| limits::check(repo, &measures, |_| false))
+}
+
+/// Like [`run`], without the measures that need a build.
+pub fn run_on_sources(repo: &Repo) -> Findings {
+    let needs_build = |name: &str| name.starts_with(machine_code::PREFIX) || name == "packages.built";
+    limits::check(repo, &printed(measures::all(repo, &packages(repo))), needs_build)
 }
 
 /// Sets the limits to the present values.
 pub fn write(repo: &Repo) -> Findings {
-    limits::write(repo, &measure(repo))
+    if !machine_code::is_comparable(repo) {
+        return vec![format!("shape: {OTHER_COMPILER}; edit the other limits by hand")];
+    }
+    all_measures(repo).map_or_else(|cause| vec![cause], |measures| limits::write(repo, &measures))
 }
 
 /// Prints the imports inside the cycles of modules and files.
@@ -39,11 +55,16 @@ pub fn cycles(repo: &Repo) -> Findings {
     Findings::new()
 }
 
-fn measure(repo: &Repo) -> Vec<Measure> {
-    let measures = measures::all(repo, &packages(repo));
+fn all_measures(repo: &Repo) -> Result<Vec<Measure>, String> {
+    let mut measures = measures::all(repo, &packages(repo));
+    measures.extend(machine_code::measure(repo).map_err(|cause| format!("shape: {cause}"))?);
+    Ok(printed(measures))
+}
+
+fn printed(measures: Vec<Measure>) -> Vec<Measure> {
     for measure in &measures {
         let Measure { name, meaning, note, .. } = measure;
-        println!("{name:<18} {:>6} {meaning:<54} {note}", measure.shown());
+        println!("{name:<24} {:>6} {meaning:<54} {note}", measure.shown());
     }
     measures
 }

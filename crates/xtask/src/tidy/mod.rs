@@ -4,6 +4,7 @@ mod doctests;
 mod features;
 mod files;
 mod imports;
+mod profiles;
 mod words;
 
 use crate::Findings;
@@ -16,6 +17,7 @@ pub fn run(repo: &Repo) -> Findings {
     let mut findings = imports::check(repo);
     findings.extend(files::check_texts(repo));
     findings.extend(words::check_texts(repo));
+    findings.extend(profiles::check(repo));
     findings.extend(docs::check(repo));
     findings.extend(features::check(repo));
     for package in repo.crates() {
