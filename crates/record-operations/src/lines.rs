@@ -16,6 +16,7 @@ use super::content::binary::{as_text, to_base64};
 use super::content::decode::{Decoder, Format, Part};
 use super::write::encode::{Encoder, Encoding};
 use super::write::writer::Draft;
+use crate::LocalBoxFuture;
 use klamm_operations::{Fault, Result};
 
 type Members = Vec<(String, Document)>;
@@ -35,30 +36,36 @@ const FIELDS: [&str; 11] = [
 ];
 
 /// Appends one line.
-pub async fn write(record: &ConsumedRecord, decoder: &Decoder, out: &mut String) {
-    let timestamp = if record.timestamp_ms < 0 { Document::Null } else { record.timestamp_ms.into() };
-    let mut members = vec![
-        ("topic".into(), Document::from(&*record.partition.topic)),
-        ("partition".into(), i64::from(record.partition.partition).into()),
-        ("offset".into(), record.offset.into()),
-        ("timestamp".into(), timestamp),
-    ];
-    for part in [Part::Key, Part::Value] {
-        add_bytes(&mut members, part.name(), part.of(record).map(|bytes| &**bytes));
-        let decoded = decoder.decode(record, part).await;
-        let decoded = decoded.filter(|it| it.schema_id.is_some() || it.format == Format::Integer);
-        let json = decoded.and_then(|decoded| Document::parse(&decoded.text()).ok());
-        members.extend(json.map(|json| (format!("{}_decoded", part.name()), json)));
-    }
-    let headers = record.headers.iter().map(|(name, value)| {
-        let mut members = Vec::new();
-        add_bytes(&mut members, "name", Some(name));
-        add_bytes(&mut members, "value", value.as_deref());
-        Document::Object(members)
-    });
-    members.push(("headers".into(), Document::Array(headers.collect())));
-    // Writing to a string cannot fail.
-    let _ = writeln!(out, "{}", Document::Object(members));
+pub fn write<'a>(
+    record: &'a ConsumedRecord,
+    decoder: &'a Decoder,
+    out: &'a mut String,
+) -> LocalBoxFuture<'a, ()> {
+    Box::pin(async move {
+        let timestamp = if record.timestamp_ms < 0 { Document::Null } else { record.timestamp_ms.into() };
+        let mut members = vec![
+            ("topic".into(), Document::from(&*record.partition.topic)),
+            ("partition".into(), i64::from(record.partition.partition).into()),
+            ("offset".into(), record.offset.into()),
+            ("timestamp".into(), timestamp),
+        ];
+        for part in [Part::Key, Part::Value] {
+            add_bytes(&mut members, part.name(), part.of(record).map(|bytes| &**bytes));
+            let decoded = decoder.decode(record, part).await;
+            let decoded = decoded.filter(|it| it.schema_id.is_some() || it.format == Format::Integer);
+            let json = decoded.and_then(|decoded| Document::parse(&decoded.text()).ok());
+            members.extend(json.map(|json| (format!("{}_decoded", part.name()), json)));
+        }
+        let headers = record.headers.iter().map(|(name, value)| {
+            let mut members = Vec::new();
+            add_bytes(&mut members, "name", Some(name));
+            add_bytes(&mut members, "value", value.as_deref());
+            Document::Object(members)
+        });
+        members.push(("headers".into(), Document::Array(headers.collect())));
+        // Writing to a string cannot fail.
+        let _ = writeln!(out, "{}", Document::Object(members));
+    })
 }
 
 fn add_bytes(members: &mut Members, name: &str, bytes: Option<&[u8]>) {

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::binary::{as_text, to_base64, to_hex};
 use super::schemas::Schemas;
+use crate::LocalBoxFuture;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -128,20 +129,27 @@ pub struct Decoder {
 
 impl Decoder {
     /// Decodes the key or value of a record; `None` if it is null.
-    pub async fn decode<'a>(&self, record: &'a ConsumedRecord, part: Part) -> Option<Decoded<'a>> {
-        let bytes = part.of(record)?;
-        let choice = if part == Part::Key { self.formats.key } else { self.formats.value };
-        let plain = || Decoded::without_schema(bytes, choice);
-        let Some(framed) = frame(record, part).filter(|_| choice == FormatChoice::Auto) else {
-            return Some(plain());
-        };
-        let json = self.schemas.get(framed.id).await.and_then(|schema| {
-            let json = schema.decode(&framed.payload).map_err(|cause| framed.mismatch(cause).to_string())?;
-            Ok(Decoded::new(bytes, format_of(schema.format()), json))
-        });
-        Some(match json {
-            Ok(json) => Decoded { schema_id: Some(framed.id), ..json },
-            Err(cause) => Decoded { note: Some(format!("no schema was applied: {cause}")), ..plain() },
+    pub fn decode<'a>(
+        &'a self,
+        record: &'a ConsumedRecord,
+        part: Part,
+    ) -> LocalBoxFuture<'a, Option<Decoded<'a>>> {
+        Box::pin(async move {
+            let bytes = part.of(record)?;
+            let choice = if part == Part::Key { self.formats.key } else { self.formats.value };
+            let plain = || Decoded::without_schema(bytes, choice);
+            let Some(framed) = frame(record, part).filter(|_| choice == FormatChoice::Auto) else {
+                return Some(plain());
+            };
+            let json = self.schemas.get(framed.id).await.and_then(|schema| {
+                let json =
+                    schema.decode(&framed.payload).map_err(|cause| framed.mismatch(cause).to_string())?;
+                Ok(Decoded::new(bytes, format_of(schema.format()), json))
+            });
+            Some(match json {
+                Ok(json) => Decoded { schema_id: Some(framed.id), ..json },
+                Err(cause) => Decoded { note: Some(format!("no schema was applied: {cause}")), ..plain() },
+            })
         })
     }
 }

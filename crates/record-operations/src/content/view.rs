@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde::de::IgnoredAny;
 
 use super::decode::{Decoded, Decoder, Format, FormatChoice, Part};
+use crate::LocalBoxFuture;
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Record")]
@@ -61,29 +62,44 @@ impl Extent {
 }
 
 impl RecordView {
-    pub async fn new(record: &ConsumedRecord, decoder: &Decoder, extent: Extent) -> RecordView {
-        let content = |bytes| Content::new(Decoded::without_schema(bytes, FormatChoice::Auto), extent.other);
-        let headers = record.headers.iter().take(extent.headers).map(|(name, value)| HeaderView {
-            name: String::from_utf8_lossy(&name[..name.len().min(extent.other)]).into_owned(),
-            value: value.as_deref().map(content),
-        });
-        RecordView {
-            partition: record.partition.partition,
-            offset: record.offset,
-            timestamp: (record.timestamp_ms >= 0).then_some(record.timestamp_ms),
-            key: decoder.decode(record, Part::Key).await.map(|key| Content::new(key, extent.other)),
-            value: decoder.decode(record, Part::Value).await.map(|value| Content::new(value, extent.value)),
-            headers: headers.collect(),
-            header_count: record.headers.len(),
-        }
+    pub fn new<'a>(
+        record: &'a ConsumedRecord,
+        decoder: &'a Decoder,
+        extent: Extent,
+    ) -> LocalBoxFuture<'a, RecordView> {
+        Box::pin(async move {
+            let content =
+                |bytes| Content::new(Decoded::without_schema(bytes, FormatChoice::Auto), extent.other);
+            let headers = record.headers.iter().take(extent.headers).map(|(name, value)| HeaderView {
+                name: String::from_utf8_lossy(&name[..name.len().min(extent.other)]).into_owned(),
+                value: value.as_deref().map(content),
+            });
+            RecordView {
+                partition: record.partition.partition,
+                offset: record.offset,
+                timestamp: (record.timestamp_ms >= 0).then_some(record.timestamp_ms),
+                key: decoder.decode(record, Part::Key).await.map(|key| Content::new(key, extent.other)),
+                value: decoder
+                    .decode(record, Part::Value)
+                    .await
+                    .map(|value| Content::new(value, extent.value)),
+                headers: headers.collect(),
+                header_count: record.headers.len(),
+            }
+        })
     }
 
-    pub async fn previews(records: &[ConsumedRecord], decoder: &Decoder) -> Vec<RecordView> {
-        let mut previews = Vec::with_capacity(records.len());
-        for record in records {
-            previews.push(RecordView::new(record, decoder, Extent::PREVIEW).await);
-        }
-        previews
+    pub fn previews<'a>(
+        records: &'a [ConsumedRecord],
+        decoder: &'a Decoder,
+    ) -> LocalBoxFuture<'a, Vec<RecordView>> {
+        Box::pin(async move {
+            let mut previews = Vec::with_capacity(records.len());
+            for record in records {
+                previews.push(RecordView::new(record, decoder, Extent::PREVIEW).await);
+            }
+            previews
+        })
     }
 }
 

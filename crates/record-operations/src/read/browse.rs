@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::scan::Scan;
 use super::source::Source;
+use crate::LocalBoxFuture;
 use crate::content::schemas::Schemas;
 use crate::content::view::RecordView;
 use crate::selection::{Order, Selection};
@@ -45,46 +46,62 @@ pub struct Continuation {
 
 /// # Errors
 /// The selection is invalid, the topic does not exist, or the user may not read it.
-pub async fn page(cluster: &Cluster, schemas: Schemas, selection: &Selection) -> Result<RecordPage> {
-    let limit = selection.limit.unwrap_or(LIMIT_DEFAULT).clamp(1, LIMIT_MAX);
-    let mut scan = Scan::open(Source::open(cluster, selection, TIME_LIMIT).await?, schemas, limit).await?;
-    let (order, mut records, began) = (scan.order(), Vec::new(), Instant::now());
-    let behind =
-        Continuation { cursor: scan.cursor_behind(), remaining: scan.offsets_towards(order.reversed()) };
-    let offsets = scan.offsets_towards(order);
-    while records.len() < limit
-        && !(scan.work.has_advanced && (scan.work.cost > COST_MAX || began.elapsed() > TIME_MAX))
-        && let Some(found) = scan.next(limit - records.len()).await?
-    {
-        records.extend(RecordView::previews(&found, scan.decoder()).await);
-    }
-    let ahead = Continuation { cursor: scan.cursor(), remaining: scan.offsets_towards(order) };
-    let scanned = offsets - ahead.remaining;
-    let (older, newer) = if order == Order::Newest { (ahead, behind) } else { (behind, ahead) };
-    Ok(RecordPage { records, older, newer, scanned, missing: scan.missing() })
+pub fn page<'a>(
+    cluster: &'a Cluster,
+    schemas: Schemas,
+    selection: &'a Selection,
+) -> LocalBoxFuture<'a, Result<RecordPage>> {
+    Box::pin(async move {
+        let limit = selection.limit.unwrap_or(LIMIT_DEFAULT).clamp(1, LIMIT_MAX);
+        let mut scan =
+            Scan::open(Source::open(cluster, selection, TIME_LIMIT).await?, schemas, limit).await?;
+        let (order, mut records, began) = (scan.order(), Vec::new(), Instant::now());
+        let behind =
+            Continuation { cursor: scan.cursor_behind(), remaining: scan.offsets_towards(order.reversed()) };
+        let offsets = scan.offsets_towards(order);
+        while records.len() < limit
+            && !(scan.work.has_advanced && (scan.work.cost > COST_MAX || began.elapsed() > TIME_MAX))
+            && let Some(found) = scan.next(limit - records.len()).await?
+        {
+            records.extend(RecordView::previews(&found, scan.decoder()).await);
+        }
+        let ahead = Continuation { cursor: scan.cursor(), remaining: scan.offsets_towards(order) };
+        let scanned = offsets - ahead.remaining;
+        let (older, newer) = if order == Order::Newest { (ahead, behind) } else { (behind, ahead) };
+        Ok(RecordPage { records, older, newer, scanned, missing: scan.missing() })
+    })
 }
 
 /// # Errors
 /// There is no such record, or it cannot be read.
-pub async fn record(cluster: &Cluster, topic: &str, partition: u32, offset: i64) -> Result<ConsumedRecord> {
-    let selection = Selection {
-        name: topic.to_owned(),
-        partitions: Some(partition.to_string()),
-        order: Order::Oldest,
-        offset: Some(offset),
-        ..Selection::default()
-    };
-    let mut scan =
-        Scan::open(Source::open(cluster, &selection, TIME_LIMIT).await?, Schemas::default(), 1).await?;
-    let mut first = None;
-    while first.is_none()
-        && let Some(mut found) = scan.next(1).await?
-    {
-        first = found.pop();
-    }
-    scan.check_complete()?;
-    first.filter(|record| record.offset == offset).ok_or_else(|| {
-        Fault::not_found(format!("partition {partition} of topic {topic} has no record at offset {offset}"))
+pub fn record<'a>(
+    cluster: &'a Cluster,
+    topic: &'a str,
+    partition: u32,
+    offset: i64,
+) -> LocalBoxFuture<'a, Result<ConsumedRecord>> {
+    Box::pin(async move {
+        let selection = Selection {
+            name: topic.to_owned(),
+            partitions: Some(partition.to_string()),
+            order: Order::Oldest,
+            offset: Some(offset),
+            ..Selection::default()
+        };
+        let mut scan =
+            Scan::open(Source::open(cluster, &selection, TIME_LIMIT).await?, Schemas::default(), 1).await?;
+        let mut first = None;
+        while first.is_none()
+            && let Some(mut found) = scan.next(1).await?
+        {
+            first = found.pop();
+        }
+        scan.check_complete()?;
+        first.filter(|record| record.offset == offset).ok_or_else(|| {
+            Fault::not_found(format!(
+                "partition {partition} of topic {topic} has no record at offset {offset}"
+            ))
             .with_remedy("Retention or compaction may have removed it.")
+        })
     })
 }

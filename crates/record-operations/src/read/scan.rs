@@ -14,6 +14,7 @@ use super::cursor::Cursor;
 use super::fetch::{Bounds, Want, is_out_of_range, is_passing};
 use super::partition_reader::{FirstStep, PartitionReader};
 use super::source::{Source, missing};
+use crate::LocalBoxFuture;
 use crate::content::decode::Decoder;
 use crate::content::matcher::Matcher;
 use crate::content::schemas::Schemas;
@@ -60,9 +61,15 @@ impl Scan {
     ///
     /// # Errors
     /// The selection is invalid, or the topic cannot be described.
-    pub async fn stream(cluster: &Cluster, schemas: Schemas, selection: &Selection) -> Result<Scan> {
-        let step = selection.limit.unwrap_or(STREAM_STEP).clamp(1, STREAM_STEP);
-        Scan::open(Source::open(cluster, selection, STREAM_PATIENCE).await?, schemas, step).await
+    pub fn stream<'a>(
+        cluster: &'a Cluster,
+        schemas: Schemas,
+        selection: &'a Selection,
+    ) -> LocalBoxFuture<'a, Result<Scan>> {
+        Box::pin(async move {
+            let step = selection.limit.unwrap_or(STREAM_STEP).clamp(1, STREAM_STEP);
+            Scan::open(Source::open(cluster, selection, STREAM_PATIENCE).await?, schemas, step).await
+        })
     }
 
     pub(super) async fn open(source: Source, schemas: Schemas, step: usize) -> Result<Scan> {
@@ -137,16 +144,18 @@ impl Scan {
     ///
     /// # Errors
     /// The topic is gone, or the user may not read it. Faults of single partitions are in [`Scan::missing`].
-    pub async fn next(&mut self, limit: usize) -> Result<Option<Vec<ConsumedRecord>>> {
-        if self.readable().all(|(_, lane)| lane.is_done()) {
-            return Ok(None);
-        }
-        let waiting = self.take(limit);
-        if !waiting.is_empty() {
-            return Ok(Some(waiting));
-        }
-        self.read().await?;
-        Ok(Some(self.take(limit)))
+    pub fn next(&mut self, limit: usize) -> LocalBoxFuture<'_, Result<Option<Vec<ConsumedRecord>>>> {
+        Box::pin(async move {
+            if self.readable().all(|(_, lane)| lane.is_done()) {
+                return Ok(None);
+            }
+            let waiting = self.take(limit);
+            if !waiting.is_empty() {
+                return Ok(Some(waiting));
+            }
+            self.read().await?;
+            Ok(Some(self.take(limit)))
+        })
     }
 
     /// The matches before which no partition can have another one.

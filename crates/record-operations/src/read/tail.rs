@@ -16,6 +16,7 @@ use super::pace::Pace;
 use super::polls::Polls;
 use super::sampling::{Arrivals, Limits, MATCHES_MAX, Position};
 use super::source::{Source, missing};
+use crate::LocalBoxFuture;
 use crate::content::decode::Decoder;
 use crate::content::matcher::Matcher;
 use crate::content::schemas::Schemas;
@@ -65,29 +66,36 @@ impl Tail {
     ///
     /// # Errors
     /// The selection is invalid, or the topic cannot be described.
-    pub async fn open(
-        cluster: &Cluster,
+    pub fn open<'a>(
+        cluster: &'a Cluster,
         schemas: Schemas,
-        selection: &Selection,
+        selection: &'a Selection,
         shared: Option<Rc<Pace>>,
-    ) -> Result<Tail> {
-        let patience = if shared.is_some() { TIME_LIMIT } else { TIME_LIMIT * 5 };
-        let source = Source::open(cluster, selection, patience).await?;
-        let (matcher, origin) = (Matcher::new(selection, schemas)?, source.given_cursor()?);
-        let (positions, failed, polls) = (BTreeMap::new(), BTreeMap::new(), Polls::new(cluster));
-        let (refreshed, limits) = (Instant::now(), shared.map(Limits::new));
-        let mut tail = Tail { source, matcher, origin, positions, failed, polls, refreshed, limits };
-        tail.locate().await?;
-        Ok(tail)
+    ) -> LocalBoxFuture<'a, Result<Tail>> {
+        Box::pin(async move {
+            let patience = if shared.is_some() { TIME_LIMIT } else { TIME_LIMIT * 5 };
+            let source = Source::open(cluster, selection, patience).await?;
+            let (matcher, origin) = (Matcher::new(selection, schemas)?, source.given_cursor()?);
+            let (positions, failed, polls) = (BTreeMap::new(), BTreeMap::new(), Polls::new(cluster));
+            let (refreshed, limits) = (Instant::now(), shared.map(Limits::new));
+            let mut tail = Tail { source, matcher, origin, positions, failed, polls, refreshed, limits };
+            tail.locate().await?;
+            Ok(tail)
+        })
     }
 
     pub fn decoder(&self) -> &Decoder {
         &self.matcher.decoder
     }
 
-    pub async fn update(&self, Arrivals { records, scanned, skipped, .. }: Arrivals) -> TailUpdate {
-        let records = RecordView::previews(&records, self.decoder()).await;
-        TailUpdate { records, scanned, skipped, cursor: self.cursor(), missing: self.missing() }
+    pub fn update(
+        &self,
+        Arrivals { records, scanned, skipped, .. }: Arrivals,
+    ) -> LocalBoxFuture<'_, TailUpdate> {
+        Box::pin(async move {
+            let records = RecordView::previews(&records, self.decoder()).await;
+            TailUpdate { records, scanned, skipped, cursor: self.cursor(), missing: self.missing() }
+        })
     }
 
     fn cursor(&self) -> String {
@@ -104,27 +112,29 @@ impl Tail {
     ///
     /// # Errors
     /// The topic is gone, or the user may not read it.
-    pub async fn next(&mut self) -> Result<Arrivals> {
-        let mut arrivals = Arrivals::default();
-        if let Some(limits) = &self.limits {
-            tokio::time::sleep(limits.pause).await;
-        }
-        if self.refreshed.elapsed() >= self.refresh_interval() {
-            arrivals.skipped += self.refresh().await?;
-        }
-        arrivals.skipped += self.skip_ahead().await;
-        self.start_polls();
-        for (partition, chunk) in self.polls.responses(self.refresh_interval()).await {
-            match chunk {
-                Ok(chunk) => self.accept(chunk, &mut arrivals).await,
-                Err(fault) if is_passing(&fault) => drop(self.failed.insert(partition, fault)),
-                Err(fault) => return Err(fault),
+    pub fn next(&mut self) -> LocalBoxFuture<'_, Result<Arrivals>> {
+        Box::pin(async move {
+            let mut arrivals = Arrivals::default();
+            if let Some(limits) = &self.limits {
+                tokio::time::sleep(limits.pause).await;
             }
-        }
-        if let Some(limits) = &mut self.limits {
-            limits.charge(&mut arrivals, self.positions.len());
-        }
-        Ok(arrivals)
+            if self.refreshed.elapsed() >= self.refresh_interval() {
+                arrivals.skipped += self.refresh().await?;
+            }
+            arrivals.skipped += self.skip_ahead().await;
+            self.start_polls();
+            for (partition, chunk) in self.polls.responses(self.refresh_interval()).await {
+                match chunk {
+                    Ok(chunk) => self.accept(chunk, &mut arrivals).await,
+                    Err(fault) if is_passing(&fault) => drop(self.failed.insert(partition, fault)),
+                    Err(fault) => return Err(fault),
+                }
+            }
+            if let Some(limits) = &mut self.limits {
+                limits.charge(&mut arrivals, self.positions.len());
+            }
+            Ok(arrivals)
+        })
     }
 
     fn refresh_interval(&self) -> Duration {

@@ -5,6 +5,7 @@ use klamm_schema::Document;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::LocalBoxFuture;
 use crate::content::binary::{from_base64, from_hex};
 use klamm_operations::{Fault, FaultKind, Result};
 
@@ -71,17 +72,22 @@ impl Encoder {
     ///
     /// # Errors
     /// The schema cannot be loaded.
-    pub async fn new(input: &Input, registry: Option<&Registry>) -> Result<Encoder> {
-        let Some(subject) = input.subject.clone() else { return Ok(Encoder::Plain(input.encoding)) };
-        let registry = registry.ok_or_else(|| {
-            Fault::new(FaultKind::Unsupported, format!("there is no Schema Registry for subject {subject}"))
-        })?;
-        let latest = registry.version(&subject, None).await?;
-        let mut schema = registry.parse(&latest.schema).await?;
-        if let Some(message) = &input.message {
-            schema = schema.with_message(message).map_err(Fault::invalid)?;
-        }
-        Ok(Encoder::Schema { subject, id: latest.id, schema })
+    pub fn new<'a>(input: &'a Input, registry: Option<&'a Registry>) -> LocalBoxFuture<'a, Result<Encoder>> {
+        Box::pin(async move {
+            let Some(subject) = input.subject.clone() else { return Ok(Encoder::Plain(input.encoding)) };
+            let registry = registry.ok_or_else(|| {
+                Fault::new(
+                    FaultKind::Unsupported,
+                    format!("there is no Schema Registry for subject {subject}"),
+                )
+            })?;
+            let latest = registry.version(&subject, None).await?;
+            let mut schema = registry.parse(&latest.schema).await?;
+            if let Some(message) = &input.message {
+                schema = schema.with_message(message).map_err(Fault::invalid)?;
+            }
+            Ok(Encoder::Schema { subject, id: latest.id, schema })
+        })
     }
 
     /// # Errors

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::encode::{Encoder, Encoding, Input};
 use super::writer::{Draft, Writer};
+use crate::LocalBoxFuture;
 use klamm_operations::{Change, CommandLine, Mode, Result};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -111,18 +112,23 @@ impl Change for Produce {
 impl Produce {
     /// # Errors
     /// A text does not fit its encoding or schema.
-    pub async fn draft(&self) -> Result<Draft> {
-        let NewRecord { partition, key, value, headers, header_encoding, .. } = &self.record;
-        let header = |NewHeader { name, value }: &NewHeader| -> Result<_> {
-            let value = value.as_ref().map(|text| header_encoding.encode(text)).transpose();
-            Ok((name.clone().into(), value.map_err(|fault| fault.context(format!("invalid header {name}")))?))
-        };
-        Ok(Draft {
-            partition: *partition,
-            timestamp: None,
-            key: self.encode(key.as_ref(), "invalid key").await?,
-            value: self.encode(value.as_ref(), "invalid value").await?,
-            headers: headers.iter().map(header).collect::<Result<_>>()?,
+    pub fn draft(&self) -> LocalBoxFuture<'_, Result<Draft>> {
+        Box::pin(async move {
+            let NewRecord { partition, key, value, headers, header_encoding, .. } = &self.record;
+            let header = |NewHeader { name, value }: &NewHeader| -> Result<_> {
+                let value = value.as_ref().map(|text| header_encoding.encode(text)).transpose();
+                Ok((
+                    name.clone().into(),
+                    value.map_err(|fault| fault.context(format!("invalid header {name}")))?,
+                ))
+            };
+            Ok(Draft {
+                partition: *partition,
+                timestamp: None,
+                key: self.encode(key.as_ref(), "invalid key").await?,
+                value: self.encode(value.as_ref(), "invalid value").await?,
+                headers: headers.iter().map(header).collect::<Result<_>>()?,
+            })
         })
     }
 

@@ -10,6 +10,8 @@ use klamm_operations::brokers::layout::Layout;
 use klamm_operations::brokers::permission::{may_write, refusal};
 use klamm_operations::{Fault, Result};
 
+use crate::LocalBoxFuture;
+
 /// Maximum size of a record; that of a request to a broker by default. The topic's limit is usually lower.
 const RECORD_BYTES_MAX: usize = 100 << 20;
 
@@ -34,32 +36,35 @@ impl Writer {
     ///
     /// # Errors
     /// The topic does not exist, or the user may not write to it.
-    pub async fn open(
-        cluster: &Cluster,
-        topic: &str,
+    pub fn open<'a>(
+        cluster: &'a Cluster,
+        topic: &'a str,
         compression: Compression,
         timeout: Duration,
-    ) -> Result<Writer> {
-        let partition_count = Layout::of(cluster, [topic]).await?.topic(topic)?.partitions.len() as i32;
-        let refused = |fault| refusal(fault, format!("cannot write to topic {topic}"), "Write on the topic");
-        may_write(cluster, topic).await.map_err(refused)?;
-        // The producer takes leaders and the number of partitions from the cache.
-        cluster.forget_topic(topic);
-        cluster.topic(topic, false).await?;
-        let options = ProducerOptions {
-            compression,
-            batch_size: 128 << 10,
-            buffer_memory: RECORD_BYTES_MAX,
-            request_size_max: RECORD_BYTES_MAX,
-            delivery_timeout: timeout,
-            block_timeout: timeout,
-            create_topics: false,
-            ..ProducerOptions::default()
-        };
-        Ok(Writer {
-            topic: topic.to_owned(),
-            partition_count,
-            producer: Producer::start(cluster.clone(), options),
+    ) -> LocalBoxFuture<'a, Result<Writer>> {
+        Box::pin(async move {
+            let partition_count = Layout::of(cluster, [topic]).await?.topic(topic)?.partitions.len() as i32;
+            let refused =
+                |fault| refusal(fault, format!("cannot write to topic {topic}"), "Write on the topic");
+            may_write(cluster, topic).await.map_err(refused)?;
+            // The producer takes leaders and the number of partitions from the cache.
+            cluster.forget_topic(topic);
+            cluster.topic(topic, false).await?;
+            let options = ProducerOptions {
+                compression,
+                batch_size: 128 << 10,
+                buffer_memory: RECORD_BYTES_MAX,
+                request_size_max: RECORD_BYTES_MAX,
+                delivery_timeout: timeout,
+                block_timeout: timeout,
+                create_topics: false,
+                ..ProducerOptions::default()
+            };
+            Ok(Writer {
+                topic: topic.to_owned(),
+                partition_count,
+                producer: Producer::start(cluster.clone(), options),
+            })
         })
     }
 
@@ -79,16 +84,18 @@ impl Writer {
     ///
     /// # Errors
     /// The record cannot be sent.
-    pub async fn send(&self, draft: &Draft) -> Result<Delivery> {
-        self.check(draft)?;
-        let headers = draft.headers.iter().map(|(key, value)| Header { key, value: value.as_deref() });
-        let record = RecordRef {
-            partition: draft.partition,
-            key: draft.key.as_deref(),
-            value: draft.value.as_deref(),
-            headers: &headers.collect::<Vec<_>>(),
-            timestamp_ms: draft.timestamp,
-        };
-        Ok(self.producer.send_one(&self.topic, record, |_| None).await?)
+    pub fn send<'a>(&'a self, draft: &'a Draft) -> LocalBoxFuture<'a, Result<Delivery>> {
+        Box::pin(async move {
+            self.check(draft)?;
+            let headers = draft.headers.iter().map(|(key, value)| Header { key, value: value.as_deref() });
+            let record = RecordRef {
+                partition: draft.partition,
+                key: draft.key.as_deref(),
+                value: draft.value.as_deref(),
+                headers: &headers.collect::<Vec<_>>(),
+                timestamp_ms: draft.timestamp,
+            };
+            Ok(self.producer.send_one(&self.topic, record, |_| None).await?)
+        })
     }
 }
