@@ -1,4 +1,4 @@
-//! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks.
+//! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, sorted maps.
 //!
 //! Not here: I/O, threads, clocks, anything that only one crate uses.
 
@@ -9,12 +9,14 @@ mod error_code;
 pub mod lock;
 pub mod owned;
 pub mod rng;
+pub mod sorted;
 pub mod time;
 mod topic_partition;
 mod uuid;
 
 pub use address_queue::AddressQueue;
 pub use error_code::ErrorCode;
+pub use sorted::{SortedMap, SortedSet};
 pub use time::{Mono, Now, WallMs};
 pub use topic_partition::{TopicIdPartition, TopicPartition};
 pub use uuid::{Uuid, UuidParseError};

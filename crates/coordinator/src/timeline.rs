@@ -7,9 +7,11 @@
 
 use std::borrow::Borrow;
 use std::collections::VecDeque;
-use std::collections::btree_map::{BTreeMap, Entry};
 use std::ops::Bound;
 use std::sync::Arc;
+
+use klamm_base::SortedMap;
+use klamm_base::sorted::Entry;
 
 /// Memory for an overwritten value in addition to key and value, rounded up.
 pub const OVERWRITTEN: usize = 380;
@@ -22,7 +24,7 @@ pub trait Held {
 #[derive(Clone, Debug)]
 pub struct Overwritten<K, V> {
     /// By key, with the offsets of the records; the oldest first.
-    values: BTreeMap<Arc<K>, VecDeque<(i64, Option<V>)>>,
+    values: SortedMap<Arc<K>, VecDeque<(i64, Option<V>)>>,
     /// The same keys in the order of the offsets.
     tail: VecDeque<(Arc<K>, i64)>,
     bytes: usize,
@@ -30,7 +32,7 @@ pub struct Overwritten<K, V> {
 
 impl<K, V> Default for Overwritten<K, V> {
     fn default() -> Self {
-        Overwritten { values: BTreeMap::new(), tail: VecDeque::new(), bytes: 0 }
+        Overwritten { values: SortedMap::new(), tail: VecDeque::new(), bytes: 0 }
     }
 }
 
@@ -110,13 +112,13 @@ mod tests {
 
     /// Newest values with those that uncommitted records have overwritten.
     struct Timeline<K, V> {
-        newest: BTreeMap<K, V>,
+        newest: SortedMap<K, V>,
         overwritten: Overwritten<K, V>,
     }
 
     impl<K, V> Default for Timeline<K, V> {
         fn default() -> Self {
-            Timeline { newest: BTreeMap::new(), overwritten: Overwritten::default() }
+            Timeline { newest: SortedMap::new(), overwritten: Overwritten::default() }
         }
     }
 

@@ -1,8 +1,9 @@
 //! The features a cluster finalizes besides metadata.version, and what each level needs.
 //! Kafka: `Feature` and its `*Version` enums, KIP-584, KIP-1022.
 
-use std::collections::BTreeMap;
 use std::fmt;
+
+use klamm_base::SortedMap;
 
 use crate::MetadataVersion;
 
@@ -112,8 +113,8 @@ impl Feature {
 
 /// Every feature this build supports with its range of levels, metadata.version included, as
 /// broker and controller registrations and ApiVersions state it.
-pub fn supported_features() -> BTreeMap<&'static str, (i16, i16)> {
-    let mut ranges: BTreeMap<&'static str, (i16, i16)> =
+pub fn supported_features() -> SortedMap<&'static str, (i16, i16)> {
+    let mut ranges: SortedMap<&'static str, (i16, i16)> =
         FEATURES.into_iter().map(|feature| (feature.name, (0, feature.max_level()))).collect();
     ranges.insert(
         MetadataVersion::FEATURE_NAME,

@@ -1,8 +1,6 @@
 //! The voters and their addresses. Kafka: `VoterSet`, `Endpoints`.
 
-use std::collections::BTreeMap;
-
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, Uuid};
 
 use crate::ReplicaKey;
 use crate::records::VotersRecord;
@@ -20,7 +18,7 @@ pub struct VoterEndpoint {
 pub struct VoterNode {
     pub key: ReplicaKey,
     /// By listener name.
-    pub listeners: BTreeMap<String, VoterEndpoint>,
+    pub listeners: SortedMap<String, VoterEndpoint>,
     /// Inclusive range of kraft.version levels the node understands.
     pub supported_kraft_versions: (i16, i16),
 }
@@ -36,7 +34,7 @@ impl VoterNode {
 /// The voters by node id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VoterSet {
-    voters: BTreeMap<i32, VoterNode>,
+    voters: SortedMap<i32, VoterNode>,
 }
 
 impl VoterSet {
@@ -49,7 +47,7 @@ impl VoterSet {
     pub fn from_static(listener: &str, voters: impl IntoIterator<Item = (i32, VoterEndpoint)>) -> VoterSet {
         VoterSet::new(voters.into_iter().map(|(id, endpoint)| VoterNode {
             key: ReplicaKey { id, directory_id: None },
-            listeners: BTreeMap::from([(listener.to_owned(), endpoint)]),
+            listeners: SortedMap::from([(listener.to_owned(), endpoint)]),
             supported_kraft_versions: (0, 0),
         }))
     }

@@ -1,6 +1,6 @@
 //! Groups of protocols that Klamm does not serve. Kafka has written them, and their records are kept.
 
-use std::collections::BTreeSet;
+use klamm_base::SortedSet;
 
 use super::memory::{FOREIGN_GROUP, FOREIGN_MEMBER};
 
@@ -8,13 +8,13 @@ use super::memory::{FOREIGN_GROUP, FOREIGN_MEMBER};
 #[derive(Clone, Debug, PartialEq)]
 pub struct ForeignGroup {
     group_id: String,
-    members: BTreeSet<String>,
+    members: SortedSet<String>,
     bytes: usize,
 }
 
 impl ForeignGroup {
     pub fn new(group_id: &str) -> ForeignGroup {
-        ForeignGroup { group_id: group_id.to_owned(), members: BTreeSet::new(), bytes: own_bytes(group_id) }
+        ForeignGroup { group_id: group_id.to_owned(), members: SortedSet::new(), bytes: own_bytes(group_id) }
     }
 
     pub fn group_id(&self) -> &str {

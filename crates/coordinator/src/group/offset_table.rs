@@ -5,10 +5,9 @@
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, Uuid};
 
 use super::memory;
 use super::records::offsets::OffsetCommitValue;
@@ -218,7 +217,7 @@ fn list_bytes(key: OffsetKeyRef<'_>) -> usize {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct OffsetTable {
     /// The offsets of each list are sorted by partition. None is empty.
-    lists: BTreeMap<ListKey, Vec<StoredOffset>>,
+    lists: SortedMap<ListKey, Vec<StoredOffset>>,
     count: usize,
     bytes: usize,
 }
@@ -354,7 +353,7 @@ mod tests {
                 ((0..3_u8, 0..3_u8, -300..300_i32), proptest::option::of(0..3_usize)), 0..300),
             from in (0..3_u8, 0..3_u8, -300..300_i32),
         ) {
-            let (mut table, mut map) = (OffsetTable::default(), BTreeMap::new());
+            let (mut table, mut map) = (OffsetTable::default(), SortedMap::new());
             for (number, (at, metadata)) in (0..).zip(changes) {
                 let value = metadata.map(|metadata| value(number, metadata));
                 let before = match value.clone() {

@@ -10,8 +10,9 @@
 //! ```
 //! `(?flags)` is no item: it changes the rest of its group, and a repetition after it belongs to the item before.
 
-use std::collections::BTreeSet;
 use std::str::Chars;
+
+use klamm_base::SortedSet;
 
 use regex_syntax::hir::{Class, ClassUnicode, ClassUnicodeRange, Hir, Look, Repetition};
 
@@ -38,7 +39,7 @@ struct Parser<'a> {
     flags: Flags,
     alphabet: Alphabet,
     /// Names of groups.
-    names: BTreeSet<&'a str>,
+    names: SortedSet<&'a str>,
     depth: u32,
     /// Number of ranges that further classes may have.
     ranges_left: usize,
@@ -48,7 +49,7 @@ struct Parser<'a> {
 
 /// The expression for a whole text; `None` if RE2 refuses it, or if its groups are nested too deeply.
 pub fn parse_whole(expression: &str, alphabet: Alphabet) -> Option<Hir> {
-    let (rest, flags, names) = (expression.chars(), Flags::default(), BTreeSet::new());
+    let (rest, flags, names) = (expression.chars(), Flags::default(), SortedSet::new());
     let (depth, ranges_left, has_no_names) = (0, RANGES_MAX, false);
     let mut parser = Parser { rest, flags, alphabet, names, depth, ranges_left, has_no_names };
     let parsed = parser.alternation()?;

@@ -1,6 +1,6 @@
 //! Partitions of a transaction, sorted by topic and number.
 
-use std::collections::BTreeMap;
+use klamm_base::SortedMap;
 
 use super::records::PartitionsSchema;
 
@@ -11,7 +11,7 @@ pub fn union(of: &[PartitionsSchema], added: &[PartitionsSchema]) -> Vec<Partiti
 
 /// The list in the order that this module needs. Kafka stores partitions in the order of a hash table.
 pub fn sorted(list: impl IntoIterator<Item = PartitionsSchema>) -> Vec<PartitionsSchema> {
-    let mut by_topic: BTreeMap<String, Vec<i32>> = BTreeMap::new();
+    let mut by_topic: SortedMap<String, Vec<i32>> = SortedMap::new();
     for PartitionsSchema { topic, partition_ids } in list {
         by_topic.entry(topic).or_default().extend(partition_ids);
     }

@@ -35,11 +35,11 @@ mod transactions;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
+use klamm_base::SortedMap;
 use klamm_records::{AnyBatch, BatchView, CodecFault, Limits, RecordFault, Scratch};
 
 pub use self::cleanable::{CleanRules, Cleanable};
@@ -73,7 +73,7 @@ pub struct Cleaning {
     /// Maximum size of a new segment.
     size_max: u32,
     high_watermark: i64,
-    producers: BTreeMap<i64, LastRecord>,
+    producers: SortedMap<i64, LastRecord>,
     cleanable: Cleanable,
 }
 

@@ -3,11 +3,11 @@
 //! A batch can grow when it is compressed again, in the worst case a hundred times. When the new segment would exceed its
 //! maximum size, the rest goes into a further one; Kafka marks such a partition as uncleanable.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use klamm_base::SortedMap;
 use klamm_records::compact::{Left, emptied, retain};
 use klamm_records::{BatchHeader, BatchView, Limits, Record, Scratch};
 
@@ -64,7 +64,7 @@ pub struct Rewrite<'a> {
     pub home: &'a Arc<LogFiles>,
     pub keys: &'a DirtyKeys,
     pub limits: &'a Limits,
-    pub producers: &'a BTreeMap<i64, LastRecord>,
+    pub producers: &'a SortedMap<i64, LastRecord>,
     pub high_watermark: i64,
     pub index_interval_bytes: u32,
     /// Maximum size of a new segment, unless it is a single batch.

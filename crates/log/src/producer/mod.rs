@@ -16,8 +16,9 @@ pub(crate) mod marker;
 pub mod tally;
 pub mod verification;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use klamm_base::SortedMap;
 
 pub use self::check::{Checked, ProducerError, Update};
 use self::entries::Entries;
@@ -42,9 +43,9 @@ struct TxnMetadata {
 pub struct ProducerState {
     producers: Entries,
     /// Open transactions by first offset.
-    ongoing: BTreeMap<i64, TxnMetadata>,
+    ongoing: SortedMap<i64, TxnMetadata>,
     /// Completed ones whose marker the high watermark has not passed, by first offset.
-    unreplicated: BTreeMap<i64, TxnMetadata>,
+    unreplicated: SortedMap<i64, TxnMetadata>,
     /// Everything below this offset is taken into account.
     end_offset: i64,
     /// Offsets of the snapshot files on the disk, ascending.

@@ -7,8 +7,7 @@
 //! So a late confirmation does not open a transaction again that a marker has ended meanwhile. Such a transaction would
 //! never end, and `read_committed` consumers would stop at it.
 
-use std::collections::BTreeMap;
-
+use klamm_base::SortedMap;
 use klamm_records::{BatchHeader, NO_SEQUENCE};
 
 use super::{ProducerEntry, ProducerError, ProducerState};
@@ -25,7 +24,7 @@ pub struct Verification(u64);
 pub(super) struct Verifications {
     last: u64,
     /// Verifications in progress, by producer id.
-    pending: BTreeMap<i64, Pending>,
+    pending: SortedMap<i64, Pending>,
 }
 
 #[derive(Debug)]

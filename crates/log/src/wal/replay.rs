@@ -3,10 +3,11 @@
 //! Entries are written even where the segment seems to have them: after a failed sync, the page cache may have bytes that
 //! the disk lacks. The log is removed only when the segments are synced, so an interrupted replay is simply repeated.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::io::IoSlice;
 use std::path::{Path, PathBuf};
+
+use klamm_base::SortedSet;
 
 use crate::disk::{Disk, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
@@ -37,7 +38,7 @@ pub(crate) fn replay(disk: &dyn Disk, log_dir: &Path) -> Result<Option<Replayed>
     if !dir_exists(disk, &dir)? {
         return Ok(None);
     }
-    let mut replay = Replay { disk, log_dir, segments: BTreeSet::new(), bytes: 0 };
+    let mut replay = Replay { disk, log_dir, segments: SortedSet::new(), bytes: 0 };
     for name in names_of(disk, &dir, EntryKind::File, |_| true)? {
         replay.file(&dir.join(&name), write_ahead::salt_of(&name))?;
     }
@@ -60,7 +61,7 @@ struct Replay<'a> {
     disk: &'a dyn Disk,
     log_dir: &'a Path,
     /// The files that were written.
-    segments: BTreeSet<PathBuf>,
+    segments: SortedSet<PathBuf>,
     bytes: u64,
 }
 
@@ -106,7 +107,7 @@ impl Replay<'_> {
             let synced = self.disk.open(path, OpenMode::ReadWrite).and_then(|file| file.sync_data());
             synced.map_err(|source| DiskFault::new(DiskOp::Sync, path, source))?;
         }
-        let dirs: BTreeSet<&Path> = self.segments.iter().filter_map(|path| path.parent()).collect();
+        let dirs: SortedSet<&Path> = self.segments.iter().filter_map(|path| path.parent()).collect();
         // The log directory too: a partition that was skipped must not come back under its old name.
         dirs.into_iter().chain([self.log_dir]).try_for_each(|dir| sync_dir(self.disk, dir))
     }

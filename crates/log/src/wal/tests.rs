@@ -1,9 +1,8 @@
 //! The write-ahead log with real logs on a simulated disk. `tests/it/crash` has it in random workloads.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
-use klamm_base::{TopicPartition, Uuid};
+use klamm_base::{SortedSet, TopicPartition, Uuid};
 
 use crate::disk::sim::{Faults, Loss, SimDisk};
 use crate::testing::{NOW_MS, Subject, open, tp};
@@ -202,7 +201,7 @@ fn whichever_operation_fails_no_committed_record_is_lost_and_no_sync_is_repeated
     for failing in 1..60 {
         let mut subject = begun(Subject::new());
         subject.dir.wal().set_file_bytes(1600);
-        let fail_at = BTreeSet::from([subject.disk.operations() + failing]);
+        let fail_at = SortedSet::from([subject.disk.operations() + failing]);
         subject.disk.set_faults(Faults { fail_at, ..Faults::default() });
         let mut committed = 1;
         while commit(&mut subject, "v").is_ok() {

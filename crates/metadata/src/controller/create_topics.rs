@@ -4,10 +4,8 @@
 //! The topics are independent: if one is refused, the others are still created. The records of the whole
 //! request go into one batch.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{ErrorCode, SortedSet, Uuid};
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfigs, CreatableTopicResult};
 use klamm_wire::{CreateTopicsRequest, CreateTopicsResponse};
 
@@ -16,6 +14,7 @@ use super::configs;
 use super::decision::{ApiError, Decision, ResponseBudget, check_fits_one_batch};
 use super::rights::TopicRights;
 use super::view::View;
+use crate::image::ConfigMap;
 use crate::placement::PlacementSpec;
 use crate::record::VersionedRecord;
 use crate::records::TopicRecord;
@@ -122,7 +121,7 @@ fn check_name(view: &View<'_>, name: &str) -> Result<(), ApiError> {
     }
 }
 
-fn configs_of(topic: &CreatableTopic) -> Result<BTreeMap<String, String>, ApiError> {
+fn configs_of(topic: &CreatableTopic) -> Result<ConfigMap, ApiError> {
     let nulls: Vec<&str> = topic
         .configs
         .iter()
@@ -208,7 +207,7 @@ pub(super) fn check_cluster_size(view: &View<'_>, more: usize) -> Result<(), Api
 /// What the topic has come to be (KIP-525).
 fn describe(
     view: &View<'_>,
-    configs: &BTreeMap<String, String>,
+    configs: &ConfigMap,
     partitions: &NewPartitions,
     result: &mut CreatableTopicResult,
 ) {
@@ -239,8 +238,8 @@ fn partition_records<'a>(
     (0..).zip(partitions).map(move |(id, partition)| partition.to_record(topic_id, id, &options))
 }
 
-fn duplicate_names(request: &CreateTopicsRequest) -> BTreeSet<&str> {
-    let mut seen = BTreeSet::new();
+fn duplicate_names(request: &CreateTopicsRequest) -> SortedSet<&str> {
+    let mut seen = SortedSet::new();
     request.topics.iter().map(|topic| topic.name.as_str()).filter(|name| !seen.insert(*name)).collect()
 }
 
@@ -248,7 +247,7 @@ fn duplicate_names(request: &CreateTopicsRequest) -> BTreeSet<&str> {
 fn refused_names(
     request: &CreateTopicsRequest,
     rights: &TopicRights<'_>,
-    duplicates: &BTreeSet<&str>,
+    duplicates: &SortedSet<&str>,
 ) -> Vec<CreatableTopicResult> {
     let twice = |name: &&str| failed(name, ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name."));
     let mut results: Vec<CreatableTopicResult> = duplicates.iter().map(twice).collect();

@@ -3,9 +3,7 @@
 //!
 //! A replica in a directory that has failed meanwhile is out of sync at once.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
 use klamm_wire::assign_replicas_to_dirs::{request, response};
 use klamm_wire::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
 
@@ -22,7 +20,7 @@ use crate::record::VersionedRecord;
 struct Assigned {
     records: Vec<VersionedRecord>,
     /// Partitions whose replica is in an offline directory.
-    offline: BTreeMap<Uuid, BTreeSet<i32>>,
+    offline: SortedMap<Uuid, SortedSet<i32>>,
 }
 
 pub(super) fn decide(

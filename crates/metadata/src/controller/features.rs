@@ -4,9 +4,7 @@
 //! Either all updates are applied or none: the first refused one refuses the request. kraft.version has no metadata
 //! record: the quorum writes it into the log, and this decision requests that.
 
-use std::collections::BTreeMap;
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedMap};
 use klamm_java::java_string_hash;
 use klamm_wire::UpdateFeaturesRequest;
 
@@ -124,7 +122,7 @@ fn apply(
 /// gets if several updates are refused.
 fn updates(request: &UpdateFeaturesRequest) -> Vec<Update<'_>> {
     let mut updates: Vec<Update<'_>> = Vec::new();
-    let mut places: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut places: SortedMap<&str, usize> = SortedMap::new();
     for asked in &request.feature_updates {
         let direction = Direction::from_code(asked.upgrade_type);
         let update = Update { name: &asked.feature, level: asked.max_version_level, direction };
@@ -275,7 +273,7 @@ impl Update<'_> {
 fn min_insync_replicas(view: &View<'_>, of_files: i32) -> Vec<VersionedRecord> {
     let configs = &view.image.configs;
     let is_set = |resource: &ConfigResource| configs.get(resource).contains_key(MIN_INSYNC_REPLICAS);
-    let mut values: BTreeMap<ConfigResource, Option<String>> = configs
+    let mut values: SortedMap<ConfigResource, Option<String>> = configs
         .iter()
         .map(|(resource, _)| resource)
         .filter(|resource| resource.is_single_broker() && is_set(resource))

@@ -1,9 +1,7 @@
 //! New leaders and ISRs when a broker comes, goes or leaves in good order. Kafka:
 //! `ReplicationControlManager.generateLeaderAndIsrUpdates`.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, SortedSet, Uuid};
 
 use super::partition_change::{Election, PartitionChange};
 use super::view::View;
@@ -54,7 +52,7 @@ pub(super) fn update(
 pub(super) fn update_named(
     view: &View<'_>,
     change: BrokerChange,
-    named: &BTreeMap<Uuid, BTreeSet<i32>>,
+    named: &SortedMap<Uuid, SortedSet<i32>>,
     records: &mut Vec<VersionedRecord>,
 ) {
     for (&topic_id, partitions) in named {

@@ -9,9 +9,7 @@
 //! Unclean      the same; else the first replica that is alive, which may lose records
 //! ```
 
-use std::collections::BTreeSet;
-
-use klamm_base::Uuid;
+use klamm_base::{SortedSet, Uuid};
 
 use super::reassignment;
 use crate::RecordOptions;
@@ -128,7 +126,7 @@ impl Builder<'_> {
             self.elr = Vec::new();
             return;
         }
-        let candidates: BTreeSet<i32> = self.elr.iter().chain(&self.input.partition.isr).copied().collect();
+        let candidates: SortedSet<i32> = self.elr.iter().chain(&self.input.partition.isr).copied().collect();
         let lost = self.input.unclean_shutdown;
         let eligible = |id: &i32| !self.isr.contains(id) && Some(*id) != lost;
         self.elr = candidates.into_iter().filter(eligible).collect();

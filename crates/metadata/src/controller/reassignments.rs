@@ -8,9 +8,7 @@
 //! called off before that     ─► replicas [3, 1]
 //! ```
 
-use std::collections::BTreeSet;
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedSet};
 use klamm_wire::alter_partition_reassignments::{
     ReassignablePartition, ReassignablePartitionResponse, ReassignableTopicResponse,
 };
@@ -120,7 +118,7 @@ fn start(
     }
     let current = &partition.replicas;
     let without = |list: &[i32], others: &[i32]| -> Vec<i32> {
-        let left: BTreeSet<i32> = list.iter().copied().filter(|id| !others.contains(id)).collect();
+        let left: SortedSet<i32> = list.iter().copied().filter(|id| !others.contains(id)).collect();
         left.into_iter().collect()
     };
     let (removing, adding) = (without(current, asked), without(asked, current));
@@ -140,7 +138,7 @@ fn start(
 
 /// How many replicas there are when what is under way is through.
 fn factor_in_the_end(partition: &PartitionRegistration) -> usize {
-    let replicas: BTreeSet<i32> =
+    let replicas: SortedSet<i32> =
         partition.replicas.iter().chain(&partition.adding_replicas).copied().collect();
     replicas.iter().filter(|id| !partition.removing_replicas.contains(id)).count()
 }

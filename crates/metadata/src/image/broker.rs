@@ -1,8 +1,6 @@
 //! One registered broker. Kafka: `BrokerRegistration`.
 
-use std::collections::BTreeMap;
-
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, Uuid};
 
 use crate::RecordOptions;
 use crate::directory_id;
@@ -25,9 +23,9 @@ pub struct BrokerRegistration {
     pub epoch: i64,
     pub incarnation_id: Uuid,
     /// By listener name.
-    pub listeners: BTreeMap<String, Endpoint>,
+    pub listeners: SortedMap<String, Endpoint>,
     /// Inclusive range of levels by feature name.
-    pub supported_features: BTreeMap<String, (i16, i16)>,
+    pub supported_features: SortedMap<String, (i16, i16)>,
     pub rack: Option<String>,
     pub fenced: bool,
     pub in_controlled_shutdown: bool,

@@ -1,7 +1,8 @@
 //! Dynamic configuration by resource. Kafka: `ConfigurationsImage`, `ConfigResource`.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use klamm_config::Properties;
 
 use super::SharedMap;
 use crate::record::VersionedRecord;
@@ -85,7 +86,7 @@ impl ConfigResource {
 }
 
 /// The dynamic configuration of one resource: values by property name.
-pub type ConfigMap = BTreeMap<String, String>;
+pub type ConfigMap = Properties;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConfigsImage {

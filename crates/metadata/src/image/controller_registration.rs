@@ -1,8 +1,6 @@
 //! One registered controller. Kafka: `ControllerRegistration`, KIP-919.
 
-use std::collections::BTreeMap;
-
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, Uuid};
 
 use super::Endpoint;
 use crate::record::VersionedRecord;
@@ -14,9 +12,9 @@ pub struct ControllerRegistration {
     pub incarnation_id: Uuid,
     pub zk_migration_ready: bool,
     /// By listener name.
-    pub listeners: BTreeMap<String, Endpoint>,
+    pub listeners: SortedMap<String, Endpoint>,
     /// Inclusive range of levels by feature name.
-    pub supported_features: BTreeMap<String, (i16, i16)>,
+    pub supported_features: SortedMap<String, (i16, i16)>,
 }
 
 impl ControllerRegistration {

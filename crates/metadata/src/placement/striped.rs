@@ -5,8 +5,7 @@
 //! only when the unfenced ones of a rack are used up, and never the first. Kafka:
 //! `StripedReplicaPlacer`.
 
-use std::collections::BTreeMap;
-
+use klamm_base::SortedMap;
 use klamm_base::rng::Rng;
 
 use super::broker_list::BrokerList;
@@ -57,7 +56,7 @@ struct RackList {
 
 impl RackList {
     fn new(brokers: impl IntoIterator<Item = UsableBroker>, rng: &mut dyn Rng) -> RackList {
-        let mut racks: BTreeMap<Option<String>, Rack> = BTreeMap::new();
+        let mut racks: SortedMap<Option<String>, Rack> = SortedMap::new();
         let (mut total, mut unfenced_brokers) = (0, 0);
         for broker in brokers {
             let rack = racks.entry(broker.rack).or_default();
@@ -137,8 +136,8 @@ pub(super) fn shuffle<T>(rng: &mut dyn Rng, items: &mut [T]) {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
 
+    use klamm_base::SortedMap;
     use klamm_base::rng::SeededRng;
 
     use super::*;
@@ -157,8 +156,8 @@ mod tests {
         place(spec, brokers.iter().cloned(), &mut SeededRng::new(1))
     }
 
-    fn count(ids: impl IntoIterator<Item = i32>) -> BTreeMap<i32, usize> {
-        ids.into_iter().fold(BTreeMap::new(), |mut counts, id| {
+    fn count(ids: impl IntoIterator<Item = i32>) -> SortedMap<i32, usize> {
+        ids.into_iter().fold(SortedMap::new(), |mut counts, id| {
             *counts.entry(id).or_default() += 1;
             counts
         })

@@ -1,8 +1,6 @@
 //! What a format writes.
 
-use std::collections::BTreeMap;
-
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, Uuid};
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::bootstrap::{BootstrapMetadata, Format, FormatFault, FormatQuorum};
 use klamm_metadata::feature::FeatureFault;
@@ -26,7 +24,7 @@ fn levels(format: &Format) -> Vec<String> {
 fn standalone() -> VoterSet {
     VoterSet::new([VoterNode {
         key: ReplicaKey::new(1, Uuid([7; 16])),
-        listeners: BTreeMap::from([(
+        listeners: SortedMap::from([(
             "CONTROLLER".to_owned(),
             VoterEndpoint { host: "localhost".to_owned(), port: 9093 },
         )]),

@@ -14,10 +14,9 @@
 //! wait 300             seconds in which the running brokers send heartbeats
 //! ```
 
-use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedSet};
 use klamm_metadata::{ApiError, Decision};
 use klamm_wire::alter_partition::request::{BrokerState, PartitionData, TopicData};
 use klamm_wire::alter_partition_reassignments::{ReassignablePartition, ReassignableTopic};
@@ -33,7 +32,7 @@ use crate::cluster::{Cluster, registration};
 pub struct Scene {
     pub cluster: Cluster,
     /// Brokers that send heartbeats.
-    running: BTreeSet<i32>,
+    running: SortedSet<i32>,
     incarnation: u8,
     /// Leaders of unclean elections since the last event.
     unclean: Vec<i32>,

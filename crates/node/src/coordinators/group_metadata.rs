@@ -1,10 +1,9 @@
 //! The published image as coordinators of groups read it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::Uuid;
 use klamm_base::owned::Mutex;
+use klamm_base::{SortedMap, Uuid};
 use klamm_config::ConsumerGroupOverrides;
 use klamm_coordinator::group::metadata::{GroupMetadata, TopicMetadata};
 use klamm_metadata::MetadataImage;
@@ -18,7 +17,7 @@ pub struct PublishedTopics {
     changed_at: i64,
     created_at: i64,
     /// Hashes by topic id, computed when they are first needed.
-    hashes: Mutex<BTreeMap<Uuid, u64>>,
+    hashes: Mutex<SortedMap<Uuid, u64>>,
 }
 
 impl Default for PublishedTopics {

@@ -7,13 +7,12 @@
 //! coordinator elsewhere ─► WriteTxnMarkers ─► appended ─► committed ─► response
 //! ```
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use klamm_base::owned::Mutex;
-use klamm_base::{ErrorCode, Now};
+use klamm_base::{ErrorCode, Now, SortedMap};
 use klamm_config::Settings;
 use klamm_coordinator::txn::contract::{Producer, RefusedMarker, TransactionMarkers};
 use klamm_coordinator::txn::records::PartitionsSchema;
@@ -65,7 +64,7 @@ type Waiting = Arc<WaitingRequest<Vec<RefusedMarker>>>;
 pub struct Markers {
     asked: Mutex<Vec<(Marker, Waiting)>>,
     /// Responses of other leaders, by the number of the request.
-    responses: Mutex<BTreeMap<u64, PeerResponse>>,
+    responses: Mutex<SortedMap<u64, PeerResponse>>,
     written: Mutex<Written>,
     /// Some markers wait for their commit.
     is_waiting: AtomicBool,
@@ -83,7 +82,7 @@ struct WrittenMarker {
     asked_by: AskedBy,
     appended: Vec<Appended>,
     /// Partitions with other leaders, by the number of the request.
-    sent: BTreeMap<u64, Vec<PartitionsSchema>>,
+    sent: SortedMap<u64, Vec<PartitionsSchema>>,
     refused: Vec<RefusedMarker>,
 }
 
@@ -176,8 +175,8 @@ impl Owners<'_> {
     ) -> WrittenMarker {
         let batch = batch(marker, now);
         let mut written =
-            WrittenMarker { asked_by, appended: Vec::new(), sent: BTreeMap::new(), refused: Vec::new() };
-        let mut elsewhere: BTreeMap<Peer, Vec<PartitionsSchema>> = BTreeMap::new();
+            WrittenMarker { asked_by, appended: Vec::new(), sent: SortedMap::new(), refused: Vec::new() };
+        let mut elsewhere: SortedMap<Peer, Vec<PartitionsSchema>> = SortedMap::new();
         for (topic, partition) in each(&marker.partitions) {
             match self.leader(topic, partition) {
                 Leader::Gone => {}
@@ -204,7 +203,7 @@ impl Owners<'_> {
         let batch = batch(marker, now);
         let asked_by = AskedBy::Request(waiting);
         let mut written =
-            WrittenMarker { asked_by, appended: Vec::new(), sent: BTreeMap::new(), refused: Vec::new() };
+            WrittenMarker { asked_by, appended: Vec::new(), sent: SortedMap::new(), refused: Vec::new() };
         for (topic, partition) in each(&marker.partitions) {
             let appended = self.append(marker, batch.clone(), topic, partition, now);
             written.take(topic, partition, appended);
@@ -395,7 +394,7 @@ mod tests {
         let mut written = WrittenMarker {
             asked_by: AskedBy::Coordinator { coordinator, transactional_id: "id".to_owned(), producer },
             appended: vec![Appended { partition: partition.clone(), led_since: 0, end }],
-            sent: BTreeMap::new(),
+            sent: SortedMap::new(),
             refused: Vec::new(),
         };
         assert!(written.is_waiting());

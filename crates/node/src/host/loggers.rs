@@ -1,9 +1,8 @@
 //! The node's loggers and their levels, as clients see and set them (Kafka: `LoggingController`). The server's
 //! logging registers the loggers and reads their levels.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_base::owned::RwLock;
+use klamm_base::{SortedMap, SortedSet};
 
 /// The logger above all others.
 pub const ROOT: &str = "root";
@@ -49,14 +48,14 @@ pub struct Loggers(RwLock<State>);
 
 #[derive(Debug)]
 struct State {
-    known: BTreeSet<&'static str>,
+    known: SortedSet<&'static str>,
     root: LogLevel,
-    own: BTreeMap<&'static str, LogLevel>,
+    own: SortedMap<&'static str, LogLevel>,
 }
 
 impl Default for Loggers {
     fn default() -> Loggers {
-        Loggers(RwLock::new(State { known: BTreeSet::new(), root: LogLevel::Info, own: BTreeMap::new() }))
+        Loggers(RwLock::new(State { known: SortedSet::new(), root: LogLevel::Info, own: SortedMap::new() }))
     }
 }
 

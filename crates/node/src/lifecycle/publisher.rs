@@ -1,11 +1,10 @@
 //! Applies each new image to this broker: ACLs, image, broker settings, partitions, coordinators, topic settings, in this
 //! order (Kafka: `BrokerMetadataPublisher`).
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use klamm_base::{Now, Uuid};
+use klamm_base::{Now, SortedMap, SortedSet, Uuid};
 use klamm_metadata::image::ConfigResourceType;
 use klamm_metadata::{MetadataImage, Published};
 
@@ -69,7 +68,7 @@ impl Publisher {
         let mut applier = ImageApplier::new(&self.deletion_queue, broker, &image, None, now);
         // The partitions were opened with an earlier image.
         let topic_ids = broker.replicas.partitions.all().into_iter().map(|partition| partition.topic_id());
-        let topic_ids: BTreeSet<Uuid> = topic_ids.collect();
+        let topic_ids: SortedSet<Uuid> = topic_ids.collect();
         topic_ids.into_iter().for_each(|topic_id| applier.delete_replicas(topic_id, wakes));
         applier.forget_deleted();
         for topic in image.topics.iter() {
@@ -154,7 +153,7 @@ fn coordinate(broker: &Broker, step: &Published, wakes: &mut Wakes) {
     broker.replicas.update_coordinators(wakes);
     let gone = step.changes.topics.keys().filter(|id| step.image.topics.by_id(**id).is_none());
     let gone = gone.filter_map(|id| Some((step.before.topics.by_id(*id)?.name.to_string(), *id)));
-    let gone: BTreeMap<String, Uuid> = gone.collect();
+    let gone: SortedMap<String, Uuid> = gone.collect();
     if !gone.is_empty() {
         broker.coordinators.groups.topics_deleted(&gone);
     }

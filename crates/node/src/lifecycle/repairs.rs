@@ -11,10 +11,9 @@
 //! about to give up. The report follows the last such fetch and raises the partition epoch, so the controller refuses all
 //! earlier proposals.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 
-use klamm_base::{Mono, TopicIdPartition};
+use klamm_base::{Mono, SortedMap, SortedSet, TopicIdPartition};
 use klamm_metadata::directory_id::LOST;
 
 use super::hand_over::Replica;
@@ -32,11 +31,11 @@ const RETRY_MS: i64 = 300_000;
 /// The damaged replicas that wait to be copied again.
 #[derive(Default)]
 pub struct Repairs {
-    damaged: BTreeMap<TopicIdPartition, Damaged>,
+    damaged: SortedMap<TopicIdPartition, Damaged>,
     /// When a failed read of each replica was last logged.
-    logged: BTreeMap<TopicIdPartition, Mono>,
+    logged: SortedMap<TopicIdPartition, Mono>,
     /// Each is replaced at most once, because every repair leaves a copy on a disk that may be failing.
-    replaced: BTreeSet<TopicIdPartition>,
+    replaced: SortedSet<TopicIdPartition>,
 }
 
 #[derive(Default)]

@@ -1,8 +1,7 @@
 //! End offsets of partitions that other brokers lead. The lag of a group needs them, and only the leader of a partition
 //! knows how far consumers may read.
 
-use std::collections::BTreeMap;
-
+use klamm_base::SortedMap;
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::{ListOffsetsRequest, ListOffsetsResponse};
 
@@ -25,7 +24,7 @@ impl Node {
     pub async fn end_offsets(
         &self,
         partitions: impl IntoIterator<Item = PartitionName>,
-    ) -> BTreeMap<PartitionName, i64> {
+    ) -> SortedMap<PartitionName, i64> {
         let requests = self.end_offset_requests(partitions);
         let peers = &self.broker.common.host.peers;
         let calls = requests.into_iter().map(|(leader, topics)| {
@@ -36,7 +35,7 @@ impl Node {
         });
         // All are sent before the first response is awaited.
         let calls: Vec<_> = calls.collect();
-        let mut ends = BTreeMap::new();
+        let mut ends = SortedMap::new();
         for call in calls {
             if let Ok(response) = call.await {
                 ends.extend(ends_in(response));
@@ -49,10 +48,10 @@ impl Node {
     fn end_offset_requests(
         &self,
         partitions: impl IntoIterator<Item = PartitionName>,
-    ) -> BTreeMap<Peer, BTreeMap<String, Vec<ListOffsetsPartition>>> {
+    ) -> SortedMap<Peer, SortedMap<String, Vec<ListOffsetsPartition>>> {
         let settings = self.broker.common.settings();
         let image = self.broker.common.image.get();
-        let mut requests: BTreeMap<Peer, BTreeMap<String, Vec<_>>> = BTreeMap::new();
+        let mut requests: SortedMap<Peer, SortedMap<String, Vec<_>>> = SortedMap::new();
         for (topic, partition_index) in partitions {
             let listener = &settings.listeners.inter_broker;
             let leader = image.current_leader(image.topic_id(&topic), partition_index, listener);

@@ -1,9 +1,8 @@
 //! Copies records from other brokers, and asks the controller for changed ISRs.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::Now;
+use klamm_base::{Now, SortedMap};
 use klamm_log::{AppendOrigin, Checkpoint};
 use klamm_replica::LeaderResponse;
 use klamm_wire::ApiKey;
@@ -53,7 +52,7 @@ impl Node {
     }
 
     fn truncate(&self, truncations: Vec<Truncation>, now: Now, wakes: &mut Wakes) {
-        let mut by_directory: BTreeMap<_, (Arc<Directory>, Vec<Truncation>)> = BTreeMap::new();
+        let mut by_directory: SortedMap<_, (Arc<Directory>, Vec<Truncation>)> = SortedMap::new();
         for truncation in truncations {
             let directory = truncation.partition.directory.clone();
             let entry = by_directory.entry(directory.path().to_owned());

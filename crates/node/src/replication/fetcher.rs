@@ -10,10 +10,9 @@
 //! when its records are written none for any partition until then: an unchanged session would fetch them again
 //! ```
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Mono, TopicIdPartition};
+use klamm_base::{ErrorCode, Mono, SortedMap, SortedSet, TopicIdPartition};
 use klamm_replica::Step;
 use klamm_replica::fetch_session::{NextFetch, PartitionFetch, SessionRequester};
 
@@ -27,14 +26,14 @@ const FIRST_MAX_BYTES: i32 = 64 * 1024;
 pub struct Fetcher {
     /// This fetcher is for replicas that are behind.
     catches_up: bool,
-    followed: BTreeMap<TopicIdPartition, Arc<Partition>>,
+    followed: SortedMap<TopicIdPartition, Arc<Partition>>,
     session: SessionRequester<TopicIdPartition>,
     /// Partitions whose next step may have changed since the last request.
-    changed: BTreeSet<TopicIdPartition>,
+    changed: SortedSet<TopicIdPartition>,
     /// Partitions that belong to the other fetcher of the pair.
-    misplaced: BTreeSet<TopicIdPartition>,
+    misplaced: SortedSet<TopicIdPartition>,
     /// Partitions that wait after an error, by the end of the pause.
-    paused: BTreeSet<(Mono, TopicIdPartition)>,
+    paused: SortedSet<(Mono, TopicIdPartition)>,
     /// ListOffsets in flight.
     offsets: Vec<(Arc<Partition>, Step)>,
     is_in_flight: bool,
@@ -56,11 +55,11 @@ impl Fetcher {
     pub fn new(catches_up: bool) -> Fetcher {
         Fetcher {
             catches_up,
-            followed: BTreeMap::new(),
+            followed: SortedMap::new(),
             session: SessionRequester::default(),
-            changed: BTreeSet::new(),
-            misplaced: BTreeSet::new(),
-            paused: BTreeSet::new(),
+            changed: SortedSet::new(),
+            misplaced: SortedSet::new(),
+            paused: SortedSet::new(),
             offsets: Vec::new(),
             is_in_flight: false,
             is_draining: false,
@@ -145,7 +144,7 @@ impl Fetcher {
             self.paused.remove(&resumed);
             self.changed.insert(resumed.1);
         }
-        let (mut offsets, mut unwritten) = (Vec::new(), BTreeSet::new());
+        let (mut offsets, mut unwritten) = (Vec::new(), SortedSet::new());
         for id in std::mem::take(&mut self.changed) {
             let Some(partition) = self.followed.get(&id) else { continue };
             match partition.next_step(now) {

@@ -1,7 +1,6 @@
 //! InitProducerId without a transactional id, and the refusal of one.
 
-use std::collections::BTreeSet;
-
+use klamm_base::SortedSet;
 use klamm_base::rng::Rng;
 use klamm_sim::client::Pending;
 use klamm_sim::{Client, SimNode};
@@ -75,7 +74,7 @@ fn a_thousand_requests_share_a_block() {
 fn no_id_is_returned_twice_after_power_cuts() {
     for seed in 0..30 {
         let mut sim = SimNode::started(seed, &[]);
-        let mut told = BTreeSet::new();
+        let mut told = SortedSet::new();
         for _ in 0..6 {
             let mut client = Client::new(&sim);
             let pending: Vec<Pending> = (0..5).map(|_| send(&mut sim, &mut client)).collect();

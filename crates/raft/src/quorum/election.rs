@@ -1,10 +1,8 @@
 //! Elections: when this voter stands for one, whom it votes for, and what ends its role (Kafka: `NomineeState`,
 //! `KafkaRaftClient.handleVoteRequest`, `pollCurrentState`; KIP-595, KIP-996).
 
-use std::collections::BTreeMap;
-
 use klamm_base::rng::Rng;
-use klamm_base::{ErrorCode, Mono};
+use klamm_base::{ErrorCode, Mono, SortedMap};
 
 use super::{Quorum, Role, follower_role};
 use crate::{Action, OffsetAndEpoch, ReplicaKey, ToControllers};
@@ -20,7 +18,7 @@ const TURN_MS: i64 = 100;
 /// Responses to a nominee, by voter.
 #[derive(Clone, Debug, Default)]
 pub struct Votes {
-    answers: BTreeMap<i32, bool>,
+    answers: SortedMap<i32, bool>,
     ask_again_at: Mono,
     /// The leader that could not be reached was asked too, and has neither answered nor refused the connection.
     awaits_leader: bool,
@@ -162,7 +160,7 @@ impl Quorum {
 
     /// Begins to count votes, with the own one.
     pub(super) fn stand(&mut self, now: Mono) {
-        let answers = BTreeMap::from([(self.local.key.id, true)]);
+        let answers = SortedMap::from([(self.local.key.id, true)]);
         self.votes = Votes { answers, ask_again_at: now, awaits_leader: false };
         self.deadline = self.election_deadline(now);
     }

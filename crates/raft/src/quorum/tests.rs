@@ -1,8 +1,6 @@
 //! Sequences of events for a quorum, and the expected actions.
 
-use std::collections::BTreeMap;
-
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{ErrorCode, SortedMap, Uuid};
 
 use super::*;
 use crate::{KRAFT_VERSION_0, OffsetAndEpoch, VoteRequest, VoterChange, VoterChangeFault, VoterEndpoint};
@@ -22,7 +20,7 @@ fn endpoint(port: u16) -> VoterEndpoint {
 fn node(directory: Uuid, port: u16) -> VoterNode {
     VoterNode {
         key: ReplicaKey::new(1, directory),
-        listeners: BTreeMap::from([("CONTROLLER".to_owned(), endpoint(port))]),
+        listeners: SortedMap::from([("CONTROLLER".to_owned(), endpoint(port))]),
         supported_kraft_versions: (0, 1),
     }
 }

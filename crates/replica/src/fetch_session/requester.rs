@@ -10,9 +10,7 @@
 //! n, e      n, e with changed and forgotten ones       another error, or none at all  n, 0: closes n and opens another
 //! ```
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedMap, SortedSet};
 
 use super::{INITIAL_EPOCH, NO_SESSION, PartitionFetch, next_epoch};
 
@@ -22,10 +20,10 @@ pub struct SessionRequester<K> {
     session_id: i32,
     epoch: i32,
     /// What the next request, or the session, asks of each partition.
-    partitions: BTreeMap<K, PartitionFetch>,
+    partitions: SortedMap<K, PartitionFetch>,
     /// Partitions that the next incremental request must name.
-    changed: BTreeSet<K>,
-    forgotten: BTreeSet<K>,
+    changed: SortedSet<K>,
+    forgotten: SortedSet<K>,
 }
 
 /// The session part and the partitions of a request.
@@ -42,9 +40,9 @@ impl<K> Default for SessionRequester<K> {
         SessionRequester {
             session_id: NO_SESSION,
             epoch: INITIAL_EPOCH,
-            partitions: BTreeMap::new(),
-            changed: BTreeSet::new(),
-            forgotten: BTreeSet::new(),
+            partitions: SortedMap::new(),
+            changed: SortedSet::new(),
+            forgotten: SortedSet::new(),
         }
     }
 }

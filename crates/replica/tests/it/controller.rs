@@ -1,8 +1,6 @@
 //! A controller of one partition: registrations, elections and AlterPartition, as Kafka decides them.
 
-use std::collections::BTreeMap;
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedMap};
 use klamm_replica::{IsrDecision, IsrProposal};
 
 use crate::leader::{Cluster, Registered};
@@ -31,7 +29,7 @@ impl Controller {
             leader_epoch: 0,
             partition_epoch: 0,
             isr: brokers.to_vec(),
-            brokers: Cluster(BTreeMap::new()),
+            brokers: Cluster(SortedMap::new()),
         };
         Controller { images: vec![image], next_broker_epoch: 1 }
     }

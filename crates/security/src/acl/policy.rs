@@ -8,10 +8,10 @@
 //! | no ACL of any principal includes the resource | `allow.everyone.if.no.acl.found` |
 //! | otherwise | denied |
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::net::IpAddr;
 
+use klamm_base::SortedSet;
 use klamm_config::settings::security::authorization::AuthorizationSettings;
 
 use super::binding::{Acl, ResourcePattern, WILDCARD};
@@ -64,7 +64,7 @@ impl fmt::Display for Rule<'_> {
 /// What decides besides the ACLs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Policy {
-    pub super_users: BTreeSet<String>,
+    pub super_users: SortedSet<String>,
     /// `allow.everyone.if.no.acl.found`
     pub allows_without_acl: bool,
 }

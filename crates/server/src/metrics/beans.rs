@@ -4,10 +4,10 @@
 //!
 //! They are made from the samples of the other names, which follow from those of the beans: lower case, without `PerSec`.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use klamm_base::Mono;
+use klamm_base::{Mono, SortedMap};
 
 use super::meters::{MeterRates, Meters};
 use super::text::{Labels, Text, write_labels};
@@ -249,7 +249,7 @@ pub enum Translation {
 /// The samples so far, by name.
 #[derive(Debug, Default)]
 pub struct Beans {
-    samples: BTreeMap<String, String>,
+    samples: SortedMap<String, String>,
     /// Beans with rates: their labels and counts.
     counts: Vec<(Bean, String, f64)>,
 }

@@ -4,9 +4,7 @@
 //! Kafka renews them every five seconds. Here a scrape does, as if the rate had been constant since the last one, so that
 //! they cost nothing without scrapes. Until they have been scraped for some minutes, what came before counts as even.
 
-use std::collections::BTreeMap;
-
-use klamm_base::Mono;
+use klamm_base::{Mono, SortedMap};
 
 /// Seconds of the one-minute, five-minute and fifteen-minute rates.
 const SPANS: [f64; 3] = [60.0, 300.0, 900.0];
@@ -22,7 +20,7 @@ pub struct MeterRates {
 /// All meters, by name.
 #[derive(Debug, Default)]
 pub struct Meters {
-    meters: BTreeMap<String, Meter>,
+    meters: SortedMap<String, Meter>,
     /// When the scrape before ended; the start of the process before the first one.
     scraped_at: Mono,
 }

@@ -173,7 +173,7 @@ pub mod example {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+    use klamm_base::SortedMap;
 
     use super::super::text::Format;
     use super::*;
@@ -187,7 +187,7 @@ mod tests {
             broker(3, RegistrationState::Active),
         ];
         let cluster = ClusterMetrics { brokers, ..ClusterMetrics::default() };
-        let mut series: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let mut series: SortedMap<String, Vec<String>> = SortedMap::new();
         for id in [2, 3] {
             let mut text = Text::new(Format::Prometheus);
             write_for_exporter(&mut text, id, &cluster, &[example::topic_on(id)], 10);

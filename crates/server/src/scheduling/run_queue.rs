@@ -19,11 +19,11 @@
 //! for a pause of its client.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::task::{Context, Waker};
 use std::time::Duration;
 
+use klamm_base::SortedMap;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -132,7 +132,7 @@ impl Entry {
 pub struct RunQueue {
     start: Instant,
     /// The queued connections, ordered by rank, then by arrival.
-    queue: RefCell<BTreeMap<(i64, u64), Rc<Entry>>>,
+    queue: RefCell<SortedMap<(i64, u64), Rc<Entry>>>,
     queued: Cell<u64>,
     arrived: Notify,
     /// Begin of the current [`WINDOW`], and the time of the turns since then.

@@ -1,10 +1,11 @@
 //! What requests wait for, and what has become of them.
 
-use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
+
+use klamm_base::SortedMap;
 
 use crate::harness::until;
 
@@ -17,7 +18,7 @@ struct Gate {
 /// What a test sees and steers while the server runs.
 #[derive(Default)]
 pub struct Stage {
-    gates: Mutex<BTreeMap<i16, Gate>>,
+    gates: Mutex<SortedMap<i16, Gate>>,
     pub begun: AtomicUsize,
     /// Answered, given up or panicked.
     pub ended: AtomicUsize,

@@ -1,7 +1,6 @@
 //! The leaders of the quorum as the controllers know them (invariants 54 and 55).
 
-use std::collections::BTreeMap;
-
+use klamm_base::SortedMap;
 use klamm_node::QuorumView;
 use klamm_raft::ReplicaKey;
 
@@ -9,9 +8,9 @@ use klamm_raft::ReplicaKey;
 #[derive(Default)]
 pub struct Elections {
     /// The leader of each epoch.
-    leaders: BTreeMap<i32, ReplicaKey>,
+    leaders: SortedMap<i32, ReplicaKey>,
     /// Last epoch that each replica has known. It is on the disk.
-    epochs: BTreeMap<ReplicaKey, i32>,
+    epochs: SortedMap<ReplicaKey, i32>,
 }
 
 impl Elections {

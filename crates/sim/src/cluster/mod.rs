@@ -42,11 +42,9 @@ mod scripts;
 mod streams;
 mod voters;
 
-use std::collections::BTreeMap;
-
 use klamm_base::codec::Writer;
 use klamm_base::rng::{Rng, SeededRng, random_uuid};
-use klamm_base::{ErrorCode, Mono, Now};
+use klamm_base::{ErrorCode, Mono, Now, SortedMap};
 use klamm_node::{
     Channel, ListenerRole, LogEvent, MetadataEvent, Outgoing, PeerResponse, RegistrationFault, Traffic,
 };
@@ -129,7 +127,7 @@ struct UncleanEnd {
 struct Cluster {
     /// The first nodes, by their ids.
     controllers: i32,
-    machines: BTreeMap<i32, Machine>,
+    machines: SortedMap<i32, Machine>,
     network: Network,
     probes: Probes,
     clients: Vec<SimClient>,
@@ -144,7 +142,7 @@ struct Cluster {
     /// The client that changes the voters; `None` in runs without such changes.
     administrator: Option<Administrator>,
     /// Brokers whose process has ended uncleanly, until they are in all ISRs again.
-    unclean: BTreeMap<i32, UncleanEnd>,
+    unclean: SortedMap<i32, UncleanEnd>,
     now: Now,
     rng: SeededRng,
     /// Mean number of events between two faults.
@@ -183,7 +181,7 @@ impl Cluster {
     ) -> Cluster {
         let cluster_id = random_uuid(&mut rng).to_string();
         let ids = CONTROLLER..=controllers + brokers;
-        let mut machines: BTreeMap<i32, Machine> = ids
+        let mut machines: SortedMap<i32, Machine> = ids
             .map(|id| (id, Machine::member(id, controllers, are_combined, &cluster_id, &mut rng)))
             .collect();
         // All start at the same time, but the last one, which may find a snapshot.
@@ -208,7 +206,7 @@ impl Cluster {
             replicas: Replicas::default(),
             has_directories: false,
             administrator: None,
-            unclean: BTreeMap::new(),
+            unclean: SortedMap::new(),
             now: Now { mono: Mono::ZERO, wall_ms: WALL_MS },
             events_per_fault: 100 + rng.below(900),
             rng,

@@ -4,10 +4,10 @@
 //!
 //! By default, a sample of the cases is run; `KLAMM_CORRUPT_CASES=10000` sets their number.
 
-use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 
+use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_log::disk::sim::{Damage, SimDisk};
 use klamm_log::disk::{Disk, OpenMode};
@@ -42,8 +42,8 @@ struct Subject {
     disk: SimDisk,
     cluster_id: String,
     /// Records by topic and partition, deleted ones too: offset and value.
-    records: BTreeMap<(&'static str, i32), Records>,
-    files: BTreeMap<String, Vec<PathBuf>>,
+    records: SortedMap<(&'static str, i32), Records>,
+    files: SortedMap<String, Vec<PathBuf>>,
 }
 
 impl Subject {
@@ -57,7 +57,7 @@ impl Subject {
         for (topic, partitions) in TOPICS {
             calls::create_topic(&mut sim, &mut client, topic, partitions, &[("segment.bytes", "1048576")]);
         }
-        let mut records: BTreeMap<(&'static str, i32), Records> = BTreeMap::new();
+        let mut records: SortedMap<(&'static str, i32), Records> = SortedMap::new();
         let producer = calls::new_producer(&mut sim, &mut client);
         for round in 0..3 {
             for (topic, partitions) in TOPICS {
@@ -82,7 +82,7 @@ impl Subject {
         } else {
             sim.stop()
         }
-        let mut files: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
+        let mut files: SortedMap<String, Vec<PathBuf>> = SortedMap::new();
         for path in sim.machine.disk.image(Path::new(DIR)).into_keys() {
             files.entry(kind_of(&path)).or_default().push(path);
         }
@@ -202,7 +202,7 @@ impl Case<'_> {
     }
 
     /// No byte of a segment is lost: what its file no longer has is in another file.
-    fn nothing_is_deleted(&self, before: &BTreeMap<PathBuf, Vec<u8>>) {
+    fn nothing_is_deleted(&self, before: &SortedMap<PathBuf, Vec<u8>>) {
         let after = self.sim.machine.disk.image(Path::new(DIR));
         let is_segment = |path: &Path| path.extension().is_some_and(|extension| extension == "log");
         for (path, bytes) in before.iter().filter(|(path, _)| is_segment(path)) {
@@ -231,7 +231,7 @@ fn cases() -> u64 {
 #[test]
 fn a_node_serves_intact_records_and_names_damaged_files() {
     let subjects = [Left::Clean, Left::Killed, Left::OldFormat].map(Subject::new);
-    let mut outcomes: BTreeMap<(String, Outcome), u64> = BTreeMap::new();
+    let mut outcomes: SortedMap<(String, Outcome), u64> = SortedMap::new();
     let mut done = 0;
     for seed in 0.. {
         if done >= cases() {

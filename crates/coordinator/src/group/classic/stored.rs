@@ -1,9 +1,7 @@
 //! Continues when the records of a group are committed, or were refused.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedMap};
 use klamm_wire::JoinGroupResponse;
 
 use super::ClassicGroupState::{CompletingRebalance, Stable};
@@ -15,7 +13,7 @@ impl DecisionContext<'_> {
     pub fn assignment_stored(
         &mut self,
         generation_id: i32,
-        assignments: &BTreeMap<String, Bytes>,
+        assignments: &SortedMap<String, Bytes>,
         outcome: Result<(), ErrorCode>,
     ) {
         if !self.group.is_in(CompletingRebalance) || self.group.generation_id() != generation_id {

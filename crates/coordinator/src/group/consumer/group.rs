@@ -7,9 +7,7 @@
 //! | Reconciling | some member does not have its target assignment yet |
 //! | Stable | all have |
 
-use std::collections::BTreeMap;
-
-use klamm_base::{Mono, Uuid};
+use klamm_base::{Mono, SortedMap, Uuid};
 
 use super::hash::metadata_hash;
 use super::member::{ConsumerMember, Current, LEAVE, non_empty};
@@ -37,14 +35,14 @@ pub struct ConsumerGroup {
     pub target_since_ms: i64,
     /// The log has the topics of the group as brokers before 4.1 wrote them.
     pub has_partition_metadata: bool,
-    members: BTreeMap<String, ConsumerMember>,
+    members: SortedMap<String, ConsumerMember>,
     /// Topics by regular expression.
-    regexes: BTreeMap<String, ConsumerGroupRegularExpressionValue>,
+    regexes: SortedMap<String, ConsumerGroupRegularExpressionValue>,
     /// Member ids by instance id.
-    static_members: BTreeMap<String, String>,
+    static_members: SortedMap<String, String>,
     subscriptions: Subscriptions,
     /// Number of members that hold a partition: more than one only if the log is damaged.
-    holders: BTreeMap<Uuid, BTreeMap<i32, u32>>,
+    holders: SortedMap<Uuid, SortedMap<i32, u32>>,
     bytes: usize,
     pub recent: Recent,
 }
@@ -94,11 +92,11 @@ impl ConsumerGroup {
             target_epoch: FIRST_EPOCH,
             target_since_ms: 0,
             has_partition_metadata: false,
-            members: BTreeMap::new(),
-            regexes: BTreeMap::new(),
-            static_members: BTreeMap::new(),
+            members: SortedMap::new(),
+            regexes: SortedMap::new(),
+            static_members: SortedMap::new(),
             subscriptions: Subscriptions::default(),
-            holders: BTreeMap::new(),
+            holders: SortedMap::new(),
             bytes: memory::GROUP + 3 * group_id.len(),
             recent: Recent::default(),
         }
@@ -124,7 +122,7 @@ impl ConsumerGroup {
     }
 
     /// All members by id.
-    pub fn members(&self) -> &BTreeMap<String, ConsumerMember> {
+    pub fn members(&self) -> &SortedMap<String, ConsumerMember> {
         &self.members
     }
 
@@ -138,7 +136,7 @@ impl ConsumerGroup {
     }
 
     /// Topics by regular expression.
-    pub fn regexes(&self) -> &BTreeMap<String, ConsumerGroupRegularExpressionValue> {
+    pub fn regexes(&self) -> &SortedMap<String, ConsumerGroupRegularExpressionValue> {
         &self.regexes
     }
 
@@ -286,7 +284,7 @@ impl ConsumerGroup {
 
     /// Whether a partition has two readers, which only a damaged log can cause (invariant 40).
     pub fn has_shared_partition(&self) -> bool {
-        self.holders.values().flat_map(BTreeMap::values).any(|holders| *holders > 1)
+        self.holders.values().flat_map(SortedMap::values).any(|holders| *holders > 1)
     }
 
     /// Checks what follows from the members.

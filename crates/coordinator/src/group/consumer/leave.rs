@@ -1,7 +1,6 @@
 //! The end of a membership: a member leaves, or a timeout has expired (Kafka: `consumerGroupLeave`, `consumerGroupFenceMembers`).
 
-use std::collections::BTreeSet;
-
+use klamm_base::SortedSet;
 use klamm_wire::ConsumerGroupHeartbeatRequest;
 
 use super::group::ConsumerGroup;
@@ -66,7 +65,7 @@ pub fn without(
 ) -> Vec<ConsumerRecord> {
     let group_id = &group.group_id;
     let mut subscriptions = group.subscriptions().clone();
-    let (mut records, mut regexes) = (Vec::new(), BTreeSet::new());
+    let (mut records, mut regexes) = (Vec::new(), SortedSet::new());
     for (member_id, member) in member_ids.iter().filter_map(|id| Some((id, group.member(id)?))) {
         records.extend(write::without_member(group_id, member_id));
         subscriptions.remove_member(&member.metadata);

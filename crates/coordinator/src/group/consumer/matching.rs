@@ -3,9 +3,7 @@
 //! matched together, so that the group gets one new epoch. The caller does it outside of the coordinator, with the rights
 //! of the client that has sent the heartbeat.
 
-use std::collections::BTreeMap;
-
-use klamm_base::Now;
+use klamm_base::{Now, SortedMap};
 
 use super::group::ConsumerGroup;
 use super::record::ConsumerRecord;
@@ -53,7 +51,7 @@ pub fn due(
 /// Records for new matches, and for a new epoch if the group reads other topics now.
 pub fn matched(
     group: &ConsumerGroup,
-    matches: BTreeMap<String, ConsumerGroupRegularExpressionValue>,
+    matches: SortedMap<String, ConsumerGroupRegularExpressionValue>,
     metadata: &dyn GroupMetadata,
 ) -> Vec<ConsumerRecord> {
     let mut subscriptions = group.subscriptions().clone();

@@ -1,10 +1,9 @@
 //! ConsumerGroupHeartbeat and ConsumerGroupDescribe, the timers of members, and the replay of consumer groups.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{ErrorCode, Mono, Now};
+use klamm_base::{ErrorCode, Mono, Now, SortedMap};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
 use super::GroupShard;
@@ -219,7 +218,7 @@ impl GroupShard {
         &mut self,
         request: RequestId,
         group_id: &str,
-        matches: BTreeMap<String, ConsumerGroupRegularExpressionValue>,
+        matches: SortedMap<String, ConsumerGroupRegularExpressionValue>,
         limits: &GroupLimits,
     ) -> GroupResult {
         self.groups.change_consumer(group_id, |group| group.recent.matching_until = None);
@@ -355,7 +354,7 @@ impl ConsumerMember {
 impl ConsumerGroup {
     /// Maximum memory that the group needs more when these records are applied.
     fn growth(&self, records: &[ConsumerRecord]) -> usize {
-        let mut changed: BTreeMap<&str, ConsumerMember> = BTreeMap::new();
+        let mut changed: SortedMap<&str, ConsumerMember> = SortedMap::new();
         let mut growth = 0;
         for record in records {
             let known = |id: &str| self.member(id).cloned().unwrap_or_default();

@@ -1,8 +1,6 @@
 //! DescribeGroups, ConsumerGroupDescribe and ListGroups: finds the groups.
 
-use std::collections::BTreeSet;
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedSet};
 use klamm_wire::consumer_group_describe;
 use klamm_wire::describe_groups::DescribedGroup;
 use klamm_wire::list_groups::ListedGroup;
@@ -19,8 +17,8 @@ const DEAD: &str = "Dead";
 /// Filter of ListGroups; empty lists mean all. Names are compared without case, and states without surrounding blanks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListFilter {
-    states: BTreeSet<String>,
-    types: BTreeSet<String>,
+    states: SortedSet<String>,
+    types: SortedSet<String>,
 }
 
 impl ListFilter {
@@ -66,7 +64,7 @@ impl GroupShard {
 
     /// The groups of this shard.
     pub fn list(&self, filter: &ListFilter) -> Vec<ListedGroup> {
-        let is_wanted = |wanted: &BTreeSet<String>, name: &str| {
+        let is_wanted = |wanted: &SortedSet<String>, name: &str| {
             wanted.is_empty() || wanted.contains(&name.to_ascii_lowercase())
         };
         let listed = self.groups.iter().map(|(group_id, group)| listed(group_id, group));

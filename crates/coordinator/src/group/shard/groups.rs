@@ -1,7 +1,8 @@
 //! All groups of a shard, with their memory.
 
-use std::collections::{BTreeMap, btree_map};
 use std::ops::Bound;
+
+use klamm_base::{SortedMap, sorted};
 
 use crate::group::classic::ClassicGroup;
 use crate::group::classic::group::Changing;
@@ -15,7 +16,7 @@ use crate::group::streams::StreamsGroup;
 /// Groups by id.
 #[derive(Debug, Default)]
 pub struct Groups {
-    by_id: BTreeMap<String, Group>,
+    by_id: SortedMap<String, Group>,
     bytes: usize,
 }
 
@@ -32,12 +33,12 @@ impl Groups {
         self.by_id.len()
     }
 
-    pub fn iter(&self) -> btree_map::Iter<'_, String, Group> {
+    pub fn iter(&self) -> sorted::Iter<'_, String, Group> {
         self.by_id.iter()
     }
 
     /// The groups from this id on.
-    pub fn iter_from(&self, group_id: &str) -> btree_map::Range<'_, String, Group> {
+    pub fn iter_from(&self, group_id: &str) -> sorted::Range<'_, String, Group> {
         self.by_id.range::<str, _>((Bound::Included(group_id), Bound::Unbounded))
     }
 

@@ -1,8 +1,6 @@
 //! The memory limit of a shard.
 
-use std::collections::BTreeSet;
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedSet};
 use klamm_wire::{JoinGroupRequest, OffsetCommitRequest};
 
 use super::GroupShard;
@@ -107,7 +105,7 @@ impl GroupShard {
         let mut growth = Memory { kept: group_bytes, uncommitted: 0 };
         for topic in &commit.topics {
             // Partitions whose offsets begin a new list.
-            let mut lists = BTreeSet::new();
+            let mut lists = SortedSet::new();
             for partition in &topic.partitions {
                 let (group_id, partition_index) = (&commit.group_id, partition.partition_index);
                 let key = OffsetKeyRef { group_id, topic: &topic.name, partition: partition_index };

@@ -1,8 +1,6 @@
 //! OffsetDelete and DeleteGroups.
 
-use std::collections::BTreeSet;
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedSet};
 use klamm_wire::delete_groups::DeletableGroupResult;
 use klamm_wire::offset_delete::{OffsetDeleteResponsePartition, OffsetDeleteResponseTopic};
 use klamm_wire::{DeleteGroupsResponse, OffsetDeleteRequest, OffsetDeleteResponse};
@@ -108,7 +106,7 @@ impl GroupShard {
     }
 
     /// Ids of all groups.
-    pub fn group_ids(&self) -> BTreeSet<&str> {
+    pub fn group_ids(&self) -> SortedSet<&str> {
         self.groups.iter().map(|(group_id, _)| group_id.as_str()).collect()
     }
 }

@@ -1,9 +1,7 @@
 //! Deletes offsets of deleted topics, expired offsets, and then groups without members and offsets. Each call deletes
 //! one piece, so that requests need not wait for the whole.
 
-use std::collections::BTreeMap;
-
-use klamm_base::{Now, Uuid};
+use klamm_base::{Now, SortedMap, Uuid};
 
 use super::GroupShard;
 use super::metrics::Counts;
@@ -23,7 +21,7 @@ pub struct Sweep {
 
 impl Sweep {
     /// Topics were deleted, given by name and id.
-    pub fn delete_topics(&mut self, topics: &BTreeMap<String, Uuid>) {
+    pub fn delete_topics(&mut self, topics: &SortedMap<String, Uuid>) {
         for (name, id) in topics {
             self.topics.entry(name.clone()).or_default().insert(*id);
         }

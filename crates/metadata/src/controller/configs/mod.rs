@@ -11,9 +11,8 @@ mod validate;
 
 use std::borrow::Cow;
 use std::cell::Cell;
-use std::collections::BTreeMap;
 
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedMap};
 use klamm_config::table;
 use klamm_wire::{
     AlterConfigsRequest, AlterConfigsResponse, IncrementalAlterConfigsRequest,
@@ -60,7 +59,7 @@ impl Controller {
 pub(super) fn of_new_topic(
     view: &View<'_>,
     topic: &str,
-    configs: &BTreeMap<String, String>,
+    configs: &ConfigMap,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     configs.values().try_for_each(|value| check_length(value))?;
     let resource = ConfigResource::topic(topic);
@@ -128,7 +127,7 @@ fn add_clear_elr(
 struct Change {
     resource: ConfigResource,
     /// New value by name; `None` = to be deleted because it was asked for.
-    altered: BTreeMap<String, Option<String>>,
+    altered: SortedMap<String, Option<String>>,
     /// Deleted because they were not mentioned.
     dropped: Vec<String>,
 }
@@ -236,7 +235,7 @@ impl<T> Sorted<T> {
     fn of(resources: impl Iterator<Item = (i8, String, T)>) -> Sorted<T> {
         let mut sorted = Sorted::default();
         // Where each resource stands among the decidable ones, `None` once it has come twice.
-        let mut places: BTreeMap<ConfigResource, Option<usize>> = BTreeMap::new();
+        let mut places: SortedMap<ConfigResource, Option<usize>> = SortedMap::new();
         let mut decidable: Vec<Option<(ConfigResource, T)>> = Vec::new();
         for (type_id, name, what) in resources {
             let resource = ConfigResource { resource_type: ConfigResourceType::from_id(type_id), name };

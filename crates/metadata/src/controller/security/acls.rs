@@ -1,10 +1,8 @@
 //! CreateAcls and DeleteAcls. The records of one request are applied together, so that no node sees an allowance
 //! without the denial that limits it. Kafka: `AclControlManager`, `AclApis`.
 
-use std::collections::BTreeSet;
-
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{ErrorCode, SortedSet, Uuid};
 use klamm_security::acl::{
     Acl, AclFilter, CLUSTER_NAME, Network, Operation, PatternFilter, PatternType, Permission,
     ResourcePattern, ResourceType,
@@ -37,7 +35,7 @@ pub(in crate::controller) fn create(
     if request.creations.iter().any(has_number_of_filters) {
         return Err(ApiError::bare(ErrorCode::UnknownServerError));
     }
-    let (mut new, mut records, mut results) = (BTreeSet::new(), Vec::new(), Vec::new());
+    let (mut new, mut records, mut results) = (SortedSet::new(), Vec::new(), Vec::new());
     for creation in &request.creations {
         results.push(match validate(creation, view.metadata_version()) {
             Ok(acl) => {
@@ -131,7 +129,7 @@ pub(in crate::controller) fn delete(
     view: &View<'_>,
     request: &DeleteAclsRequest,
 ) -> Result<Decision<DeleteAclsResponse>, ApiError> {
-    let (mut ids, mut filter_results) = (BTreeSet::new(), Vec::new());
+    let (mut ids, mut filter_results) = (SortedSet::new(), Vec::new());
     let mut budget = ResponseBudget::new(view.settings.limits.response);
     for filter in &request.filters {
         let mut result =

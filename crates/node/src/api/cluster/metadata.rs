@@ -18,12 +18,11 @@
 //!
 //! Difference from Kafka: the error for a topic with neither id nor name is INVALID_REQUEST, not UNKNOWN_SERVER_ERROR.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::{Message, Reader};
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{ErrorCode, SortedSet, Uuid};
 use klamm_metadata::image::TopicImage;
 use klamm_metadata::topic_name;
 use klamm_wire::metadata::{
@@ -72,11 +71,11 @@ pub async fn handle(
         version: context.api_version,
         request: &request,
         rights: metadata.common.rights(context),
-        not_creatable: BTreeSet::new(),
+        not_creatable: SortedSet::new(),
     };
     if metadata.common.settings().topics.auto_create {
         let (creatable, denied) = asking.missing().into_iter().partition(|name| asking.may_create(name));
-        let creatable: BTreeSet<&str> = creatable;
+        let creatable: SortedSet<&str> = creatable;
         auto_topic_creation::create(metadata, context, Creator::Client, creatable);
         asking.not_creatable = denied;
     }
@@ -116,7 +115,7 @@ struct Asking<'a> {
     request: &'a MetadataRequest,
     rights: AuthorizationContext<'a>,
     /// Missing topics that would be created if the client had the right to it.
-    not_creatable: BTreeSet<&'a str>,
+    not_creatable: SortedSet<&'a str>,
 }
 
 /// The topics that a request names.
@@ -150,9 +149,9 @@ impl<'a> Asking<'a> {
     }
 
     /// Valid names of missing topics that the request allows to create.
-    fn missing(&self) -> BTreeSet<&'a str> {
+    fn missing(&self) -> SortedSet<&'a str> {
         // The flag reads as set in versions that do not have it.
-        let Wanted::Names(names) = self.wanted() else { return BTreeSet::new() };
+        let Wanted::Names(names) = self.wanted() else { return SortedSet::new() };
         let is_missing = |name: &&str| {
             self.image.topic(name).is_none() && topic_name::validate(name).is_ok() && self.may_describe(name)
         };
@@ -284,7 +283,7 @@ impl<'a> Asking<'a> {
 
 /// Removes repeated items.
 fn once<T: Ord + Copy>(list: Vec<T>) -> Vec<T> {
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     list.into_iter().filter(|item| seen.insert(*item)).collect()
 }
 

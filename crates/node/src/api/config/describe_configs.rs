@@ -9,9 +9,7 @@
 //! Each resource has its own error; an unknown type of resource fails the whole request. Entries are sorted by name, those
 //! of topics in Kafka's order. Sensitive values are null. Kafka: `ConfigHelper`.
 
-use std::collections::BTreeSet;
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedSet};
 use klamm_config::settings::{ConfigEntry, ConfigSource, ConfigSynonym};
 use klamm_config::{ConfigFault, table};
 use klamm_metadata::image::{ConfigResource, ConfigResourceType};
@@ -119,7 +117,7 @@ fn describe(
     request: &DescribeConfigsRequest,
 ) -> Result<(DescribeConfigsResult, usize), ApiError> {
     let resource = resource(asked.resource_type, &asked.resource_name);
-    let keys: BTreeSet<&str> = asked.configuration_keys.iter().flatten().map(String::as_str).collect();
+    let keys: SortedSet<&str> = asked.configuration_keys.iter().flatten().map(String::as_str).collect();
     let is_wanted = |name: &str| keys.is_empty() || keys.contains(name);
     let looked_at;
     let configs = if resource.resource_type == ConfigResourceType::BrokerLogger {

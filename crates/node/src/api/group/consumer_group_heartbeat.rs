@@ -5,9 +5,7 @@
 //! |---|---|
 //! | 1 | subscriptions by regular expression, member ids that clients choose |
 
-use std::collections::BTreeMap;
-
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedMap};
 use klamm_coordinator::group::consumer::regex::TopicRegex;
 use klamm_coordinator::group::contract::{ConsumerHeartbeat, GroupResponse};
 use klamm_coordinator::group::records::consumer::ConsumerGroupRegularExpressionValue;
@@ -122,7 +120,7 @@ async fn match_topics(
         }
     }
     let timestamp = context.now.wall_ms;
-    let matches: BTreeMap<_, _> = matches
+    let matches: SortedMap<_, _> = matches
         .into_iter()
         .map(|(expression, _, mut topics)| {
             topics.sort_unstable();

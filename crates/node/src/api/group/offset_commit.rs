@@ -12,9 +12,7 @@
 //!
 //! This file refuses unknown partitions, and the coordinator decides on all others. The empty group id is valid.
 
-use std::collections::BTreeMap;
-
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{ErrorCode, SortedMap, Uuid};
 use klamm_coordinator::group::contract::GroupResponse;
 use klamm_wire::offset_commit::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic, OffsetCommitResponsePartition,
@@ -175,12 +173,12 @@ fn refused(partition_index: i32, error: ErrorCode) -> OffsetCommitResponsePartit
 struct Topics {
     by_id: bool,
     answers: Vec<OffsetCommitResponseTopic>,
-    places: BTreeMap<(Uuid, String), usize>,
+    places: SortedMap<(Uuid, String), usize>,
 }
 
 impl Topics {
     fn new(by_id: bool) -> Topics {
-        Topics { by_id, answers: Vec::new(), places: BTreeMap::new() }
+        Topics { by_id, answers: Vec::new(), places: SortedMap::new() }
     }
 
     fn key(&self, topic_id: Uuid, name: &str) -> (Uuid, String) {

@@ -9,10 +9,9 @@
 //! | 7, 8, 9, 11 | the offsets -3 (KIP-734), -4 (KIP-405), -5 (KIP-1005), -6 (KIP-1023) |
 //! | 10 | a timeout for tiered storage (KIP-1075) |
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedMap};
 use klamm_records::Scratch;
 use klamm_replica::ReadBound;
 use klamm_wire::list_offsets::{
@@ -104,12 +103,12 @@ fn answer_all(
 ) -> Vec<ListOffsetsTopicResponse> {
     let all =
         || request.topics.iter().flat_map(|topic| topic.partitions.iter().map(|asked| (&*topic.name, asked)));
-    let mut times: BTreeMap<(&str, i32), u32> = BTreeMap::new();
+    let mut times: SortedMap<(&str, i32), u32> = SortedMap::new();
     for (name, partition) in all() {
         *times.entry((name, partition.partition_index)).or_default() += 1;
     }
     let mut topics: Vec<ListOffsetsTopicResponse> = Vec::new();
-    let mut at: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut at: SortedMap<&str, usize> = SortedMap::new();
     for (name, partition) in all() {
         let index = partition.partition_index;
         let response = match times.remove(&(name, index)) {

@@ -20,12 +20,11 @@ mod refusal;
 mod slow;
 mod transaction;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::{ErrorCode, TopicIdPartition};
+use klamm_base::{ErrorCode, SortedSet, TopicIdPartition};
 use klamm_records::{BatchHeader, RecordErrors, Scratch};
 use klamm_replica::Acks;
 use klamm_wire::produce::{
@@ -129,7 +128,7 @@ struct Appending<'a> {
     /// Batches that are validated as slow work.
     slow: Vec<Slow>,
     /// Partitions of these batches. Further batches for them are slow work too, so that the order is kept.
-    slow_partitions: BTreeSet<TopicIdPartition>,
+    slow_partitions: SortedSet<TopicIdPartition>,
     /// Maximum number of further record errors in the response.
     record_errors_left: usize,
 }
@@ -170,7 +169,7 @@ impl<'a> Appending<'a> {
             parts,
             confirmed: Confirmed::default(),
             slow: Vec::new(),
-            slow_partitions: BTreeSet::new(),
+            slow_partitions: SortedSet::new(),
             record_errors_left,
         }
     }

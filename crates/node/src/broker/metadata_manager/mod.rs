@@ -5,12 +5,11 @@
 mod quorum_requests;
 mod quorum_responses;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 
-use klamm_base::Mono;
 use klamm_base::owned::Mutex;
+use klamm_base::{Mono, SortedSet};
 
 pub use quorum_responses::addresses;
 
@@ -33,7 +32,7 @@ pub struct MetadataManager {
     /// Copies the metadata log of the active controller on another node.
     pub fetcher: Arc<Mutex<MetadataFetcher>>,
     /// Names of the topics in CreateTopics requests of this broker to the controller on another node.
-    pub requested_topics: Mutex<BTreeSet<String>>,
+    pub requested_topics: Mutex<SortedSet<String>>,
     /// Voters that do not know yet that this node no longer leads the quorum.
     pub resignations: AtomicUsize,
 }

@@ -13,12 +13,11 @@
 //! | the same, but the metadata names neither of the two | no start, because the right one is unknown |
 //! | in which the disk fails | its directory offline, the others are served |
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
-use klamm_base::{Now, TopicIdPartition, TopicPartition};
+use klamm_base::{Now, SortedMap, TopicIdPartition, TopicPartition};
 use klamm_config::TopicConfig;
 use klamm_log::{Checkpoint, DirKind, Log, LogFault, LogSummaries, OpenLog, PartitionDir, Recovery};
 use klamm_metadata::MetadataImage;
@@ -114,9 +113,9 @@ impl From<LogFault> for Refused {
 
 /// Offsets by partition from the checkpoint files.
 struct Checkpoints {
-    recovery_points: BTreeMap<TopicPartition, i64>,
-    log_starts: BTreeMap<TopicPartition, i64>,
-    high_watermarks: BTreeMap<TopicPartition, i64>,
+    recovery_points: SortedMap<TopicPartition, i64>,
+    log_starts: SortedMap<TopicPartition, i64>,
+    high_watermarks: SortedMap<TopicPartition, i64>,
 }
 
 /// An opened log that has no `Partition` yet.
@@ -250,10 +249,10 @@ impl Opening<'_> {
     /// without them deleted records would come back.
     fn checkpoints(&self) -> Result<Checkpoints, LogFault> {
         let log_dir = &self.directory.log_dir;
-        let or_reset = |read: Result<BTreeMap<_, _>, LogFault>| match read {
+        let or_reset = |read: Result<SortedMap<_, _>, LogFault>| match read {
             Err(fault @ LogFault::Malformed { .. }) => {
                 self.broker.common.log(StorageEvent::CheckpointReset { fault });
-                Ok(BTreeMap::new())
+                Ok(SortedMap::new())
             }
             read => read,
         };
@@ -288,7 +287,7 @@ impl Opening<'_> {
             let dirs = [other.directory.path().to_owned(), self.directory.path().to_owned()];
             return Err(Refused::Start(StartFault::PartitionTwice { partition: name.clone(), dirs }));
         }
-        let of = |offsets: &BTreeMap<TopicPartition, i64>| offsets.get(name).copied().unwrap_or(0);
+        let of = |offsets: &SortedMap<TopicPartition, i64>| offsets.get(name).copied().unwrap_or(0);
         // A clean stop writes every log into the checkpoint. A directory that is missing there was added since and needs
         // recovery.
         let recovery_points = &checkpoints.recovery_points;

@@ -9,9 +9,7 @@
 //! A report that is outdated when its turn comes is dropped. At most one request is in flight; the next one has all
 //! replicas that were reported meanwhile.
 
-use std::collections::BTreeMap;
-
-use klamm_base::{ErrorCode, Mono, TopicIdPartition, Uuid};
+use klamm_base::{ErrorCode, Mono, SortedMap, TopicIdPartition, Uuid};
 use klamm_wire::assign_replicas_to_dirs::request::{DirectoryData, PartitionData, TopicData};
 use klamm_wire::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
 
@@ -23,7 +21,7 @@ use crate::waiting::scheduled::{HasDeadline, Scheduled};
 const ASSIGNMENTS_PER_REQUEST: usize = 2_250;
 
 /// Ids of directories by replica.
-type Reports = BTreeMap<TopicIdPartition, Uuid>;
+type Reports = SortedMap<TopicIdPartition, Uuid>;
 
 /// The directories of replicas that the controller has yet to confirm.
 #[derive(Default)]
@@ -118,14 +116,14 @@ impl HasDeadline for State {
 
 /// Groups replicas by directory, then by topic.
 fn by_directory(reports: &Reports) -> Vec<DirectoryData> {
-    let mut directories: BTreeMap<Uuid, BTreeMap<Uuid, Vec<PartitionData>>> = BTreeMap::new();
+    let mut directories: SortedMap<Uuid, SortedMap<Uuid, Vec<PartitionData>>> = SortedMap::new();
     for (partition, directory) in reports {
         let topics = directories.entry(*directory).or_default();
         let partition_index = partition.partition;
         topics.entry(partition.topic_id).or_default().push(PartitionData { partition_index });
     }
     let topic = |(topic_id, partitions)| TopicData { topic_id, partitions };
-    let directory = |(id, topics): (Uuid, BTreeMap<Uuid, Vec<PartitionData>>)| DirectoryData {
+    let directory = |(id, topics): (Uuid, SortedMap<Uuid, Vec<PartitionData>>)| DirectoryData {
         id,
         topics: topics.into_iter().map(topic).collect(),
     };

@@ -1,10 +1,9 @@
 //! Reads the metadata at the start: bootstrap snapshot, newest snapshot, log, quorum-state (Kafka:
 //! `KafkaRaftClient.initialize`, `MetadataLoader`).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{Mono, Now, Uuid};
+use klamm_base::{Mono, Now, SortedMap, Uuid};
 use klamm_config::Settings;
 use klamm_log::directory::metadata_dir::read_bootstrap_checkpoint;
 use klamm_log::format::file_name::{FileKind, FileName};
@@ -115,12 +114,12 @@ fn known_snapshots(
     files: &MetadataDir,
     ids: &[SnapshotId],
     log: &Log,
-) -> Result<BTreeMap<SnapshotId, Known>, LoadFault> {
+) -> Result<SortedMap<SnapshotId, Known>, LoadFault> {
     let log_start = log.ends().log_start;
     if log_start > ids.last().map_or(0, |id| id.end_offset) {
         return Err(LoadFault::NoSnapshot { log_start });
     }
-    let mut known = BTreeMap::new();
+    let mut known = SortedMap::new();
     for &id in ids {
         if id.end_offset < log_start {
             files.delete_snapshot(id)?;

@@ -14,13 +14,12 @@ pub mod planned;
 mod space;
 mod stall_detector;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use klamm_base::owned::{Mutex, MutexGuard};
-use klamm_base::{Mono, TopicIdPartition, Uuid};
+use klamm_base::{Mono, SortedMap, TopicIdPartition, Uuid};
 use klamm_log::{Checkpoint, LogDir, LogFault, Writer};
 use klamm_replica::Acknowledge;
 
@@ -49,7 +48,7 @@ pub struct Directory {
     /// Maximum number of bytes that wait for slow writes.
     pub waiting_bytes_max: AtomicU64,
     /// Partitions in which a read has failed since the last check.
-    pub failed_reads: Mutex<BTreeMap<TopicIdPartition, LogFault>>,
+    pub failed_reads: Mutex<SortedMap<TopicIdPartition, LogFault>>,
     /// The checkpoints may name deleted partitions, because they could not be written.
     pub has_old_names: AtomicBool,
     /// Number of logs in the directory: new logs are created where there are fewest.

@@ -7,12 +7,11 @@
 //! A restart begins the copy again. When a process ends between the last two steps, both directories have the partition's
 //! name and its records; the next start takes the one in the directory that the metadata names.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, TopicIdPartition};
+use klamm_base::{Mono, SortedMap, TopicIdPartition};
 use klamm_log::PartitionDir;
 use klamm_replica::Throttle;
 
@@ -29,9 +28,9 @@ pub struct Wanted {
 
 /// The replicas that are moving between log directories.
 pub struct Moves {
-    wanted: Mutex<BTreeMap<TopicIdPartition, Wanted>>,
+    wanted: Mutex<SortedMap<TopicIdPartition, Wanted>>,
     /// Used by the storage thread only.
-    pub(crate) copies: Mutex<BTreeMap<TopicIdPartition, Copy>>,
+    pub(crate) copies: Mutex<SortedMap<TopicIdPartition, Copy>>,
     /// Directories of moves that an earlier process has begun.
     left: Mutex<Vec<(Arc<Directory>, PartitionDir)>>,
     pub(crate) throttle: Mutex<Throttle>,

@@ -18,11 +18,10 @@ mod log;
 mod network;
 mod unreachable;
 
-use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use klamm_base::Mono;
 use klamm_base::rng::{Rng, SeededRng};
+use klamm_base::{Mono, SortedMap};
 
 use self::administrator::Removal;
 use self::committed::Committed;
@@ -63,7 +62,7 @@ struct World {
     /// By their ids, from 1 on.
     controllers: Vec<Controller>,
     /// By time of arrival and number: sender, recipient.
-    network: BTreeMap<(Mono, u64), (i32, i32, Message)>,
+    network: SortedMap<(Mono, u64), (i32, i32, Message)>,
     sent: u64,
     /// Controllers on one side of a split network, and the end of the split.
     split: (Vec<i32>, Mono),
@@ -83,12 +82,12 @@ struct World {
     ms_per_snapshot: u64,
     /// Number of responses that a snapshot needs.
     snapshot_parts: u64,
-    leaders: BTreeMap<i32, i32>,
+    leaders: SortedMap<i32, i32>,
     committed: Committed,
     /// Number of appended records.
     appended: u64,
     /// Control records by the number of their record.
-    control: BTreeMap<u64, ControlRecord>,
+    control: SortedMap<u64, ControlRecord>,
     removal: Option<Removal>,
     /// A controller has lost its disk, and is no voter again yet.
     lost: Option<i32>,
@@ -116,12 +115,12 @@ impl World {
             snapshot_parts: 1 << rng.below(6),
             rng,
             now: Mono::ZERO,
-            network: BTreeMap::new(),
+            network: SortedMap::new(),
             sent: 0,
-            leaders: BTreeMap::new(),
+            leaders: SortedMap::new(),
             committed,
             appended: 0,
-            control: BTreeMap::new(),
+            control: SortedMap::new(),
             removal: None,
             lost: None,
             marks: Marks::default(),

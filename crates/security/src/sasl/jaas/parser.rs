@@ -1,7 +1,6 @@
 //! The grammar of JAAS entries and files. Kafka: `JaasConfig`; Java: `ConfigFile`.
 
-use std::collections::BTreeMap;
-
+use klamm_base::SortedMap;
 use klamm_config::settings::security::sasl::Secret;
 
 use super::tokens::{SyntaxFault, Token, Tokens};
@@ -13,7 +12,7 @@ const CONTROL_FLAGS: [&str; 4] = ["required", "requisite", "sufficient", "option
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JaasEntry {
     pub class: String,
-    pub options: BTreeMap<String, Secret>,
+    pub options: SortedMap<String, Secret>,
 }
 
 impl JaasEntry {
@@ -36,8 +35,8 @@ pub fn parse_entries(text: &str) -> Result<Vec<JaasEntry>, SyntaxFault> {
 }
 
 /// Parses a file: its sections by name.
-pub fn parse_sections(text: &str) -> Result<BTreeMap<String, Vec<JaasEntry>>, SyntaxFault> {
-    let (mut tokens, mut sections) = (Tokens::new(text), BTreeMap::new());
+pub fn parse_sections(text: &str) -> Result<SortedMap<String, Vec<JaasEntry>>, SyntaxFault> {
+    let (mut tokens, mut sections) = (Tokens::new(text), SortedMap::new());
     loop {
         let name = match tokens.next()? {
             Token::End => return Ok(sections),
@@ -70,7 +69,7 @@ fn entry(tokens: &mut Tokens<'_>, class: String) -> Result<JaasEntry, SyntaxFaul
     if !matches!(tokens.next()?, Token::Text(word) if is_flag(&word)) {
         return Err(tokens.fault("expected `required` after the class of the login module"));
     }
-    let mut options = BTreeMap::new();
+    let mut options = SortedMap::new();
     loop {
         let name = match tokens.next()? {
             Token::Symbol(';') => return Ok(JaasEntry { class, options }),

@@ -1,8 +1,8 @@
 //! The request for a token with client credentials (RFC 6749, section 4.4). Kafka: `ClientCredentialsJwtRetriever`.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use klamm_base::SortedMap;
 use klamm_base::base64;
 use klamm_config::Properties;
 use klamm_config::settings::security::sasl::{Secret, TokenRequestSettings};
@@ -31,7 +31,7 @@ impl Location {
 
 /// The options `ssl.*` of a JAAS entry, which apply to the connections to the issuer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct TlsOptions(BTreeMap<String, Secret>);
+pub(super) struct TlsOptions(SortedMap<String, Secret>);
 
 impl TlsOptions {
     pub fn of(entry: Option<&JaasEntry>) -> TlsOptions {

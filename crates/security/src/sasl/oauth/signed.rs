@@ -1,8 +1,8 @@
 //! Checks signed tokens: signature, times, issuer, audience. Kafka: `BrokerJwtValidator`.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use klamm_base::SortedSet;
 use klamm_config::Properties;
 use klamm_config::settings::security::sasl::JwtSettings;
 
@@ -105,7 +105,7 @@ impl SignedValidator {
 
     /// Scopes grant nothing, but like Kafka this refuses empty and repeated ones, and ignores a claim of another type.
     fn check_scopes(&self, jwt: &Jwt<'_>) -> Result<(), String> {
-        let (claim, mut seen) = (&self.settings.scope_claim, BTreeSet::new());
+        let (claim, mut seen) = (&self.settings.scope_claim, SortedSet::new());
         if !jwt.claims.get(claim).is_some_and(|value| value.is_string() || value.is_array()) {
             return Ok(());
         }

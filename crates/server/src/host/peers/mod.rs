@@ -6,12 +6,12 @@
 
 mod probe;
 
-use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use klamm_base::SortedMap;
 use klamm_client_core::{Address, ClientFault, Connection, ConnectionOptions, Security};
 use klamm_node::{Channel, Failover, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use tokio::sync::{mpsc, oneshot};
@@ -122,7 +122,7 @@ pub async fn copy_records(work: Arc<Work>, caller: Caller, traffic: Traffic) {
 
 /// Takes requests from the node and passes each to the task of its channel. Never returns.
 pub async fn send_requests(work: Arc<Work>, caller: Caller, traffic: Traffic) {
-    let mut channels = BTreeMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
+    let mut channels = SortedMap::<(Peer, Channel), mpsc::UnboundedSender<(Instant, Outgoing)>>::new();
     // Dropping the sets ends the tasks together with this one.
     let (mut tasks, mut probes) = (JoinSet::new(), JoinSet::new());
     loop {

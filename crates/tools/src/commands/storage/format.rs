@@ -23,8 +23,9 @@ use klamm_metadata::record::{MetadataRecord, VersionedRecord};
 use klamm_raft::{ReplicaKey, VoterEndpoint, VoterSet};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
-use std::collections::BTreeMap;
 use std::path::Path;
+
+use klamm_base::SortedMap;
 
 pub(super) const PARSER: ArgParser = ArgParser {
     prog: "kafka-storage format",
@@ -110,9 +111,9 @@ pub(super) fn run(
     format(&request, env)
 }
 
-fn levels(matches: &Matches) -> Result<(MetadataVersion, BTreeMap<String, i16>), StorageFault> {
+fn levels(matches: &Matches) -> Result<(MetadataVersion, SortedMap<String, i16>), StorageFault> {
     let mut chosen = matches.value("release-version").map(release).transpose()?;
-    let mut levels = BTreeMap::new();
+    let mut levels = SortedMap::new();
     for text in matches.values("feature") {
         let missing = || FlagFault::FeatureWithoutLevel { text: text.clone() };
         let (name, level) = text.split_once('=').ok_or_else(missing)?;

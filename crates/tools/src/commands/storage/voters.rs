@@ -3,11 +3,12 @@
 use super::fault::VoterFault;
 use klamm_base::Uuid;
 use klamm_raft::{ReplicaKey, VoterEndpoint, VoterNode, VoterSet};
-use std::collections::BTreeMap;
+
+use klamm_base::SortedMap;
 
 /// `id@host:port:directory-id`, comma-separated; the address is the one of `listener`.
 pub(super) fn parse(text: &str, listener: &str) -> Result<VoterSet, VoterFault> {
-    let mut voters: BTreeMap<i32, VoterNode> = BTreeMap::new();
+    let mut voters: SortedMap<i32, VoterNode> = SortedMap::new();
     for entry in text.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
         let voter = parse_one(entry, listener)?;
         let id = voter.key.id;
@@ -23,7 +24,7 @@ pub(super) fn parse(text: &str, listener: &str) -> Result<VoterSet, VoterFault> 
 
 /// A voter that understands both levels of kraft.version.
 pub(super) fn voter(key: ReplicaKey, listener: &str, endpoint: VoterEndpoint) -> VoterNode {
-    let listeners = BTreeMap::from([(listener.to_uppercase(), endpoint)]);
+    let listeners = SortedMap::from([(listener.to_uppercase(), endpoint)]);
     VoterNode { key, listeners, supported_kraft_versions: (0, 1) }
 }
 

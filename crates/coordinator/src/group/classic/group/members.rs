@@ -1,9 +1,7 @@
 //! Members of a group, pending member ids, and waiting requests.
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedSet};
 use klamm_wire::JoinGroupRequest;
 
 use super::ClassicGroup;
@@ -53,7 +51,7 @@ impl ClassicGroup {
     }
 
     /// Member ids that were given out and have not joined yet.
-    pub fn pending_join(&self) -> &BTreeSet<String> {
+    pub fn pending_join(&self) -> &SortedSet<String> {
         &self.pending_join
     }
 
@@ -70,7 +68,7 @@ impl ClassicGroup {
         }
     }
 
-    pub fn pending_sync(&self) -> &BTreeSet<String> {
+    pub fn pending_sync(&self) -> &SortedSet<String> {
         &self.pending_sync
     }
 

@@ -25,8 +25,7 @@ mod supported_protocols;
 
 pub use changing::Changing;
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use klamm_base::{SortedMap, SortedSet};
 use klamm_wire::consumer_protocol::CONSUMER_PROTOCOL_TYPE;
 
 use super::member::Member;
@@ -75,15 +74,15 @@ pub struct ClassicGroup {
     protocol_name: Option<String>,
     generation_id: i32,
     leader: Option<String>,
-    members: BTreeMap<String, Member>,
+    members: SortedMap<String, Member>,
     /// Number of members that wait for the next generation.
     awaiting_join: usize,
     /// Member ids by instance id.
-    static_members: BTreeMap<String, String>,
+    static_members: SortedMap<String, String>,
     /// Member ids that were given out and have not joined yet.
-    pending_join: BTreeSet<String>,
+    pending_join: SortedSet<String>,
     /// Members of this generation that have not asked for their assignment yet.
-    pending_sync: BTreeSet<String>,
+    pending_sync: SortedSet<String>,
     /// Protocols and topics of the members.
     supported_protocols: SupportedProtocols,
     /// Topics that the members of the last generation read; `None` if that is unknown. Members that come or go during a
@@ -109,11 +108,11 @@ impl ClassicGroup {
             protocol_name: None,
             generation_id: 0,
             leader: None,
-            members: BTreeMap::new(),
+            members: SortedMap::new(),
             awaiting_join: 0,
-            static_members: BTreeMap::new(),
-            pending_join: BTreeSet::new(),
-            pending_sync: BTreeSet::new(),
+            static_members: SortedMap::new(),
+            pending_join: SortedSet::new(),
+            pending_sync: SortedSet::new(),
             supported_protocols: SupportedProtocols::default(),
             read_topics: None,
             members_bytes: 0,

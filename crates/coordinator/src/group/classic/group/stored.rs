@@ -1,8 +1,7 @@
 //! A group as a record, and the members as the leader gets them.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use klamm_base::SortedMap;
 use klamm_wire::join_group::JoinGroupResponseMember;
 
 use super::{ClassicGroup, ClassicGroupState};
@@ -80,12 +79,15 @@ impl ClassicGroup {
     }
 
     /// The assignments that the members have now.
-    pub fn assignments(&self) -> BTreeMap<String, Bytes> {
+    pub fn assignments(&self) -> SortedMap<String, Bytes> {
         self.members.values().map(|member| (member.member_id.clone(), member.assignment.clone())).collect()
     }
 
     /// The group as its record, with these assignments; members that are not named get nothing.
-    pub fn to_record(&self, assignments: &BTreeMap<String, Bytes>) -> (GroupMetadataKey, GroupMetadataValue) {
+    pub fn to_record(
+        &self,
+        assignments: &SortedMap<String, Bytes>,
+    ) -> (GroupMetadataKey, GroupMetadataValue) {
         let protocol = self.protocol_name.as_deref().unwrap_or_default();
         let member = |member: &Member| MemberMetadata {
             member_id: member.member_id.clone(),

@@ -8,13 +8,11 @@ mod range;
 mod uneven;
 mod uniform;
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, SortedSet, Uuid};
 use klamm_config::ServerAssignor;
 
 /// Partitions by topic.
-pub type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;
+pub type Partitions = SortedMap<Uuid, SortedSet<i32>>;
 
 /// A member as assignors see it.
 #[derive(Clone, Debug)]
@@ -22,7 +20,7 @@ pub struct Subscriber<'a> {
     pub member_id: &'a str,
     pub instance_id: Option<&'a str>,
     /// Existing topics that the member reads.
-    pub topics: BTreeSet<Uuid>,
+    pub topics: SortedSet<Uuid>,
     /// What the last assignment gave to the member.
     pub assigned: &'a Partitions,
 }
@@ -32,7 +30,7 @@ pub struct Subscriber<'a> {
 pub fn assign(
     assignor: ServerAssignor,
     members: &[Subscriber<'_>],
-    topics: &BTreeMap<Uuid, i32>,
+    topics: &SortedMap<Uuid, i32>,
 ) -> Vec<Partitions> {
     match assignor {
         ServerAssignor::Range => range::assign(members, topics),

@@ -1,9 +1,7 @@
 //! Ranges (Kafka: `RangeAssignor`). Static members come first, in the order of their instance ids, so that they keep their
 //! ranges when they return with new member ids.
 
-use std::collections::BTreeMap;
-
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, Uuid};
 
 use super::{Partitions, Subscriber};
 
@@ -15,8 +13,8 @@ struct Topic {
     extra: i32,
 }
 
-pub fn assign(members: &[Subscriber<'_>], topics: &BTreeMap<Uuid, i32>) -> Vec<Partitions> {
-    let mut ranges: BTreeMap<Uuid, Topic> = BTreeMap::new();
+pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<Partitions> {
+    let mut ranges: SortedMap<Uuid, Topic> = SortedMap::new();
     for (id, partitions) in topics {
         let readers = members.iter().filter(|member| member.topics.contains(id)).count();
         let readers = i32::try_from(readers).unwrap_or(i32::MAX);

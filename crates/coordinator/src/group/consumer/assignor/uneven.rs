@@ -2,9 +2,7 @@
 //! partitions; free ones go to the members with the fewest, and then partitions move until no topic can be balanced
 //! better.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, SortedSet, Uuid};
 
 use super::{Partitions, Subscriber};
 
@@ -39,7 +37,7 @@ impl Balance {
     }
 
     /// Members by load.
-    fn by_load(&self, members: impl Iterator<Item = usize>) -> BTreeSet<(usize, usize)> {
+    fn by_load(&self, members: impl Iterator<Item = usize>) -> SortedSet<(usize, usize)> {
         members.map(|member| (self.load[member], member)).collect()
     }
 
@@ -68,14 +66,14 @@ impl Balance {
     }
 }
 
-pub fn assign(members: &[Subscriber<'_>], topics: &BTreeMap<Uuid, i32>) -> Vec<Partitions> {
-    let mut readers: BTreeMap<Uuid, Vec<usize>> = BTreeMap::new();
+pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<Partitions> {
+    let mut readers: SortedMap<Uuid, Vec<usize>> = SortedMap::new();
     for (index, member) in members.iter().enumerate() {
         member.topics.iter().for_each(|topic| readers.entry(*topic).or_default().push(index));
     }
     let mut balance =
         Balance { assigned: vec![Partitions::new(); members.len()], load: vec![0; members.len()] };
-    let mut free: BTreeMap<Uuid, BTreeSet<i32>> = BTreeMap::new();
+    let mut free: SortedMap<Uuid, SortedSet<i32>> = SortedMap::new();
     for topic in readers.keys() {
         free.insert(*topic, (0..topics.get(topic).copied().unwrap_or(0)).collect());
     }

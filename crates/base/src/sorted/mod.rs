@@ -1,0 +1,20 @@
+//! A sorted map and set with the interface and the order of `BTreeMap` and `BTreeSet`, and a fraction of their code.
+//!
+//! The standard library compiles about 150 functions for each type of map, and a sort for each `collect()` into one. That
+//! was a third of the broker's machine code (ADR 0012). Here the entries are in sorted vectors of limited length: a lookup is
+//! two binary searches, and a change moves a few kilobytes at most. When a vector is split or becomes empty, the list of
+//! vectors moves too, which matters only beyond ten million entries.
+//!
+//! - `map`, `set`: the collections; `entry`: a place in a map; `iter`: their iterators
+
+mod entry;
+mod iter;
+mod map;
+mod set;
+#[cfg(test)]
+mod tests;
+
+pub use entry::{Entry, OccupiedEntry, VacantEntry};
+pub use iter::{IntoIter, Iter, IterMut, Range, SetIntoIter, SetIter, SetRange};
+pub use map::SortedMap;
+pub use set::SortedSet;
