@@ -46,6 +46,7 @@ pub mod properties;
 pub mod registry;
 pub mod runtime;
 pub mod security;
+mod sorting;
 pub mod telemetry;
 
 pub use address::{Address, NoAddress};

@@ -7,7 +7,8 @@ use klamm_base::ErrorCode;
 use klamm_wire::{ApiKey, FindCoordinatorRequest};
 
 use super::{Cluster, Node, Purpose, SILENT_AFTER};
-use crate::{Address, ClientFault, Connection, Request};
+use crate::runtime::BoxFuture;
+use crate::{Address, ClientFault, Connection};
 
 /// Kinds of coordinators (Kafka: `FindCoordinatorRequest.CoordinatorType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,19 +22,25 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]: COORDINATOR_NOT_AVAILABLE is retriable.
-    pub async fn coordinator(&self, kind: CoordinatorType, key: &str) -> Result<Connection, ClientFault> {
-        let mut node = self.coordinator_node(kind, key).await?;
-        loop {
-            tokio::select! {
-                connected = self.connect(Purpose::Coordination, &node.address) => {
-                    if connected.is_err() {
-                        self.forget_coordinator(kind, key);
+    pub fn coordinator<'a>(
+        &'a self,
+        kind: CoordinatorType,
+        key: &'a str,
+    ) -> BoxFuture<'a, Result<Connection, ClientFault>> {
+        Box::pin(async move {
+            let mut node = self.coordinator_node(kind, key).await?;
+            loop {
+                tokio::select! {
+                    connected = self.connect(Purpose::Coordination, &node.address) => {
+                        if connected.is_err() {
+                            self.forget_coordinator(kind, key);
+                        }
+                        return connected;
                     }
-                    return connected;
+                    moved = self.moved_coordinator(kind, key, &node) => node = moved,
                 }
-                moved = self.moved_coordinator(kind, key, &node) => node = moved,
             }
-        }
+        })
     }
 
     /// Looks the coordinator up every [`SILENT_AFTER`] until it has moved. Connecting to a failed node may take longer.
@@ -51,73 +58,60 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`], as [`Cluster::coordinator`].
-    pub async fn coordinator_node(&self, kind: CoordinatorType, key: &str) -> Result<Node, ClientFault> {
-        let known = self.known().coordinators.get(&(kind, key.to_owned())).cloned();
-        match known {
-            Some(node) => Ok(node),
-            None => self.find_coordinator(kind, key).await,
-        }
+    pub fn coordinator_node<'a>(
+        &'a self,
+        kind: CoordinatorType,
+        key: &'a str,
+    ) -> BoxFuture<'a, Result<Node, ClientFault>> {
+        Box::pin(async move {
+            let known = self.known().coordinators.get(&(kind, key.to_owned())).cloned();
+            match known {
+                Some(node) => Ok(node),
+                None => self.find_coordinator(kind, key).await,
+            }
+        })
     }
 
-    async fn find_coordinator(&self, kind: CoordinatorType, key: &str) -> Result<Node, ClientFault> {
-        let any = self.any().await?;
-        let batched = any.ranges().serves(ApiKey::FindCoordinator, 4);
-        let request = FindCoordinatorRequest {
-            key: if batched { String::new() } else { key.to_owned() },
-            key_type: kind as i8,
-            coordinator_keys: if batched { vec![key.to_owned()] } else { Vec::new() },
-        };
-        let response = any.call(&request).await?;
-        let (error, message, id, host, port) = match response.coordinators.into_iter().next() {
-            Some(found) => (found.error_code, found.error_message, found.node_id, found.host, found.port),
-            None => {
-                (response.error_code, response.error_message, response.node_id, response.host, response.port)
-            }
-        };
-        let is_denied = error == ErrorCode::GroupAuthorizationFailed.code();
-        ClientFault::check(
-            error,
-            is_denied.then(|| format!("Not authorized to access group: {key}")).or(message),
-        )?;
-        // The metadata of the nodes may be older than this response.
-        let port = u16::try_from(port).map_err(|_| ClientFault::UnknownNode { node_id: id })?;
-        let node = Node { id, address: Address { host, port }, rack: None, is_fenced: false };
-        self.known().coordinators.insert((kind, key.to_owned()), node.clone());
-        Ok(node)
+    fn find_coordinator<'a>(
+        &'a self,
+        kind: CoordinatorType,
+        key: &'a str,
+    ) -> BoxFuture<'a, Result<Node, ClientFault>> {
+        Box::pin(async move {
+            let any = self.any().await?;
+            let batched = any.ranges().serves(ApiKey::FindCoordinator, 4);
+            let request = FindCoordinatorRequest {
+                key: if batched { String::new() } else { key.to_owned() },
+                key_type: kind as i8,
+                coordinator_keys: if batched { vec![key.to_owned()] } else { Vec::new() },
+            };
+            let response = any.call(&request).await?;
+            let (error, message, id, host, port) = match response.coordinators.into_iter().next() {
+                Some(found) => (found.error_code, found.error_message, found.node_id, found.host, found.port),
+                None => (
+                    response.error_code,
+                    response.error_message,
+                    response.node_id,
+                    response.host,
+                    response.port,
+                ),
+            };
+            let is_denied = error == ErrorCode::GroupAuthorizationFailed.code();
+            ClientFault::check(
+                error,
+                is_denied.then(|| format!("Not authorized to access group: {key}")).or(message),
+            )?;
+            // The metadata of the nodes may be older than this response.
+            let port = u16::try_from(port).map_err(|_| ClientFault::UnknownNode { node_id: id })?;
+            let node = Node { id, address: Address { host, port }, rack: None, is_fenced: false };
+            self.known().coordinators.insert((kind, key.to_owned()), node.clone());
+            Ok(node)
+        })
     }
 
     /// Removes the cached coordinator: the next request looks it up again.
     pub fn forget_coordinator(&self, kind: CoordinatorType, key: &str) {
         self.known().coordinators.remove(&(kind, key.to_owned()));
-    }
-
-    /// Sends a request to a coordinator, with retries. `error_of` returns the error code of the response.
-    ///
-    /// # Errors
-    /// [`ClientFault`]; other error codes than those of a missing or moved coordinator are left to the caller.
-    pub async fn send_to_coordinator<Q: Request>(
-        &self,
-        kind: CoordinatorType,
-        key: &str,
-        request: &Q,
-        error_of: impl Fn(&Q::Response) -> i16,
-    ) -> Result<Q::Response, ClientFault> {
-        self.send_to_coordinator_at_most(kind, key, request, i16::MAX, error_of).await
-    }
-
-    /// As [`Cluster::send_to_coordinator`], with no version above `version_max`.
-    pub async fn send_to_coordinator_at_most<Q: Request>(
-        &self,
-        kind: CoordinatorType,
-        key: &str,
-        request: &Q,
-        version_max: i16,
-        error_of: impl Fn(&Q::Response) -> i16,
-    ) -> Result<Q::Response, ClientFault> {
-        let call = |coordinator: Connection| async move {
-            coordinator.call_at_most(request, version_max).await.map(|(response, _)| response)
-        };
-        self.retry(|| self.try_coordinator(kind, key, call, &error_of)).await
     }
 
     /// Sends one request to a coordinator. The cached coordinator is removed when the request fails, or when the
@@ -145,7 +139,7 @@ impl Cluster {
 }
 
 /// Error codes of a coordinator that is missing, loading or has moved.
-fn is_about_coordinator(error: ErrorCode) -> bool {
+pub(super) fn is_about_coordinator(error: ErrorCode) -> bool {
     matches!(
         error,
         ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable | ErrorCode::CoordinatorLoadInProgress

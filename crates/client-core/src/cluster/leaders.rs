@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use klamm_base::{ErrorCode, TopicPartition};
 use tokio::time::Instant;
 
-use super::Cluster;
+use super::{Cluster, TopicsByName};
+use crate::runtime::BoxFuture;
 use crate::runtime::concurrent::join_all;
 use crate::{ClientFault, Connection};
 
@@ -26,76 +27,111 @@ impl Cluster {
     where
         F: Future<Output = Result<ByPartition<T>, ClientFault>>,
     {
-        let deadline = Instant::now() + self.options().api_timeout;
-        let mut failures = 0;
-        let (mut wanted, mut responses) = (partitions, BTreeMap::new());
-        loop {
-            responses.append(&mut self.send_to_leaders_once(&wanted, &ask).await);
-            let is_retriable = |partition: &TopicPartition| match responses.get(partition) {
-                Some(Err(fault)) => fault.is_retriable(),
-                _ => false,
-            };
-            wanted.retain(is_retriable);
-            let pause = self.options().backoff().pause(failures);
-            if wanted.is_empty() || Instant::now() + pause >= deadline {
-                return responses;
+        let mut rounds = Rounds::new(self, partitions);
+        let (mut results, ask) = (BTreeMap::new(), &ask);
+        while let Some(Round { by_leader, mut failed }) = rounds.next().await {
+            let mut asked = Vec::new();
+            for (leader, partitions) in &by_leader {
+                asked.push(async move {
+                    let connection = self.node(*leader).await?;
+                    ask(connection, partitions.clone()).await
+                });
             }
-            wanted.iter().for_each(|partition| self.forget_topic(&partition.topic));
-            tokio::time::sleep(pause).await;
-            failures += 1;
+            let responses = join_all(asked).await;
+            for (response, (_, mut missing)) in responses.into_iter().zip(by_leader) {
+                let (found, fault) = match response {
+                    Ok(found) => (found, ClientFault::refused(ErrorCode::UnknownServerError)),
+                    Err(fault) => (BTreeMap::new(), fault),
+                };
+                for (partition, result) in found {
+                    if !missing.remove(&partition) {
+                        continue;
+                    }
+                    match result {
+                        Ok(value) => drop(results.insert(partition, Ok(value))),
+                        Err(fault) => failed.push((partition, fault)),
+                    }
+                }
+                fail_all(missing, &fault, &mut failed);
+            }
+            for (partition, fault) in failed {
+                rounds.failed(&partition, &fault);
+                results.insert(partition, Err(fault));
+            }
         }
+        results
+    }
+}
+
+/// The rounds of [`Cluster::send_to_leaders`], as far as they do not depend on the request.
+struct Rounds<'a> {
+    cluster: &'a Cluster,
+    deadline: Instant,
+    /// Number of rounds that have begun.
+    count: u32,
+    /// The partitions of the next round.
+    wanted: BTreeSet<TopicPartition>,
+}
+
+struct Round {
+    by_leader: BTreeMap<i32, BTreeSet<TopicPartition>>,
+    /// Partitions that have failed in this round; at first, those whose leader is not known.
+    failed: Vec<(TopicPartition, ClientFault)>,
+}
+
+impl<'a> Rounds<'a> {
+    fn new(cluster: &'a Cluster, wanted: BTreeSet<TopicPartition>) -> Rounds<'a> {
+        Rounds { cluster, deadline: Instant::now() + cluster.options().api_timeout, count: 0, wanted }
     }
 
-    /// As [`Cluster::send_to_leaders`], without retries.
-    pub(crate) async fn send_to_leaders_once<T, F>(
-        &self,
-        wanted: &BTreeSet<TopicPartition>,
-        ask: impl Fn(Connection, BTreeSet<TopicPartition>) -> F,
-    ) -> ByPartition<T>
-    where
-        F: Future<Output = Result<ByPartition<T>, ClientFault>>,
-    {
-        let (mut responses, mut by_leader) = (BTreeMap::new(), BTreeMap::<i32, BTreeSet<_>>::new());
-        for (partition, leader) in self.leaders(wanted).await {
-            match leader {
-                Ok(leader) => drop(by_leader.entry(leader).or_default().insert(partition)),
-                Err(fault) => drop(responses.insert(partition, Err(fault))),
+    /// Looks up the leaders for the next round, after a pause. `None` when no partition or no time is left.
+    fn next(&mut self) -> BoxFuture<'_, Option<Round>> {
+        Box::pin(async move {
+            let (cluster, wanted) = (self.cluster, std::mem::take(&mut self.wanted));
+            if wanted.is_empty() {
+                return None;
             }
-        }
-        let ask = &ask;
-        let asked = by_leader.into_iter().map(|(leader, partitions)| async move {
-            let response = match self.node(leader).await {
-                Ok(connection) => ask(connection, partitions.clone()).await,
-                Err(fault) => Err(fault),
-            };
-            (partitions, response)
-        });
-        for (partitions, response) in join_all(asked.collect()).await {
-            match response {
-                Ok(mut found) => partitions.into_iter().for_each(|partition| {
-                    let unanswered = || Err(ClientFault::refused(ErrorCode::UnknownServerError));
-                    let response = found.remove(&partition).unwrap_or_else(unanswered);
-                    responses.insert(partition, response);
-                }),
-                Err(fault) => {
-                    responses.extend(partitions.into_iter().map(|partition| (partition, Err(fault.clone()))));
+            if let Some(earlier_failures) = self.count.checked_sub(1) {
+                let pause = cluster.options().backoff().pause(earlier_failures);
+                if Instant::now() + pause >= self.deadline {
+                    return None;
+                }
+                wanted.iter().for_each(|partition| cluster.forget_topic(&partition.topic));
+                tokio::time::sleep(pause).await;
+            }
+            self.count += 1;
+            let names = wanted.iter().map(|partition| partition.topic.to_string()).collect();
+            let topics = cluster.topics(&names, false).await;
+            let mut round = Round { by_leader: BTreeMap::new(), failed: Vec::new() };
+            for partition in wanted {
+                match topics.as_ref().map_err(Clone::clone).and_then(|topics| leader_of(topics, &partition)) {
+                    Ok(leader) => drop(round.by_leader.entry(leader).or_default().insert(partition)),
+                    Err(fault) => round.failed.push((partition, fault)),
                 }
             }
-        }
-        responses
+            Some(round)
+        })
     }
 
-    /// The leader of each partition.
-    async fn leaders(&self, partitions: &BTreeSet<TopicPartition>) -> ByPartition<i32> {
-        let names = partitions.iter().map(|partition| partition.topic.to_string()).collect();
-        let topics = self.topics(&names, false).await;
-        let leader = |partition: &TopicPartition| {
-            let topics = topics.as_ref().map_err(Clone::clone)?;
-            let unknown = || ClientFault::refused(ErrorCode::UnknownTopicOrPartition);
-            let topic = topics.get(&*partition.topic).ok_or_else(unknown)?.as_ref().map_err(Clone::clone)?;
-            let leader = topic.partition(partition.partition).ok_or_else(unknown)?.leader;
-            leader.ok_or_else(|| ClientFault::refused(ErrorCode::LeaderNotAvailable))
-        };
-        partitions.iter().map(|partition| (partition.clone(), leader(partition))).collect()
+    /// Adds a partition to the next round if its fault is retriable.
+    fn failed(&mut self, partition: &TopicPartition, fault: &ClientFault) {
+        if fault.is_retriable() {
+            self.wanted.insert(partition.clone());
+        }
     }
+}
+
+fn leader_of(topics: &TopicsByName, partition: &TopicPartition) -> Result<i32, ClientFault> {
+    let unknown = || ClientFault::refused(ErrorCode::UnknownTopicOrPartition);
+    let topic = topics.get(&*partition.topic).ok_or_else(unknown)?.as_ref().map_err(Clone::clone)?;
+    let leader = topic.partition(partition.partition).ok_or_else(unknown)?.leader;
+    leader.ok_or_else(|| ClientFault::refused(ErrorCode::LeaderNotAvailable))
+}
+
+fn fail_all(
+    partitions: BTreeSet<TopicPartition>,
+    fault: &ClientFault,
+    failed: &mut Vec<(TopicPartition, ClientFault)>,
+) {
+    failed.extend(partitions.into_iter().map(|partition| (partition, fault.clone())));
 }

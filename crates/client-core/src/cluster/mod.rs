@@ -3,13 +3,16 @@
 //!
 //! - [`links`]: connections, one attempt at a time, with pauses after failures
 //! - [`topics`]: topics and their leaders; [`coordinators`]: coordinators of groups and transactions
+//! - [`dispatch`]: sends a request to the node that has to answer it; [`retries`]: deadlines and pauses
 //! - [`leaders`]: requests that only the leaders of partitions answer
 
 mod coordinators;
+mod dispatch;
 mod earlier_names;
 mod leaders;
 mod links;
 mod options;
+mod retries;
 mod topics;
 
 use std::collections::BTreeMap;
@@ -29,9 +32,10 @@ pub use topics::{PartitionLeader, Topic, TopicsByName};
 
 use crate::connection::Connector;
 use crate::connection::traffic::Traffic;
-use crate::runtime::clock::bounded;
+use crate::runtime::BoxFuture;
 use crate::runtime::concurrent::first_ok;
-use crate::{Address, ClientFault, Connection, Request, Security};
+use crate::sorting::sort_by_key;
+use crate::{Address, ClientFault, Connection, Security};
 
 /// Delay after which the next address is tried in parallel.
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_secs(1);
@@ -138,48 +142,38 @@ impl Cluster {
     ///
     /// # Errors
     /// The first failed authentication, or the fault of the last address.
-    pub async fn any(&self) -> Result<Connection, ClientFault> {
-        let busy = match self.shared.links.least_loaded(Instant::now()) {
-            Some(LeastLoaded { connection, is_free: true }) => return Ok(connection),
-            busy => busy.map(|busy| busy.connection),
-        };
-        match Box::pin(self.first_of(self.addresses())).await {
-            Ok(connection) => Ok(connection),
-            Err(fault) => busy.ok_or(fault),
-        }
-    }
-
-    /// As [`Cluster::any`], but not to these addresses. Forgets them if no other one accepts a connection.
-    async fn any_but(&self, refused: &mut Vec<Address>) -> Result<Connection, ClientFault> {
-        let mut others = self.addresses();
-        others.retain(|address| !refused.contains(address));
-        if !refused.is_empty()
-            && let Ok(connection) = Box::pin(self.first_of(others)).await
-        {
-            return Ok(connection);
-        }
-        refused.clear();
-        self.any().await
-    }
-
-    /// A connection to the first address that accepts it. Callers box the future: programs have a limit for the depth of
-    /// nested ones.
-    async fn first_of(&self, mut addresses: Vec<Address>) -> Result<Connection, ClientFault> {
-        if addresses.is_empty() {
-            let message = "the list of bootstrap servers is empty".to_owned();
-            return Err(ClientFault::Refused { error: ErrorCode::InvalidConfig, message: Some(message) });
-        }
-        let now = Instant::now();
-        addresses.sort_by_cached_key(|address| self.shared.links.rank(address, now));
-        let attempt = |address| async move {
-            match self.connect(Purpose::Any, address).await {
-                Err(fault) if fault.authentication().is_none() => Err(fault),
-                // Credentials that one node has refused are not sent to the others.
-                decided => Ok(decided),
+    pub fn any(&self) -> BoxFuture<'_, Result<Connection, ClientFault>> {
+        Box::pin(async move {
+            let busy = match self.shared.links.least_loaded(Instant::now()) {
+                Some(LeastLoaded { connection, is_free: true }) => return Ok(connection),
+                busy => busy.map(|busy| busy.connection),
+            };
+            match self.first_of(self.addresses()).await {
+                Ok(connection) => Ok(connection),
+                Err(fault) => busy.ok_or(fault),
             }
-        };
-        let connected = first_ok(addresses.iter().map(attempt).collect(), NEXT_ADDRESS_DELAY).await;
-        connected.map_err(|fault| fault.unwrap_or(ClientFault::UnknownNode { node_id: -1 }))?
+        })
+    }
+
+    /// A connection to the first address that accepts it.
+    fn first_of(&self, mut addresses: Vec<Address>) -> BoxFuture<'_, Result<Connection, ClientFault>> {
+        Box::pin(async move {
+            if addresses.is_empty() {
+                let message = "the list of bootstrap servers is empty".to_owned();
+                return Err(ClientFault::Refused { error: ErrorCode::InvalidConfig, message: Some(message) });
+            }
+            let now = Instant::now();
+            sort_by_key(&mut addresses, |address| self.shared.links.rank(address, now));
+            let attempt = |address| async move {
+                match self.connect(Purpose::Any, address).await {
+                    Err(fault) if fault.authentication().is_none() => Err(fault),
+                    // Credentials that one node has refused are not sent to the others.
+                    decided => Ok(decided),
+                }
+            };
+            let connected = first_ok(addresses.iter().map(attempt).collect(), NEXT_ADDRESS_DELAY).await;
+            connected.map_err(|fault| fault.unwrap_or(ClientFault::UnknownNode { node_id: -1 }))?
+        })
     }
 
     /// Addresses for a first request: the bootstrap list, then the known nodes.
@@ -193,9 +187,15 @@ impl Cluster {
         addresses
     }
 
-    async fn connect(&self, purpose: Purpose, address: &Address) -> Result<Connection, ClientFault> {
-        let advertiser = self.advertiser(address);
-        self.shared.links.connect(purpose, address, advertiser, &self.shared.options).await
+    fn connect<'a>(
+        &'a self,
+        purpose: Purpose,
+        address: &'a Address,
+    ) -> BoxFuture<'a, Result<Connection, ClientFault>> {
+        Box::pin(async move {
+            let advertiser = self.advertiser(address);
+            self.shared.links.connect(purpose, address, advertiser, &self.shared.options).await
+        })
     }
 
     /// The node that has advertised this address; `None` for a bootstrap address.
@@ -240,20 +240,22 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault::UnknownNode`], or the fault of connecting.
-    pub async fn node(&self, node_id: i32) -> Result<Connection, ClientFault> {
-        let address_of = || self.known().nodes.get(&node_id).map(|node| node.address.clone());
-        let is_current = match address_of() {
-            Some(address) => match self.shared.links.open(Purpose::Data, &address) {
-                Some(open) => return Ok(open),
-                None => !self.shared.links.is_lost(Purpose::Data, &address) || self.has_recent_nodes(),
-            },
-            None => false,
-        };
-        if !is_current {
-            self.refresh().await?;
-        }
-        let address = address_of().ok_or(ClientFault::UnknownNode { node_id })?;
-        self.connect(Purpose::Data, &address).await
+    pub fn node(&self, node_id: i32) -> BoxFuture<'_, Result<Connection, ClientFault>> {
+        Box::pin(async move {
+            let address_of = || self.known().nodes.get(&node_id).map(|node| node.address.clone());
+            let is_current = match address_of() {
+                Some(address) => match self.shared.links.open(Purpose::Data, &address) {
+                    Some(open) => return Ok(open),
+                    None => !self.shared.links.is_lost(Purpose::Data, &address) || self.has_recent_nodes(),
+                },
+                None => false,
+            };
+            if !is_current {
+                self.refresh().await?;
+            }
+            let address = address_of().ok_or(ClientFault::UnknownNode { node_id })?;
+            self.connect(Purpose::Data, &address).await
+        })
     }
 
     fn has_recent_nodes(&self) -> bool {
@@ -265,25 +267,29 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`] of the first request.
-    pub async fn nodes(&self) -> Result<Vec<Node>, ClientFault> {
-        if self.known().nodes.is_empty() {
-            self.retry(|| self.refresh()).await?;
-        }
-        Ok(self.known().nodes.values().cloned().collect())
+    pub fn nodes(&self) -> BoxFuture<'_, Result<Vec<Node>, ClientFault>> {
+        Box::pin(async move {
+            if self.known().nodes.is_empty() {
+                self.retry(|| self.refresh()).await?;
+            }
+            Ok(self.known().nodes.values().cloned().collect())
+        })
     }
 
     /// Asks for the nodes and the controller.
     ///
     /// # Errors
     /// [`ClientFault`]
-    pub async fn refresh(&self) -> Result<(), ClientFault> {
-        match self.shared.options.role {
-            Role::Brokers => {
-                let nothing = MetadataRequest { topics: Some(Vec::new()), ..MetadataRequest::default() };
-                self.metadata(&nothing).await.map(|_| ())
+    pub fn refresh(&self) -> BoxFuture<'_, Result<(), ClientFault>> {
+        Box::pin(async move {
+            match self.shared.options.role {
+                Role::Brokers => {
+                    let nothing = MetadataRequest { topics: Some(Vec::new()), ..MetadataRequest::default() };
+                    self.metadata(&nothing).await.map(|_| ())
+                }
+                Role::Controllers => self.describe_controllers().await,
             }
-            Role::Controllers => self.describe_controllers().await,
-        }
+        })
     }
 
     async fn describe_controllers(&self) -> Result<(), ClientFault> {
@@ -309,137 +315,6 @@ impl Cluster {
         addresses.extend(known.coordinators.values().map(|node| node.address.clone()));
         drop(known);
         self.shared.links.retain(|address| addresses.contains(address));
-    }
-
-    /// Sends a request to any node, with retries.
-    ///
-    /// # Errors
-    /// [`ClientFault`]; error codes in the response are left to the caller.
-    pub async fn send_to_any<Q: Request>(&self, request: &Q) -> Result<Q::Response, ClientFault> {
-        self.retry(|| async { self.any().await?.call(request).await }).await
-    }
-
-    /// Sends a request to the node with this id, with retries.
-    ///
-    /// # Errors
-    /// [`ClientFault`]; error codes in the response are left to the caller.
-    pub async fn send_to_node<Q: Request>(
-        &self,
-        node_id: i32,
-        request: &Q,
-    ) -> Result<Q::Response, ClientFault> {
-        self.retry(|| async { self.node(node_id).await?.call(request).await }).await
-    }
-
-    /// Sends a request to the controller, with retries. Brokers name a broker as the controller, which forwards the
-    /// request; controllers name the active controller. `error_of` returns the error code of the response: after
-    /// NOT_CONTROLLER and after a fault, the controller is looked up again.
-    ///
-    /// # Errors
-    /// [`ClientFault`]; all other error codes are left to the caller.
-    pub async fn send_to_controller<Q: Request>(
-        &self,
-        request: &Q,
-        error_of: impl Fn(&Q::Response) -> i16,
-    ) -> Result<Q::Response, ClientFault> {
-        let ask = || async {
-            let asked = async { self.controller().await?.call(request).await };
-            let response = asked.await.and_then(|response| has_controller(response, &error_of));
-            if response.is_err() {
-                self.known().controller_id = None;
-            }
-            response
-        };
-        self.retry(ask).await
-    }
-
-    /// Sends a request that only the active controller answers: to any broker, which forwards it, or to the controller
-    /// itself if the bootstrap list names controllers. `error_of` as for [`Cluster::send_to_controller`]. After a refusal
-    /// the others are asked in turn: Kafka's brokers may forward to a former controller until it answers NOT_CONTROLLER, which
-    /// it does not for changes of voters.
-    ///
-    /// # Errors
-    /// [`ClientFault`]; all other error codes are left to the caller.
-    pub async fn send_to_quorum<Q: Request>(
-        &self,
-        request: &Q,
-        error_of: impl Fn(&Q::Response) -> i16,
-    ) -> Result<Q::Response, ClientFault> {
-        if self.options().role == Role::Controllers {
-            return self.send_to_controller(request, error_of).await;
-        }
-        let refused = tokio::sync::Mutex::new(Vec::new());
-        let ask = || async {
-            let mut refused = refused.lock().await;
-            let connection = self.any_but(&mut refused).await?;
-            let response = has_controller(connection.call(request).await?, &error_of);
-            if response.is_err() {
-                refused.push(connection.address().clone());
-            }
-            response
-        };
-        self.retry(ask).await
-    }
-
-    async fn controller(&self) -> Result<Connection, ClientFault> {
-        if self.known().controller_id.is_none() {
-            self.refresh().await?;
-        }
-        let id = self.known().controller_id;
-        match id {
-            Some(id) => self.node(id).await,
-            None => Err(ClientFault::refused(ErrorCode::LeaderNotAvailable)),
-        }
-    }
-
-    /// Repeats an attempt after a retriable fault, with growing pauses, until `api_timeout` has passed. Attempts whose
-    /// request was not sent do not count towards `retries`.
-    ///
-    /// # Errors
-    /// The first fault that is not retriable, or the last one.
-    pub async fn retry<T, F: Future<Output = Result<T, ClientFault>>>(
-        &self,
-        attempt: impl FnMut() -> F,
-    ) -> Result<T, ClientFault> {
-        self.retry_within(self.options().api_timeout, attempt).await
-    }
-
-    /// As [`Cluster::retry`], until `timeout` has passed.
-    pub(crate) async fn retry_within<T, F: Future<Output = Result<T, ClientFault>>>(
-        &self,
-        timeout: Duration,
-        mut attempt: impl FnMut() -> F,
-    ) -> Result<T, ClientFault> {
-        let options = &self.shared.options;
-        let deadline = Instant::now() + bounded(timeout);
-        let (mut failures, mut retries, mut last) = (0, 0, ClientFault::TimedOut { api: None });
-        loop {
-            let Ok(outcome) = tokio::time::timeout_at(deadline, attempt()).await else { return Err(last) };
-            let pause = options.backoff().pause(failures);
-            match outcome {
-                Err(fault)
-                    if fault.is_retriable()
-                        && retries < options.retries
-                        && Instant::now() + pause < deadline =>
-                {
-                    retries += u32::from(!fault.is_unsent());
-                    tracing::debug!(%fault, ?pause, "retrying a request");
-                    (failures, last) = (failures + 1, fault);
-                    tokio::time::sleep(pause).await;
-                }
-                outcome => return outcome,
-            }
-        }
-    }
-}
-
-/// A response of the active controller; otherwise a fault after which the request is sent again.
-fn has_controller<R>(response: R, error_of: impl Fn(&R) -> i16) -> Result<R, ClientFault> {
-    match ErrorCode::from_code(error_of(&response)) {
-        ErrorCode::NotController | ErrorCode::NotLeaderOrFollower => {
-            Err(ClientFault::refused(ErrorCode::NotController))
-        }
-        _ => Ok(response),
     }
 }
 

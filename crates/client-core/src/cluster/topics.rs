@@ -13,6 +13,8 @@ use tokio::time::Instant;
 
 use super::{Cluster, Node, node_of};
 use crate::ClientFault;
+use crate::runtime::BoxFuture;
+use crate::sorting::sort_by_key;
 
 /// Older brokers send leader epochs that may be wrong (Kafka: `MetadataResponse.hasReliableLeaderEpochs`).
 const FIRST_VERSION_WITH_EPOCHS: i16 = 9;
@@ -132,27 +134,32 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]; errors of single topics are in the response.
-    pub async fn metadata(&self, request: &MetadataRequest) -> Result<MetadataResponse, ClientFault> {
-        self.metadata_with_version(request).await.map(|(response, _)| response)
+    pub fn metadata<'a>(
+        &'a self,
+        request: &'a MetadataRequest,
+    ) -> BoxFuture<'a, Result<MetadataResponse, ClientFault>> {
+        Box::pin(async move { self.metadata_with_version(request).await.map(|(response, _)| response) })
     }
 
-    async fn metadata_with_version(
-        &self,
-        request: &MetadataRequest,
-    ) -> Result<(MetadataResponse, i16), ClientFault> {
-        let connection = self.any().await?;
-        let (response, version) = connection.call_at_most(request, i16::MAX).await?;
-        if response.error_code == ErrorCode::RebootstrapRequired.code() {
-            self.rebootstrap();
-            return Err(ClientFault::Disconnected { address: connection.address().clone() });
-        }
-        ClientFault::check(response.error_code, None)?;
-        // A starting broker may not know any node yet.
-        if !response.brokers.is_empty() {
-            let nodes = response.brokers.iter().filter_map(node_of).collect();
-            self.note_nodes(nodes, response.controller_id);
-        }
-        Ok((response, version))
+    fn metadata_with_version<'a>(
+        &'a self,
+        request: &'a MetadataRequest,
+    ) -> BoxFuture<'a, Result<(MetadataResponse, i16), ClientFault>> {
+        Box::pin(async move {
+            let connection = self.any().await?;
+            let (response, version) = connection.call_at_most(request, i16::MAX).await?;
+            if response.error_code == ErrorCode::RebootstrapRequired.code() {
+                self.rebootstrap();
+                return Err(ClientFault::Disconnected { address: connection.address().clone() });
+            }
+            ClientFault::check(response.error_code, None)?;
+            // A starting broker may not know any node yet.
+            if !response.brokers.is_empty() {
+                let nodes = response.brokers.iter().filter_map(node_of).collect();
+                self.note_nodes(nodes, response.controller_id);
+            }
+            Ok((response, version))
+        })
     }
 
     /// The cached topic, current or not. Sends no request.
@@ -179,10 +186,16 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]: UNKNOWN_TOPIC_OR_PARTITION and LEADER_NOT_AVAILABLE are retriable.
-    pub async fn topic(&self, name: &str, create: bool) -> Result<Arc<Topic>, ClientFault> {
-        let mut topics = self.topics(&BTreeSet::from([name.to_owned()]), create).await?;
-        let unknown = Err(ClientFault::refused(ErrorCode::UnknownTopicOrPartition));
-        topics.remove(name).unwrap_or(unknown)
+    pub fn topic<'a>(
+        &'a self,
+        name: &'a str,
+        create: bool,
+    ) -> BoxFuture<'a, Result<Arc<Topic>, ClientFault>> {
+        Box::pin(async move {
+            let mut topics = self.topics(&BTreeSet::from([name.to_owned()]), create).await?;
+            let unknown = Err(ClientFault::refused(ErrorCode::UnknownTopicOrPartition));
+            topics.remove(name).unwrap_or(unknown)
+        })
     }
 
     /// Several topics. Those that are not cached, not current or older than `metadata_max_age` are requested together,
@@ -191,34 +204,43 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`] of the request. Faults of single topics are in the result.
-    pub async fn topics(&self, names: &BTreeSet<String>, create: bool) -> Result<TopicsByName, ClientFault> {
-        let (max_age, pause) = (self.options().metadata_max_age, self.options().retry_backoff);
-        let (mut found, mut missing, mut not_before) = (BTreeMap::new(), Vec::new(), None);
-        for name in names {
-            let known = self.known();
-            match known.topics.current(name, Instant::now(), max_age) {
-                Some(topic) => drop(found.insert(name.clone(), Ok(topic))),
-                None => {
-                    not_before = not_before.max(known.topics.told(name).map(|told| told + pause));
-                    missing.push(name.clone());
+    pub fn topics<'a>(
+        &'a self,
+        names: &'a BTreeSet<String>,
+        create: bool,
+    ) -> BoxFuture<'a, Result<TopicsByName, ClientFault>> {
+        Box::pin(async move {
+            let (max_age, pause) = (self.options().metadata_max_age, self.options().retry_backoff);
+            let (mut found, mut missing, mut not_before) = (BTreeMap::new(), Vec::new(), None);
+            for name in names {
+                let known = self.known();
+                match known.topics.current(name, Instant::now(), max_age) {
+                    Some(topic) => drop(found.insert(name.clone(), Ok(topic))),
+                    None => {
+                        not_before = not_before.max(known.topics.told(name).map(|told| told + pause));
+                        missing.push(name.clone());
+                    }
                 }
             }
-        }
-        if missing.is_empty() {
-            return Ok(found);
-        }
-        if let Some(not_before) = not_before {
-            tokio::time::sleep_until(not_before).await;
-        }
-        match self.ask_topics(&missing, create).await {
-            Ok(told) => found.extend(told),
-            Err(fault) => {
-                let known = |name: String| Some((name.clone(), Ok(self.known_topic(&name)?)));
-                let old = missing.into_iter().map(known).collect::<Option<BTreeMap<_, _>>>();
-                found.extend(old.filter(|_| fault.is_retriable()).ok_or(fault)?);
+            if missing.is_empty() {
+                return Ok(found);
             }
-        }
-        Ok(found)
+            if let Some(not_before) = not_before {
+                tokio::time::sleep_until(not_before).await;
+            }
+            match self.ask_topics(&missing, create).await {
+                Ok(told) => found.extend(told),
+                Err(fault) => {
+                    for name in missing {
+                        let Some(old) = self.known_topic(&name).filter(|_| fault.is_retriable()) else {
+                            return Err(fault);
+                        };
+                        found.insert(name, Ok(old));
+                    }
+                }
+            }
+            Ok(found)
+        })
     }
 
     /// Requests the metadata of several topics.
@@ -230,7 +252,7 @@ impl Cluster {
         names: &[String],
         create: bool,
     ) -> Result<TopicsByName, ClientFault> {
-        let (response, version) = self.metadata_with_version(&request_for(names.iter(), create)).await?;
+        let (response, version) = self.metadata_with_version(&request_for(names, create)).await?;
         Ok(self.learn(response.topics, version))
     }
 
@@ -238,15 +260,17 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]
-    pub async fn all_topics(&self) -> Result<TopicsByName, ClientFault> {
-        let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
-        let (response, version) = self.metadata_with_version(&request).await?;
-        let found = self.learn(response.topics, version);
-        let mut known = self.known();
-        known.topics.by_name.retain(|name, _| found.contains_key(name));
-        // A removed topic is a change, too.
-        known.topics.version += 1;
-        Ok(found)
+    pub fn all_topics(&self) -> BoxFuture<'_, Result<TopicsByName, ClientFault>> {
+        Box::pin(async move {
+            let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
+            let (response, version) = self.metadata_with_version(&request).await?;
+            let found = self.learn(response.topics, version);
+            let mut known = self.known();
+            known.topics.by_name.retain(|name, _| found.contains_key(name));
+            // A removed topic is a change, too.
+            known.topics.version += 1;
+            Ok(found)
+        })
     }
 
     /// Requests the metadata of topics by their ids. Returns the names of those that exist.
@@ -274,7 +298,7 @@ impl Cluster {
     /// [`ClientFault`]
     pub(crate) async fn replica_racks(
         &self,
-        names: impl Iterator<Item = &String>,
+        names: &[String],
     ) -> Result<BTreeMap<TopicPartition, BTreeSet<String>>, ClientFault> {
         let response = self.metadata(&request_for(names, false)).await?;
         let racks: BTreeMap<i32, String> =
@@ -325,8 +349,8 @@ impl Cluster {
     }
 }
 
-fn request_for<'a>(names: impl Iterator<Item = &'a String>, create: bool) -> MetadataRequest {
-    let asked = names.map(|name| metadata::MetadataRequestTopic {
+fn request_for(names: &[String], create: bool) -> MetadataRequest {
+    let asked = names.iter().map(|name| metadata::MetadataRequestTopic {
         name: Some(name.clone()),
         ..metadata::MetadataRequestTopic::default()
     });
@@ -344,7 +368,7 @@ fn topic_of(name: &str, told: metadata::MetadataResponseTopic, has_epochs: bool)
         leader_epoch: if has_epochs { partition.leader_epoch } else { NO_EPOCH },
     };
     let mut partitions: Vec<PartitionLeader> = told.partitions.into_iter().map(leader_of).collect();
-    partitions.sort_by_key(|partition| partition.index);
+    sort_by_key(&mut partitions, |partition| partition.index);
     Topic { name: name.to_owned(), id: told.topic_id, is_internal: told.is_internal, partitions }
 }
 

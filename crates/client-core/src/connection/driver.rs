@@ -17,6 +17,7 @@ use super::line::Line;
 use super::session::Session;
 use super::spare::Spare;
 use crate::address::Address;
+use crate::runtime::BoxFuture;
 use crate::security::tls;
 
 /// Maximum size of a response. The request limits the size of its records; the rest is small.
@@ -58,16 +59,22 @@ pub struct Driver {
 impl Driver {
     /// Reads and writes until either side closes the connection, its last clone is dropped, or there was no request for
     /// `idle_max`.
-    pub async fn run(self, stream: Box<dyn Transport>, outgoing: mpsc::UnboundedReceiver<Outgoing>) {
-        let (read, write) = tokio::io::split(stream);
-        let (sasl, responses) = mpsc::channel(1);
-        let line = Line::new(write, self.exchange.meter.clone(), responses);
-        tokio::select! {
-            () = self.write_requests(line, outgoing) => {}
-            () = self.read_responses(read, sasl) => {}
-        }
-        tracing::debug!(address = %self.address, unanswered = self.exchange.in_flight(), "connection closed");
-        self.exchange.end();
+    pub fn run(
+        self,
+        stream: Box<dyn Transport>,
+        outgoing: mpsc::UnboundedReceiver<Outgoing>,
+    ) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let (read, write) = tokio::io::split(stream);
+            let (sasl, responses) = mpsc::channel(1);
+            let line = Line::new(write, self.exchange.meter.clone(), responses);
+            tokio::select! {
+                () = self.write_requests(line, outgoing) => {}
+                () = self.read_responses(read, sasl) => {}
+            }
+            tracing::debug!(address = %self.address, unanswered = self.exchange.in_flight(), "connection closed");
+            self.exchange.end();
+        })
     }
 
     /// Writes requests; those that wait are written together.

@@ -4,9 +4,11 @@
 //! unread response. When the connection ends, every pending call gets [`ClientFault::Disconnected`], or the fault of a
 //! failed re-authentication.
 //!
+//! - `calls`: sends requests and waits for their responses
 //! - [`exchange`]: state shared by the task and the callers: pending requests and the throttle time (KIP-219)
 //! - `dial`: TCP and TLS; `session`: SASL; `driver`: the task; `line`: its writes; `spare`: its memory for responses; `frame`: headers
 
+mod calls;
 mod dial;
 mod driver;
 mod exchange;
@@ -21,28 +23,26 @@ pub mod traffic;
 pub mod versions;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI32, Ordering};
-use std::time::Duration;
+use std::sync::atomic::AtomicI32;
 
-use bytes::Bytes;
 use klamm_base::ErrorCode;
-use klamm_base::codec::{EncodeError, Message, Versions, Writer};
+use klamm_base::codec::{Message, Versions, Writer};
 use klamm_wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
+pub(crate) use calls::{Reply, Replying};
 pub use dial::{Connecting, Connector, Transport};
 pub use options::ConnectionOptions;
 
 use crate::connection::traffic::Meter;
 use crate::connection::versions::ApiRanges;
 use crate::fault::Unsupported;
-use crate::runtime::clock::bounded;
+use crate::runtime::BoxFuture;
 use crate::{Address, ClientFault, Request, Security};
 use driver::{Driver, Outgoing};
 use exchange::Exchange;
-use frame::{Encode, Frame};
 
 /// How connections to one address are made and counted.
 #[derive(Clone, Copy)]
@@ -74,55 +74,50 @@ impl Drop for Shared {
     }
 }
 
-/// A request whose response is awaited.
-struct Pending {
-    response: oneshot::Receiver<Bytes>,
-    correlation_id: i32,
-    version: i16,
-    /// Time at which the request is sent: the time of the call, or the end of the throttle time.
-    sent: Instant,
-    /// Sum of the connection's throttle times at the time of the call.
-    throttled: Duration,
-}
-
 impl Connection {
     /// Connects with PLAINTEXT, and asks for the API versions that the node supports.
     ///
     /// # Errors
     /// [`ClientFault::Unresolvable`], [`ClientFault::Unreachable`], or the fault of the ApiVersions request.
-    pub async fn open(address: Address, options: ConnectionOptions) -> Result<Connection, ClientFault> {
-        Connection::open_with(address, options, &Security::default()).await
+    pub fn open(
+        address: Address,
+        options: ConnectionOptions,
+    ) -> BoxFuture<'static, Result<Connection, ClientFault>> {
+        Box::pin(async move { Connection::open_with(address, options, &Security::default()).await })
     }
 
     /// As [`Connection::open`], with TLS and SASL. The connection authenticates again before its session ends.
     ///
     /// # Errors
     /// As [`Connection::open`]; see also [`ClientFault::authentication`].
-    pub async fn open_with(
+    pub fn open_with(
         address: Address,
         options: ConnectionOptions,
         security: &Security,
-    ) -> Result<Connection, ClientFault> {
-        Connection::open_on(address, options, Route { security, connector: None, meter: &Arc::default() })
-            .await
+    ) -> BoxFuture<'_, Result<Connection, ClientFault>> {
+        Box::pin(async move {
+            Connection::open_on(address, options, Route { security, connector: None, meter: &Arc::default() })
+                .await
+        })
     }
 
-    pub(crate) async fn open_on(
+    pub(crate) fn open_on(
         address: Address,
         options: ConnectionOptions,
         route: Route<'_>,
-    ) -> Result<Connection, ClientFault> {
-        // The endpoint has its own timeouts, and a node allows little time for the authentication.
-        #[cfg(feature = "sasl")]
-        if let Some(tokens) = route.security.sasl.as_ref().and_then(|sasl| sasl.tokens.as_ref()) {
-            tokens.current().await.map_err(|fault| ClientFault::unauthenticated(&address, fault))?;
-        }
-        let options = options.bounded();
-        let timeout = options.setup_timeout;
-        // Boxed, since the state of a TLS handshake would enlarge the future of every request.
-        let set_up = Box::pin(Connection::set_up(address.clone(), options, route));
-        let late = |_| Err(dial::unreachable(&address, std::io::ErrorKind::TimedOut.into()));
-        tokio::time::timeout(timeout, set_up).await.unwrap_or_else(late)
+    ) -> BoxFuture<'_, Result<Connection, ClientFault>> {
+        Box::pin(async move {
+            // The endpoint has its own timeouts, and a node allows little time for the authentication.
+            #[cfg(feature = "sasl")]
+            if let Some(tokens) = route.security.sasl.as_ref().and_then(|sasl| sasl.tokens.as_ref()) {
+                tokens.current().await.map_err(|fault| ClientFault::unauthenticated(&address, fault))?;
+            }
+            let options = options.bounded();
+            let timeout = options.setup_timeout;
+            let set_up = Connection::set_up(address.clone(), options, route);
+            let late = |_| Err(dial::unreachable(&address, std::io::ErrorKind::TimedOut.into()));
+            tokio::time::timeout(timeout, set_up).await.unwrap_or_else(late)
+        })
     }
 
     async fn set_up(
@@ -177,111 +172,6 @@ impl Connection {
     pub fn throttled_until(&self) -> Option<Instant> {
         self.shared.exchange.throttled_until(Instant::now())
     }
-
-    /// Sends a request in the newest common version and waits for its response.
-    ///
-    /// # Errors
-    /// [`ClientFault`]; error codes inside the response are left to the caller.
-    pub async fn call<Q: Request>(&self, request: &Q) -> Result<Q::Response, ClientFault> {
-        self.call_at_most(request, i16::MAX).await.map(|(response, _)| response)
-    }
-
-    /// As [`Connection::call`], with no version above `version_max`; also returns the version.
-    pub async fn call_at_most<Q: Request>(
-        &self,
-        request: &Q,
-        version_max: i16,
-    ) -> Result<(Q::Response, i16), ClientFault> {
-        self.call_within(request, version_max, self.shared.options.request_timeout).await
-    }
-
-    /// As [`Connection::call_at_most`], with its own timeout (a join, a long poll).
-    pub async fn call_within<Q: Request>(
-        &self,
-        request: &Q,
-        version_max: i16,
-        timeout: Duration,
-    ) -> Result<(Q::Response, i16), ClientFault> {
-        let version = self.shared.ranges.version_of(Q::KEY, version_max)?;
-        let pending = self.shared.send(request, version)?;
-        Ok((self.shared.receive::<Q>(pending, timeout).await?, version))
-    }
-
-    /// Queues a request, then returns a future of the response, so that requests are sent in the order of the calls.
-    ///
-    /// # Errors
-    /// As [`Connection::call`]. An error of `begin` itself means that nothing was sent.
-    pub fn begin<Q: Request>(
-        &self,
-        request: &Q,
-        version_max: i16,
-    ) -> Result<impl Future<Output = Result<Q::Response, ClientFault>> + Send + use<Q>, ClientFault> {
-        self.begin_with(request, Vec::new(), version_max)
-    }
-
-    /// As [`Connection::begin`], with a record batch for each `Records::Gap` of the request.
-    pub(crate) fn begin_with<Q: Request>(
-        &self,
-        request: &Q,
-        batches: Vec<Bytes>,
-        version_max: i16,
-    ) -> Result<impl Future<Output = Result<Q::Response, ClientFault>> + Send + use<Q>, ClientFault> {
-        let version = self.shared.ranges.version_of(Q::KEY, version_max)?;
-        let encode = |writer: &mut Writer, version| request.encode(writer, version);
-        let pending = self.shared.send_encoded(Q::KEY, version, &encode, batches)?;
-        let shared = self.shared.clone();
-        Ok(async move { shared.receive::<Q>(pending, shared.options.request_timeout).await })
-    }
-
-    /// Sends a request that the caller encodes, in the newest version that both sides support. The future returns the
-    /// body of the response and its version. The caller applies throttle times.
-    ///
-    /// # Errors
-    /// As [`Connection::begin`].
-    pub fn begin_encoded(
-        &self,
-        key: ApiKey,
-        encode: &dyn Fn(&mut Writer, i16) -> Result<(), EncodeError>,
-        timeout: Duration,
-    ) -> Result<impl Future<Output = Result<(Bytes, i16), ClientFault>> + Send + use<>, ClientFault> {
-        let version = self.shared.ranges.version_of(key, i16::MAX)?;
-        let pending = self.shared.send_encoded(key, version, encode, Vec::new())?;
-        let shared = self.shared.clone();
-        Ok(async move { Ok((shared.body(key, pending, timeout).await?, version)) })
-    }
-
-    /// Sends a request that has no response: Produce with acks=0. The future completes when the request has been
-    /// written to the socket (Kafka: `NetworkClient.handleCompletedSends`).
-    ///
-    /// # Errors
-    /// [`ClientFault`]; an error of the call itself means that nothing was sent.
-    pub fn begin_unanswered<Q: Request>(
-        &self,
-        request: &Q,
-        version_max: i16,
-    ) -> Result<impl Future<Output = Result<(), ClientFault>> + Send + use<Q>, ClientFault> {
-        self.begin_unanswered_with(request, Vec::new(), version_max)
-    }
-
-    /// As [`Connection::begin_unanswered`], with a record batch for each `Records::Gap` of the request.
-    pub(crate) fn begin_unanswered_with<Q: Request>(
-        &self,
-        request: &Q,
-        batches: Vec<Bytes>,
-        version_max: i16,
-    ) -> Result<impl Future<Output = Result<(), ClientFault>> + Send + use<Q>, ClientFault> {
-        let version = self.shared.ranges.version_of(Q::KEY, version_max)?;
-        let encode = |writer: &mut Writer, version| request.encode(writer, version);
-        let (frame, _) = self.shared.frame(Q::KEY, version, &encode, batches)?;
-        if !self.is_open() {
-            return Err(self.shared.disconnected());
-        }
-        let (written, is_written) = oneshot::channel();
-        let sent = self.shared.out.send(Outgoing::of(frame, Some(written)));
-        sent.map_err(|_| self.shared.disconnected())?;
-        let shared = self.shared.clone();
-        Ok(async move { is_written.await.map_err(|_| shared.disconnected()) })
-    }
 }
 
 impl Shared {
@@ -294,7 +184,7 @@ impl Shared {
     async fn authenticate(&self, sasl: Arc<crate::security::sasl::Sasl>) -> Result<(), ClientFault> {
         let session =
             session::Session::new(sasl, self.address.clone(), self.options.client_id.clone(), &self.ranges)?;
-        let (written, is_authenticated) = oneshot::channel();
+        let (written, is_authenticated) = tokio::sync::oneshot::channel();
         let nothing = Outgoing { frame: None, written: Some(written), session: Some(Box::new(session)) };
         self.out.send(nothing).map_err(|_| self.disconnected())?;
         is_authenticated.await.map_err(|_| self.disconnected())
@@ -304,86 +194,6 @@ impl Shared {
     fn close(&self) {
         self.exchange.end();
         self.task.abort();
-    }
-
-    /// An encoded request, its size in front, and its correlation id.
-    fn frame(
-        &self,
-        key: ApiKey,
-        version: i16,
-        encode: &Encode<'_>,
-        batches: Vec<Bytes>,
-    ) -> Result<(Frame, i32), ClientFault> {
-        let correlation_id = self.next_correlation_id.fetch_add(1, Ordering::Relaxed) & frame::CALL_ID_MASK;
-        let frame = frame::request((key, version), correlation_id, &self.options.client_id, encode, batches)?;
-        tracing::trace!(address = %self.address, api = %key, version, correlation_id, size = frame.size(), "request");
-        Ok((frame, correlation_id))
-    }
-
-    /// Hands a request to the connection's task.
-    fn send<Q: Request>(&self, request: &Q, version: i16) -> Result<Pending, ClientFault> {
-        self.send_encoded(Q::KEY, version, &|writer, version| request.encode(writer, version), Vec::new())
-    }
-
-    fn send_encoded(
-        &self,
-        key: ApiKey,
-        version: i16,
-        encode: &Encode<'_>,
-        batches: Vec<Bytes>,
-    ) -> Result<Pending, ClientFault> {
-        let (frame, correlation_id) = self.frame(key, version, encode, batches)?;
-        let (sender, response) = oneshot::channel();
-        let (now, throttled) = (Instant::now(), self.exchange.throttled_total());
-        let sent = self.exchange.throttled_until(now).unwrap_or(now);
-        let hand_over = || self.out.send(Outgoing::of(frame, None)).is_ok();
-        match self.exchange.begin(sender, now, hand_over) {
-            true => Ok(Pending { response, correlation_id, version, sent, throttled }),
-            false => Err(self.disconnected()),
-        }
-    }
-
-    /// Waits for a response, and applies its throttle time to later requests.
-    async fn receive<Q: Request>(
-        &self,
-        pending: Pending,
-        timeout: Duration,
-    ) -> Result<Q::Response, ClientFault> {
-        let version = pending.version;
-        let body = self.body(Q::KEY, pending, timeout).await?;
-        let malformed = |error| ClientFault::Malformed { api: Q::KEY, error };
-        let response = Q::Response::from_bytes(body, version).map_err(malformed)?;
-        self.exchange.throttle(Q::throttle_time(&response, version), Instant::now());
-        Ok(response)
-    }
-
-    /// Waits for a response and returns its body. Throttle time does not count towards `timeout`.
-    async fn body(&self, key: ApiKey, pending: Pending, timeout: Duration) -> Result<Bytes, ClientFault> {
-        let Pending { mut response, correlation_id, version, sent, mut throttled } = pending;
-        let mut deadline = sent + bounded(timeout);
-        let frame = loop {
-            match tokio::time::timeout_at(deadline, &mut response).await {
-                Ok(frame) => break frame.map_err(|_| self.disconnected())?,
-                Err(_) if self.exchange.throttled_total() > throttled => {
-                    let total = self.exchange.throttled_total();
-                    deadline += total - throttled;
-                    throttled = total;
-                }
-                Err(_) => {
-                    // Responses arrive in order, so that no later request gets one either. Kafka's client closes, too.
-                    tracing::debug!(address = %self.address, api = %key, "no response in time; closing the connection");
-                    self.exchange.meter.traffic().timeouts += 1;
-                    self.close();
-                    return Err(ClientFault::TimedOut { api: Some(key) });
-                }
-            }
-        };
-        let (responded_id, body) = frame::response((key, version), frame)?;
-        if responded_id != correlation_id {
-            self.close();
-            return Err(self.disconnected());
-        }
-        Ok(body)
     }
 
     /// Asks in the newest version. A node that does not support it responds in version 0, with the versions that it
@@ -398,8 +208,9 @@ impl Shared {
         let Versions { min, max } = api.stable_versions();
         let mut version = max;
         loop {
-            let pending = self.send(&request, version)?;
-            let body = self.body(api, pending, self.options.setup_timeout).await?;
+            let encode = |writer: &mut Writer, version| request.encode(writer, version);
+            let pending = self.send(api, version, &encode, Vec::new())?;
+            let body = self.body(pending, self.options.setup_timeout).await?;
             let malformed = |error| ClientFault::Malformed { api, error };
             let is_unknown = body.starts_with(&ErrorCode::UnsupportedVersion.code().to_be_bytes());
             if !is_unknown {

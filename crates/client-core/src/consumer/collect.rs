@@ -16,6 +16,7 @@ use klamm_wire::fetch::AbortedTransaction;
 
 use super::record::ConsumedRecord;
 use crate::fault::ClientFault;
+use crate::sorting::sort_by_key;
 
 /// Limits for one decompressed batch, which protect the client from the broker.
 const LIMITS: Limits = Limits {
@@ -237,7 +238,7 @@ struct Aborted {
 
 impl Aborted {
     fn new(mut ahead: Vec<AbortedTransaction>) -> Aborted {
-        ahead.sort_by_key(|transaction| std::cmp::Reverse(transaction.first_offset));
+        sort_by_key(&mut ahead, |transaction| std::cmp::Reverse(transaction.first_offset));
         Aborted { ahead, open: BTreeSet::new() }
     }
 

@@ -44,6 +44,7 @@ pub use position::{Ends, OffsetReset, Progress, StartAt};
 pub use record::{ConsumedRecord, TimestampType};
 
 use crate::cluster::TopicsByName;
+use crate::runtime::BoxFuture;
 use crate::runtime::clock::{bound, bounded};
 use crate::{ClientFault, Cluster};
 use buffer::Buffer;
@@ -140,6 +141,10 @@ impl Consumer {
 
     /// Reads these partitions and no others. Partitions that are read already keep their positions.
     pub fn assign(&mut self, partitions: impl IntoIterator<Item = (TopicPartition, StartAt)>) {
+        self.assign_all(&mut partitions.into_iter());
+    }
+
+    fn assign_all(&mut self, partitions: &mut dyn Iterator<Item = (TopicPartition, StartAt)>) {
         let mut old = std::mem::take(&mut self.positions);
         let versions = old.values().map(|position| position.version() + 1);
         self.first_version = versions.fold(self.first_version, u64::max);
@@ -231,10 +236,15 @@ impl Consumer {
     /// # Errors
     /// [`ClientFault`] that is not retriable; CORRUPT_MESSAGE; without an offset reset OFFSET_OUT_OF_RANGE, also for a
     /// log that was truncated before the position.
-    pub async fn poll(&mut self, timeout: Duration) -> Result<VecDeque<ConsumedRecord>, ClientFault> {
-        let deadline = Instant::now() + bounded(timeout);
-        while !self.wait(deadline).await? && Instant::now() < deadline {}
-        Ok(self.take_all())
+    pub fn poll(
+        &mut self,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<VecDeque<ConsumedRecord>, ClientFault>> {
+        Box::pin(async move {
+            let deadline = Instant::now() + bounded(timeout);
+            while !self.wait(deadline).await? && Instant::now() < deadline {}
+            Ok(self.take_all())
+        })
     }
 
     /// The records for one poll.

@@ -7,6 +7,7 @@ use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::{ApiKey, ListOffsetsRequest};
 
 use crate::cluster::ByPartition;
+use crate::runtime::BoxFuture;
 use crate::{ClientFault, Cluster, Connection};
 
 /// Which records of transactions are read.
@@ -71,17 +72,19 @@ pub struct FoundOffset {
 }
 
 /// Sends each leader one request for all of its partitions. Each partition has its own result.
-pub async fn list_offsets(
-    cluster: &Cluster,
-    wanted: &BTreeMap<TopicPartition, OffsetSpec>,
+pub fn list_offsets<'a>(
+    cluster: &'a Cluster,
+    wanted: &'a BTreeMap<TopicPartition, OffsetSpec>,
     isolation_level: IsolationLevel,
-) -> ByPartition<FoundOffset> {
-    let timeout_ms = timeout_ms(cluster);
-    let ask = |connection, partitions: BTreeSet<TopicPartition>| {
-        let spec = |partition| wanted.get(&partition).map(|spec| (partition, *spec));
-        find(connection, partitions.into_iter().filter_map(spec).collect(), isolation_level, timeout_ms)
-    };
-    cluster.send_to_leaders(wanted.keys().cloned().collect(), ask).await
+) -> BoxFuture<'a, ByPartition<FoundOffset>> {
+    Box::pin(async move {
+        let timeout_ms = timeout_ms(cluster);
+        let ask = |connection, partitions: BTreeSet<TopicPartition>| {
+            let spec = |partition| wanted.get(&partition).map(|spec| (partition, *spec));
+            find(connection, partitions.into_iter().filter_map(spec).collect(), isolation_level, timeout_ms)
+        };
+        cluster.send_to_leaders(wanted.keys().cloned().collect(), ask).await
+    })
 }
 
 pub fn timeout_ms(cluster: &Cluster) -> i32 {

@@ -14,6 +14,8 @@ use super::validate::{self, Epochs};
 use super::{Consumer, Event, Interest, offsets};
 use crate::Topic;
 use crate::cluster::SILENT_AFTER;
+use crate::runtime::BoxFuture;
+use crate::sorting::sort_by_key;
 
 /// The partitions of one request.
 type Needs = Vec<(TopicPartition, Asked, Need)>;
@@ -109,6 +111,10 @@ impl Consumer {
         Some(silent_at)
     }
 
+    fn spawn(&mut self, request: impl Future<Output = Event> + Send + 'static) {
+        self.requests.spawn(Box::pin(request) as BoxFuture<'static, Event>);
+    }
+
     fn ask_metadata(&mut self) {
         self.refresh.started(Instant::now());
         let mut names: BTreeSet<String> =
@@ -122,7 +128,7 @@ impl Consumer {
             Interest::All => true,
         };
         let (cluster, create) = (self.cluster.clone(), self.options.create_topics);
-        self.requests.spawn(async move {
+        self.spawn(async move {
             Event::Metadata(match is_all {
                 true => cluster.all_topics().await,
                 false => cluster.ask_topics(&Vec::from_iter(names), create).await,
@@ -138,7 +144,7 @@ impl Consumer {
         let (wanted, cluster) = (wanted.collect(), self.cluster.clone());
         let (isolation_level, timeout_ms) = (self.options.isolation_level, offsets::timeout_ms(&cluster));
         let call = move |connection| offsets::find(connection, wanted, isolation_level, timeout_ms);
-        self.requests.spawn(async move { Event::Found(leader::ask(cluster, node, asked, call).await) });
+        self.spawn(async move { Event::Found(leader::ask(cluster, node, asked, call).await) });
     }
 
     fn validate(&mut self, node: i32, asked: AskedPartitions, partitions: Needs) {
@@ -150,11 +156,11 @@ impl Consumer {
         });
         let (epochs, cluster) = (epochs.collect(), self.cluster.clone());
         let call = move |connection| validate::epoch_ends(connection, epochs);
-        self.requests.spawn(async move { Event::Validated(leader::ask(cluster, node, asked, call).await) });
+        self.spawn(async move { Event::Validated(leader::ask(cluster, node, asked, call).await) });
     }
 
     fn fetch(&mut self, node: i32, asked: AskedPartitions, mut partitions: Needs) {
-        partitions.sort_by_cached_key(|(partition, ..)| {
+        sort_by_key(&mut partitions, |(partition, ..)| {
             self.positions.get(partition).map_or(0, Position::last_read)
         });
         let wanted =
@@ -172,7 +178,7 @@ impl Consumer {
         let is_new = |partition| self.positions.get(partition).is_some_and(|it| it.progress.ends.is_none());
         session.learn_ends_of(asked.keys().filter(|partition| is_new(*partition)));
         self.buffer.release(node);
-        self.requests.spawn(async move {
+        self.spawn(async move {
             let answered =
                 leader::ask(cluster, node, asked, |connection| fetch.run(connection, &mut session)).await;
             Event::Fetched(answered, session)

@@ -12,6 +12,7 @@ use klamm_wire::offset_fetch::{
 use klamm_wire::{ApiKey, OffsetCommitRequest, OffsetFetchRequest, OffsetFetchResponse};
 
 use super::extensions::OnCommit;
+use crate::runtime::BoxFuture;
 use crate::{ClientFault, Cluster, Connection, CoordinatorType, Topic};
 
 /// Last version of both APIs that has topic names; later ones have topic ids (KIP-848).
@@ -92,63 +93,65 @@ impl Ids {
 ///
 /// # Errors
 /// [`ClientFault`] of the whole request.
-pub async fn commit(
-    cluster: &Cluster,
+pub fn commit<'a>(
+    cluster: &'a Cluster,
     committer: GroupMetadata,
-    offsets: &BTreeMap<TopicPartition, Committed>,
-) -> Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault> {
-    let ids = Ids::of(cluster, offsets.keys()).await;
-    let mut topics: Vec<OffsetCommitRequestTopic> = Vec::new();
-    for (partition, committed) in offsets {
-        let committed = OffsetCommitRequestPartition {
-            partition_index: partition.partition,
-            committed_offset: committed.offset,
-            committed_leader_epoch: committed.leader_epoch,
-            committed_metadata: Some(committed.metadata.clone()),
-        };
-        match topics.last_mut().filter(|last| *last.name == *partition.topic) {
-            Some(last) => last.partitions.push(committed),
-            None => topics.push(OffsetCommitRequestTopic {
-                name: partition.topic.to_string(),
-                topic_id: ids.of_topic(&partition.topic),
-                partitions: vec![committed],
-            }),
+    offsets: &'a BTreeMap<TopicPartition, Committed>,
+) -> BoxFuture<'a, Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault>> {
+    Box::pin(async move {
+        let ids = Ids::of(cluster, offsets.keys()).await;
+        let mut topics: Vec<OffsetCommitRequestTopic> = Vec::new();
+        for (partition, committed) in offsets {
+            let committed = OffsetCommitRequestPartition {
+                partition_index: partition.partition,
+                committed_offset: committed.offset,
+                committed_leader_epoch: committed.leader_epoch,
+                committed_metadata: Some(committed.metadata.clone()),
+            };
+            match topics.last_mut().filter(|last| *last.name == *partition.topic) {
+                Some(last) => last.partitions.push(committed),
+                None => topics.push(OffsetCommitRequestTopic {
+                    name: partition.topic.to_string(),
+                    topic_id: ids.of_topic(&partition.topic),
+                    partitions: vec![committed],
+                }),
+            }
         }
-    }
-    let request = OffsetCommitRequest {
-        group_id: committer.group_id,
-        generation_id_or_member_epoch: committer.generation_id,
-        member_id: committer.member_id,
-        group_instance_id: committer.group_instance_id,
-        topics,
-        ..OffsetCommitRequest::default()
-    };
-    let response = cluster
-        .send_to_coordinator_at_most(
-            CoordinatorType::Group,
-            &request.group_id,
-            &request,
-            ids.version_max(),
-            |response| {
-                let mut all = response.topics.iter().flat_map(|topic| &topic.partitions);
-                all.next().map_or(0, |partition| partition.error_code)
-            },
-        )
-        .await?;
-    let topics = response.topics.into_iter();
-    let partitions = topics.flat_map(|topic| {
-        let name = ids.name_of(topic.name, topic.topic_id);
-        topic.partitions.into_iter().map(move |partition| {
-            let place = TopicPartition::new(name.as_str(), partition.partition_index);
-            (place, ErrorCode::from_code(partition.error_code))
-        })
-    });
-    let codes: BTreeMap<TopicPartition, ErrorCode> = partitions.collect();
-    for (partition, _) in codes.iter().filter(|(_, code)| **code == ErrorCode::UnknownTopicId) {
-        // The topic was deleted, and may exist again with another id.
-        cluster.forget_topic(&partition.topic);
-    }
-    Ok(codes)
+        let request = OffsetCommitRequest {
+            group_id: committer.group_id,
+            generation_id_or_member_epoch: committer.generation_id,
+            member_id: committer.member_id,
+            group_instance_id: committer.group_instance_id,
+            topics,
+            ..OffsetCommitRequest::default()
+        };
+        let response = cluster
+            .send_to_coordinator_at_most(
+                CoordinatorType::Group,
+                &request.group_id,
+                &request,
+                ids.version_max(),
+                |response| {
+                    let mut all = response.topics.iter().flat_map(|topic| &topic.partitions);
+                    all.next().map_or(0, |partition| partition.error_code)
+                },
+            )
+            .await?;
+        let topics = response.topics.into_iter();
+        let partitions = topics.flat_map(|topic| {
+            let name = ids.name_of(topic.name, topic.topic_id);
+            topic.partitions.into_iter().map(move |partition| {
+                let place = TopicPartition::new(name.as_str(), partition.partition_index);
+                (place, ErrorCode::from_code(partition.error_code))
+            })
+        });
+        let codes: BTreeMap<TopicPartition, ErrorCode> = partitions.collect();
+        for (partition, _) in codes.iter().filter(|(_, code)| **code == ErrorCode::UnknownTopicId) {
+            // The topic was deleted, and may exist again with another id.
+            cluster.forget_topic(&partition.topic);
+        }
+        Ok(codes)
+    })
 }
 
 /// Commits; returns the committed offsets.
@@ -176,66 +179,70 @@ pub(super) async fn commit_all(
 ///
 /// # Errors
 /// [`ClientFault`]: that of the group, or of the first partition that has one.
-pub async fn fetch(
-    cluster: &Cluster,
-    group_id: &str,
-    partitions: Option<&BTreeSet<TopicPartition>>,
+pub fn fetch<'a>(
+    cluster: &'a Cluster,
+    group_id: &'a str,
+    partitions: Option<&'a BTreeSet<TopicPartition>>,
     require_stable: bool,
-) -> Result<BTreeMap<TopicPartition, Committed>, ClientFault> {
-    fetch_as(cluster, &GroupMetadata::outside(group_id), partitions, require_stable).await
+) -> BoxFuture<'a, Result<BTreeMap<TopicPartition, Committed>, ClientFault>> {
+    Box::pin(
+        async move { fetch_as(cluster, &GroupMetadata::outside(group_id), partitions, require_stable).await },
+    )
 }
 
 /// As [`fetch`], for a member of a group with the consumer protocol, whose id and epoch the coordinator checks.
-pub(super) async fn fetch_as(
-    cluster: &Cluster,
-    member: &GroupMetadata,
-    partitions: Option<&BTreeSet<TopicPartition>>,
+pub(super) fn fetch_as<'a>(
+    cluster: &'a Cluster,
+    member: &'a GroupMetadata,
+    partitions: Option<&'a BTreeSet<TopicPartition>>,
     require_stable: bool,
-) -> Result<BTreeMap<TopicPartition, Committed>, ClientFault> {
-    let group_id = &*member.group_id;
-    let ids = match partitions {
-        Some(partitions) => Ids::of(cluster, partitions).await,
-        None => Ids::default(),
-    };
-    let topics = partitions.map(by_topic);
-    let call = |coordinator: Connection| {
-        let (ids, topics) = (&ids, topics.clone());
-        async move {
-            let version = coordinator.ranges().version_of(ApiKey::OffsetFetch, ids.version_max())?;
-            let request = fetch_request(member, topics, ids, require_stable, version);
-            coordinator.call_at_most(&request, version).await.map(|(response, _)| response)
-        }
-    };
-    let error_of = |response: &OffsetFetchResponse| match response.groups.first() {
-        Some(group) => group.error_code,
-        None => response.error_code,
-    };
-    let ask = || cluster.try_coordinator(CoordinatorType::Group, group_id, call, error_of);
-    let response = cluster.retry(ask).await?;
-    ClientFault::check(error_of(&response), None)?;
-    let topics = match response.groups.into_iter().next() {
-        Some(OffsetFetchResponseGroup { topics, .. }) => topics,
-        None => response.topics.into_iter().map(as_new_topic).collect(),
-    };
-    let mut found = BTreeMap::new();
-    for topic in topics {
-        let name = ids.name_of(topic.name, topic.topic_id);
-        for partition in topic.partitions {
-            if partition.error_code == ErrorCode::UnknownTopicId.code() {
-                cluster.forget_topic(&name);
+) -> BoxFuture<'a, Result<BTreeMap<TopicPartition, Committed>, ClientFault>> {
+    Box::pin(async move {
+        let group_id = &*member.group_id;
+        let ids = match partitions {
+            Some(partitions) => Ids::of(cluster, partitions).await,
+            None => Ids::default(),
+        };
+        let topics = partitions.map(by_topic);
+        let call = |coordinator: Connection| {
+            let (ids, topics) = (&ids, topics.clone());
+            async move {
+                let version = coordinator.ranges().version_of(ApiKey::OffsetFetch, ids.version_max())?;
+                let request = fetch_request(member, topics, ids, require_stable, version);
+                coordinator.call_at_most(&request, version).await.map(|(response, _)| response)
             }
-            ClientFault::check(partition.error_code, None)?;
-            if partition.committed_offset >= 0 {
-                let committed = Committed {
-                    offset: partition.committed_offset,
-                    leader_epoch: partition.committed_leader_epoch,
-                    metadata: partition.metadata.unwrap_or_default(),
-                };
-                found.insert(TopicPartition::new(name.as_str(), partition.partition_index), committed);
+        };
+        let error_of = |response: &OffsetFetchResponse| match response.groups.first() {
+            Some(group) => group.error_code,
+            None => response.error_code,
+        };
+        let ask = || cluster.try_coordinator(CoordinatorType::Group, group_id, call, error_of);
+        let response = cluster.retry(ask).await?;
+        ClientFault::check(error_of(&response), None)?;
+        let topics = match response.groups.into_iter().next() {
+            Some(OffsetFetchResponseGroup { topics, .. }) => topics,
+            None => response.topics.into_iter().map(as_new_topic).collect(),
+        };
+        let mut found = BTreeMap::new();
+        for topic in topics {
+            let name = ids.name_of(topic.name, topic.topic_id);
+            for partition in topic.partitions {
+                if partition.error_code == ErrorCode::UnknownTopicId.code() {
+                    cluster.forget_topic(&name);
+                }
+                ClientFault::check(partition.error_code, None)?;
+                if partition.committed_offset >= 0 {
+                    let committed = Committed {
+                        offset: partition.committed_offset,
+                        leader_epoch: partition.committed_leader_epoch,
+                        metadata: partition.metadata.unwrap_or_default(),
+                    };
+                    found.insert(TopicPartition::new(name.as_str(), partition.partition_index), committed);
+                }
             }
         }
-    }
-    Ok(found)
+        Ok(found)
+    })
 }
 
 /// `topics`: `None` for all.

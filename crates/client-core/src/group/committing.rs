@@ -10,6 +10,7 @@ use super::commits::Committed;
 use super::membership::Membership;
 use super::task::Task;
 use crate::ClientFault;
+use crate::runtime::BoxFuture;
 
 impl GroupConsumer {
     /// The positions after the records that [`GroupConsumer::poll`] has returned, where this consumer has not committed
@@ -65,22 +66,25 @@ impl GroupConsumer {
     ///
     /// # Errors
     /// As [`GroupConsumer::commit`]; ILLEGAL_GENERATION also when some offsets were left out and the others are committed.
-    pub async fn commit_offsets(
+    pub fn commit_offsets(
         &mut self,
         mut offsets: BTreeMap<TopicPartition, Committed>,
-    ) -> Result<(), ClientFault> {
-        let is_lost = self.has_lost_partitions();
-        let is_foreign = |partition: &TopicPartition| is_lost || !self.owned.contains(partition);
-        let foreign: Vec<String> = offsets
-            .extract_if(.., |partition, _| is_foreign(partition))
-            .map(|(partition, _)| partition.to_string())
-            .collect();
-        self.commit_owned(offsets).await?;
-        if foreign.is_empty() {
-            return Ok(());
-        }
-        let message = format!("not committed, because other members may read them: {}", foreign.join(", "));
-        Err(ClientFault::Refused { error: ErrorCode::IllegalGeneration, message: Some(message) })
+    ) -> BoxFuture<'_, Result<(), ClientFault>> {
+        Box::pin(async move {
+            let is_lost = self.has_lost_partitions();
+            let is_foreign = |partition: &TopicPartition| is_lost || !self.owned.contains(partition);
+            let foreign: Vec<String> = offsets
+                .extract_if(.., |partition, _| is_foreign(partition))
+                .map(|(partition, _)| partition.to_string())
+                .collect();
+            self.commit_owned(offsets).await?;
+            if foreign.is_empty() {
+                return Ok(());
+            }
+            let message =
+                format!("not committed, because other members may read them: {}", foreign.join(", "));
+            Err(ClientFault::Refused { error: ErrorCode::IllegalGeneration, message: Some(message) })
+        })
     }
 
     async fn commit_owned(
@@ -105,19 +109,21 @@ impl GroupConsumer {
     ///
     /// # Errors
     /// As [`GroupConsumer::commit_offsets`], and [`ClientFault`] of the round.
-    pub async fn commit_between_rounds(
+    pub fn commit_between_rounds(
         &mut self,
         offsets: BTreeMap<TopicPartition, Committed>,
-    ) -> Result<(), ClientFault> {
-        loop {
-            let committed = self.commit_offsets(offsets.clone()).await;
-            let error = committed.as_ref().err().and_then(ClientFault::error_code);
-            if error != Some(ErrorCode::RebalanceInProgress) || !self.membership.is_joining() {
-                return committed;
+    ) -> BoxFuture<'_, Result<(), ClientFault>> {
+        Box::pin(async move {
+            loop {
+                let committed = self.commit_offsets(offsets.clone()).await;
+                let error = committed.as_ref().err().and_then(ClientFault::error_code);
+                if error != Some(ErrorCode::RebalanceInProgress) || !self.membership.is_joining() {
+                    return committed;
+                }
+                let change = self.membership.changed().await;
+                self.note_change(change)?;
             }
-            let change = self.membership.changed().await;
-            self.note_change(change)?;
-        }
+        })
     }
 
     /// Whether the next automatic commit only waits for its time.

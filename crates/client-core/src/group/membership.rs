@@ -1,7 +1,6 @@
 //! Membership in a group, with either protocol.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::pin::Pin;
 use std::sync::Arc;
 
 use klamm_base::TopicPartition;
@@ -12,6 +11,7 @@ use super::extensions::Extensions;
 use super::standalone::Standalone;
 use super::watch::Topics;
 use super::{GroupOptions, GroupProtocol, classic, consumer};
+use crate::runtime::BoxFuture;
 use crate::{ClientFault, Cluster};
 
 /// Membership of one consumer in its group.
@@ -58,7 +58,7 @@ pub struct Assigned {
     pub shared: Option<BTreeMap<String, i32>>,
 }
 
-type Background<T> = Pin<Box<dyn Future<Output = Result<T, ClientFault>> + Send>>;
+type Background<T> = BoxFuture<'static, Result<T, ClientFault>>;
 
 impl Membership {
     pub fn new(cluster: Cluster, options: GroupOptions, extensions: Extensions) -> Membership {

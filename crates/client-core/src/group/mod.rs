@@ -59,6 +59,7 @@ pub mod words {
 }
 
 use crate::consumer::{ConsumedRecord, ReadFault, StartAt};
+use crate::runtime::BoxFuture;
 use crate::runtime::clock::{bound, bounded};
 use crate::{ClientFault, Consumer};
 use assignor::Strategy;
@@ -241,30 +242,32 @@ impl GroupConsumer {
     ///
     /// # Errors
     /// As [`GroupConsumer::poll`].
-    pub async fn wait(&mut self, timeout: Duration) -> Result<bool, ReadFault> {
-        let deadline = Instant::now() + bounded(timeout);
-        loop {
-            let may_join = self.advance().await?;
-            if std::mem::take(&mut self.is_interrupted) {
-                return Ok(false);
-            }
-            let mut until = deadline.min(Instant::now() + self.poll_max);
-            if may_join && self.commits_automatically() {
-                until = until.min(self.next_commit);
-            }
-            tokio::select! {
-                biased;
-                change = self.membership.changed(), if may_join => self.note_change(change)?,
-                found = Task::end_of(&mut self.starting) => self.start_reading(found)?,
-                ended = Task::end_of(&mut self.committing) => self.committed(ended),
-                has_records = self.consumer.wait(until) => {
-                    let has_records = has_records?;
-                    if has_records || Instant::now() >= deadline {
-                        return Ok(has_records);
+    pub fn wait(&mut self, timeout: Duration) -> BoxFuture<'_, Result<bool, ReadFault>> {
+        Box::pin(async move {
+            let deadline = Instant::now() + bounded(timeout);
+            loop {
+                let may_join = self.advance().await?;
+                if std::mem::take(&mut self.is_interrupted) {
+                    return Ok(false);
+                }
+                let mut until = deadline.min(Instant::now() + self.poll_max);
+                if may_join && self.commits_automatically() {
+                    until = until.min(self.next_commit);
+                }
+                tokio::select! {
+                    biased;
+                    change = self.membership.changed(), if may_join => self.note_change(change)?,
+                    found = Task::end_of(&mut self.starting) => self.start_reading(found)?,
+                    ended = Task::end_of(&mut self.committing) => self.committed(ended),
+                    has_records = self.consumer.wait(until) => {
+                        let has_records = has_records?;
+                        if has_records || Instant::now() >= deadline {
+                            return Ok(has_records);
+                        }
                     }
                 }
             }
-        }
+        })
     }
 
     fn note_change(&mut self, change: Result<Change, ClientFault>) -> Result<(), ClientFault> {
@@ -430,33 +433,38 @@ impl GroupConsumer {
     ///
     /// # Errors
     /// [`ClientFault`]: the coordinator removes the member when its session expires.
-    pub async fn close(mut self) -> Result<(), ClientFault> {
-        let left = self.leave().await;
-        // A Fetch in flight may take `fetch.max.wait.ms`, which the application does not have to wait for.
-        tokio::spawn(tokio::time::timeout(CLOSE_TIMEOUT, self.consumer.end_sessions()));
-        left
+    pub fn close(mut self) -> BoxFuture<'static, Result<(), ClientFault>> {
+        Box::pin(async move {
+            let left = self.leave().await;
+            // A Fetch in flight may take `fetch.max.wait.ms`, which the application does not have to wait for.
+            let ending = tokio::time::timeout(CLOSE_TIMEOUT, self.consumer.end_sessions());
+            tokio::spawn(Box::pin(async { drop(ending.await) }) as BoxFuture<'static, ()>);
+            left
+        })
     }
 
     /// The part of [`GroupConsumer::close`] that can fail. It can be called again if its future is dropped.
     ///
     /// # Errors
     /// As [`GroupConsumer::close`].
-    pub async fn leave(&mut self) -> Result<(), ClientFault> {
-        let close = async {
-            self.lose_if_removed().await;
-            let owned = self.owned.clone();
-            if !owned.is_empty() {
-                self.notify_listener(Event::Revoked, &owned).await;
-            }
-            let committed = self.commit_last().await;
-            self.release();
-            self.membership.leave().await?;
-            committed
-        };
-        let late = ClientFault::TimedOut { api: None };
-        let left = tokio::time::timeout(CLOSE_TIMEOUT, close).await.unwrap_or(Err(late));
-        self.is_interrupted = false;
-        left
+    pub fn leave(&mut self) -> BoxFuture<'_, Result<(), ClientFault>> {
+        Box::pin(async move {
+            let close = async {
+                self.lose_if_removed().await;
+                let owned = self.owned.clone();
+                if !owned.is_empty() {
+                    self.notify_listener(Event::Revoked, &owned).await;
+                }
+                let committed = self.commit_last().await;
+                self.release();
+                self.membership.leave().await?;
+                committed
+            };
+            let late = ClientFault::TimedOut { api: None };
+            let left = tokio::time::timeout(CLOSE_TIMEOUT, close).await.unwrap_or(Err(late));
+            self.is_interrupted = false;
+            left
+        })
     }
 
     /// As [`GroupConsumer::close`], without the listener and without a commit.

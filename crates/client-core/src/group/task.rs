@@ -1,20 +1,32 @@
 //! Background work of a member.
 
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use crate::runtime::background;
+use crate::runtime::{BoxFuture, background};
 
 /// A background task, which is aborted when this is dropped.
-pub struct Task<T>(JoinHandle<T>);
+pub struct Task<T> {
+    handle: JoinHandle<()>,
+    /// Separate from the handle, so that tokio's task is compiled for one type only.
+    output: oneshot::Receiver<T>,
+}
 
 impl<T: Send + 'static> Task<T> {
     pub fn spawn(work: impl Future<Output = T> + Send + 'static) -> Task<T> {
-        Task(tokio::spawn(work))
+        Task::spawn_on(&Handle::current(), Box::pin(work))
     }
 
-    /// Runs on the thread of [`background`], while the application computes, too.
+    /// Runs on the thread of [`background`], and so also while the application computes.
     pub fn spawn_in_background(work: impl Future<Output = T> + Send + 'static) -> Task<T> {
-        Task(background::runtime().spawn(work))
+        Task::spawn_on(&background::runtime(), Box::pin(work))
+    }
+
+    fn spawn_on(runtime: &Handle, work: BoxFuture<'static, T>) -> Task<T> {
+        let (sender, output) = oneshot::channel();
+        let task: BoxFuture<'static, ()> = Box::pin(async { drop(sender.send(work.await)) });
+        Task { handle: runtime.spawn(task), output }
     }
 
     /// Waits for the end of a task and removes it. Without a task, it never returns.
@@ -25,14 +37,15 @@ impl<T: Send + 'static> Task<T> {
         ended
     }
 
-    /// Waits for the end; may be called once more only if it was not reached.
+    /// Waits for the end of the task. Must not be called again after it has returned.
     pub async fn ended(&mut self) -> T {
-        (&mut self.0).await.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()))
+        (&mut self.handle).await.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
+        self.output.try_recv().unwrap_or_else(|_| unreachable!("a task sends its output before it ends"))
     }
 }
 
 impl<T> Drop for Task<T> {
     fn drop(&mut self) {
-        self.0.abort();
+        self.handle.abort();
     }
 }

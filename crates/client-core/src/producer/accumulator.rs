@@ -23,6 +23,7 @@ use super::results::{Delivery, Failures, OnDelivery, Outcome};
 use super::sequences::ProducerId;
 use super::transactional::Transactional;
 use crate::Topic;
+use crate::runtime::BoxFuture;
 use crate::runtime::backoff::Backoff;
 
 /// All batches of a producer.
@@ -108,18 +109,20 @@ impl Accumulator {
     ///
     /// # Errors
     /// [`ProduceFault::NoMemory`] after `timeout`.
-    pub async fn memory(
-        &self,
+    pub fn memory<'a>(
+        &'a self,
         size: usize,
         timeout: Duration,
-        ready: &Notify,
-    ) -> Result<OwnedSemaphorePermit, ProduceFault> {
-        let _waiting = self.skip_linger(ready);
-        let asked = self.memory.clone().acquire_many_owned(self.permits(size));
-        match tokio::time::timeout(timeout, asked).await {
-            Ok(memory) => Ok(memory.unwrap_or_else(|_| unreachable!("the memory is never closed"))),
-            Err(_) => Err(ProduceFault::NoMemory { size, waited: timeout }),
-        }
+        ready: &'a Notify,
+    ) -> BoxFuture<'a, Result<OwnedSemaphorePermit, ProduceFault>> {
+        Box::pin(async move {
+            let _waiting = self.skip_linger(ready);
+            let asked = self.memory.clone().acquire_many_owned(self.permits(size));
+            match tokio::time::timeout(timeout, asked).await {
+                Ok(memory) => Ok(memory.unwrap_or_else(|_| unreachable!("the memory is never closed"))),
+                Err(_) => Err(ProduceFault::NoMemory { size, waited: timeout }),
+            }
+        })
     }
 
     fn permits(&self, size: usize) -> u32 {

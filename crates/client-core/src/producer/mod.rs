@@ -36,7 +36,7 @@ use std::time::Duration;
 use klamm_base::TopicPartition;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_records::Header;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OwnedSemaphorePermit};
 use tokio::task::JoinHandle;
 
 pub use crate::producer::partitioner::Partitioner;
@@ -46,7 +46,9 @@ pub use record::{Delivered, NewRecord, ProduceFault, RecordRef};
 pub use results::{Delivery, OnDelivery};
 pub use transactions::{Operation, State, TransactionFault};
 
+use crate::runtime::BoxFuture;
 use crate::runtime::clock::{Deadline, bound, now_ms};
+use crate::sorting::sort_by_key;
 use crate::{Cluster, Topic};
 use accumulator::{Accumulator, NeedsMemory, Placed};
 use queue::Which;
@@ -72,31 +74,42 @@ struct Shared {
 /// The records of one [`Producer::send_all`], by their index in the call.
 #[derive(Default)]
 pub struct Deliveries {
+    /// Sorted by index.
     placed: Vec<(usize, Delivery)>,
     refused: Vec<(usize, ProduceFault)>,
 }
 
 impl Deliveries {
     /// Waits for all results, and returns them in the order of the records.
-    pub async fn results(self) -> Vec<Result<Delivered, ProduceFault>> {
-        let mut all: Vec<_> = self.refused.into_iter().map(|(index, fault)| (index, Err(fault))).collect();
-        for (index, delivery) in self.placed {
-            all.push((index, delivery.await));
-        }
-        all.sort_by_key(|(index, _)| *index);
-        all.into_iter().map(|(_, result)| result).collect()
+    pub fn results(self) -> BoxFuture<'static, Vec<Result<Delivered, ProduceFault>>> {
+        Box::pin(async move {
+            let mut refused = self.refused;
+            sort_by_key(&mut refused, |(index, _)| *index);
+            let mut all = Vec::with_capacity(self.placed.len() + refused.len());
+            let mut refused = refused.into_iter().peekable();
+            for (index, delivery) in self.placed {
+                while let Some((_, fault)) = refused.next_if(|(earlier, _)| *earlier < index) {
+                    all.push(Err(fault));
+                }
+                all.push(delivery.await);
+            }
+            all.extend(refused.map(|(_, fault)| Err(fault)));
+            all
+        })
     }
 
     /// Waits for all results; returns the faults, by the index of the record in the call.
-    pub async fn failed(self) -> Vec<(usize, ProduceFault)> {
-        let mut failed = self.refused;
-        for (index, delivery) in self.placed {
-            if let Err(fault) = delivery.delivered().await {
-                failed.push((index, fault));
+    pub fn failed(self) -> BoxFuture<'static, Vec<(usize, ProduceFault)>> {
+        Box::pin(async move {
+            let mut failed = self.refused;
+            for (index, delivery) in self.placed {
+                if let Err(fault) = delivery.delivered().await {
+                    failed.push((index, fault));
+                }
             }
-        }
-        failed.sort_by_key(|(index, _)| *index);
-        failed
+            sort_by_key(&mut failed, |(index, _)| *index);
+            failed
+        })
     }
 }
 
@@ -194,22 +207,34 @@ impl Producer {
     ) -> Result<Delivery, ProduceFault> {
         let Shared { accumulator, options, ready, .. } = &*self.shared;
         let mut deadline = Deadline::new(options.block_timeout);
-        let mut topic = self.topic(name, None, &mut deadline).await?;
-        if record.partition.is_some_and(|asked| topic.partition(asked).is_none()) {
-            topic = self.topic(name, record.partition, &mut deadline).await.unwrap_or(topic);
-        }
+        let topic = match self.known_topic(name, record.partition) {
+            Some(known) => known,
+            None => self.find_topic(name, record.partition, &mut deadline).await?,
+        };
         record.partition = record.partition.or_else(|| choose(&topic));
-        self.refusal(&topic, &record).map_or(Ok(()), Err)?;
-        let (mut one, mut memory) = ([(0, record)].into_iter().peekable(), None);
+        if let Some(fault) = self.refusal(&topic, &record) {
+            return Err(fault);
+        }
+        let mut memory = None;
         loop {
-            let mut placed = None;
-            let appended =
-                accumulator.append(&topic, &mut one, memory, now_ms(), |_, one| placed = Some(one));
-            let Err(NeedsMemory { size }) = appended else {
-                return placed.map(|placed| self.announce(placed)).ok_or(ProduceFault::Closed);
+            let size = match self.try_append(&topic, record, memory) {
+                Ok(delivery) => return delivery.ok_or(ProduceFault::Closed),
+                Err(NeedsMemory { size }) => size,
             };
             memory = Some(accumulator.memory(size, deadline.left(), ready).await?);
         }
+    }
+
+    /// The work for one record. It is neither generic nor asynchronous, so that it is optimised with this crate.
+    fn try_append(
+        &self,
+        topic: &Topic,
+        record: RecordRef<'_>,
+        memory: Option<OwnedSemaphorePermit>,
+    ) -> Result<Option<Delivery>, NeedsMemory> {
+        let (mut one, mut placed) = ([(0, record)].into_iter().peekable(), None);
+        self.shared.accumulator.append(topic, &mut one, memory, now_ms(), |_, one| placed = Some(one))?;
+        Ok(placed.map(|placed| self.announce(placed)))
     }
 
     /// Tells the transaction and the sender of a new batch.
@@ -228,21 +253,27 @@ impl Producer {
     ///
     /// # Errors
     /// [`ProduceFault`]: no such topic in time. Faults of single records are in the result.
-    pub async fn send_all(&self, name: &str, records: &[RecordRef<'_>]) -> Result<Deliveries, ProduceFault> {
-        let Some(transactional) = &self.shared.transactional else {
-            return self.append_all(name, records).await;
-        };
-        transactional.state().start(Operation::Send)?;
-        let sent = self.append_all(name, records).await;
-        let fault = match &sent {
-            Ok(sent) => sent.refused.first().map(|(_, fault)| fault),
-            Err(fault) => Some(fault),
-        };
-        // A transaction must not commit without one of its records.
-        if let Some(fault) = fault {
-            transactional.batch_failed(fault);
-        }
-        sent
+    pub fn send_all<'a>(
+        &'a self,
+        name: &'a str,
+        records: &'a [RecordRef<'a>],
+    ) -> BoxFuture<'a, Result<Deliveries, ProduceFault>> {
+        Box::pin(async move {
+            let Some(transactional) = &self.shared.transactional else {
+                return self.append_all(name, records).await;
+            };
+            transactional.state().start(Operation::Send)?;
+            let sent = self.append_all(name, records).await;
+            let fault = match &sent {
+                Ok(sent) => sent.refused.first().map(|(_, fault)| fault),
+                Err(fault) => Some(fault),
+            };
+            // A transaction must not commit without one of its records.
+            if let Some(fault) = fault {
+                transactional.batch_failed(fault);
+            }
+            sent
+        })
     }
 
     async fn append_all(&self, name: &str, records: &[RecordRef<'_>]) -> Result<Deliveries, ProduceFault> {
@@ -278,7 +309,29 @@ impl Producer {
         }
     }
 
-    /// The cached topic, which the sender keeps current. Waits until it exists, and has the given partition.
+    /// The cached topic, which the sender keeps current, if it has the given partition, or any.
+    fn known_topic(&self, name: &str, partition: Option<i32>) -> Option<Arc<Topic>> {
+        self.shared.cluster.known_topic(name).filter(|topic| has_partition(topic, partition))
+    }
+
+    /// Waits until the topic exists and has the given partition. If only the partition is missing at the deadline, returns the
+    /// topic without it.
+    fn find_topic<'a>(
+        &'a self,
+        name: &'a str,
+        partition: Option<i32>,
+        deadline: &'a mut Deadline,
+    ) -> BoxFuture<'a, Result<Arc<Topic>, ProduceFault>> {
+        Box::pin(async move {
+            let topic = self.topic(name, None, deadline).await?;
+            match has_partition(&topic, partition) {
+                true => Ok(topic),
+                false => Ok(self.topic(name, partition, deadline).await.unwrap_or(topic)),
+            }
+        })
+    }
+
+    /// Waits until the topic exists and has the given partition.
     async fn topic(
         &self,
         name: &str,
@@ -286,24 +339,20 @@ impl Producer {
         deadline: &mut Deadline,
     ) -> Result<Arc<Topic>, ProduceFault> {
         let Shared { cluster, options, .. } = &*self.shared;
-        let is_complete = |topic: &Arc<Topic>| match partition {
-            Some(partition) => topic.partition(partition).is_some(),
-            None => !topic.partitions.is_empty(),
-        };
-        if let Some(known) = cluster.known_topic(name).filter(is_complete) {
+        if let Some(known) = self.known_topic(name, partition) {
             return Ok(known);
         }
         let find = async {
             loop {
                 match cluster.topic(name, options.create_topics).await {
-                    Ok(topic) if is_complete(&topic) => return Ok(topic),
+                    Ok(topic) if has_partition(&topic, partition) => return Ok(topic),
                     Err(fault) if !fault.is_retriable() => return Err(fault.about_topic(name).into()),
                     _ => cluster.forget_topic(name),
                 }
                 tokio::time::sleep(cluster.options().backoff().pause(0)).await;
             }
         };
-        // Boxed, since it would enlarge the future of every record.
+        // Boxed, since it would enlarge the future of every `send_all`.
         let found = Box::pin(tokio::time::timeout(deadline.left(), find)).await;
         found.unwrap_or_else(|_| Err(ProduceFault::NoMetadata { topic: name.to_owned() }))
     }
@@ -323,8 +372,10 @@ impl Producer {
     }
 
     /// Sends all records, and waits until each has its result.
-    pub async fn flush(&self) {
-        self.shared.accumulator.flush(&self.shared.ready).await;
+    pub fn flush(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            self.shared.accumulator.flush(&self.shared.ready).await;
+        })
     }
 
     /// Sends all records, and aborts the transaction that is open. After `timeout`, the records without a result get
@@ -334,18 +385,20 @@ impl Producer {
     }
 
     /// As [`Producer::close`]; the producer must not be used afterwards, except for its failures and counters.
-    pub async fn finish(&self, timeout: Duration) {
-        let close = async {
-            self.flush().await;
-            if let Some(transactional) = &self.shared.transactional {
-                transactional.change(Transactions::close);
-                self.shared.ready.notify_one();
-                // The producer ends with any result.
-                let _ = transactional.result().await;
-            }
-        };
-        let _ = tokio::time::timeout(timeout, close).await;
-        self.shared.accumulator.fail(Which::All, &ProduceFault::Closed);
+    pub fn finish(&self, timeout: Duration) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let close = async {
+                self.flush().await;
+                if let Some(transactional) = &self.shared.transactional {
+                    transactional.change(Transactions::close);
+                    self.shared.ready.notify_one();
+                    // The producer ends with any result.
+                    let _ = transactional.result().await;
+                }
+            };
+            let _ = tokio::time::timeout(timeout, close).await;
+            self.shared.accumulator.fail(Which::All, &ProduceFault::Closed);
+        })
     }
 
     /// The first fault of a record since the last call, unless its [`Delivery`] has returned it.
@@ -359,7 +412,15 @@ impl Producer {
     }
 }
 
-/// See [`Producer::counters`].
+/// Whether the topic has the given partition; without one, whether it has any.
+fn has_partition(topic: &Topic, partition: Option<i32>) -> bool {
+    match partition {
+        Some(partition) => topic.partition(partition).is_some(),
+        None => !topic.partitions.is_empty(),
+    }
+}
+
+/// Reads the counters of a producer from another task.
 #[derive(Clone)]
 pub struct Counters(Weak<Shared>);
 

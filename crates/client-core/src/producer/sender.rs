@@ -30,6 +30,7 @@ use super::options::Acks;
 use super::queue::{Response, Which};
 use super::sequences::ProducerId;
 use super::transactions::{CoordinatorResponse, Protocol, Refusal, Support};
+use crate::runtime::BoxFuture;
 use crate::{ClientFault, Connection, PartitionLeader, Topic};
 use missing::Missing;
 
@@ -93,26 +94,28 @@ impl Sender {
     }
 
     /// Sends batches until the task is aborted.
-    pub async fn run(mut self) {
-        let shared = self.shared.clone();
-        loop {
-            let woken = shared.ready.notified();
-            let next = self.send_due();
-            let mut ended = tokio::select! {
-                ended = self.jobs.join_next(), if !self.jobs.is_empty() => ended,
-                () = woken => None,
-                () = sleep_until(next) => None,
-            };
-            while let Some(event) = ended {
-                match event {
-                    Ok(event) => self.handle(event),
-                    Err(failed) => {
-                        failed.try_into_panic().map_or((), |panic| std::panic::resume_unwind(panic))
+    pub fn run(mut self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let shared = self.shared.clone();
+            loop {
+                let woken = shared.ready.notified();
+                let next = self.send_due();
+                let mut ended = tokio::select! {
+                    ended = self.jobs.join_next(), if !self.jobs.is_empty() => ended,
+                    () = woken => None,
+                    () = sleep_until(next) => None,
+                };
+                while let Some(event) = ended {
+                    match event {
+                        Ok(event) => self.handle(event),
+                        Err(failed) => {
+                            failed.try_into_panic().map_or((), |panic| std::panic::resume_unwind(panic))
+                        }
                     }
+                    ended = self.jobs.try_join_next();
                 }
-                ended = self.jobs.try_join_next();
             }
-        }
+        })
     }
 
     /// Sends all batches that can be sent, and starts to fetch what the others need. Returns when the next batch is
@@ -288,7 +291,7 @@ impl Sender {
         };
         let fault = match response {
             Ok(response) => {
-                self.jobs.spawn(async move { Event::Responded { node, sent, result: response.await } });
+                self.spawn(async move { Event::Responded { node, sent, result: response.await } });
                 return;
             }
             Err(fault) => fault,
@@ -301,6 +304,10 @@ impl Sender {
             };
             self.shared.accumulator.respond(&partition, attempt, response);
         }
+    }
+
+    fn spawn(&mut self, job: impl Future<Output = Event> + Send + 'static) {
+        self.jobs.spawn(Box::pin(job) as BoxFuture<'static, Event>);
     }
 
     fn end_request(&mut self, node: i32) {

@@ -10,6 +10,7 @@ use tokio::sync::Notify;
 use super::transactions::{GroupOffsets, Operation, TransactionFault, Transactions};
 use super::{ProduceFault, Producer};
 use crate::group::{Committed, GroupMetadata};
+use crate::runtime::BoxFuture;
 
 /// The transactions of a producer, shared by the application and the sender.
 pub struct Transactional {
@@ -117,20 +118,22 @@ impl Producer {
     ///
     /// # Errors
     /// [`TransactionFault`]
-    pub async fn send_offsets_to_transaction(
+    pub fn send_offsets_to_transaction(
         &mut self,
         offsets: BTreeMap<TopicPartition, Committed>,
         group: GroupMetadata,
-    ) -> Result<(), TransactionFault> {
-        let transactional = self.transactional()?;
-        transactional.change(|state| {
-            state.start(Operation::SendOffsets)?;
-            if !offsets.is_empty() {
-                state.commit_offsets(GroupOffsets { group, offsets });
-            }
-            Ok(())
-        })?;
-        self.wait(transactional, Operation::SendOffsets).await
+    ) -> BoxFuture<'_, Result<(), TransactionFault>> {
+        Box::pin(async move {
+            let transactional = self.transactional()?;
+            transactional.change(|state| {
+                state.start(Operation::SendOffsets)?;
+                if !offsets.is_empty() {
+                    state.commit_offsets(GroupOffsets { group, offsets });
+                }
+                Ok(())
+            })?;
+            self.wait(transactional, Operation::SendOffsets).await
+        })
     }
 
     /// Waits until all records are written, and commits the transaction.
@@ -153,10 +156,12 @@ impl Producer {
         self.shared.transactional.as_ref().ok_or(TransactionFault::NotTransactional)
     }
 
-    async fn run(&self, operation: Operation) -> Result<(), TransactionFault> {
-        let transactional = self.transactional()?;
-        transactional.change(|state| state.start(operation))?;
-        self.wait(transactional, operation).await
+    fn run(&self, operation: Operation) -> BoxFuture<'_, Result<(), TransactionFault>> {
+        Box::pin(async move {
+            let transactional = self.transactional()?;
+            transactional.change(|state| state.start(operation))?;
+            self.wait(transactional, operation).await
+        })
     }
 
     async fn wait(

@@ -20,6 +20,7 @@ use klamm_base::lock::Mutex;
 use tokio::sync::watch;
 
 use super::fault::RegistryFault;
+use crate::runtime::BoxFuture;
 use crate::runtime::background;
 
 /// Callers lose their value between the lookup and their next `get` only if this many others are added meanwhile.
@@ -39,10 +40,12 @@ pub struct Lookup(watch::Receiver<Option<RegistryFault>>);
 
 impl Lookup {
     /// Waits until the lookup has ended. Dropping the future does not cancel it.
-    pub async fn wait(mut self) -> Result<(), RegistryFault> {
-        // After a success, the sender is dropped.
-        let failed = self.0.wait_for(Option::is_some).await;
-        failed.ok().and_then(|fault| fault.clone()).map_or(Ok(()), Err)
+    pub fn wait(mut self) -> BoxFuture<'static, Result<(), RegistryFault>> {
+        Box::pin(async move {
+            // After a success, the sender is dropped.
+            let failed = self.0.wait_for(Option::is_some).await;
+            failed.ok().and_then(|fault| fault.clone()).map_or(Ok(()), Err)
+        })
     }
 }
 
@@ -130,7 +133,8 @@ impl<K: Clone + Eq + Hash + Send + 'static, V: Clone + Send + 'static> Lookups<K
         drop(entries);
         if must_start {
             let (entries, key, found) = (self.entries.clone(), key.to_owned(), find());
-            background::runtime().spawn(async move { finish(&entries, key, found.await) });
+            let lookup: BoxFuture<'static, ()> = Box::pin(async move { finish(&entries, key, found.await) });
+            background::runtime().spawn(lookup);
         }
         result
     }

@@ -7,6 +7,7 @@ use klamm_schema::{Dependency, Schema};
 use super::client::Registry;
 use super::fault::{Cause, RegistryFault};
 use super::text::SchemaText;
+use crate::runtime::BoxFuture;
 
 /// Maximum number of schemas to which one refers, directly or not.
 const REFERENCES_MAX: usize = 10_000;
@@ -15,15 +16,19 @@ const TEXT_BYTES_MAX: usize = 64 << 20;
 
 impl Registry {
     /// Makes requests only for a schema with references.
-    pub async fn parse(&self, schema: &SchemaText) -> Result<Schema, RegistryFault> {
-        let (found, format, text) = (self.dependencies(schema).await?, schema.format, schema.text.clone());
-        let parsed = tokio::task::spawn_blocking(move || {
-            let dependencies: Vec<_> = found.iter().map(|(name, text)| Dependency { name, text }).collect();
-            Schema::parse(format, &text, &dependencies).map_err(|fault| fault.to_string())
-        });
-        let parsed = parsed.await.unwrap_or_else(|error| Err(error.to_string()));
-        parsed.map_err(|cause| {
-            RegistryFault::new(Cause::Schema, format_args!("invalid {format} schema: {cause}"))
+    pub fn parse<'a>(&'a self, schema: &'a SchemaText) -> BoxFuture<'a, Result<Schema, RegistryFault>> {
+        Box::pin(async move {
+            let (found, format, text) =
+                (self.dependencies(schema).await?, schema.format, schema.text.clone());
+            let parsed = tokio::task::spawn_blocking(move || {
+                let dependencies: Vec<_> =
+                    found.iter().map(|(name, text)| Dependency { name, text }).collect();
+                Schema::parse(format, &text, &dependencies).map_err(|fault| fault.to_string())
+            });
+            let parsed = parsed.await.unwrap_or_else(|error| Err(error.to_string()));
+            parsed.map_err(|cause| {
+                RegistryFault::new(Cause::Schema, format_args!("invalid {format} schema: {cause}"))
+            })
         })
     }
 

@@ -12,6 +12,7 @@ use serde_json::Value;
 use super::fault::{Cause, RegistryFault};
 use super::location::Location;
 use super::settings::{Settings, URL};
+use crate::runtime::BoxFuture;
 use crate::runtime::backoff::Backoff;
 use crate::security::{TlsConnector, tls};
 
@@ -83,21 +84,23 @@ impl Rest {
     }
 
     /// A DELETE is sent once, because the registry refuses a repeated one. Other requests must be idempotent.
-    pub async fn request(&self, request: Request<'_>) -> Result<Value, RegistryFault> {
-        if request.method == Method::Delete {
-            return self.attempt(self.current.load(Ordering::Relaxed), request).await;
-        }
-        let mut failures = 0;
-        loop {
-            match self.round(request).await {
-                Err(fault) if fault.is_retriable() && failures < self.retries => {
-                    tracing::debug!("{fault}; trying again");
-                    tokio::time::sleep(self.backoff.pause(failures)).await;
-                    failures += 1;
-                }
-                result => return result,
+    pub fn request<'a>(&'a self, request: Request<'a>) -> BoxFuture<'a, Result<Value, RegistryFault>> {
+        Box::pin(async move {
+            if request.method == Method::Delete {
+                return self.attempt(self.current.load(Ordering::Relaxed), request).await;
             }
-        }
+            let mut failures = 0;
+            loop {
+                match self.round(request).await {
+                    Err(fault) if fault.is_retriable() && failures < self.retries => {
+                        tracing::debug!("{fault}; trying again");
+                        tokio::time::sleep(self.backoff.pause(failures)).await;
+                        failures += 1;
+                    }
+                    result => return result,
+                }
+            }
+        })
     }
 
     /// Tries each URL once.

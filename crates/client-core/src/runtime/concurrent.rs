@@ -5,23 +5,37 @@ use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::Duration;
 
+enum Slot<F: Future> {
+    Running(Pin<Box<F>>),
+    Ended(F::Output),
+}
+
 /// Runs all futures to their end. The outputs are in the order of the futures.
 pub async fn join_all<F: Future>(futures: Vec<F>) -> Vec<F::Output> {
-    let mut running: Vec<(usize, Pin<Box<F>>)> = futures.into_iter().map(Box::pin).enumerate().collect();
-    let mut outputs: Vec<(usize, F::Output)> = Vec::with_capacity(running.len());
+    // Plain loops, because each caller compiles its own copy of every iterator adapter.
+    let (mut slots, mut running) = (Vec::with_capacity(futures.len()), futures.len());
+    for future in futures {
+        slots.push(Slot::Running(Box::pin(future)));
+    }
     poll_fn(|context| {
-        running.retain_mut(|(place, future)| match future.as_mut().poll(context) {
-            Poll::Ready(output) => {
-                outputs.push((*place, output));
-                false
+        for slot in &mut slots {
+            if let Slot::Running(future) = slot
+                && let Poll::Ready(output) = future.as_mut().poll(context)
+            {
+                *slot = Slot::Ended(output);
+                running -= 1;
             }
-            Poll::Pending => true,
-        });
-        if running.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+        }
+        if running == 0 { Poll::Ready(()) } else { Poll::Pending }
     })
     .await;
-    outputs.sort_unstable_by_key(|(place, _)| *place);
-    outputs.into_iter().map(|(_, output)| output).collect()
+    let mut outputs = Vec::with_capacity(slots.len());
+    for slot in slots {
+        if let Slot::Ended(output) = slot {
+            outputs.push(output);
+        }
+    }
+    outputs
 }
 
 /// Returns the first success. The next attempt starts when one has failed, or `head_start` after the previous one;

@@ -1,4 +1,4 @@
-//! What all parts of the client use to wait and to run.
+//! Time, retries and tasks, for all parts of the client.
 //!
 //! - `clock`: the time; `backoff`: pauses before retries
 //! - [`concurrent`]: futures on the caller's task; `background`: the library's own thread
@@ -7,3 +7,10 @@ pub(crate) mod background;
 pub(crate) mod backoff;
 pub(crate) mod clock;
 pub mod concurrent;
+
+use std::pin::Pin;
+
+/// The result of an asynchronous function that is compiled once, in this crate. An `async fn` is compiled again in each crate
+/// that awaits it, together with everything that it awaits, and with the optimisation level of that crate. Each type of future
+/// that is spawned also compiles its own copy of tokio's task.
+pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

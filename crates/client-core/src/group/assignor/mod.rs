@@ -19,6 +19,7 @@ use klamm_base::codec::DecodeError;
 use super::consumer_protocol::Subscription;
 pub use super::consumer_protocol::decode_assignment;
 use crate::fault::ClientFault;
+use crate::sorting::sort_by_key;
 use range::Taker;
 pub use strategy::{Assignment, Candidate, Layout, Strategy, without_transfers};
 
@@ -152,7 +153,7 @@ impl Assignor {
             members.iter().map(|member| (member.member_id.clone(), Vec::new())).collect();
         let mut sorted: Vec<&Member> = members.iter().collect();
         // Static members first, by their names, so that they keep what they have over restarts.
-        sorted.sort_by_key(|m| (m.group_instance_id.is_none(), &m.group_instance_id, &m.member_id));
+        sort_by_key(&mut sorted, |&m| (m.group_instance_id.is_none(), &m.group_instance_id, &m.member_id));
         match self {
             Assignor::Sticky => return sticky::assign(members, &layout.counts),
             Assignor::CooperativeSticky => {

@@ -10,6 +10,7 @@ use klamm_base::TopicPartition;
 use klamm_base::codec::Reader;
 
 use super::{Assignment, Member};
+use crate::sorting::sort_by_key;
 
 /// Assignments while they are computed. Members are named by their index.
 struct Shares<'a> {
@@ -86,7 +87,7 @@ pub fn assign(members: &[Member], partitions: &BTreeMap<String, i32>) -> Assignm
     let takers = |topic: &str| members.iter().filter(|member| member.topics.contains(topic)).count();
     let takers: BTreeMap<&str, usize> =
         partitions.keys().map(|topic| (topic.as_str(), takers(topic))).collect();
-    free.sort_by_key(|partition| takers.get(&*partition.topic).copied());
+    sort_by_key(&mut free, |partition| takers.get(&*partition.topic).copied());
     for partition in free {
         if let Some((_, place)) = shares.lightest(&partition) {
             shares.give(place, partition);

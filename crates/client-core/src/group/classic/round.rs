@@ -209,7 +209,8 @@ impl Round {
         }
         let mut layout = Layout { counts, ..Layout::default() };
         if members.iter().any(|member| member.subscription.rack.is_some()) {
-            layout.racks = self.cluster.retry(|| self.cluster.replica_racks(layout.counts.keys())).await?;
+            let topics: Vec<String> = layout.counts.keys().cloned().collect();
+            layout.racks = self.cluster.retry(|| self.cluster.replica_racks(&topics)).await?;
         }
         let shares = strategy.assign(members, &layout)?.into_iter();
         let shares = shares.map(|(member_id, partitions)| SyncGroupRequestAssignment {

@@ -44,7 +44,7 @@ impl Sender {
         }
         if let Some(next) = next {
             let (cluster, transactional) = (shared.cluster.clone(), transactional.clone());
-            self.jobs.spawn(async move {
+            self.spawn(async move {
                 tokio::time::sleep(next.pause).await;
                 let result = ask(&cluster, &transactional, &next.ask).await;
                 Event::Coordinated(support(&cluster), result)

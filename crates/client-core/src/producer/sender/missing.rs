@@ -23,7 +23,7 @@ pub enum Missing {
 impl Sender {
     fn begin_to_fetch(&mut self, missing: Missing, job: impl Future<Output = ()> + Send + 'static) {
         if self.fetching.insert(missing) {
-            self.jobs.spawn(async move {
+            self.spawn(async move {
                 job.await;
                 Event::Fetched(missing)
             });
@@ -71,7 +71,7 @@ impl Sender {
     pub(super) fn fetch_producer_id(&mut self) {
         if self.fetching.insert(Missing::ProducerId) {
             let cluster = self.shared.cluster.clone();
-            self.jobs.spawn(async move { Event::ProducerId(producer_id(&cluster).await) });
+            self.spawn(async move { Event::ProducerId(producer_id(&cluster).await) });
         }
     }
 }
