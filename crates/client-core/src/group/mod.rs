@@ -17,14 +17,14 @@
 //! delay records. Before a partition is revoked, the [`RebalanceListener`] of the application may commit, too.
 //!
 //! - [`membership`]: what both protocols have in common
-//! - [`classic`]: JoinGroup, SyncGroup, heartbeats; [`assignor`]: which member gets which partitions; [`consumer_protocol`]:
+//! - [`classic`]: members of classic groups; [`assignor`]: which member gets which partitions; [`consumer_protocol`]:
 //!   subscriptions and assignments as members send them
 //! - [`consumer`]: the protocol of KIP-848
 //! - [`commits`]: offsets of the group; [`watch`]: changes of topics; [`rebalance`]: what the application learns
 //! - [`reading`], [`committing`]: positions and commits of a member; [`standalone`]: offsets without a membership
 
 pub mod assignor;
-mod classic;
+pub mod classic;
 pub mod commits;
 mod committing;
 mod consumer;

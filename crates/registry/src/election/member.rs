@@ -1,25 +1,25 @@
-//! One member of the group that elects the writer.
+//! The writer, as one member of the group knows it.
 //!
-//! | State | Response | Next state | Writer |
+//! | Request | Response | Writer | Next request |
 //! |---|---|---|---|
-//! | `Joining` | success | `Syncing` | unknown |
-//! | `Syncing` | success | `Stable` | as assigned |
-//! | `Stable` | success | `Stable` | the same, for another session timeout |
-//! | `Stable` | none, or the coordinator has moved | `Stable` | the same, until the session could have expired |
-//! | `Joining`, `Syncing` | none, or the coordinator has moved | `Joining` | unknown |
-//! | any | UNKNOWN_MEMBER_ID | `Joining` without a member id | unknown |
-//! | any | another error | `Joining` | unknown |
+//! | JoinGroup | success | unknown | SyncGroup |
+//! | SyncGroup | success | as assigned | Heartbeat |
+//! | Heartbeat | success | the same, for another session timeout | Heartbeat |
+//! | Heartbeat | none, or the coordinator has moved | the same, until the session could have expired | Heartbeat |
+//! | JoinGroup, SyncGroup | none, or the coordinator has moved | unknown | JoinGroup |
+//! | any | an error | unknown | JoinGroup |
+
+use std::sync::Arc;
+use std::time::Duration;
 
 use klamm_base::{ErrorCode, Mono};
-use klamm_wire::join_group::JoinGroupRequestProtocol;
+use klamm_client_core::group::classic::{Event, GroupResponse, Member, MemberOptions};
+use klamm_wire::JoinGroupResponse;
 use klamm_wire::sync_group::SyncGroupRequestAssignment;
-use klamm_wire::{
-    HeartbeatRequest, JoinGroupRequest, JoinGroupResponse, SyncGroupRequest, SyncGroupResponse,
-};
 
-use super::protocol::{self, Identity, PROTOCOL_NAME, PROTOCOL_TYPE};
+use super::protocol::{self, Identity};
 
-/// Who writes.
+/// The node that writes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Writer {
     #[default]
@@ -37,142 +37,83 @@ impl Writer {
     }
 }
 
-/// The next request to the coordinator.
-#[derive(Debug)]
-pub enum Step {
-    Join(JoinGroupRequest),
-    Sync(SyncGroupRequest),
-    Heartbeat(HeartbeatRequest),
+/// This node as a member of the group.
+pub struct Elector {
+    member: Member,
+    session_timeout_ms: i64,
+    writer: Writer,
 }
 
-enum Phase {
-    Joining,
-    /// With the assignments, if this member leads the group.
-    Syncing(Vec<SyncGroupRequestAssignment>),
-    Stable(Writer),
-}
-
-pub struct Member {
-    group_id: String,
-    identity: Identity,
-    session_timeout_ms: i32,
-    id: String,
-    generation_id: i32,
-    phase: Phase,
-}
-
-impl Member {
-    pub fn new(group_id: String, identity: Identity, session_timeout_ms: i32) -> Member {
-        Member {
+impl Elector {
+    pub fn new(group_id: String, identity: Identity, session_timeout_ms: i32) -> Elector {
+        let session_timeout = Duration::from_millis(session_timeout_ms.unsigned_abs().into());
+        let options = MemberOptions {
             group_id,
-            identity,
-            session_timeout_ms,
-            id: String::new(),
-            generation_id: -1,
-            phase: Phase::Joining,
-        }
+            group_instance_id: None,
+            session_timeout,
+            rebalance_timeout: session_timeout,
+            // A paused coordinator answers nothing. The rest of the session is left for finding its successor.
+            heartbeat_timeout: session_timeout / 2,
+        };
+        let member = Member::new(options, Arc::new(identity), String::new());
+        Elector { member, session_timeout_ms: session_timeout_ms.into(), writer: Writer::Unknown }
     }
 
-    /// Empty until the coordinator has assigned one.
-    pub fn id(&self) -> &str {
-        &self.id
+    pub fn member(&self) -> &Member {
+        &self.member
     }
 
     pub fn writer(&self) -> Writer {
-        match &self.phase {
-            Phase::Stable(writer) => writer.clone(),
-            _ => Writer::Unknown,
-        }
+        self.writer.clone()
     }
 
-    pub fn step(&self) -> Step {
-        let (group_id, member_id, generation_id) =
-            (self.group_id.clone(), self.id.clone(), self.generation_id);
-        match &self.phase {
-            Phase::Joining => Step::Join(JoinGroupRequest {
-                group_id,
-                member_id,
-                session_timeout_ms: self.session_timeout_ms,
-                rebalance_timeout_ms: self.session_timeout_ms,
-                protocol_type: PROTOCOL_TYPE.to_owned(),
-                protocols: vec![JoinGroupRequestProtocol {
-                    name: PROTOCOL_NAME.to_owned(),
-                    metadata: self.identity.encode(),
-                }],
-                ..Default::default()
-            }),
-            Phase::Syncing(assignments) => Step::Sync(SyncGroupRequest {
-                group_id,
-                generation_id,
-                member_id,
-                group_instance_id: None,
-                protocol_type: Some(PROTOCOL_TYPE.to_owned()),
-                protocol_name: Some(PROTOCOL_NAME.to_owned()),
-                assignments: assignments.clone(),
-            }),
-            Phase::Stable(_) => Step::Heartbeat(HeartbeatRequest {
-                group_id,
-                generation_id,
-                member_id,
-                group_instance_id: None,
-            }),
-        }
-    }
-
-    pub fn joined(&mut self, response: JoinGroupResponse) {
-        match ErrorCode::from_code(response.error_code) {
-            ErrorCode::None => {}
-            ErrorCode::MemberIdRequired => return self.id = response.member_id,
-            error => return self.refused(error),
-        }
-        let members = response.members.iter();
-        let assignment =
-            protocol::assign(members.clone().map(|member| (&*member.member_id, &*member.metadata)));
-        let assignments = members.map(|member| SyncGroupRequestAssignment {
-            member_id: member.member_id.clone(),
-            assignment: assignment.clone(),
-        });
-        self.phase = Phase::Syncing(assignments.collect());
-        (self.id, self.generation_id) = (response.member_id, response.generation_id);
-    }
-
-    /// `sent` is the time of the request: the coordinator has heard of the member after it.
-    pub fn synced(&mut self, response: &SyncGroupResponse, sent: Mono) {
-        match ErrorCode::from_code(response.error_code) {
-            ErrorCode::None => {}
-            error => return self.refused(error),
-        }
-        self.phase = Phase::Stable(match protocol::writer_of(&response.assignment) {
-            Some((id, _)) if id == self.id => {
-                Writer::Local { until: sent.plus_ms(self.session_timeout_ms.into()) }
+    /// Applies a response of the coordinator. `sent` is the time of the request: the session cannot have been renewed earlier.
+    ///
+    /// # Errors
+    /// The error code of the response.
+    pub fn receive(&mut self, response: GroupResponse, sent: Mono) -> Result<(), ErrorCode> {
+        let session_end = sent.plus_ms(self.session_timeout_ms);
+        match self.member.receive(response) {
+            Ok(Event::Joined) => {}
+            Ok(Event::Elected(group)) => self.member.assign(assignments(&group)),
+            Ok(Event::Assigned(assignment)) => {
+                self.writer = match protocol::writer_of(&assignment) {
+                    Some((id, _)) if id == self.member.id() => Writer::Local { until: session_end },
+                    Some((_, identity)) => Writer::Remote(identity),
+                    None => Writer::Unknown,
+                };
             }
-            Some((_, identity)) => Writer::Remote(identity),
-            None => Writer::Unknown,
-        });
-    }
-
-    /// Takes the response to a heartbeat.
-    pub fn heard(&mut self, error: ErrorCode, sent: Mono) {
-        if error != ErrorCode::None {
-            self.refused(error);
-        } else if let Phase::Stable(Writer::Local { until }) = &mut self.phase {
-            *until = sent.plus_ms(self.session_timeout_ms.into());
+            Ok(Event::Confirmed) => {
+                if let Writer::Local { until } = &mut self.writer {
+                    *until = session_end;
+                }
+            }
+            Err(error) => {
+                self.writer = Writer::Unknown;
+                self.member.rejoin();
+                return Err(error);
+            }
         }
+        Ok(())
     }
 
-    /// The request has had no response of the group's coordinator.
+    /// Notes that the group's coordinator has not answered the last request.
     pub fn unanswered(&mut self) {
-        if !matches!(self.phase, Phase::Stable(_)) {
-            self.phase = Phase::Joining;
+        if !self.member.is_stable() {
+            self.member.rejoin();
         }
     }
+}
 
-    fn refused(&mut self, error: ErrorCode) {
-        if error == ErrorCode::UnknownMemberId {
-            self.id.clear();
-        }
-        self.phase = Phase::Joining;
-    }
+/// The same assignment for each member.
+fn assignments(group: &JoinGroupResponse) -> Vec<SyncGroupRequestAssignment> {
+    let assignment =
+        protocol::assign(group.members.iter().map(|member| (&*member.member_id, &*member.metadata)));
+    let assignments = group.members.iter().map(|member| SyncGroupRequestAssignment {
+        member_id: member.member_id.clone(),
+        assignment: assignment.clone(),
+    });
+    assignments.collect()
 }
 
 #[cfg(test)]

@@ -1,8 +1,7 @@
 //! Elects the node that writes, in a classic group that other registries can share.
 //!
-//! - `member`: the decisions of this node; `protocol`: metadata and assignments; `coordinator`: requests
+//! - `member`: the decisions of this node; `protocol`: metadata and assignments
 
-mod coordinator;
 mod member;
 mod protocol;
 
@@ -11,7 +10,7 @@ use std::convert::Infallible;
 use std::rc::Rc;
 use std::time::Duration;
 
-use klamm_base::ErrorCode;
+use klamm_client_core::group::classic::{Refusal, remove_member, remove_predecessors};
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_config::settings::RegistrySettings;
 use tokio::sync::watch;
@@ -20,32 +19,29 @@ use tracing::info;
 
 use crate::clock;
 use crate::trouble::Trouble;
-use coordinator::Coordinator;
+use member::Elector;
 pub use member::Writer;
-use member::{Member, Step};
 pub use protocol::Identity;
 
 /// Maximum time between heartbeats, by which members learn of a rebalance.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
-/// Maximum time for a rebalance when all members respond; then the request is sent again.
-const REBALANCE_TIME: Duration = Duration::from_secs(5);
 /// Pause after a fault, and after one that lasts until an operator acts.
 const PAUSE: Duration = Duration::from_millis(50);
 const LONG_PAUSE: Duration = Duration::from_secs(1);
 
 pub struct Election {
     settings: Rc<RegistrySettings>,
-    member: RefCell<Member>,
+    elector: RefCell<Elector>,
     writer: watch::Sender<Writer>,
-    /// Of the last request.
+    /// The fault of the last request.
     fault: RefCell<Option<ClientFault>>,
 }
 
 impl Election {
     pub fn new(settings: Rc<RegistrySettings>, identity: Identity) -> Election {
         let session_timeout_ms = i32::try_from(settings.session_timeout.as_millis()).unwrap_or(i32::MAX);
-        let member = RefCell::new(Member::new(settings.group_id.clone(), identity, session_timeout_ms));
-        Election { settings, member, writer: watch::Sender::default(), fault: RefCell::default() }
+        let elector = RefCell::new(Elector::new(settings.group_id.clone(), identity, session_timeout_ms));
+        Election { settings, elector, writer: watch::Sender::default(), fault: RefCell::default() }
     }
 
     pub fn writer(&self) -> watch::Receiver<Writer> {
@@ -67,16 +63,17 @@ impl Election {
 
     /// Keeps this node in the group.
     pub async fn take_part(&self, cluster: Cluster) -> Infallible {
-        let coordinator = Coordinator { cluster, group_id: &self.settings.group_id };
         let (mut trouble, mut is_first) = (Trouble::default(), true);
         loop {
             let result = match is_first {
-                true => coordinator.remove_predecessors().await.inspect(|()| is_first = false),
-                false => self.exchange(&coordinator).await,
+                true => remove_predecessors(&cluster, &self.settings.group_id)
+                    .await
+                    .inspect(|()| is_first = false),
+                false => self.exchange(&cluster).await,
             };
             self.publish();
             self.fault.replace(result.clone().err());
-            let is_stable = matches!(self.member.borrow().step(), Step::Heartbeat(_));
+            let is_stable = self.elector.borrow().member().is_stable();
             match result {
                 Ok(()) if is_stable => {
                     trouble.end();
@@ -94,54 +91,30 @@ impl Election {
     /// Leaves the group, so that the others need not wait for the session's end. `cluster` needs connections of its own,
     /// since the coordinator may still hold a request.
     pub async fn leave(&self, cluster: Cluster) -> Result<(), ClientFault> {
-        let id = self.member.borrow().id().to_owned();
+        let id = self.elector.borrow().member().id().to_owned();
         if id.is_empty() {
             return Ok(());
         }
-        Coordinator { cluster, group_id: &self.settings.group_id }.remove(id).await
+        remove_member(&cluster, &self.settings.group_id, id).await.map(drop)
     }
 
     /// Sends the member's next request, and passes the response to it.
-    async fn exchange(&self, coordinator: &Coordinator<'_>) -> Result<(), ClientFault> {
-        use ErrorCode as E;
-        let error = self.send(coordinator).await.inspect_err(|_| self.member.borrow_mut().unanswered())?;
-        match E::from_code(error) {
-            E::MemberIdRequired | E::RebalanceInProgress | E::IllegalGeneration | E::UnknownMemberId => {
-                Ok(())
-            }
-            _ => ClientFault::check(error, None),
-        }
-    }
-
-    /// Returns the error code of the response.
-    async fn send(&self, coordinator: &Coordinator<'_>) -> Result<i16, ClientFault> {
-        let (step, sent, session) =
-            (self.member.borrow().step(), clock::now(), self.settings.session_timeout);
-        // A rebalance may wait for the end of a session, and a coordinator that is paused answers nothing.
-        let limit = session + REBALANCE_TIME;
-        match step {
-            Step::Join(request) => {
-                let response = coordinator.call(&request, limit, |response| response.error_code).await?;
-                let error = response.error_code;
-                self.member.borrow_mut().joined(response);
-                Ok(error)
-            }
-            Step::Sync(request) => {
-                let response = coordinator.call(&request, limit, |response| response.error_code).await?;
-                self.member.borrow_mut().synced(&response, sent);
-                Ok(response.error_code)
-            }
-            Step::Heartbeat(request) => {
-                let response =
-                    coordinator.call(&request, session / 2, |response| response.error_code).await?;
-                self.member.borrow_mut().heard(ErrorCode::from_code(response.error_code), sent);
-                Ok(response.error_code)
-            }
+    async fn exchange(&self, cluster: &Cluster) -> Result<(), ClientFault> {
+        let (request, timeout) = {
+            let elector = self.elector.borrow();
+            (elector.member().request(), elector.member().response_timeout())
+        };
+        let sent = clock::now();
+        let response = request.send(cluster, timeout).await;
+        let response = response.inspect_err(|_| self.elector.borrow_mut().unanswered())?;
+        match self.elector.borrow_mut().receive(response, sent) {
+            Err(error) if Refusal::of(error) == Refusal::Fault => Err(ClientFault::refused(error)),
+            _ => Ok(()),
         }
     }
 
     fn publish(&self) {
-        let writer = self.member.borrow().writer();
+        let writer = self.elector.borrow().writer();
         match (self.writer.send_replace(writer.clone()), writer) {
             (Writer::Unknown, Writer::Local { .. }) => info!("this node is the registry's writer"),
             (Writer::Unknown, Writer::Remote(identity)) => info!("the registry's writer is {identity}"),

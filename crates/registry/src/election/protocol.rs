@@ -3,10 +3,12 @@
 use std::fmt;
 
 use bytes::Bytes;
+use klamm_client_core::group::classic::Protocol;
+use klamm_wire::join_group::JoinGroupRequestProtocol;
 use serde_json::{Value, json};
 
-pub const PROTOCOL_TYPE: &str = "sr";
-pub const PROTOCOL_NAME: &str = "v0";
+const PROTOCOL_TYPE: &str = "sr";
+const PROTOCOL_NAME: &str = "v0";
 
 /// The address of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,7 +16,7 @@ pub struct Identity {
     pub is_https: bool,
     pub host: String,
     pub port: u16,
-    /// Whether it may be the writer.
+    /// Whether the member may be the writer.
     pub is_eligible: bool,
 }
 
@@ -48,6 +50,16 @@ impl Identity {
     }
 }
 
+impl Protocol for Identity {
+    fn protocol_type(&self) -> &str {
+        PROTOCOL_TYPE
+    }
+
+    fn metadata(&self) -> Vec<JoinGroupRequestProtocol> {
+        vec![JoinGroupRequestProtocol { name: PROTOCOL_NAME.to_owned(), metadata: self.encode() }]
+    }
+}
+
 /// The URL, without a path.
 impl fmt::Display for Identity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -59,7 +71,7 @@ impl fmt::Display for Identity {
 }
 
 /// The assignment of all members, from their ids and metadata. As in the other registries, the eligible member with the
-/// lowest URL writes, so the choice does not depend on who makes it.
+/// lowest URL writes, so the choice does not depend on which member leads the group.
 pub fn assign<'a>(members: impl Iterator<Item = (&'a str, &'a [u8])>) -> Bytes {
     let identities = members.filter_map(|(id, metadata)| Some((id, Identity::decode(metadata)?)));
     let eligible = identities.filter(|(_, identity)| identity.is_eligible);

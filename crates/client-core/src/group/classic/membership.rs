@@ -1,4 +1,4 @@
-//! Membership in a classic group: heartbeats, commits, and leaving (Kafka: `AbstractCoordinator`, `HeartbeatThread`).
+//! A consumer in a classic group: when it joins, its commits, and leaving (Kafka: `ConsumerCoordinator`, `HeartbeatThread`).
 //!
 //! | State | Event | Next |
 //! |---|---|---|
@@ -24,11 +24,13 @@ use klamm_base::{ErrorCode, TopicPartition};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use super::coordinator::remove_member;
 use super::heartbeats::Heartbeats;
-use super::round::{Joined, Round, RoundEnd};
+use super::round::{ConsumerProtocol, Joined, Round, RoundEnd};
 use super::status::{Identity, MembershipStatus, RejoinReason, rejoin_reason};
 use crate::group::GroupOptions;
 use crate::group::commits::{self, Committed, GroupMetadata};
+use crate::group::consumer_protocol::Subscription;
 use crate::group::extensions::Extensions;
 use crate::group::membership::{Assigned, Change, Joining};
 use crate::group::task::Task;
@@ -86,7 +88,7 @@ impl Membership {
         self.status.set(RejoinReason::Fatal(ClientFault::Refused { error, message }));
     }
 
-    /// In a generation, as far as is known.
+    /// Whether the consumer is in a generation, as far as it knows.
     pub fn is_member(&self) -> bool {
         let is_over =
             matches!(self.status.rejoin_reason(), Some(RejoinReason::Lost { .. } | RejoinReason::Fatal(_)));
@@ -97,7 +99,7 @@ impl Membership {
         matches!(self.state, State::Joining(_))
     }
 
-    /// `None` outside the group.
+    /// The member id; `None` outside the group.
     pub fn member_id(&self) -> Option<String> {
         matches!(self.state, State::Stable(_)).then(|| self.identity.get())
     }
@@ -113,7 +115,7 @@ impl Membership {
         }
     }
 
-    /// The application has called poll.
+    /// Notes that the application has called poll.
     pub fn polled(&self) {
         *self.status.polled() = Instant::now();
     }
@@ -152,7 +154,7 @@ impl Membership {
         let old = std::mem::replace(&mut self.status, Arc::new(MembershipStatus::new()));
         if let Some(RejoinReason::Lost { keep_id }) = old.rejoin_reason() {
             if !owned.is_empty() {
-                // Lost just now: the next poll gives the partitions up, and joins then.
+                // The member was lost just now: the next poll gives the partitions up, and joins then.
                 self.status = old;
                 return;
             }
@@ -165,15 +167,19 @@ impl Membership {
             self.state = State::Outside;
             return self.refuse_regex();
         }
+        let subscription = Subscription {
+            topics: topics.names,
+            user_data: None,
+            owned,
+            generation_id: self.generation_id,
+            rack: self.options.rack.clone(),
+        };
+        let strategies = self.extensions.strategies.clone();
         let round = Round {
             cluster: self.heartbeat_cluster.clone(),
             options: self.options.clone(),
-            strategies: self.extensions.strategies.clone(),
             identity: self.identity.clone(),
-            topics: topics.names,
-            owned,
-            last,
-            generation_id: self.generation_id,
+            protocol: Arc::new(ConsumerProtocol { strategies, subscription, last }),
             creates_topics,
         };
         self.begin(round, commit);
@@ -182,8 +188,7 @@ impl Membership {
     fn begin(&mut self, round: Round, commit: Option<impl Future<Output: Send> + Send + 'static>) {
         let pause =
             self.failures.checked_sub(1).map(|earlier| self.cluster.options().backoff().pause(earlier));
-        let (old_state, identity) =
-            (std::mem::replace(&mut self.state, State::Outside), self.identity.clone());
+        let old_state = std::mem::replace(&mut self.state, State::Outside);
         let heartbeats = Heartbeats {
             cluster: round.cluster.clone(),
             options: self.options.clone(),
@@ -201,9 +206,9 @@ impl Membership {
             if let Some(pause) = pause {
                 tokio::time::sleep(pause).await;
             }
-            let RoundEnd::Joined(joined) = round.run().await? else { return Ok(None) };
+            let RoundEnd::Joined(joined, member) = round.run().await? else { return Ok(None) };
             *heartbeats.status.polled() = Instant::now();
-            let heartbeats = Task::spawn(heartbeats.run(identity.get(), joined.generation_id));
+            let heartbeats = Task::spawn(heartbeats.run(*member));
             Ok(Some((joined, heartbeats)))
         }));
     }
@@ -294,7 +299,7 @@ impl Membership {
     /// [`ClientFault`]: the coordinator removes the member when its session expires.
     pub async fn leave(&mut self) -> Result<(), ClientFault> {
         if let Some(last_commit) = &mut self.last_commit {
-            // Nothing is ever sent.
+            // The sender is dropped when the commit has ended.
             let _ = last_commit.await;
         }
         self.last_commit = None;
@@ -303,9 +308,11 @@ impl Membership {
         let member_id = self.identity.get();
         let left = match member_id.is_empty() || self.options.group_instance_id.is_some() {
             true => Ok(()),
-            false => heartbeats::leave(&self.cluster, &self.options.group_id, member_id).await,
+            false => remove_member(&self.cluster, &self.options.group_id, member_id)
+                .await
+                .and_then(|error| ClientFault::check(error.code(), None)),
         };
-        // Only now, so that another call can repeat a cancelled one.
+        // The member id is cleared last, so that another call can repeat a cancelled one.
         self.identity.set(String::new());
         left
     }

@@ -1,15 +1,11 @@
-//! One round of joining: the last commit of the old generation, JoinGroup, SyncGroup, and what the leader does between
-//! them (Kafka: `ConsumerCoordinator.onJoinPrepare`, `AbstractCoordinator.initiateJoinGroup`,
-//! `ConsumerCoordinator.onLeaderElected`).
+//! One round in which a consumer joins a classic group, and the assignments that it computes as the leader
+//! (Kafka: `ConsumerCoordinator.metadata`, `ConsumerCoordinator.onLeaderElected`).
 //!
 //! | Response | Next |
 //! |---|---|
-//! | MEMBER_ID_REQUIRED | JoinGroup again, with the member id it names |
-//! | JoinGroup NONE | SyncGroup; the leader with the assignments of all members |
-//! | SyncGroup NONE | the end: a member of the generation |
-//! | REBALANCE_IN_PROGRESS | JoinGroup again, as the same member |
-//! | UNKNOWN_MEMBER_ID | the end: lost, together with the member id |
-//! | ILLEGAL_GENERATION | the end: lost, with the same member id |
+//! | success of JoinGroup, MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS | the next request of the [`Member`] |
+//! | success of SyncGroup | the end: a member of the generation |
+//! | UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION | the end: lost |
 //! | NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, no response | the same request after a pause and a new lookup of the coordinator |
 //! | anything else | the end: a fault |
 
@@ -21,175 +17,117 @@ use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::consumer_protocol::CONSUMER_PROTOCOL_TYPE;
 use klamm_wire::join_group::JoinGroupRequestProtocol;
 use klamm_wire::sync_group::SyncGroupRequestAssignment;
-use klamm_wire::{ApiKey, JoinGroupRequest, JoinGroupResponse, SyncGroupRequest, SyncGroupResponse};
+use klamm_wire::{ApiKey, JoinGroupResponse};
 
+use super::member::{Event, Member, MemberOptions, Protocol, Refusal};
 use super::status::Identity;
 use crate::group::GroupOptions;
 use crate::group::assignor::{Candidate, Layout, Strategy};
 use crate::group::consumer_protocol::{Subscription, decode_assignment, encode_assignment};
-use crate::runtime::clock::millis;
-use crate::{ClientFault, Cluster, Connection, CoordinatorType, Request};
+use crate::{ClientFault, Cluster};
 
-/// Time for the network, on top of the time that the coordinator waits for the other members.
-const JOIN_GRACE: Duration = Duration::from_secs(5);
 /// Joining has no timeout; this is 136 years.
 const UNLIMITED: Duration = Duration::from_secs(u32::MAX as u64);
 
-/// A member's side of a round.
+/// A consumer's side of a round.
 pub struct Round {
     pub cluster: Cluster,
     pub options: Arc<GroupOptions>,
-    pub strategies: Vec<Arc<dyn Strategy>>,
     /// Holds the member id, which outlives the round.
     pub identity: Arc<Identity>,
-    pub topics: BTreeSet<String>,
-    /// Partitions that it reads while it joins.
-    pub owned: BTreeSet<TopicPartition>,
-    /// Its last assignment.
-    pub last: BTreeSet<TopicPartition>,
-    /// Generation of its last assignment; -1 for none.
-    pub generation_id: i32,
+    pub protocol: Arc<ConsumerProtocol>,
     pub creates_topics: bool,
+}
+
+/// What a consumer tells the leader of its group.
+pub struct ConsumerProtocol {
+    pub strategies: Vec<Arc<dyn Strategy>>,
+    pub subscription: Subscription,
+    /// The consumer's last assignment.
+    pub last: BTreeSet<TopicPartition>,
+}
+
+impl Protocol for ConsumerProtocol {
+    fn protocol_type(&self) -> &str {
+        CONSUMER_PROTOCOL_TYPE
+    }
+
+    fn metadata(&self) -> Vec<JoinGroupRequestProtocol> {
+        let protocols = self.strategies.iter().map(|strategy| JoinGroupRequestProtocol {
+            name: strategy.name().to_owned(),
+            metadata: strategy.metadata(self.subscription.clone(), &self.last),
+        });
+        protocols.collect()
+    }
 }
 
 /// How a round ends.
 pub enum RoundEnd {
-    Joined(Joined),
+    Joined(Joined, Box<Member>),
     /// The coordinator does not know the member any more, so that it owns no partitions.
     Lost,
 }
 
 /// Membership in a generation.
-#[derive(Clone)]
 pub struct Joined {
     pub generation_id: i32,
     pub partitions: BTreeSet<TopicPartition>,
-    /// As the leader: number of partitions of each topic that it has assigned.
+    /// If the consumer is the leader: number of partitions of each topic that it has assigned.
     pub shared: Option<BTreeMap<String, i32>>,
-}
-
-/// What an error code means for the round.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Next {
-    On,
-    Again,
-    Lost { keep_id: bool },
-    Fault(ErrorCode),
-}
-
-fn next(error: ErrorCode) -> Next {
-    match error {
-        ErrorCode::None => Next::On,
-        ErrorCode::MemberIdRequired | ErrorCode::RebalanceInProgress => Next::Again,
-        ErrorCode::UnknownMemberId => Next::Lost { keep_id: false },
-        ErrorCode::IllegalGeneration => Next::Lost { keep_id: true },
-        error => Next::Fault(error),
-    }
 }
 
 impl Round {
     /// # Errors
     /// [`ClientFault`] that is not retriable.
     pub async fn run(self) -> Result<RoundEnd, ClientFault> {
+        let (mut member, mut shared) = (self.member(), None);
         loop {
-            let joined =
-                self.ask(&self.join_request(), |response: &JoinGroupResponse| response.error_code).await?;
-            let error = ErrorCode::from_code(joined.error_code);
-            if matches!(error, ErrorCode::None | ErrorCode::MemberIdRequired) {
-                self.identity.set(joined.member_id.clone());
+            let (request, timeout) = (member.request(), member.response_timeout());
+            let response =
+                self.cluster.retry_within(UNLIMITED, || request.send(&self.cluster, timeout)).await?;
+            let event = member.receive(response);
+            self.identity.set(member.id().to_owned());
+            match event {
+                Ok(Event::Joined | Event::Confirmed) => shared = None,
+                Ok(Event::Elected(group)) => {
+                    let (assignments, counts) = self.assignments(&group).await?;
+                    member.assign(assignments);
+                    shared = Some(counts);
+                }
+                Ok(Event::Assigned(assignment)) => {
+                    let malformed = |error| ClientFault::Malformed { api: ApiKey::SyncGroup, error };
+                    let partitions = decode_assignment(assignment).map_err(malformed)?;
+                    let joined = Joined { generation_id: member.generation_id(), partitions, shared };
+                    return Ok(RoundEnd::Joined(joined, Box::new(member)));
+                }
+                Err(error) => match Refusal::of(error) {
+                    Refusal::Rejoin => {}
+                    Refusal::Lost { .. } => return Ok(RoundEnd::Lost),
+                    Refusal::Fault => return Err(ClientFault::refused(error)),
+                },
             }
-            match next(error) {
-                Next::On => {}
-                Next::Again => continue,
-                Next::Lost { keep_id } => return Ok(self.lost(keep_id)),
-                Next::Fault(error) => return Err(ClientFault::refused(error)),
-            }
-            let (assignments, shared) = self.assignments(&joined).await?;
-            let request = self.sync_request(&joined, assignments);
-            let synced = self.ask(&request, |response: &SyncGroupResponse| response.error_code).await?;
-            match next(ErrorCode::from_code(synced.error_code)) {
-                Next::On => {}
-                Next::Again => continue,
-                Next::Lost { keep_id } => return Ok(self.lost(keep_id)),
-                Next::Fault(error) => return Err(ClientFault::refused(error)),
-            }
-            let malformed = |error| ClientFault::Malformed { api: ApiKey::SyncGroup, error };
-            let partitions = decode_assignment(synced.assignment).map_err(malformed)?;
-            return Ok(RoundEnd::Joined(Joined { generation_id: joined.generation_id, partitions, shared }));
         }
     }
 
-    fn lost(&self, keep_id: bool) -> RoundEnd {
-        if !keep_id {
-            self.identity.set(String::new());
-        }
-        RoundEnd::Lost
-    }
-
-    async fn ask<Q: Request>(
-        &self,
-        request: &Q,
-        error_of: impl Fn(&Q::Response) -> i16,
-    ) -> Result<Q::Response, ClientFault> {
-        let (kind, group_id) = (CoordinatorType::Group, &self.options.group_id);
-        let timeout = self.options.rebalance_timeout + JOIN_GRACE;
-        let call = |coordinator: Connection| async move {
-            coordinator.call_within(request, i16::MAX, timeout).await.map(|(response, _)| response)
-        };
-        let ask = || self.cluster.try_coordinator(kind, group_id, call, &error_of);
-        self.cluster.retry_within(UNLIMITED, ask).await
-    }
-
-    fn join_request(&self) -> JoinGroupRequest {
-        let subscription = || Subscription {
-            topics: self.topics.clone(),
-            user_data: None,
-            owned: self.owned.clone(),
-            generation_id: self.generation_id,
-            rack: self.options.rack.clone(),
-        };
-        let protocols = self.strategies.iter().map(|assignor| JoinGroupRequestProtocol {
-            name: assignor.name().to_owned(),
-            metadata: assignor.metadata(subscription(), &self.last),
-        });
-        JoinGroupRequest {
+    fn member(&self) -> Member {
+        let GroupOptions { session_timeout, rebalance_timeout, .. } = *self.options;
+        let options = MemberOptions {
             group_id: self.options.group_id.clone(),
-            session_timeout_ms: millis(self.options.session_timeout),
-            rebalance_timeout_ms: millis(self.options.rebalance_timeout),
-            member_id: self.identity.get(),
             group_instance_id: self.options.group_instance_id.clone(),
-            protocol_type: CONSUMER_PROTOCOL_TYPE.to_owned(),
-            protocols: protocols.collect(),
-            ..JoinGroupRequest::default()
-        }
+            session_timeout,
+            rebalance_timeout,
+            heartbeat_timeout: session_timeout.min(self.cluster.options().connection.request_timeout),
+        };
+        Member::new(options, self.protocol.clone(), self.identity.get())
     }
 
-    fn sync_request(
-        &self,
-        joined: &JoinGroupResponse,
-        assignments: Vec<SyncGroupRequestAssignment>,
-    ) -> SyncGroupRequest {
-        SyncGroupRequest {
-            group_id: self.options.group_id.clone(),
-            generation_id: joined.generation_id,
-            member_id: joined.member_id.clone(),
-            group_instance_id: self.options.group_instance_id.clone(),
-            protocol_type: Some(CONSUMER_PROTOCOL_TYPE.to_owned()),
-            protocol_name: joined.protocol_name.clone(),
-            assignments,
-        }
-    }
-
-    /// As the leader: the assignments of all members, and the numbers of partitions that they are computed from.
+    /// Computes the assignments of all members. Also returns the numbers of partitions that they are computed from.
     async fn assignments(
         &self,
         joined: &JoinGroupResponse,
-    ) -> Result<(Vec<SyncGroupRequestAssignment>, Option<BTreeMap<String, i32>>), ClientFault> {
-        if joined.leader != joined.member_id {
-            return Ok((Vec::new(), None));
-        }
+    ) -> Result<(Vec<SyncGroupRequestAssignment>, BTreeMap<String, i32>), ClientFault> {
         let name = joined.protocol_name.as_deref().unwrap_or_default();
-        let strategy = self.strategies.iter().find(|strategy| strategy.name() == name);
+        let strategy = self.protocol.strategies.iter().find(|strategy| strategy.name() == name);
         let strategy = strategy.ok_or(ClientFault::refused(ErrorCode::InconsistentGroupProtocol))?;
         let members = joined.members.iter().map(|member| {
             let (member_id, group_instance_id) = (member.member_id.clone(), member.group_instance_id.clone());
@@ -205,7 +143,7 @@ impl Round {
         let counts = partition_counts(&self.cluster, &wanted, self.creates_topics).await?;
         if joined.skip_assignment {
             // The leader is a static member that has restarted: all members keep their partitions (KIP-814).
-            return Ok((Vec::new(), Some(counts)));
+            return Ok((Vec::new(), counts));
         }
         let mut layout = Layout { counts, ..Layout::default() };
         if members.iter().any(|member| member.subscription.rack.is_some()) {
@@ -217,7 +155,7 @@ impl Round {
             member_id,
             assignment: encode_assignment(&partitions),
         });
-        Ok((shares.collect(), Some(layout.counts)))
+        Ok((shares.collect(), layout.counts))
     }
 }
 
@@ -236,29 +174,4 @@ async fn partition_counts(
         Some((name, i32::try_from(topic.partitions.len()).ok()?))
     };
     Ok(found.into_iter().filter_map(count).collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// As the table at the top of this file.
-    #[test]
-    fn error_codes_decide_the_next_request() {
-        assert_eq!(next(ErrorCode::None), Next::On);
-        assert_eq!(next(ErrorCode::MemberIdRequired), Next::Again);
-        assert_eq!(next(ErrorCode::RebalanceInProgress), Next::Again);
-        assert_eq!(next(ErrorCode::UnknownMemberId), Next::Lost { keep_id: false });
-        assert_eq!(next(ErrorCode::IllegalGeneration), Next::Lost { keep_id: true });
-        for fatal in [
-            ErrorCode::FencedInstanceId,
-            ErrorCode::InconsistentGroupProtocol,
-            ErrorCode::InvalidSessionTimeout,
-            ErrorCode::GroupAuthorizationFailed,
-            ErrorCode::GroupMaxSizeReached,
-            ErrorCode::InvalidGroupId,
-        ] {
-            assert_eq!(next(fatal), Next::Fault(fatal));
-        }
-    }
 }

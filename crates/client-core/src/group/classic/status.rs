@@ -1,4 +1,4 @@
-//! State of a classic member that its background tasks change.
+//! State of a classic consumer that its background tasks change.
 
 use std::sync::{Mutex, MutexGuard};
 
@@ -6,6 +6,7 @@ use klamm_base::ErrorCode;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use super::member::Refusal;
 use crate::fault::ClientFault;
 
 /// The member id; empty before the coordinator has assigned one.
@@ -31,10 +32,10 @@ impl Identity {
 /// What heartbeats and commits have learned about the membership in one generation. Heartbeats run in the background.
 pub struct MembershipStatus {
     rejoin_reason: Mutex<Option<RejoinReason>>,
-    /// Returned by one poll.
+    /// A fault that only the next poll returns.
     transient_fault: Mutex<Option<ClientFault>>,
     pub changed: Notify,
-    /// When the application has last called poll.
+    /// Time of the application's last poll.
     polled: Mutex<Instant>,
 }
 
@@ -50,13 +51,14 @@ pub enum RejoinReason {
     Fatal(ClientFault),
 }
 
+/// What the error of a heartbeat, a commit or a round means for the membership; `None` if it continues.
 pub fn rejoin_reason(error: ErrorCode) -> Option<RejoinReason> {
-    match error {
-        ErrorCode::RebalanceInProgress => Some(RejoinReason::Rejoin),
-        ErrorCode::UnknownMemberId => Some(RejoinReason::Lost { keep_id: false }),
-        ErrorCode::IllegalGeneration => Some(RejoinReason::Lost { keep_id: true }),
-        ErrorCode::FencedInstanceId => Some(RejoinReason::Fatal(ClientFault::refused(error))),
-        _ => None,
+    match Refusal::of(error) {
+        Refusal::Rejoin => Some(RejoinReason::Rejoin),
+        Refusal::Lost { keep_id } => Some(RejoinReason::Lost { keep_id }),
+        Refusal::Fault => {
+            (error == ErrorCode::FencedInstanceId).then(|| RejoinReason::Fatal(ClientFault::refused(error)))
+        }
     }
 }
 
@@ -93,7 +95,7 @@ impl MembershipStatus {
     }
 
     /// Notes the fault of a heartbeat; false when the membership has ended.
-    pub fn goes_on_after(&self, fault: ClientFault) -> bool {
+    pub fn continues_after(&self, fault: ClientFault) -> bool {
         tracing::debug!(%fault, "heartbeat failed");
         if fault.error_code() == Some(ErrorCode::GroupAuthorizationFailed) {
             *self.transient_fault() = Some(fault);
@@ -101,9 +103,9 @@ impl MembershipStatus {
             return true;
         }
         let Some(reason) = fault.error_code().and_then(rejoin_reason) else { return true };
-        let goes_on = matches!(reason, RejoinReason::Rejoin);
+        let continues = matches!(reason, RejoinReason::Rejoin);
         self.set(reason);
-        goes_on
+        continues
     }
 
     pub fn rejoin_reason(&self) -> Option<RejoinReason> {
