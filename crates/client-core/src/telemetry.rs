@@ -23,10 +23,10 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 type Labels = Vec<(&'static str, String)>;
 
-/// One value.
+/// One value of a metric.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Metric {
-    /// For example `org.apache.kafka.producer.connection.creation.total`.
+    /// The metric's name, for example `org.apache.kafka.producer.connection.creation.total`.
     pub name: String,
     pub labels: Labels,
     pub value: f64,
@@ -56,7 +56,7 @@ pub async fn run(cluster: Cluster, read: impl Fn() -> Vec<Metric>) {
 
 struct Pusher<R> {
     read: R,
-    /// Zero until a broker has assigned one.
+    /// The client's instance id; zero until a broker has assigned one.
     instance_id: Uuid,
     /// The time from which counters count.
     started_ms: i64,

@@ -20,7 +20,7 @@ type Labels = Vec<(&'static str, String)>;
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Metric {
-    /// In the style of KIP-714, for example `producer.connection.creation.total`. Times are in milliseconds.
+    /// The name in the style of KIP-714, for example `producer.connection.creation.total`. Times are in milliseconds.
     pub name: String,
     /// `address` and `node_id` of a broker, or `topic` and `partition`; none for the whole client.
     pub labels: Vec<(&'static str, String)>,

@@ -13,9 +13,9 @@ use klamm_client_core::TopicPartition;
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Header {
-    /// In a received key, bytes that are not UTF-8 are replaced by U+FFFD.
+    /// The header's key. In a received one, bytes that are not UTF-8 are replaced by U+FFFD.
     pub key: String,
-    /// `None` is Kafka's null.
+    /// The value; `None` is Kafka's null.
     pub value: Option<Bytes>,
 }
 
@@ -203,19 +203,19 @@ pub struct RecordMetadata {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ConsumerRecord<K, V> {
-    /// Its topic and partition.
+    /// The record's topic and partition.
     pub partition: TopicPartition,
-    /// Its position in the partition. To continue after it, commit or seek `offset + 1`.
+    /// The record's position in the partition. To continue after it, commit or seek `offset + 1`.
     pub offset: i64,
     /// Milliseconds since 1970; -1 for a record without a timestamp.
     pub timestamp_ms: i64,
     /// Whether the broker has set the timestamp, and not the producer.
     pub has_log_append_time: bool,
-    /// `None` is Kafka's null.
+    /// The key; `None` is Kafka's null.
     pub key: Option<K>,
-    /// `None` is Kafka's null, which deletes the key in a compacted topic.
+    /// The value; `None` is Kafka's null, which deletes the key in a compacted topic.
     pub value: Option<V>,
-    /// In the order in which they were added.
+    /// The headers, in the order in which they were added.
     pub headers: Vec<Header>,
 }
 

@@ -17,13 +17,13 @@ use klamm_client_core::connection::traffic;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Statistics {
-    /// `producer`, `consumer` or `admin`.
+    /// The kind of client: `producer`, `consumer` or `admin`.
     pub role: &'static str,
     /// The setting `client.id`.
     pub client_id: String,
-    /// Of all connections, including those to brokers that have left the cluster.
+    /// The traffic of all connections, including those to brokers that have left the cluster.
     pub traffic: Traffic,
-    /// Sorted by address.
+    /// The statistics of each broker, sorted by address.
     pub brokers: Vec<BrokerStatistics>,
     /// Number of bytes of a producer's `buffer.memory` that are in use.
     pub buffered_bytes: usize,
@@ -92,11 +92,11 @@ impl Traffic {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BrokerStatistics {
-    /// `host:port`
+    /// The broker's address, as `host:port`.
     pub address: String,
-    /// `None` for a bootstrap address that no broker advertises.
+    /// The broker's id; `None` for a bootstrap address that no broker advertises.
     pub id: Option<i32>,
-    /// Of all connections to the address.
+    /// The traffic of all connections to the address.
     pub traffic: Traffic,
 }
 
@@ -110,7 +110,7 @@ pub struct BrokerStatistics {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProducedPartition {
-    /// Its topic and index.
+    /// The topic and the index of the partition.
     pub partition: TopicPartition,
     /// Number of delivered records.
     pub records: u64,
@@ -138,7 +138,7 @@ pub struct ProducedPartition {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ConsumedPartition {
-    /// Its topic and index.
+    /// The topic and the index of the partition.
     pub partition: TopicPartition,
     /// Offset of the next record; `None` until it is known.
     pub position: Option<i64>,

@@ -124,7 +124,7 @@ impl Links {
         link.is_some_and(|link| link.state().attempts > 0 && link.open().is_none())
     }
 
-    /// When the pause after the last failure is over, if it is not over yet.
+    /// The end of the pause after the last failure, if it is not over yet.
     pub fn not_before(&self, purpose: Purpose, address: &Address, now: Instant) -> Option<Instant> {
         let link = self.links().get(&(purpose, address.clone())).cloned()?;
         let not_before = link.state().backoff.not_before;

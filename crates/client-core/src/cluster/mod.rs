@@ -65,7 +65,7 @@ struct Shared {
 
 #[derive(Default)]
 struct Known {
-    /// By id; empty until the first response.
+    /// The nodes by id; empty until the first response.
     nodes: BTreeMap<i32, Node>,
     /// Time of the response that has named the nodes.
     nodes_updated: Option<Instant>,

@@ -13,9 +13,9 @@ use crate::runtime::clock::bound;
 /// Kind of the nodes in the bootstrap list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// `--bootstrap-server`
+    /// The addresses are those of brokers (`--bootstrap-server`).
     Brokers,
-    /// `--bootstrap-controller` (KIP-919). Controllers support DescribeCluster instead of Metadata.
+    /// The addresses are those of controllers (`--bootstrap-controller`, KIP-919), which support DescribeCluster instead of Metadata.
     Controllers,
 }
 
@@ -90,7 +90,7 @@ impl ClusterOptions {
         Backoff::new(self.retry_backoff, self.retry_backoff_max)
     }
 
-    /// With durations that can be added to a time.
+    /// Limits the durations, so that they can be added to a time.
     pub(super) fn bounded(mut self) -> ClusterOptions {
         self.connection = self.connection.bounded();
         bound([

@@ -37,7 +37,7 @@ pub struct PartitionLeader {
     pub index: i32,
     /// `None` while the partition has no leader.
     pub leader: Option<i32>,
-    /// -1 when it is not known.
+    /// The epoch of the leader; -1 when it is not known.
     pub leader_epoch: i32,
 }
 
@@ -65,12 +65,12 @@ impl Topic {
 #[derive(Default)]
 pub(super) struct KnownTopics {
     by_name: BTreeMap<String, KnownTopic>,
-    /// Changes with each response.
+    /// A counter that changes with each response.
     version: u64,
 }
 
 struct KnownTopic {
-    /// `None` when the cluster has answered with an error.
+    /// The topic; `None` when the cluster has answered with an error.
     topic: Option<Arc<Topic>>,
     /// Time of the response.
     told: Instant,
@@ -126,7 +126,7 @@ impl KnownTopics {
     }
 }
 
-/// Each topic, or its fault.
+/// The metadata or the fault of each topic, by name.
 pub type TopicsByName = BTreeMap<String, Result<Arc<Topic>, ClientFault>>;
 
 impl Cluster {
@@ -167,7 +167,7 @@ impl Cluster {
         self.known().topics.get(name)
     }
 
-    /// Changes with each response about topics.
+    /// A counter that changes with each response about topics.
     pub(crate) fn metadata_version(&self) -> u64 {
         self.known().topics.version
     }
@@ -198,7 +198,7 @@ impl Cluster {
         })
     }
 
-    /// Several topics. Those that are not cached, not current or older than `metadata_max_age` are requested together,
+    /// Returns several topics. Those that are not cached, not current or older than `metadata_max_age` are requested together,
     /// the same topic at most once per `retry_backoff`. `create` lets a cluster with `auto.create.topics.enable` create
     /// missing ones. While no node answers, cached topics are returned as they are.
     ///

@@ -21,7 +21,7 @@ pub struct Exchange {
 }
 
 struct State {
-    /// In the order of the requests; `None` once the connection has ended.
+    /// The pending calls, in the order of their requests; `None` once the connection has ended.
     waiting: Option<VecDeque<Waiting>>,
     throttled_until: Option<Instant>,
     /// Sum of all throttle times.

@@ -17,7 +17,7 @@ pub type Encode<'a> = dyn Fn(&mut Writer, i16) -> Result<(), EncodeError> + 'a;
 /// An encoded request with its size in front. Record batches are not copied into it.
 pub struct Frame {
     bytes: Bytes,
-    /// Each with its position in `bytes`.
+    /// The record batches, each with its position in `bytes`.
     batches: Vec<(usize, Bytes)>,
 }
 

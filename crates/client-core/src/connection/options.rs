@@ -22,7 +22,7 @@ pub struct ConnectionOptions {
 }
 
 impl ConnectionOptions {
-    /// With durations that can be added to a time.
+    /// Limits the durations, so that they can be added to a time.
     pub(crate) fn bounded(mut self) -> ConnectionOptions {
         bound([&mut self.setup_timeout, &mut self.request_timeout, &mut self.idle_max]);
         self

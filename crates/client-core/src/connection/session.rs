@@ -153,7 +153,7 @@ impl Session {
     }
 }
 
-/// Random, so that connections that were opened together do not authenticate again together.
+/// Time until the next authentication. It is random, so that connections that were opened together do not renew together.
 fn renewal_delay(lifetime_ms: i64, rng: &mut impl Rng) -> Option<Duration> {
     let lifetime = bounded(Duration::from_millis(u64::try_from(lifetime_ms).ok().filter(|ms| *ms > 0)?));
     Some(lifetime * (850 + (rng.next_u64() % 101) as u32) / 1000)

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use bytes::Bytes;
 
-/// At most one buffer that no response uses any more.
+/// Holds at most one buffer that no response uses any more.
 #[derive(Default)]
 pub struct Spare(Arc<Mutex<Vec<u8>>>);
 

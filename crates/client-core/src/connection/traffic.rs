@@ -61,7 +61,7 @@ impl Meter {
 #[derive(Default)]
 pub(crate) struct Meters {
     by_address: BTreeMap<Address, Arc<Meter>>,
-    /// Of addresses that the cluster no longer has.
+    /// The traffic of addresses that the cluster no longer has.
     retired: Traffic,
 }
 

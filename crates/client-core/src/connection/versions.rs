@@ -15,12 +15,12 @@ pub struct ApiRanges {
     ranges: BTreeMap<i16, Versions>,
     pub supported_features: Vec<SupportedFeatureKey>,
     pub finalized_features: Vec<FinalizedFeatureKey>,
-    /// -1 when the node knows none.
+    /// The epoch of `finalized_features`; -1 when the node knows none.
     pub finalized_features_epoch: i64,
 }
 
 impl ApiRanges {
-    /// Before anything was asked.
+    /// The ranges of a connection before its ApiVersions response.
     pub(crate) fn unknown() -> ApiRanges {
         ApiRanges::default()
     }

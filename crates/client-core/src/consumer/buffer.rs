@@ -13,7 +13,7 @@ use super::record::ConsumedRecord;
 
 #[derive(Default)]
 pub struct Buffer {
-    /// In the order of their arrival, each with the node that has sent it; at most one for each partition.
+    /// The reads in the order of their arrival, each with the node that has sent it; at most one for each partition.
     reads: VecDeque<(i32, Read)>,
     /// Partitions whose records polls do not return.
     pub paused: BTreeSet<TopicPartition>,

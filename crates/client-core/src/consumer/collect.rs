@@ -54,9 +54,9 @@ struct OpenBatch {
 }
 
 enum Records {
-    /// Decompressed.
+    /// The decompressed records of a batch, and the place of the next one.
     Encoded(Bytes, RecordCursor),
-    /// Those of magic 0 and 1; none for a batch that is not visible.
+    /// The records of a batch with magic 0 or 1; none for a batch that is not visible.
     Decoded(VecDeque<ConsumedRecord>),
 }
 

@@ -8,7 +8,7 @@ use crate::fault::ClientFault;
 #[derive(Clone, Debug)]
 pub struct ReadFault {
     pub fault: ClientFault,
-    /// Only the topic of the partition counts if its index is negative.
+    /// The partition that has failed. A negative index means its whole topic.
     pub partition: Option<TopicPartition>,
     pub offset: Option<i64>,
 }

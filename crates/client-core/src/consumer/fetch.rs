@@ -27,7 +27,7 @@ const FIRST_VERSION_WITH_SESSIONS: i16 = 7;
 pub struct Fetch {
     pub options: Arc<ConsumerOptions>,
     pub request_timeout: Duration,
-    /// In the order in which the broker reads them.
+    /// The partitions, in the order in which the broker reads them.
     pub partitions: Vec<(TopicPartition, Wanted)>,
 }
 
@@ -46,7 +46,7 @@ pub enum PartitionResponse {
 }
 
 impl Fetch {
-    /// In a session, the response leaves out unchanged partitions.
+    /// Sends the request. In a session, the response leaves out unchanged partitions.
     ///
     /// # Errors
     /// [`ClientFault`] of the whole request.

@@ -20,7 +20,7 @@ pub enum Kind {
 #[derive(Clone, Copy, Debug)]
 pub struct Asked {
     pub leader: Leader,
-    /// `Position::version`
+    /// The value of `Position::version` when the request was sent.
     pub version: u64,
 }
 

@@ -76,9 +76,9 @@ pub struct Consumer {
     first_version: u64,
     buffer: Buffer,
     requests: JoinSet<Event>,
-    /// When each request was sent.
+    /// The time at which each pending request was sent.
     in_flight: BTreeMap<(Kind, i32), Instant>,
-    /// By node. A Fetch request has the session until its response.
+    /// The fetch session of each node. A Fetch request owns the session until its response.
     sessions: BTreeMap<i32, Session>,
     interest: Interest,
     refresh: Refresh,
@@ -88,7 +88,7 @@ pub struct Consumer {
     reads: u64,
     /// Last value of [`Cluster::connect_failures`].
     connect_failures: u64,
-    /// Returned by the next poll that has no records.
+    /// A fault for the next poll that has no records.
     fault: Option<ReadFault>,
 }
 

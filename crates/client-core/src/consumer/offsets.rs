@@ -20,19 +20,19 @@ pub enum IsolationLevel {
 /// Names an offset of a partition (Kafka: `OffsetSpec`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OffsetSpec {
-    /// After the last record that the isolation level allows to read.
+    /// The offset after the last record that the isolation level allows to read.
     Latest,
-    /// Of the first record in the log.
+    /// The offset of the first record in the log.
     Earliest,
-    /// Of the record with the largest timestamp (KIP-734).
+    /// The offset of the record with the largest timestamp (KIP-734).
     MaxTimestamp,
-    /// Of the first record on local disks (KIP-405).
+    /// The offset of the first record on local disks (KIP-405).
     EarliestLocal,
-    /// After the last record in remote storage (KIP-1005).
+    /// The offset after the last record in remote storage (KIP-1005).
     LatestTiered,
-    /// Of the first record that is not in remote storage yet (KIP-1023).
+    /// The offset of the first record that is not in remote storage yet (KIP-1023).
     EarliestPendingUpload,
-    /// Of the first record with this timestamp or a later one, ms since 1970.
+    /// The offset of the first record with this timestamp or a later one, in ms since 1970.
     Timestamp(i64),
 }
 

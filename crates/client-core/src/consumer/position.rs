@@ -23,7 +23,7 @@ use crate::runtime::clock::now_ms;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartAt {
     Offset(i64),
-    /// After a record with this leader epoch. The leader is asked whether its log still contains that record.
+    /// An offset after a record with this leader epoch. The leader is asked whether its log still contains that record.
     Behind {
         offset: i64,
         leader_epoch: i32,
@@ -63,16 +63,16 @@ impl OffsetReset {
 pub struct Leader {
     pub topic_id: Uuid,
     pub node: i32,
-    /// -1 when it is not known.
+    /// The leader epoch; -1 when it is not known.
     pub epoch: i32,
 }
 
 /// The next request for a position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Need {
-    /// ListOffsets
+    /// A ListOffsets request, which finds the offset.
     Find(OffsetSpec),
-    /// OffsetForLeaderEpoch
+    /// An OffsetForLeaderEpoch request, which checks that the log still has the position.
     Validate {
         leader_epoch: i32,
     },
@@ -85,7 +85,7 @@ pub enum Need {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ends {
     pub high_watermark: i64,
-    /// With `read_committed` the last stable offset, otherwise the high watermark.
+    /// The last stable offset with `read_committed`, otherwise the high watermark.
     pub readable: i64,
 }
 
@@ -233,7 +233,7 @@ impl Position {
         (by == leader && until > now).then_some(until)
     }
 
-    /// When the pause after a refusal is over, if there is one.
+    /// The end of the pause after a refusal, if there is one.
     pub fn resumes_at(&self, now: Instant) -> Option<Instant> {
         self.leader.and_then(|leader| self.refused_until(leader, now))
     }
@@ -250,8 +250,8 @@ impl Position {
         *self = Position { at: At::Valid(offset), version: self.version + 1, last_epoch, ..*self };
     }
 
-    /// In the leader's log, the epoch of the last record ends at this offset. False when the leader does not know the
-    /// epoch.
+    /// Applies the offset at which the epoch of the last record ends in the leader's log. False when the leader does not know
+    /// the epoch.
     pub fn validated(&mut self, leader_epoch: i32, end_offset: i64) -> bool {
         let Some(offset) = self.next_offset() else { return true };
         if leader_epoch < 0 || end_offset < 0 {

@@ -11,7 +11,7 @@ pub struct ConsumedRecord {
     pub offset: i64,
     /// `None` for records of magic 0, which have no timestamps.
     pub timestamp_type: Option<TimestampType>,
-    /// Ms since 1970; -1 without a timestamp.
+    /// The record's timestamp in ms since 1970; -1 without a timestamp.
     pub timestamp_ms: i64,
     pub leader_epoch: i32,
     pub key: Option<Bytes>,

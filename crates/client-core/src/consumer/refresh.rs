@@ -12,7 +12,7 @@ use crate::ClusterOptions;
 #[derive(Debug)]
 pub struct Refresh {
     is_running: bool,
-    /// After a success.
+    /// The time at which the last response becomes too old.
     expires: Option<Instant>,
     is_requested: bool,
     not_before: Option<Instant>,
@@ -20,7 +20,7 @@ pub struct Refresh {
 }
 
 impl Refresh {
-    /// Metadata is needed now.
+    /// The first request is due at once.
     pub fn new() -> Refresh {
         Refresh {
             is_running: false,
@@ -31,12 +31,12 @@ impl Refresh {
         }
     }
 
-    /// Metadata has turned out to be old or incomplete.
+    /// Asks for new metadata, because the known one is old or incomplete.
     pub fn request(&mut self) {
         self.is_requested = true;
     }
 
-    /// Topics are needed that no earlier response contains.
+    /// Asks for metadata without a pause, for topics that no earlier response contains.
     pub fn request_new_topics(&mut self) {
         self.is_requested = true;
         self.not_before = None;
@@ -57,7 +57,7 @@ impl Refresh {
         }
     }
 
-    /// `is_complete`: no topic is missing or without a leader.
+    /// Notes the end of a request. `is_complete`: no topic is missing or without a leader.
     pub fn ended(&mut self, now: Instant, is_complete: bool, options: &ClusterOptions) {
         self.is_running = false;
         self.is_requested |= !is_complete;

@@ -29,7 +29,7 @@ pub struct Wanted {
 pub struct Plan {
     pub session_id: i32,
     pub session_epoch: i32,
-    /// In the order in which the broker reads them.
+    /// The partitions that the request names, in the order in which the broker reads them.
     pub named: Vec<(TopicPartition, Wanted)>,
     pub forgotten: Vec<(TopicPartition, Uuid)>,
 }

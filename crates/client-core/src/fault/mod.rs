@@ -146,7 +146,7 @@ impl ClientFault {
         }
     }
 
-    /// These partitions have no committed offset, and there is no offset reset.
+    /// The fault for partitions without a committed offset, when there is no offset reset.
     pub(crate) fn no_offset(partitions: &[TopicPartition]) -> ClientFault {
         let names: Vec<String> = partitions.iter().map(TopicPartition::to_string).collect();
         let message = format!("Undefined offset with no reset policy for partitions: [{}]", names.join(", "));

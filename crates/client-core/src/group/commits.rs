@@ -26,7 +26,7 @@ const FIRST_STABLE_FETCH: i16 = 7;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committed {
     pub offset: i64,
-    /// -1 when it is not known.
+    /// Leader epoch of the last record that was read; -1 when it is not known.
     pub leader_epoch: i32,
     pub metadata: String,
 }
@@ -35,7 +35,7 @@ pub struct Committed {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupMetadata {
     pub group_id: String,
-    /// -1 and an empty member id outside the group.
+    /// The generation or member epoch. Outside the group it is -1, and the member id is empty.
     pub generation_id: i32,
     pub member_id: String,
     pub group_instance_id: Option<String>,
@@ -89,7 +89,7 @@ impl Ids {
     }
 }
 
-/// Commits; each partition has its own error code.
+/// Commits offsets; each partition has its own error code.
 ///
 /// # Errors
 /// [`ClientFault`] of the whole request.
@@ -154,7 +154,7 @@ pub fn commit<'a>(
     })
 }
 
-/// Commits; returns the committed offsets.
+/// Commits offsets, and returns them if all partitions have succeeded.
 ///
 /// # Errors
 /// [`ClientFault`] of the request, or of the first partition that has one.
@@ -245,7 +245,7 @@ pub(super) fn fetch_as<'a>(
     })
 }
 
-/// `topics`: `None` for all.
+/// An OffsetFetch request in this version. Without `topics`, it asks for all.
 fn fetch_request(
     member: &GroupMetadata,
     topics: Option<BTreeMap<String, Vec<i32>>>,

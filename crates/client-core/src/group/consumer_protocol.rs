@@ -23,7 +23,7 @@ pub struct Subscription {
 }
 
 impl Subscription {
-    /// In the newest version.
+    /// Encodes the subscription in the newest version.
     pub fn encode(&self) -> Bytes {
         let owned = by_topic(&self.owned).into_iter();
         let owned = owned

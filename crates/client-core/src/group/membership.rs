@@ -21,23 +21,23 @@ pub enum Membership {
     Standalone(Standalone),
 }
 
-/// What a member has to begin.
+/// The next step of a member.
 pub enum Due {
     Nothing,
-    /// It joins, or joins again.
+    /// The member joins, or joins again.
     Join,
-    /// It gives up partitions, or takes new ones, in the same membership.
+    /// The member gives up partitions, or takes new ones, in the same membership.
     Reconcile(Reconciliation),
 }
 
-/// A member joins with these.
+/// The subscription and the partitions with which a member joins.
 pub struct Joining {
     pub topics: Topics,
-    /// Partitions that it reads while it joins.
+    /// Partitions that the member reads while it joins.
     pub owned: BTreeSet<TopicPartition>,
-    /// Its last assignment.
+    /// The member's last assignment.
     pub last: BTreeSet<TopicPartition>,
-    /// Committed before it joins.
+    /// Offsets that the member commits before it joins.
     pub offsets: BTreeMap<TopicPartition, Committed>,
     pub creates_topics: bool,
 }
@@ -54,7 +54,7 @@ pub enum Change {
 /// The partitions that the member reads from now on.
 pub struct Assigned {
     pub partitions: BTreeSet<TopicPartition>,
-    /// As the leader of a classic group: number of partitions of each topic that it has assigned.
+    /// If the member leads a classic group: number of partitions of each topic that it has assigned.
     pub shared: Option<BTreeMap<String, i32>>,
 }
 
@@ -72,7 +72,7 @@ impl Membership {
         }
     }
 
-    /// In the group, as far as is known.
+    /// Whether the consumer is in the group, as far as it knows.
     pub fn is_member(&self) -> bool {
         match self {
             Membership::Classic(member) => member.is_member(),
@@ -81,7 +81,7 @@ impl Membership {
         }
     }
 
-    /// Whether its partitions may belong to another member.
+    /// Whether the member's partitions may belong to another member.
     pub fn is_lost(&self) -> bool {
         match self {
             Membership::Classic(member) => member.is_lost(),
@@ -95,7 +95,7 @@ impl Membership {
         matches!(self, Membership::Classic(member) if member.is_joining())
     }
 
-    /// `None` outside the group.
+    /// The member id; `None` outside the group.
     pub fn member_id(&self) -> Option<String> {
         match self {
             Membership::Classic(member) => member.member_id(),
@@ -104,7 +104,7 @@ impl Membership {
         }
     }
 
-    /// The sender of its commits.
+    /// The member as the sender of commits.
     pub fn metadata(&self) -> GroupMetadata {
         match self {
             Membership::Classic(member) => member.metadata(),
@@ -113,7 +113,7 @@ impl Membership {
         }
     }
 
-    /// The application has called poll.
+    /// Notes that the application has called poll.
     pub fn polled(&self) {
         match self {
             Membership::Classic(member) => member.polled(),
@@ -122,7 +122,7 @@ impl Membership {
         }
     }
 
-    /// The subscription matches other topics, or they have other partitions.
+    /// Notes that the subscription matches other topics, or that they have other partitions.
     pub fn topics_changed(&self, topics: Topics) {
         match self {
             Membership::Classic(member) => member.request_rejoin(),

@@ -190,22 +190,22 @@ impl GroupConsumer {
         self.consumer.positions().into_keys().collect()
     }
 
-    /// Its partitions, including those whose committed offsets are not known yet.
+    /// The partitions of this member, including those whose committed offsets are not known yet.
     pub fn owned(&self) -> &BTreeSet<TopicPartition> {
         &self.owned
     }
 
-    /// The reader of its partitions.
+    /// The consumer that reads the member's partitions.
     pub fn consumer(&self) -> &Consumer {
         &self.consumer
     }
 
-    /// `None` outside the group, and while joining.
+    /// The member id; `None` outside the group, and while joining.
     pub fn member_id(&self) -> Option<String> {
         self.membership.member_id()
     }
 
-    /// With the consumer protocol the epoch of the member; -1 outside the group.
+    /// The generation, or with the consumer protocol the member epoch; -1 outside the group.
     pub fn generation_id(&self) -> i32 {
         self.membership.metadata().generation_id
     }

@@ -21,16 +21,16 @@ pub struct GroupOptions {
     pub protocol: GroupProtocol,
     /// Name of a static member, which keeps its partitions over a restart (KIP-345).
     pub group_instance_id: Option<String>,
-    /// With the classic protocol; the coordinator has its own for the other one.
+    /// Time without heartbeats after which a member of a classic group is removed. For other groups the coordinator sets it.
     pub session_timeout: Duration,
     /// Maximum time that the other members wait for this one in a rebalance, and maximum time between two polls
     /// (Kafka: `max.poll.interval.ms`).
     pub rebalance_timeout: Duration,
-    /// With the classic protocol; the coordinator sets that of the other one.
+    /// Time between two heartbeats in a classic group. For other groups the coordinator sets it.
     pub heartbeat_interval: Duration,
-    /// `None`: only [`GroupConsumer::commit`](super::GroupConsumer::commit) commits.
+    /// Time between automatic commits. `None`: only [`GroupConsumer::commit`](super::GroupConsumer::commit) commits.
     pub auto_commit_interval: Option<Duration>,
-    /// In order of preference, with the classic protocol.
+    /// The assignors for a classic group, in order of preference.
     pub assignors: Vec<Assignor>,
     /// Name of an assignor of the coordinator, with the consumer protocol: `uniform` or `range` in Kafka. `None`: the
     /// coordinator selects one (Kafka: `group.remote.assignor`).

@@ -11,7 +11,7 @@ use crate::{ClientFault, Cluster};
 #[derive(Clone)]
 pub struct Standalone {
     pub cluster: Cluster,
-    /// `None`: there are no committed offsets.
+    /// The group that stores the offsets; without one, there are no committed offsets.
     pub group_id: Option<String>,
     pub on_commit: Option<OnCommit>,
 }

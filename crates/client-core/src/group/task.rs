@@ -9,7 +9,7 @@ use crate::runtime::{BoxFuture, background};
 /// A background task, which is aborted when this is dropped.
 pub struct Task<T> {
     handle: JoinHandle<()>,
-    /// Separate from the handle, so that tokio's task is compiled for one type only.
+    /// The task's output. It is separate from the handle, so that tokio's task is compiled for one type only.
     output: oneshot::Receiver<T>,
 }
 

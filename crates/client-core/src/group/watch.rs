@@ -31,7 +31,7 @@ pub struct Watch {
     exclude_internal_topics: bool,
     /// The topics of its last JoinGroup request.
     topics: BTreeSet<String>,
-    /// As the leader: number of partitions of each topic that it has assigned.
+    /// If the member is the leader: number of partitions of each topic that it has assigned.
     shared: Option<BTreeMap<String, i32>>,
     /// Version of the metadata that was compared last.
     seen: u64,

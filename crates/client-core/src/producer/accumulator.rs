@@ -367,7 +367,7 @@ impl Accumulator {
         }
     }
 
-    /// Called without a lock, because the application's code runs.
+    /// Reports the results of records. No lock may be held, because the application's code runs.
     fn report(&self, partition: &TopicPartition, Outcome { places, result }: &Outcome) {
         if let Err(fault) = result {
             tracing::warn!(%partition, records = places.len(), %fault, "records were not delivered");
@@ -392,7 +392,7 @@ impl Accumulator {
         self.memory_max - self.memory.available_permits()
     }
 
-    /// Each partition with its totals and its number of records without a result.
+    /// Returns each partition with its totals and its number of records without a result.
     pub fn counts(&self) -> Vec<(TopicPartition, Counts, usize)> {
         let state = self.state();
         let all = state.topics.iter().flat_map(|(topic, of_topic)| {

@@ -31,7 +31,7 @@ pub struct Batch {
     /// Number of flushes that had begun before it was created. Only later ones wait for it.
     pub flushes: u64,
     body: Body,
-    /// Expected while the batch is open: its size after compression divided by that before.
+    /// Expected size after compression divided by the size before, while the batch is open.
     ratio: f32,
     /// Size before compression, once it is sealed.
     plain_size: usize,
@@ -40,7 +40,7 @@ pub struct Batch {
     places: Vec<Range<usize>>,
     /// Indexes in the batch of records that the broker has refused, and that have their results.
     refused: Vec<usize>,
-    /// Shared by the parts of a batch that was split.
+    /// The batch's part of `buffer.memory`, which the parts of a split batch share.
     memory: Arc<OwnedSemaphorePermit>,
 }
 

@@ -74,7 +74,7 @@ struct Shared {
 /// The records of one [`Producer::send_all`], by their index in the call.
 #[derive(Default)]
 pub struct Deliveries {
-    /// Sorted by index.
+    /// The appended records, sorted by index.
     placed: Vec<(usize, Delivery)>,
     refused: Vec<(usize, ProduceFault)>,
 }
@@ -430,7 +430,7 @@ impl Counters {
         self.0.upgrade().map_or(0, |shared| shared.accumulator.used_memory())
     }
 
-    /// Each partition with its totals and its number of records without a result.
+    /// Returns each partition with its totals and its number of records without a result.
     pub fn partitions(&self) -> Vec<(TopicPartition, Counts, usize)> {
         self.0.upgrade().map(|shared| shared.accumulator.counts()).unwrap_or_default()
     }

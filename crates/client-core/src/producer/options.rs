@@ -9,11 +9,11 @@ use crate::producer::partitioner::Partitioner;
 /// When the leader responds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Acks {
-    /// Never: a record counts as sent when it has been written to the connection.
+    /// The leader does not respond: a record counts as sent when it has been written to the connection.
     None = 0,
-    /// The leader has appended it.
+    /// The leader responds when it has appended the record.
     Leader = 1,
-    /// All in-sync replicas have it.
+    /// The leader responds when all in-sync replicas have the record.
     All = -1,
 }
 

@@ -45,7 +45,7 @@ pub fn partition_by_fnv1a(key: &[u8], partitions: i32) -> i32 {
 /// Chooses the partition of records that name none (Kafka: `partitioner.class`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Partitioner {
-    /// By the key. Records without a key go to one partition up to `batch.size`, then to another one.
+    /// The key selects the partition. Records without a key go to one partition up to `batch.size`, then to another one.
     #[default]
     BuiltIn,
     /// One record to each partition in turn, with or without a key (Kafka: `RoundRobinPartitioner`).

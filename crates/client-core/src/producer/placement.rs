@@ -17,7 +17,7 @@ pub struct TopicQueues {
     /// Number of records placed by [`Partitioner::RoundRobin`].
     in_turn: u64,
     pub ratio: Ratio,
-    /// By partition.
+    /// The queue of each partition.
     pub queues: BTreeMap<i32, Queue>,
 }
 

@@ -39,7 +39,7 @@ const TIMER_DELAY: Duration = Duration::from_millis(1);
 
 #[derive(Default)]
 pub struct Queue {
-    /// In the order in which they are sent: batches that are sent again, then new ones; the last one is open.
+    /// Batches in the order in which they are sent: repeated ones, then new ones. The last one is open.
     waiting: VecDeque<Batch>,
     in_flight: Vec<InFlight>,
     sequences: Sequences,
@@ -73,9 +73,9 @@ pub enum Response {
 /// Batches that end together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Which {
-    /// Those that were never sent.
+    /// The batches that were never sent.
     Unsent,
-    /// Those that are not in flight.
+    /// The batches that are not in flight.
     Waiting,
     All,
 }

@@ -15,7 +15,7 @@ use crate::ClientFault;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NewRecord {
     pub topic: String,
-    /// `None`: the partitioner chooses one.
+    /// The partition; with `None` the partitioner chooses one.
     pub partition: Option<i32>,
     pub key: Option<Bytes>,
     pub value: Option<Bytes>,
@@ -81,12 +81,12 @@ pub enum ProduceFault {
         topic: String,
         partition: i32,
     },
-    /// Larger than `max.request.size`.
+    /// The record is larger than `max.request.size`.
     TooLarge {
         size: usize,
         max: usize,
     },
-    /// Larger than `buffer.memory`.
+    /// The record is larger than `buffer.memory`.
     LargerThanMemory {
         size: usize,
         max: usize,

@@ -59,7 +59,7 @@ pub struct ProducerSettings {
 pub struct ConsumerSettings {
     pub cluster: ClusterOptions,
     pub consumer: ConsumerOptions,
-    /// `None` without `group.id`.
+    /// The options of the group; `None` without `group.id`.
     pub group: Option<GroupOptions>,
     pub notes: Vec<PropertiesNote>,
 }

@@ -141,7 +141,7 @@ const WITHOUT_EFFECT: [&str; 17] = [
 /// What this client does with a property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// By at least one kind of client.
+    /// At least one kind of client applies the property.
     Applied,
     None,
     Unknown,

@@ -48,7 +48,7 @@ impl Values {
         self.values.get(name).unwrap_or_else(|| panic!("{name} is in no table"))
     }
 
-    /// Of an int or long.
+    /// The value of an int or long property.
     pub fn number(&self, name: &'static str) -> i64 {
         match self.get(name) {
             Value::Number(number) => *number,
@@ -56,7 +56,7 @@ impl Values {
         }
     }
 
-    /// Of an int.
+    /// The value of an int property.
     pub fn int(&self, name: &'static str) -> i32 {
         i32::try_from(self.number(name)).unwrap_or_else(|_| panic!("{name} is no int"))
     }
@@ -68,7 +68,7 @@ impl Values {
         }
     }
 
-    /// `None` where it is null.
+    /// The value of a text property; `None` where it is null.
     pub fn text(&self, name: &'static str) -> Option<&str> {
         match self.get(name) {
             Value::Null => None,

@@ -34,14 +34,14 @@ impl Registry {
         }
     }
 
-    /// Includes the subjects that were deleted softly.
+    /// All subjects, including those that were deleted softly.
     pub async fn stored_subjects(&self) -> Result<Vec<String>> {
         self.call("/subjects?deleted=true", None, texts)
             .await
             .map_err(while_doing("cannot list the subjects"))
     }
 
-    /// Includes the versions that were deleted softly.
+    /// All versions of a subject, including those that were deleted softly.
     pub async fn stored_versions(&self, subject: &str) -> Result<Vec<i32>> {
         let found = self.call(&format!("{}/versions?deleted=true", path_of(subject)?), None, ints).await;
         found.map_err(while_doing(format!("cannot list the versions of subject {subject}")))
@@ -77,7 +77,7 @@ impl Registry {
         Ok(level_in(&self.own_config(&setting("config", Some(subject))).await?))
     }
 
-    /// Without a level, removes the one that was set. The other fields of the config stay.
+    /// Sets the compatibility level; without a level, removes the one that was set. The other fields of the config stay.
     pub async fn set_level(&self, subject: Option<&str>, level: Option<&str>) -> Result<()> {
         let (path, body) = (setting("config", subject), json!({ "compatibility": level }));
         let mut request = Request { method: Method::Put, path: &path, body: Some(&body) };
@@ -110,7 +110,7 @@ impl Registry {
         deleted.map_err(while_doing(format!("cannot delete {part}subject {subject}")))
     }
 
-    /// Null if there is none.
+    /// The config that was set at this path; null if there is none.
     async fn own_config(&self, path: &str) -> Result<Value> {
         match self.call(path, None, |json| Some(json.clone())).await {
             Err(fault) if matches!(fault.code, Some(CONFIG_NOT_FOUND | SUBJECT_NOT_FOUND)) => Ok(Value::Null),

@@ -60,12 +60,12 @@ impl Registry {
         found.map_err(while_doing(format!("cannot list the versions of subject {subject}")))
     }
 
-    /// Without a number, the latest version.
+    /// One version of a subject; without a number, the latest.
     pub async fn version(&self, subject: &str, version: Option<i32>) -> Result<SubjectVersion> {
         self.get_version(subject, version, "").await
     }
 
-    /// Also finds a version that was deleted softly, because records may still need it.
+    /// One version of a subject, even if it was deleted softly, because records may still need it.
     pub async fn stored_version(&self, subject: &str, version: i32) -> Result<SubjectVersion> {
         self.get_version(subject, Some(version), if version > 0 { "?deleted=true" } else { "" }).await
     }

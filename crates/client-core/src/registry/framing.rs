@@ -51,7 +51,7 @@ pub fn prefix(id: i32) -> [u8; 5] {
 #[derive(Debug, PartialEq, Eq)]
 pub struct Framed<'a> {
     pub id: SchemaId,
-    /// In Protobuf it begins with the message indexes.
+    /// The serialized data. In Protobuf it begins with the message indexes.
     pub payload: Cow<'a, [u8]>,
 }
 

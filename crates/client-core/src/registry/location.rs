@@ -4,10 +4,10 @@ use klamm_http::client::{FetchFault, Url};
 
 /// One entry of `schema.registry.url`.
 pub struct Location {
-    /// Without credentials and without a final slash.
+    /// The URL without credentials and without a final slash.
     pub base: String,
     pub is_https: bool,
-    /// `user:password`
+    /// The credentials of the URL, as `user:password`.
     pub user_info: Option<Vec<u8>>,
 }
 

@@ -14,7 +14,7 @@ pub struct Target {
     own: Option<Schema>,
     /// The magic byte and the id.
     pub prefix: [u8; 5],
-    /// What follows them in Protobuf.
+    /// The message indexes, which follow the prefix in Protobuf.
     pub message_indexes: Vec<u8>,
     /// Subject, version and id, as far as they are known.
     origin: String,

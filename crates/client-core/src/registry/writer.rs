@@ -18,7 +18,7 @@ use super::text::SchemaText;
 #[derive(Debug)]
 pub struct SchemaWriter {
     plan: Arc<Plan>,
-    /// For values and for keys.
+    /// The schemas of values and of keys, by topic.
     targets: [Lookups<String, Arc<Target>>; 2],
 }
 
@@ -32,7 +32,7 @@ struct Plan {
     choice: Choice,
     /// A selected schema must be able to read data of the application's schema.
     is_strict: bool,
-    /// For values and for keys.
+    /// The subject name strategies of values and of keys.
     strategies: [Strategy; 2],
 }
 

@@ -33,7 +33,7 @@ pub fn doubled(first: Duration, times: u32, max: Duration) -> Duration {
     first.saturating_mul(1 << times.min(DOUBLINGS_MAX)).min(max.max(first))
 }
 
-/// From 0.8 to 1.2.
+/// A random number from 0.8 to 1.2.
 fn random_factor() -> f64 {
     0.8 + (RandomState::new().hash_one(()) % 401) as f64 / 1000.0
 }

@@ -11,7 +11,7 @@ use super::tokens::Tokens;
 
 pub struct Sasl {
     pub login: Login,
-    /// Only for OAUTHBEARER.
+    /// The tokens of OAUTHBEARER; `None` for other mechanisms.
     pub tokens: Option<Arc<Tokens>>,
     /// Locked while a thread waits for the KDC, so that repeated attempts do not pile up threads.
     pub turn: Arc<tokio::sync::Mutex<()>>,

@@ -61,7 +61,7 @@ impl State {
 }
 
 impl Tokens {
-    /// `None` for mechanisms without tokens.
+    /// The tokens of a login; `None` for mechanisms without tokens.
     pub fn of(login: &Login) -> Result<Option<Tokens>, SecurityFault> {
         let endpoint = match login.token_source() {
             None => return Ok(None),
@@ -76,7 +76,7 @@ impl Tokens {
         self.state.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
 
-    /// A file is read each time, since another program replaces it.
+    /// Returns the token to log in with. A file is read each time, since another program replaces it.
     pub async fn current(self: &Arc<Tokens>) -> Result<BearerToken, AuthenticationFault> {
         let token = match self.login.token_source() {
             Some(TokenSource::Unsecured(unsecured)) => Ok(unsecured.token(now_ms())),

@@ -44,7 +44,7 @@ pub struct Config {
 
 /// A checked [`Config`].
 pub struct Settings {
-    /// Those that the engine reads.
+    /// The properties that the engine reads.
     pub properties: Properties,
     pub security: Security,
     pub connector: Option<Arc<dyn connection::Connector>>,

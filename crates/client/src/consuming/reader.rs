@@ -31,9 +31,9 @@ pub struct Reader {
     listener: Option<Install>,
     pub failure: Failure,
     pub interceptors: Vec<Arc<dyn Interceptor>>,
-    /// When the last wait has ended.
+    /// The time at which the last wait has ended.
     attended: Instant,
-    /// It has ended with records, and not with an error or by cancellation.
+    /// The last wait has ended with records, and not with an error or by cancellation.
     had_records: bool,
     is_yielding: bool,
     published: Instant,

@@ -67,7 +67,7 @@ struct Details {
 #[derive(Clone, Default)]
 struct OfRegistry {
     code: Option<i32>,
-    /// After this lookup the call can be repeated.
+    /// A lookup in the Schema Registry after which the call can be repeated.
     lookup: Option<Lookup>,
     /// The key or value that has failed.
     doing: String,

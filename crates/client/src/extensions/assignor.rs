@@ -68,7 +68,7 @@ pub trait Assignor: Send + Sync + 'static {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Group {
-    /// At least one, sorted by id.
+    /// The members of the group, sorted by id. There is at least one.
     pub members: Vec<GroupMember>,
     /// All partitions of the topics that members subscribe to, sorted.
     pub partitions: Vec<TopicPartition>,
@@ -86,7 +86,7 @@ pub struct Group {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct GroupMember {
-    /// Assigned by the broker; it changes when the member restarts.
+    /// The member id, which the broker assigns; it changes when the member restarts.
     pub id: String,
     /// The setting `group.instance.id`.
     pub instance_id: Option<String>,
@@ -96,7 +96,7 @@ pub struct GroupMember {
     pub topics: BTreeSet<String>,
     /// The partitions that a cooperative member reads at the moment.
     pub owned: BTreeSet<TopicPartition>,
-    /// Its [`Assignor::user_data`].
+    /// The member's [`Assignor::user_data`].
     pub user_data: Option<Bytes>,
 }
 

@@ -55,14 +55,14 @@ pub trait Interceptor: Send + Sync + 'static {
 pub struct OutgoingRecord {
     /// The name of the topic.
     pub topic: String,
-    /// `None`: the partitioner chooses one.
+    /// The partition; with `None` the partitioner chooses one.
     pub partition: Option<i32>,
     /// Milliseconds since 1970; `None`: the time at which the record is queued.
     pub timestamp_ms: Option<i64>,
-    /// `None` is Kafka's null.
+    /// The key; `None` is Kafka's null.
     pub key: Option<Bytes>,
-    /// `None` is Kafka's null.
+    /// The value; `None` is Kafka's null.
     pub value: Option<Bytes>,
-    /// In the order in which they are sent.
+    /// The headers, in the order in which they are sent.
     pub headers: Vec<Header>,
 }

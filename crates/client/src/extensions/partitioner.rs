@@ -60,9 +60,9 @@ pub struct Placement<'a> {
     pub topic: &'a str,
     /// Number of its partitions; at least 1.
     pub partitions: i32,
-    /// `None` is Kafka's null.
+    /// The key; `None` is Kafka's null.
     pub key: Option<&'a [u8]>,
-    /// `None` is Kafka's null.
+    /// The value; `None` is Kafka's null.
     pub value: Option<&'a [u8]>,
 }
 

@@ -43,13 +43,13 @@ pub struct KafkaProducer<K: ?Sized = [u8], V: ?Sized = [u8]> {
 
 /// The part of a producer that does not depend on its types.
 pub struct Engine {
-    /// `None` only while it is dropped.
+    /// The engine's producer; `None` only while this one is dropped.
     producer: Option<Producer>,
     client: Client,
     is_transactional: bool,
     /// Maximum time until a record has its result, and a transaction is aborted after that.
     close_timeout: Duration,
-    /// `max.block.ms`
+    /// The value of `max.block.ms`.
     block_timeout: Duration,
     partitioner: Option<Arc<dyn Partitioner>>,
     interceptors: Vec<Arc<dyn Interceptor>>,

@@ -26,13 +26,13 @@ pub use strategy::{Assignment, Candidate, Layout, Strategy, without_transfers};
 /// An assignment strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Assignor {
-    /// For each topic, a range of consecutive partitions for each member.
+    /// Each member gets a range of consecutive partitions of each topic.
     Range,
     /// All partitions of all topics, assigned to the members in turn.
     RoundRobin,
-    /// Balanced, and similar to the previous assignment; members revoke all partitions first.
+    /// The assignment is balanced and similar to the previous one; members revoke all partitions first.
     Sticky,
-    /// The same; members only revoke partitions that go to another member.
+    /// As [`Assignor::Sticky`], but members only revoke partitions that go to another member.
     CooperativeSticky,
 }
 
@@ -42,7 +42,7 @@ pub struct Member {
     pub member_id: String,
     pub group_instance_id: Option<String>,
     pub topics: BTreeSet<String>,
-    /// Its partitions, or those that it had last.
+    /// The partitions that the member has, or had last.
     pub owned: BTreeSet<TopicPartition>,
     /// The generation in which it got them, or -1.
     pub generation_id: i32,

@@ -38,7 +38,7 @@ pub const NOT_SUPPORTED: &str = "The cluster does not support the new CONSUMER g
 #[derive(Clone, Debug, Default)]
 pub struct Identity {
     pub group_id: String,
-    /// Made by the client; the same for its whole life.
+    /// The id that the client has chosen; it never changes.
     pub member_id: String,
     pub instance_id: Option<String>,
     pub rack: Option<String>,
@@ -100,7 +100,7 @@ pub struct Member {
     /// The coordinator may know an expression of this member.
     has_sent_regex: bool,
     sends_partitions: bool,
-    /// Returned once.
+    /// A fault that only the next poll returns.
     fault: Option<ClientFault>,
 }
 
@@ -123,7 +123,7 @@ impl Member {
         }
     }
 
-    /// In the group, as far as is known.
+    /// Whether the member is in the group, as far as it knows.
     pub fn is_member(&self) -> bool {
         matches!(self.stage, Stage::Member)
     }
@@ -170,7 +170,7 @@ impl Member {
         self.topics = topics;
     }
 
-    /// `None`: no heartbeats.
+    /// When the next heartbeat is due; `None` if the member sends none.
     pub fn pace(&self) -> Option<Pace> {
         match self.stage {
             Stage::Joining => Some(Pace::AtOnce),
@@ -349,7 +349,7 @@ impl Member {
         last
     }
 
-    /// `None` outside the group.
+    /// Leaves the group, and returns the last heartbeat; `None` outside the group.
     pub fn leave(&mut self) -> Option<ConsumerGroupHeartbeatRequest> {
         let last = self.pace().is_some().then(|| self.last_heartbeat());
         self.release(Stage::Outside);

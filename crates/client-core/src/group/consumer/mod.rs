@@ -64,7 +64,7 @@ pub struct Membership {
 
 type Names = BTreeMap<Uuid, Option<String>>;
 
-/// Used by polls and heartbeats.
+/// The state that polls and heartbeats share.
 struct Shared {
     member: Mutex<Member>,
     polled: Mutex<Instant>,

@@ -12,7 +12,7 @@ pub enum Verdict {
     Retry,
     /// The transaction must be aborted.
     Abort,
-    /// The same; with version 1 of the protocol the epoch must be renewed afterwards.
+    /// The transaction must be aborted; with version 1 of the protocol the epoch must be renewed afterwards.
     AbortAndRenew,
     /// The producer has no id; it can be initialized again.
     Uninitialize,
