@@ -20,12 +20,17 @@
 //! broker cannot be reached, and [`ClientFault::advertised_by`] that it has advertised this address: then
 //! `advertised.listeners` may be wrong.
 //!
+//! # Build time
+//!
+//! Functions that wait for the network return a [`BoxFuture`](runtime::BoxFuture), so that they are compiled once, and optimised
+//! even if their caller is not. Generic functions only encode, decode and call the caller's closures. Nothing is boxed per record.
+//!
 //! # Modules
 //!
 //! - [`address`]: `host:port`; [`fault`]: errors of requests
 //! - [`connection`]: one connection, its requests and their versions; [`security`]: its TLS and SASL
 //! - [`cluster`]: nodes, controller, coordinators, leaders, retries
-//! - [`producer`]: sends records; [`consumer`]: reads partitions; [`group`]: members of consumer groups
+//! - [`producer`]: sends records; [`consumer`]: reads partitions; [`group`]: members of groups
 //! - [`admin`]: administration of a cluster
 //! - `registry`: a client of a Schema Registry, with the feature `registry`
 //! - [`telemetry`]: sends metrics to the cluster; [`runtime`]: time, retries and tasks
