@@ -64,7 +64,9 @@ pub fn unicode(name: &str) -> Option<ClassUnicode> {
     match name {
         "Any" => Some(any()),
         "Cs" => Some(ClassUnicode::empty()),
-        // In RE2 it has no unassigned code points.
+        // The tables of re2j give this script the surrogates and the characters for private use.
+        "Unknown" => known("Co"),
+        // In RE2 this category has no unassigned code points.
         "C" => {
             let mut class = known("Cc")?;
             class.union(&known("Cf")?);

@@ -16,12 +16,14 @@ use klamm_base::SortedSet;
 
 use regex_syntax::hir::{Class, ClassUnicode, ClassUnicodeRange, Hir, Look, Repetition};
 
-use super::{Alphabet, COMPILED_BYTES_MAX, class};
+use super::{Alphabet, COMPILED_BYTES_MAX, SyntaxFault, class};
+
+type Result<T> = std::result::Result<T, SyntaxFault>;
 
 /// Maximum number of repetitions in RE2.
 const REPETITIONS_MAX: u32 = 1_000;
 /// Maximum depth of groups, since they are compiled recursively. RE2 allows about 2,000.
-const DEPTH_MAX: u32 = 100;
+const DEPTH_MAX: usize = 100;
 /// Maximum number of ranges in all classes. More would not fit into a compiled expression.
 const RANGES_MAX: usize = COMPILED_BYTES_MAX / 8;
 /// Number of characters whose other cases are found in the time that one range takes.
@@ -34,31 +36,58 @@ struct Flags {
     dot_matches_all: bool,
 }
 
+/// The parsed part of a group, or of the whole expression.
+#[derive(Default)]
+struct Alternation {
+    branches: Vec<Hir>,
+    /// The items of the current branch.
+    items: Vec<Hir>,
+}
+
+impl Alternation {
+    fn end_branch(&mut self) {
+        self.branches.push(Hir::concat(std::mem::take(&mut self.items)));
+    }
+
+    fn end(mut self) -> Hir {
+        self.end_branch();
+        Hir::alternation(self.branches)
+    }
+}
+
 struct Parser<'a> {
     rest: Chars<'a>,
     flags: Flags,
-    alphabet: Alphabet,
+    /// `None` if only the syntax is checked: classes are then not built, and no limits apply.
+    alphabet: Option<Alphabet>,
     /// Names of groups.
     names: SortedSet<&'a str>,
-    depth: u32,
     /// Number of ranges that further classes may have.
     ranges_left: usize,
     /// The rest has no `:]`, so `[:` is text. Otherwise each `[:` would search the whole rest.
     has_no_names: bool,
 }
 
-/// The expression for a whole text; `None` if RE2 refuses it, or if its groups are nested too deeply.
-pub fn parse_whole(expression: &str, alphabet: Alphabet) -> Option<Hir> {
-    let (rest, flags, names) = (expression.chars(), Flags::default(), SortedSet::new());
-    let (depth, ranges_left, has_no_names) = (0, RANGES_MAX, false);
-    let mut parser = Parser { rest, flags, alphabet, names, depth, ranges_left, has_no_names };
-    let parsed = parser.alternation()?;
-    // A parenthesis that closes nothing ends the parser early.
-    let is_complete = parser.rest.as_str().is_empty();
-    is_complete.then(|| Hir::concat(vec![Hir::look(Look::Start), parsed, Hir::look(Look::End)]))
+/// Parses an expression that must match a whole text.
+pub fn parse_whole(expression: &str, alphabet: Alphabet) -> Result<Hir> {
+    let parsed = Parser::new(expression, Some(alphabet)).expression()?;
+    Ok(Hir::concat(vec![Hir::look(Look::Start), parsed, Hir::look(Look::End)]))
+}
+
+/// Checks whether re2j accepts an expression, whatever its size.
+///
+/// # Errors
+/// The first error that re2j finds.
+pub fn check_syntax(expression: &str) -> Result<()> {
+    Parser::new(expression, None).expression().map(drop)
 }
 
 impl<'a> Parser<'a> {
+    fn new(expression: &'a str, alphabet: Option<Alphabet>) -> Parser<'a> {
+        let (rest, flags, names) = (expression.chars(), Flags::default(), BTreeSet::new());
+        Parser { rest, flags, alphabet, names, ranges_left: RANGES_MAX, has_no_names: false }
+    }
+
     fn peek(&self) -> Option<char> {
         self.rest.clone().next()
     }
@@ -78,44 +107,51 @@ impl<'a> Parser<'a> {
         Some(text)
     }
 
-    /// Parses up to the end of the group or of the expression.
-    fn alternation(&mut self) -> Option<Hir> {
-        let (mut branches, mut items) = (Vec::new(), Vec::new());
-        let mut was_repetition = false;
-        while let Some(next) = self.peek().filter(|next| *next != ')') {
-            let repetition = self.repetition()?;
+    fn expression(&mut self) -> Result<Hir> {
+        // The groups around the current one, each with the flags that apply after the inner group.
+        let mut enclosing: Vec<(Alternation, Flags)> = Vec::new();
+        let (mut current, mut was_repetition) = (Alternation::default(), false);
+        while let Some(next) = self.peek() {
+            let (repetition, flags) = (self.repetition()?, self.flags);
             if let Some(repetition) = &repetition {
-                // A repetition cannot be repeated itself.
-                let repeated = items.pop().filter(|_| !was_repetition)?;
-                items.push(Hir::repetition(repetition.with(repeated)));
+                require(!was_repetition, SyntaxFault::RepeatOp)?;
+                let repeated = current.items.pop().ok_or(SyntaxFault::MissingRepeatArgument)?;
+                current.items.push(Hir::repetition(repetition.with(repeated)));
             } else if self.takes("|") {
-                branches.push(Hir::concat(std::mem::take(&mut items)));
+                current.end_branch();
+            } else if self.takes("(") {
+                if self.opens_group()? {
+                    require(enclosing.len() < DEPTH_MAX || self.alphabet.is_none(), SyntaxFault::TooLarge)?;
+                    enclosing.push((std::mem::take(&mut current), flags));
+                }
+            } else if self.takes(")") {
+                let group = current.end();
+                (current, self.flags) = enclosing.pop().ok_or(SyntaxFault::Internal)?;
+                current.items.push(group);
             } else if self.takes(r"\Q") {
-                let text = self.until(r"\E").unwrap_or_else(|| {
-                    let all = self.rest.as_str();
-                    self.rest = "".chars();
-                    all
-                });
-                for character in text.chars() {
-                    items.push(self.literal(character.into())?);
+                let text = self.until(r"\E");
+                for character in
+                    text.map_or_else(|| std::mem::replace(&mut self.rest, "".chars()), str::chars)
+                {
+                    current.items.push(self.literal(character.into())?);
                 }
             } else {
                 self.rest.next();
-                items.extend(self.item(next)?);
+                current.items.push(self.item(next)?);
             }
             // re2j also refuses a repetition of an opening brace that is text.
             was_repetition = repetition.is_some() || next == '{';
         }
-        branches.push(Hir::concat(items));
-        Some(Hir::alternation(branches))
+        require(enclosing.is_empty(), SyntaxFault::MissingParen)?;
+        Ok(current.end())
     }
 
-    /// Parses the item that begins with `first`. Flags are none.
-    fn item(&mut self, first: char) -> Option<Option<Hir>> {
+    /// Parses the item that begins with `first`, unless it is a group.
+    fn item(&mut self, first: char) -> Result<Hir> {
         let look = |of_text: Look, of_line: Look| {
-            Hir::look(if self.flags.is_multi_line { of_line } else { of_text })
+            Ok(Hir::look(if self.flags.is_multi_line { of_line } else { of_text }))
         };
-        let item = match first {
+        match first {
             '^' => look(Look::Start, Look::StartLF),
             '$' => look(Look::End, Look::EndLF),
             '.' => {
@@ -123,34 +159,27 @@ impl<'a> Parser<'a> {
                 if !self.flags.dot_matches_all {
                     class.difference(&class::range('\n'.into(), '\n'.into()));
                 }
-                self.class(class)?
+                self.class(class)
             }
             '[' => {
                 let class = self.brackets()?;
-                self.class(class)?
+                self.class(class)
             }
-            '(' => return self.group(),
-            '\\' => self.escape()?,
-            other => self.literal(other.into())?,
-        };
-        Some(Some(item))
+            '\\' => self.escape(),
+            other => self.literal(other.into()),
+        }
     }
 
-    /// After a parenthesis: a group, or only flags for the rest of the present one.
-    fn group(&mut self) -> Option<Option<Hir>> {
-        let outer = self.flags;
+    /// Parses the name or the flags after `(`. Returns false for `(?flags)`, which changes the current group.
+    fn opens_group(&mut self) -> Result<bool> {
         if self.takes("?P<") || self.takes("?<") {
-            let name = self.until(">")?;
+            let name = self.until(">").unwrap_or_default();
             let is_valid = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-            (is_valid && self.names.insert(name)).then_some(())?;
-        } else if self.takes("?") && self.change_flags()? == ')' {
-            return Some(None);
+            require(is_valid, SyntaxFault::NamedCapture)?;
+            require(self.names.insert(name), SyntaxFault::DuplicateName)?;
+            return Ok(true);
         }
-        self.depth += 1;
-        let inside = if self.depth <= DEPTH_MAX { self.alternation()? } else { return None };
-        self.depth -= 1;
-        self.flags = outer;
-        self.takes(")").then_some(Some(inside))
+        Ok(!self.takes("?") || self.change_flags().ok_or(SyntaxFault::PerlOp)? == ':')
     }
 
     /// Applies flags such as `i` or `s-i`; returns the character that ends them.
@@ -175,74 +204,69 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// A repetition, if one is next. Braces with anything but numbers are text. `None` with numbers that are too large.
-    fn repetition(&mut self) -> Option<Option<Repetition>> {
-        let (min, max) = match self.peek() {
-            Some('*') => (0, None),
-            Some('+') => (1, None),
-            Some('?') => (0, Some(1)),
-            Some('{') => match counts(&self.rest.as_str()[1..]) {
-                Some((min, max, rest)) => {
-                    let is_valid = min <= REPETITIONS_MAX
-                        && max.is_none_or(|max| (min..=REPETITIONS_MAX).contains(&max));
-                    is_valid.then_some(())?;
-                    // The last character is taken below.
-                    let end = self.rest.as_str().len() - rest.len() - 1;
-                    self.rest = self.rest.as_str()[end..].chars();
-                    (min, max)
-                }
-                None => return Some(None),
-            },
-            _ => return Some(None),
+    /// Parses a repetition, if one is next. Braces with anything but numbers are text.
+    fn repetition(&mut self) -> Result<Option<Repetition>> {
+        let text = self.rest.as_str();
+        let found = match self.peek() {
+            Some('*') => Some((0, None, &text[1..])),
+            Some('+') => Some((1, None, &text[1..])),
+            Some('?') => Some((0, Some(1), &text[1..])),
+            Some('{') => counts(&text[1..]),
+            _ => None,
         };
-        self.rest.next();
+        let Some((min, max, rest)) = found else { return Ok(None) };
+        require((min..=REPETITIONS_MAX).contains(&max.unwrap_or(min)), SyntaxFault::RepeatSize)?;
+        self.rest = rest.chars();
         let greedy = !self.takes("?");
-        Some(Some(Repetition { min, max, greedy, sub: Box::new(Hir::empty()) }))
+        Ok(Some(Repetition { min, max, greedy, sub: Box::new(Hir::empty()) }))
     }
 
-    /// After a backslash outside of brackets.
-    fn escape(&mut self) -> Option<Hir> {
+    /// Parses what follows a backslash outside of brackets.
+    fn escape(&mut self) -> Result<Hir> {
         if let Some(class) = self.escaped_class()? {
             return self.class(class);
         }
-        let look = match self.peek()? {
-            'A' => Look::Start,
-            'z' => Look::End,
-            'b' => Look::WordAscii,
-            'B' => Look::WordAsciiNegate,
+        let look = match self.peek() {
+            Some('A') => Look::Start,
+            Some('z') => Look::End,
+            Some('b') => Look::WordAscii,
+            Some('B') => Look::WordAsciiNegate,
             _ => {
                 let code = self.escaped_character()?;
                 return self.literal(code);
             }
         };
         self.rest.next();
-        Some(Hir::look(look))
+        Ok(Hir::look(look))
     }
 
-    /// After a backslash: `\d`, `\p{Greek}` and the like, if one is next.
-    fn escaped_class(&mut self) -> Option<Option<ClassUnicode>> {
-        let letter = match self.peek()? {
-            letter @ ('d' | 'D' | 's' | 'S' | 'w' | 'W' | 'p' | 'P') => letter,
-            _ => return Some(None),
+    /// Parses the rest of a class such as `\d` or `\p{Greek}`, if one follows the backslash.
+    fn escaped_class(&mut self) -> Result<Option<ClassUnicode>> {
+        let Some(letter @ ('d' | 'D' | 's' | 'S' | 'w' | 'W' | 'p' | 'P')) = self.peek() else {
+            return Ok(None);
         };
         self.rest.next();
         let is_negated = letter.is_ascii_uppercase();
-        if !letter.eq_ignore_ascii_case(&'p') {
-            let class = class::perl(letter.to_ascii_lowercase())?;
+        if let Some(class) = class::perl(letter.to_ascii_lowercase()) {
             return self.complete(class, is_negated).map(Some);
         }
         let mut single = [0; 4];
-        let name = match self.rest.next()? {
-            '{' => self.until("}")?,
+        let name = match self.rest.next().ok_or(SyntaxFault::CharRange)? {
+            '{' => self.until("}").ok_or(SyntaxFault::CharRange)?,
             name => name.encode_utf8(&mut single),
         };
         let plain = name.strip_prefix('^').unwrap_or(name);
-        self.complete(class::unicode(plain)?, is_negated != (plain != name)).map(Some)
+        let class = class::unicode(plain).ok_or(SyntaxFault::CharRange)?;
+        self.complete(class, is_negated != (plain != name)).map(Some)
     }
 
-    /// After a backslash: the code of a character.
-    fn escaped_character(&mut self) -> Option<u32> {
-        let next = self.rest.next()?;
+    /// Parses the character after a backslash, and returns its code.
+    fn escaped_character(&mut self) -> Result<u32> {
+        let first = self.rest.next().ok_or(SyntaxFault::TrailingBackslash)?;
+        self.escaped_code(first).ok_or(SyntaxFault::Escape)
+    }
+
+    fn escaped_code(&mut self, next: char) -> Option<u32> {
         let code = match next {
             'a' => 0x07,
             'f' => 0x0C,
@@ -276,8 +300,8 @@ impl<'a> Parser<'a> {
         Some(code)
     }
 
-    /// After an opening bracket.
-    fn brackets(&mut self) -> Option<ClassUnicode> {
+    /// Parses a class after its opening bracket.
+    fn brackets(&mut self) -> Result<ClassUnicode> {
         let is_negated = self.takes("^");
         let mut characters: Vec<ClassUnicodeRange> = Vec::new();
         let mut classes: Vec<ClassUnicodeRange> = Vec::new();
@@ -295,17 +319,18 @@ impl<'a> Parser<'a> {
         if is_negated {
             all.negate();
         }
-        Some(all)
+        Ok(all)
     }
 
-    /// Inside of brackets: `[:alpha:]` or an escape such as `\d`, if one is next.
-    fn bracketed_class(&mut self) -> Option<Option<ClassUnicode>> {
+    /// Parses `[:alpha:]` or an escape such as `\d` inside of brackets, if one is next.
+    fn bracketed_class(&mut self) -> Result<Option<ClassUnicode>> {
         if let Some(rest) = self.rest.as_str().strip_prefix("[:").filter(|_| !self.has_no_names) {
             match rest.split_once(":]") {
                 Some((name, rest)) => {
                     self.rest = rest.chars();
                     let plain = name.strip_prefix('^').unwrap_or(name);
-                    return self.complete(class::posix(plain)?, plain != name).map(Some);
+                    let class = class::posix(plain).ok_or(SyntaxFault::CharRange)?;
+                    return self.complete(class, plain != name).map(Some);
                 }
                 None => self.has_no_names = true,
             }
@@ -315,30 +340,28 @@ impl<'a> Parser<'a> {
         if class.is_none() {
             self.rest = before;
         }
-        Some(class)
+        Ok(class)
     }
 
-    /// Inside of brackets: `a` or `a-z`.
-    fn character_range(&mut self) -> Option<ClassUnicode> {
+    /// Parses `a` or `a-z` inside of brackets.
+    fn character_range(&mut self) -> Result<ClassUnicode> {
         let first = self.bracketed_character()?;
-        let rest = self.rest.as_str();
-        let last = match rest.starts_with('-') && !rest.starts_with("-]") {
-            true => {
-                self.rest.next();
-                self.bracketed_character()?
-            }
-            false => first,
-        };
-        (first <= last).then(|| class::range(first, last))
+        let is_range = !self.rest.as_str().starts_with("-]") && self.takes("-");
+        let last = if is_range { self.bracketed_character()? } else { first };
+        require(first <= last, SyntaxFault::CharRange)?;
+        Ok(class::range(first, last))
     }
 
-    fn bracketed_character(&mut self) -> Option<u32> {
-        if self.takes(r"\") { self.escaped_character() } else { self.rest.next().map(u32::from) }
+    fn bracketed_character(&mut self) -> Result<u32> {
+        match self.rest.next().ok_or(SyntaxFault::MissingBracket)? {
+            '\\' => self.escaped_character(),
+            other => Ok(other.into()),
+        }
     }
 
-    fn literal(&mut self, code: u32) -> Option<Hir> {
+    fn literal(&mut self, code: u32) -> Result<Hir> {
         match char::from_u32(code).filter(|_| !self.flags.ignores_case) {
-            Some(character) => Some(Hir::literal(character.encode_utf8(&mut [0; 4]).as_bytes())),
+            Some(character) => Ok(Hir::literal(character.encode_utf8(&mut [0; 4]).as_bytes())),
             None => {
                 let class = self.complete(class::range(code, code), false)?;
                 self.class(class)
@@ -347,31 +370,40 @@ impl<'a> Parser<'a> {
     }
 
     /// Adds the other cases of its characters to a class if case is ignored, and then negates it.
-    fn complete(&mut self, mut class: ClassUnicode, is_negated: bool) -> Option<ClassUnicode> {
+    fn complete(&mut self, mut class: ClassUnicode, is_negated: bool) -> Result<ClassUnicode> {
+        if self.alphabet.is_none() {
+            return Ok(ClassUnicode::empty());
+        }
         self.spend(class.ranges().len())?;
         if self.flags.ignores_case {
             let characters: usize = class.ranges().iter().map(ClassUnicodeRange::len).sum();
             self.spend(characters / CASES_PER_RANGE)?;
-            class.try_case_fold_simple().ok()?;
+            class.try_case_fold_simple().map_err(|_| SyntaxFault::Internal)?;
         }
         if is_negated {
             class.negate();
         }
-        Some(class)
+        Ok(class)
     }
 
-    fn class(&mut self, mut class: ClassUnicode) -> Option<Hir> {
-        if self.alphabet == Alphabet::Ascii {
-            class.intersect(&class::range(0, 0x7F));
+    fn class(&mut self, mut class: ClassUnicode) -> Result<Hir> {
+        match self.alphabet {
+            None => return Ok(Hir::empty()),
+            Some(Alphabet::Ascii) => class.intersect(&class::range(0, 0x7F)),
+            Some(Alphabet::Unicode) => {}
         }
         self.spend(class.ranges().len())?;
-        Some(Hir::class(Class::Unicode(class)))
+        Ok(Hir::class(Class::Unicode(class)))
     }
 
-    fn spend(&mut self, ranges: usize) -> Option<()> {
-        self.ranges_left = self.ranges_left.checked_sub(ranges)?;
-        Some(())
+    fn spend(&mut self, ranges: usize) -> Result<()> {
+        self.ranges_left = self.ranges_left.checked_sub(ranges).ok_or(SyntaxFault::TooLarge)?;
+        Ok(())
     }
+}
+
+fn require(holds: bool, fault: SyntaxFault) -> Result<()> {
+    if holds { Ok(()) } else { Err(fault) }
 }
 
 /// The numbers in braces, and what follows the closing one; `None` if something else is there.

@@ -1,8 +1,10 @@
 //! Regular expressions against the responses of re2j, which `interop/protocol/golden` records.
 
-use klamm_coordinator::re2::{Alphabet, Pattern};
+use klamm_coordinator::re2::{Alphabet, Pattern, SyntaxFault, check_syntax};
 
 const ANSWERS: &str = include_str!("../../../../interop/protocol/golden/data/patterns.txt");
+const VALID: &str = include_str!("../data/re2j-valid.txt");
+const INVALID: &str = include_str!("../data/re2j-invalid.txt");
 
 /// The texts that an expression matches, as in the recorded line.
 fn answer(expression: &str, texts: &[&str], alphabet: Alphabet) -> String {
@@ -57,5 +59,37 @@ fn no_expression_takes_long_or_much_memory() {
         let start: String = expression.chars().take(20).collect();
         assert_eq!(pattern.is_some(), is_valid, "{start}");
         assert!(!pattern.is_some_and(|pattern| pattern.matches(&text)), "{start}");
+    }
+}
+
+#[test]
+fn valid_expressions_of_re2j() {
+    assert!(VALID.lines().count() > 60);
+    for line in VALID.lines() {
+        assert_eq!(check_syntax(line), Ok(()), "{line}");
+    }
+}
+
+#[test]
+fn errors_of_re2j() {
+    assert!(INVALID.lines().count() > 70);
+    for line in INVALID.lines() {
+        let (expression, description) = line.split_once('\t').expect("a tab");
+        let text = check_syntax(expression).map_err(|fault| fault.to_string());
+        assert_eq!(text, Err(description.to_owned()), "{expression}");
+    }
+    assert_eq!(check_syntax("{*"), Err(SyntaxFault::RepeatOp));
+}
+
+#[test]
+fn the_unknown_script_has_the_characters_for_private_use() {
+    let pattern = Pattern::new(r"\p{Unknown}", Alphabet::Unicode).expect("valid");
+    assert!(pattern.matches("\u{E000}") && !pattern.matches("a"));
+}
+
+#[test]
+fn the_syntax_has_no_limits_of_size() {
+    for expression in ["(".repeat(30_000) + &")*".repeat(30_000), "(?i)[!-\u{FFFF}]".repeat(9_000)] {
+        assert_eq!(check_syntax(&expression), Ok(()));
     }
 }

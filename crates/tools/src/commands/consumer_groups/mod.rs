@@ -5,7 +5,7 @@
 //!
 //! - [`options`]: flags and their rules; [`filters`]: states and types; [`topics`]: partitions as they are named
 //! - [`list`], [`describe`], [`delete`], [`reset`]: the actions; [`tables`]: what they print
-//! - [`plan`]: new offsets; [`csv`]: plans as files; [`datetime`]: times; [`regex`]: RE2's expressions
+//! - [`plan`]: new offsets; [`csv`]: plans as files; [`datetime`]: times
 //!
 //! Differences from Kafka, on purpose: of a Java stack trace only the first line is printed; sets whose order differs
 //! from run to run there have one order here.
@@ -18,7 +18,6 @@ mod filters;
 pub mod list;
 mod options;
 mod plan;
-mod regex;
 mod reset;
 mod tables;
 mod topics;
@@ -91,7 +90,7 @@ async fn act(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) ->
 }
 
 fn validate(expression: &str, env: &mut Environment<'_>) -> Result<(), Exit> {
-    match regex::validate(expression) {
+    match klamm_coordinator::re2::check_syntax(expression) {
         Ok(()) => writeln!(env.out, "The regular expression `{expression}` is valid.")?,
         Err(invalid) => {
             writeln!(env.out, "The regular expression `{expression}` is invalid: {invalid}.")?;
