@@ -4,13 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, TopicPartition};
-use klamm_wire::{
-    ConsumerGroupDescribeRequest, DescribeGroupsRequest, consumer_group_describe, describe_groups,
-};
 use tokio::time::Instant;
 
+use super::group_details::{CONSUMERS, GroupDetails, describe_at};
 use super::group_state::{GroupState, GroupType};
-use crate::group::assignor::decode_assignment;
 use crate::{ClientFault, Cluster, CoordinatorType, Node};
 
 /// A group with its members.
@@ -105,11 +102,8 @@ async fn round(
         }
     }
     for ((node_id, as_classic), group_ids) in by_coordinator {
-        let responses = match as_classic {
-            true => ask_classic(cluster, node_id, &group_ids).await,
-            false => ask_new(cluster, node_id, &group_ids).await,
-        };
-        match responses {
+        let kind = if as_classic { GroupType::Classic } else { GroupType::Consumer };
+        match ask(cluster, node_id, kind, &group_ids).await {
             Ok(responses) => {
                 for (group_id, response) in responses {
                     settle(cluster, open, described, &mut retriable, group_id, response);
@@ -171,107 +165,48 @@ async fn node_of(cluster: &Cluster, node_id: i32) -> Result<Node, ClientFault> {
     node.ok_or(ClientFault::UnknownNode { node_id })
 }
 
-async fn ask_new(
+async fn ask(
     cluster: &Cluster,
     node_id: i32,
+    kind: GroupType,
     group_ids: &[String],
 ) -> Result<Vec<(String, Described)>, ClientFault> {
-    let request =
-        ConsumerGroupDescribeRequest { group_ids: group_ids.to_vec(), include_authorized_operations: false };
-    let response = cluster.node(node_id).await?.call(&request).await?;
+    let groups = describe_at(cluster, node_id, kind, group_ids, false).await?;
     let coordinator = node_of(cluster, node_id).await?;
-    let group = |group: consumer_group_describe::DescribedGroup| {
-        let group_id = group.group_id.clone();
-        let checked = ClientFault::check(group.error_code, group.error_message.clone());
-        let described = checked.map(|()| new_group(group, coordinator.clone())).map_err(DescribeFault::from);
-        (group_id, described)
-    };
-    Ok(response.groups.into_iter().map(group).collect())
+    Ok(groups.into_iter().map(|(id, group)| (id, of_consumers(group, &coordinator))).collect())
 }
 
-fn new_group(group: consumer_group_describe::DescribedGroup, coordinator: Node) -> GroupDescription {
-    let members = group.members.into_iter().map(|member| MemberDescription {
-        member_id: member.member_id,
-        group_instance_id: member.instance_id,
-        client_id: member.client_id,
-        host: member.client_host,
-        assignment: partitions_of(member.assignment),
-        target_assignment: Some(partitions_of(member.target_assignment)),
-        epoch: Some(member.member_epoch),
-        is_upgraded: (member.member_type != -1).then_some(member.member_type == 1),
-    });
-    GroupDescription {
-        members: members.collect(),
-        group_id: group.group_id,
-        assignor: group.assignor_name,
-        kind: GroupType::Consumer,
-        state: GroupState::parse(&group.group_state),
-        coordinator,
-        group_epoch: Some(group.group_epoch),
-        target_assignment_epoch: Some(group.assignment_epoch),
-    }
-}
-
-fn partitions_of(assignment: consumer_group_describe::Assignment) -> BTreeSet<TopicPartition> {
-    let topics = assignment.topic_partitions.into_iter();
-    let partitions = topics.flat_map(|topic| {
-        let name = topic.topic_name;
-        topic.partitions.into_iter().map(move |index| TopicPartition::new(name.as_str(), index))
-    });
-    partitions.collect()
-}
-
-async fn ask_classic(
-    cluster: &Cluster,
-    node_id: i32,
-    group_ids: &[String],
-) -> Result<Vec<(String, Described)>, ClientFault> {
-    let request = DescribeGroupsRequest { groups: group_ids.to_vec(), include_authorized_operations: false };
-    let response = cluster.node(node_id).await?.call(&request).await?;
-    let coordinator = node_of(cluster, node_id).await?;
-    let group = |group: describe_groups::DescribedGroup| {
-        (group.group_id.clone(), classic_group(group, coordinator.clone()))
-    };
-    Ok(response.groups.into_iter().map(group).collect())
-}
-
-fn classic_group(group: describe_groups::DescribedGroup, coordinator: Node) -> Described {
-    const CONSUMERS: &str = "consumer";
-    ClientFault::check(group.error_code, group.error_message)?;
-    if !group.protocol_type.is_empty() && group.protocol_type != CONSUMERS {
-        let (group_id, protocol_type) = (group.group_id, group.protocol_type);
+/// Refuses groups of other clients, and assignments that cannot be decoded.
+fn of_consumers(group: Result<GroupDetails, ClientFault>, coordinator: &Node) -> Described {
+    let GroupDetails { group_id, protocol_type, state, kind, assignor, epochs, members, .. } = group?;
+    if !protocol_type.is_empty() && protocol_type != CONSUMERS {
         return Err(DescribeFault::NotConsumers { group_id, protocol_type });
     }
-    let member = |member: describe_groups::DescribedGroupMember| {
-        let assignment = decode_assignment(member.member_assignment)
-            .map_err(|error| ClientFault::Malformed { api: klamm_wire::ApiKey::DescribeGroups, error })?;
-        Ok(MemberDescription {
-            member_id: member.member_id,
-            group_instance_id: member.group_instance_id,
-            client_id: member.client_id,
-            host: member.client_host,
-            assignment,
-            target_assignment: None,
-            epoch: None,
-            is_upgraded: None,
-        })
-    };
-    let members = group.members.into_iter().map(member).collect::<Result<Vec<_>, ClientFault>>()?;
+    let mut described = Vec::new();
+    for member in members {
+        if let Some(error) = member.assignment_fault {
+            return Err(ClientFault::Malformed { api: klamm_wire::ApiKey::DescribeGroups, error }.into());
+        }
+        described.push(member.description);
+    }
+    let (group_epoch, target_assignment_epoch) = epochs.unzip();
+    let (members, state, coordinator) = (described, GroupState::parse(&state), coordinator.clone());
     Ok(GroupDescription {
-        group_id: group.group_id,
+        group_id,
         members,
-        assignor: group.protocol_data,
-        kind: GroupType::Classic,
-        state: GroupState::parse(&group.group_state),
+        assignor,
+        kind,
+        state,
         coordinator,
-        group_epoch: None,
-        target_assignment_epoch: None,
+        group_epoch,
+        target_assignment_epoch,
     })
 }
 
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use klamm_wire::describe_groups;
 
     use super::*;
     use crate::group::consumer_protocol::encode_assignment;
@@ -279,6 +214,10 @@ mod tests {
 
     fn node() -> Node {
         Node { id: 1, address: Address::new("a", 1), rack: None, is_fenced: false }
+    }
+
+    fn classic_group(group: describe_groups::DescribedGroup, coordinator: Node) -> Described {
+        of_consumers(GroupDetails::classic(group), &coordinator)
     }
 
     fn classic(protocol_type: &str, assignment: Bytes) -> describe_groups::DescribedGroup {

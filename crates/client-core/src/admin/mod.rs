@@ -10,7 +10,8 @@
 //! - [`quorum`]: the controllers that vote; [`features`]: what a cluster's nodes support and have finalized
 //! - [`nodes`]: the cluster itself; [`log_dirs`]: their log directories
 //! - [`transactions`]: list, describe and abort transactions, and the producers of partitions
-//! - [`groups`]: list, delete, and the offsets of groups; [`describe_groups`]: their members; [`group_state`]: words
+//! - [`groups`]: list, delete, and the offsets of groups; [`describe_groups`]: their members
+//! - [`group_details`]: the request behind [`describe_groups`]; [`group_state`]: names of states and types
 //! - [`acls`]: describe, create and delete ACLs; [`delegation_tokens`]: create, renew, expire and describe tokens
 //! - [`quotas`]: limits of clients; [`users`]: SCRAM credentials
 
@@ -21,6 +22,7 @@ pub mod delegation_tokens;
 pub mod describe_groups;
 pub mod elections;
 pub mod features;
+pub mod group_details;
 pub mod group_state;
 pub mod groups;
 pub mod log_dirs;

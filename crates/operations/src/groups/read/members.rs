@@ -1,15 +1,12 @@
 //! Kinds, states and members of the groups of one coordinator.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use klamm_client_core::admin::group_details::{GroupDetails, MemberDetails, describe_at};
 use klamm_client_core::admin::group_state::{GroupState, GroupType};
-use klamm_client_core::group::consumer_protocol::{Subscription, decode_assignment};
-use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
+use klamm_client_core::{ClientFault, Cluster, ErrorCode};
+use klamm_wire::ListGroupsRequest;
 use klamm_wire::list_groups::ListedGroup;
-use klamm_wire::{
-    ConsumerGroupDescribeRequest, DescribeGroupsRequest, ListGroupsRequest, consumer_group_describe,
-    describe_groups,
-};
 
 use crate::brokers::ask::Missing;
 use crate::groups::group::{Group, GroupKind, Member, TopicPartitions};
@@ -32,23 +29,24 @@ pub fn can_describe(kind: GroupKind) -> bool {
 
 /// Describes the listed groups whose members are not known yet.
 pub async fn describe_listed(cluster: &Cluster, broker: i32, groups: &[Group]) -> Result<ByGroup<Group>> {
-    let unknown = groups.iter().filter(|group| group.members.is_none() && can_describe(group.kind));
-    let (consumer, classic): (Vec<_>, Vec<_>) = unknown.partition(|group| group.kind == GroupKind::Consumer);
-    let ids = |groups: Vec<&Group>| groups.into_iter().map(|group| group.id.clone()).collect();
-    let mut described = describe_consumer(cluster, broker, ids(consumer), false).await?;
-    described.append(&mut describe_classic(cluster, broker, ids(classic), false).await?);
+    let (mut consumer, mut classic) = (Vec::new(), Vec::new());
+    for group in groups.iter().filter(|group| group.members.is_none() && can_describe(group.kind)) {
+        if group.kind == GroupKind::Consumer { &mut consumer } else { &mut classic }.push(group.id.clone());
+    }
+    let mut described = describe(cluster, broker, GroupType::Consumer, &consumer, false).await?;
+    described.extend(describe(cluster, broker, GroupType::Classic, &classic, false).await?);
     Ok(described)
 }
 
-/// A group of unknown kind, with the user's permissions.
+/// Describes a group of unknown kind, with the user's permissions.
 pub async fn find(cluster: &Cluster, broker: i32, id: &str) -> Result<Group> {
     let only = |described: Result<ByGroup<Group>>| described?.remove(id).unwrap_or_else(|| Err(no_group(id)));
-    let mut found = only(describe_consumer(cluster, broker, vec![id.to_owned()], true).await);
+    let mut found = only(describe(cluster, broker, GroupType::Consumer, &[id.to_owned()], true).await);
     let is_other_kind = |fault: &Fault| {
         matches!(fault.kind, FaultKind::NotFound | FaultKind::Unsupported | FaultKind::Invalid)
     };
     if found.as_ref().is_err_and(is_other_kind) {
-        found = only(describe_classic(cluster, broker, vec![id.to_owned()], true).await);
+        found = only(describe(cluster, broker, GroupType::Classic, &[id.to_owned()], true).await);
     }
     let hides_topics = |fault: &Fault| fault.code == Some(ErrorCode::TopicAuthorizationFailed.name());
     match found {
@@ -89,117 +87,64 @@ fn classic_kind(protocol_type: &str) -> GroupKind {
     if protocol_type.is_empty() { GroupKind::OffsetsOnly } else { GroupKind::Classic }
 }
 
-async fn describe_classic(
+async fn describe(
     cluster: &Cluster,
     broker: i32,
-    groups: Vec<String>,
+    kind: GroupType,
+    ids: &[String],
     with_operations: bool,
 ) -> Result<ByGroup<Group>> {
-    if groups.is_empty() {
-        return Ok(ByGroup::new());
+    let mut described = ByGroup::new();
+    if !ids.is_empty() {
+        for (id, group) in describe_at(cluster, broker, kind, ids, with_operations).await? {
+            described.insert(id, group_of(broker, group));
+        }
     }
-    let connection = cluster.node(broker).await?;
-    let is_possible = connection.ranges().serves(klamm_wire::ApiKey::DescribeGroups, 3);
-    let request =
-        DescribeGroupsRequest { groups, include_authorized_operations: with_operations && is_possible };
-    let groups = connection.call(&request).await?.groups.into_iter();
-    Ok(groups.map(|group| (group.group_id.clone(), classic(broker, group))).collect())
+    Ok(described)
 }
 
-fn classic(coordinator: i32, group: describe_groups::DescribedGroup) -> Result<Group> {
-    ClientFault::check(group.error_code, group.error_message)?;
-    // Before version 6, this is the response for a group that does not exist.
-    if group.group_state == GroupState::Dead.name() {
+fn group_of(coordinator: i32, group: std::result::Result<GroupDetails, ClientFault>) -> Result<Group> {
+    let group = group?;
+    let is_classic = group.kind == GroupType::Classic;
+    // Before version 6 of DescribeGroups, this is the response for a group that does not exist.
+    if is_classic && group.state == GroupState::Dead.name() {
         return Err(no_group(&group.group_id));
     }
-    let is_consumer = group.protocol_type == "consumer";
     Ok(Group {
         id: group.group_id,
-        kind: classic_kind(&group.protocol_type),
+        kind: if is_classic { classic_kind(&group.protocol_type) } else { GroupKind::Consumer },
         protocol_type: group.protocol_type,
-        state: group.group_state,
+        state: group.state,
         coordinator,
-        assignor: Some(group.protocol_data).filter(|name| !name.is_empty()),
-        members: Some(group.members.into_iter().map(|member| classic_member(member, is_consumer)).collect()),
-        operations: Some(group.authorized_operations).filter(|bits| *bits >= 0),
+        assignor: Some(group.assignor).filter(|name| !name.is_empty()),
+        epoch: group.epochs.map(|(epoch, _)| epoch),
+        members: Some(group.members.into_iter().map(member_of).collect()),
+        operations: group.authorized_operations,
         ..Group::default()
     })
 }
 
-/// Members may send any bytes; one whose assignment cannot be read has no partitions.
-fn classic_member(member: describe_groups::DescribedGroupMember, is_consumer: bool) -> Member {
-    let subscription = is_consumer.then(|| Subscription::decode(member.member_metadata).ok()).flatten();
-    let assignment = is_consumer.then(|| decode_assignment(member.member_assignment).ok()).flatten();
+/// A member whose assignment cannot be decoded is shown without partitions.
+fn member_of(MemberDetails { description, subscription, .. }: MemberDetails) -> Member {
     Member {
-        member_id: member.member_id,
-        instance_id: member.group_instance_id,
-        client_id: member.client_id,
-        host: host(&member.client_host),
-        subscription: Vec::from_iter(subscription.unwrap_or_default().topics),
-        assignment: TopicPartitions::of(&assignment.unwrap_or_default()),
-        ..Member::default()
-    }
-}
-
-async fn describe_consumer(
-    cluster: &Cluster,
-    broker: i32,
-    group_ids: Vec<String>,
-    include_authorized_operations: bool,
-) -> Result<ByGroup<Group>> {
-    if group_ids.is_empty() {
-        return Ok(ByGroup::new());
-    }
-    let request = ConsumerGroupDescribeRequest { group_ids, include_authorized_operations };
-    let groups = cluster.node(broker).await?.call(&request).await?.groups.into_iter();
-    Ok(groups.map(|group| (group.group_id.clone(), consumer(broker, group))).collect())
-}
-
-fn consumer(coordinator: i32, group: consumer_group_describe::DescribedGroup) -> Result<Group> {
-    ClientFault::check(group.error_code, group.error_message)?;
-    Ok(Group {
-        id: group.group_id,
-        kind: GroupKind::Consumer,
-        protocol_type: "consumer".to_owned(),
-        state: group.group_state,
-        coordinator,
-        assignor: Some(group.assignor_name).filter(|name| !name.is_empty()),
-        epoch: Some(group.group_epoch),
-        members: Some(group.members.into_iter().map(consumer_member).collect()),
-        operations: Some(group.authorized_operations).filter(|bits| *bits >= 0),
-        ..Group::default()
-    })
-}
-
-fn consumer_member(member: consumer_group_describe::Member) -> Member {
-    Member {
-        member_id: member.member_id,
-        instance_id: member.instance_id,
-        client_id: member.client_id,
-        host: host(&member.client_host),
-        subscription: member.subscribed_topic_names,
-        assignment: partitions(&member.assignment),
-        target_assignment: Some(partitions(&member.target_assignment)),
+        member_id: description.member_id,
+        instance_id: description.group_instance_id,
+        client_id: description.client_id,
+        // Brokers write addresses as Java does: `/10.0.0.1`.
+        host: description.host.trim_start_matches('/').to_owned(),
+        subscription,
+        assignment: TopicPartitions::of(&description.assignment),
+        target_assignment: description.target_assignment.as_ref().map(TopicPartitions::of),
         lag: None,
     }
-}
-
-fn partitions(assignment: &consumer_group_describe::Assignment) -> Vec<TopicPartitions> {
-    let ids = assignment.topic_partitions.iter().flat_map(|topic| {
-        topic.partitions.iter().map(|partition| TopicPartition::new(topic.topic_name.as_str(), *partition))
-    });
-    TopicPartitions::of(&BTreeSet::from_iter(ids))
-}
-
-/// Brokers write addresses as Java does: `/10.0.0.1`.
-fn host(address: &str) -> String {
-    address.trim_start_matches('/').to_owned()
 }
 
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use klamm_client_core::TopicPartition;
     use klamm_client_core::group::consumer_protocol::encode_assignment;
+    use klamm_wire::describe_groups;
 
     use super::*;
 
@@ -209,10 +154,9 @@ mod tests {
             describe_groups::DescribedGroupMember { client_host, member_assignment, ..Default::default() };
         let (protocol_type, group_state) = (protocol_type.to_owned(), state.to_owned());
         let members = vec![member];
-        classic(
-            1,
-            describe_groups::DescribedGroup { protocol_type, group_state, members, ..Default::default() },
-        )
+        let group =
+            describe_groups::DescribedGroup { protocol_type, group_state, members, ..Default::default() };
+        group_of(1, GroupDetails::classic(group))
     }
 
     #[test]

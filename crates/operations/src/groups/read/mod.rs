@@ -1,7 +1,7 @@
 //! Asks the cluster about groups.
 //!
-//! The number of requests grows with the brokers, and by three for every [`BATCH`] groups. The client's own functions
-//! look up the coordinator of each group, and do not describe groups such as those of Kafka Connect.
+//! The number of requests grows with the brokers, and by three for every [`BATCH`] groups. A broker lists the groups
+//! that it coordinates, so their coordinators are not looked up.
 //!
 //! - [`members`], [`offsets`]: requests to a coordinator; [`lag`]: the calculation
 
