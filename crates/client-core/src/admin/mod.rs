@@ -14,6 +14,7 @@
 //! - [`group_details`]: the request behind [`describe_groups`]; [`group_state`]: names of states and types
 //! - [`acls`]: describe, create and delete ACLs; [`delegation_tokens`]: create, renew, expire and describe tokens
 //! - [`quotas`]: limits of clients; [`users`]: SCRAM credentials
+//! - [`plans`]: calculations that Kafka's tools share with the console and the command line
 
 #[cfg(feature = "sasl")]
 pub mod acls;
@@ -27,6 +28,7 @@ pub mod group_state;
 pub mod groups;
 pub mod log_dirs;
 pub mod nodes;
+pub mod plans;
 pub mod quorum;
 pub mod quotas;
 pub mod reassignments;

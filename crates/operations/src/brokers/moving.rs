@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_client_core::admin::plans::throttles::without;
 use klamm_client_core::admin::reassignments::{Reassignment, list_reassignments};
 use klamm_client_core::{Cluster, TopicPartition};
 
@@ -36,8 +37,4 @@ pub fn before(reassignment: &Reassignment) -> Vec<i32> {
 /// The replicas after a reassignment.
 pub fn after(reassignment: &Reassignment) -> Vec<i32> {
     without(&reassignment.replicas, &reassignment.removing)
-}
-
-pub fn without(brokers: &[i32], others: &[i32]) -> Vec<i32> {
-    brokers.iter().copied().filter(|broker| !others.contains(broker)).collect()
 }

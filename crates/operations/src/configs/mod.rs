@@ -16,6 +16,6 @@ pub use change::{SetConfig, UnsetConfig};
 pub use describe::{ConfigQuery, Settings, describe};
 pub(crate) use describe::{describe_request, entries_of};
 pub use outcome::{ChangedSetting, ChangedSettings};
-pub use resource::{ConfigKind, THROTTLED_REPLICAS};
+pub use resource::ConfigKind;
 pub use setting::{ConfigOrigin, ConfigType, ConfigUnit, ConfigValue, Setting};
 pub(crate) use values::{parse_values, with_suggestion};

@@ -12,9 +12,6 @@ use crate::{Fault, Result};
 
 /// In place of a broker's id: the defaults of all brokers.
 pub const ALL_BROKERS: &str = "default";
-/// Settings of a topic: the replicas that are throttled as leaders, and as followers.
-pub const THROTTLED_REPLICAS: [&str; 2] =
-    ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::num::{NonZeroU16, NonZeroU64};
 
+use klamm_client_core::admin::plans::throttles::Copies;
 use klamm_client_core::admin::reassignments::alter_reassignments;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
@@ -69,8 +70,9 @@ impl Change for StartReassignment {
         self.check_state(&layout, &ids, &moving)?;
         let outcome = outcome(cluster, &layout, self.moves(&layout, &ids)?).await;
         if let Some(rate) = self.throttle.filter(|_| !outcome.moves.is_empty()) {
-            let all = [throttle::running(&moving), outcome.moves.clone()].concat();
-            throttle::set(cluster, &all, rate, mode).await?;
+            let mut copies = Copies::running(&moving);
+            outcome.moves.iter().for_each(|change| copies.add(change.id(), &change.from, &change.to));
+            throttle::set(cluster, &copies, rate, mode).await?;
         }
         if mode == Mode::Apply && !outcome.moves.is_empty() {
             send(cluster, &outcome.moves).await.map_err(|fault| self.mention_throttle(refusal(fault)))?;

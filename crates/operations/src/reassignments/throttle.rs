@@ -1,11 +1,11 @@
-//! Limits the traffic of reassignments (KIP-73): each broker has rates, and each topic lists the replicas to which they
-//! apply. Kafka removes neither when a reassignment ends.
+//! Sets and removes the throttles of reassignments. Kafka does not remove them when a reassignment ends.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 
 use klamm_client_core::Cluster;
-use klamm_client_core::admin::configs::{self, Operation, Resource, ResourceType, alter_configs};
+use klamm_client_core::admin::configs::{Resource, ResourceType, alter_configs};
+use klamm_client_core::admin::plans::throttles::{Changes, Copies, RATES, THROTTLED_REPLICAS, changes};
 use klamm_wire::describe_configs::DescribeConfigsResult;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,10 +14,9 @@ use super::moves::Move;
 use crate::brokers::layout::Layout;
 use crate::brokers::moving::{self, Moving};
 use crate::brokers::{ask, permission};
-use crate::configs::{ConfigOrigin, THROTTLED_REPLICAS, describe_request, entries_of};
+use crate::configs::{ConfigOrigin, describe_request, entries_of};
 use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
 
-const RATES: [&str; 2] = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 /// Maximum number of topics in one request.
 const TOPICS_PER_REQUEST: usize = 500;
 
@@ -47,9 +46,9 @@ impl Change for SetThrottle {
     }
 
     async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Throttled> {
-        match &running(&moving::load(cluster).await?)[..] {
-            [] => Err(Fault::new(FaultKind::Conflict, "no reassignment is running")),
-            moves => set(cluster, moves, self.bytes_per_second, mode).await,
+        match Copies::running(&moving::load(cluster).await?) {
+            copies if copies.is_empty() => Err(Fault::new(FaultKind::Conflict, "no reassignment is running")),
+            copies => set(cluster, &copies, self.bytes_per_second, mode).await,
         }
     }
 }
@@ -70,9 +69,8 @@ impl Change for RemoveThrottle {
             .filter(|(_, rate)| !matches!(rate, Ok(None)))
             .map(|(id, _)| id)
             .collect();
-        let lists = topics.iter().map(|topic| (topic.clone(), [None, None]));
-        alter(cluster, &brokers, None, lists, mode).await?;
-        Ok(Throttled { brokers, topics })
+        alter(cluster, brokers, None, changes(ResourceType::Topic, &topics, &THROTTLED_REPLICAS, None), mode)
+            .await
     }
 }
 
@@ -80,71 +78,39 @@ pub fn running(moving: &Moving) -> Vec<Move> {
     moving.iter().map(|(id, found)| Move::new(id, moving::before(found), moving::after(found))).collect()
 }
 
-/// `moves` are all that run or are about to, since the lists of their topics are replaced.
-pub async fn set(cluster: &Cluster, moves: &[Move], rate: NonZeroU64, mode: Mode) -> Result<Throttled> {
-    let alive: BTreeSet<i32> = cluster.nodes().await?.iter().map(|node| node.id).collect();
-    let involved: BTreeSet<i32> =
-        moves.iter().flat_map(|change| change.from.iter().chain(&change.to)).copied().collect();
-    let brokers: Vec<i32> = alive.intersection(&involved).copied().collect();
-    let lists = replica_lists(moves);
-    let values =
-        lists.iter().map(|(topic, lists)| (topic.clone(), lists.each_ref().map(|list| Some(list.join(",")))));
-    alter(cluster, &brokers, Some(rate), values, mode).await?;
-    Ok(Throttled { brokers, topics: lists.into_keys().collect() })
+/// `copies` are those of all reassignments that run or are about to, since the lists of their topics are replaced.
+pub async fn set(cluster: &Cluster, copies: &Copies, rate: NonZeroU64, mode: Mode) -> Result<Throttled> {
+    let (alive, mut brokers) = (cluster.nodes().await?, Vec::from_iter(copies.brokers()));
+    brokers.retain(|id| alive.iter().any(|node| node.id == *id));
+    alter(cluster, brokers, Some(rate.get()), copies.topic_changes(), mode).await
 }
 
-/// For each topic, the replicas that may send and those that receive, as `PARTITION:BROKER`.
-fn replica_lists(moves: &[Move]) -> BTreeMap<String, [Vec<String>; 2]> {
-    let mut topics = BTreeMap::<String, [Vec<String>; 2]>::new();
-    for change in moves {
-        let [senders, receivers] = topics.entry(change.topic.clone()).or_default();
-        let entry = |broker: i32| format!("{}:{broker}", change.partition);
-        senders.extend(change.from.iter().copied().map(entry));
-        receivers.extend(change.adding().map(entry));
-    }
-    topics
-}
-
-/// Sets or removes the rates of brokers and the lists of topics.
+/// Sets or removes the rates of brokers, and applies the changes of topics.
 async fn alter(
     cluster: &Cluster,
-    brokers: &[i32],
-    rate: Option<NonZeroU64>,
-    lists: impl Iterator<Item = (String, [Option<String>; 2])>,
+    brokers: Vec<i32>,
+    rate: Option<u64>,
+    mut of_topics: Changes,
     mode: Mode,
-) -> Result<()> {
-    let send = async |changes: BTreeMap<Resource, Vec<configs::Change>>| {
+) -> Result<Throttled> {
+    let send = async |changes: Changes| {
         let results = alter_configs(cluster, changes, mode.is_dry_run()).await?;
         results.into_values().collect::<std::result::Result<(), _>>()
     };
     let refusal = |fault: Fault| {
         permission::refusal(fault, "cannot change the throttle", "AlterConfigs on the cluster and the topics")
     };
-    let rates = [rate; 2].map(|rate| rate.map(|rate| rate.to_string()));
-    let of_broker =
-        |id: i32| send(BTreeMap::from([changes(ResourceType::Broker, id.to_string(), RATES, rates.clone())]));
+    let of_broker = |id: i32| send(changes(ResourceType::Broker, &[id.to_string()], &RATES, rate));
     for (broker, result) in ask::each(brokers.iter().copied(), of_broker).await {
         result.map_err(|fault| refusal(fault.context(format!("broker {broker}"))))?;
     }
-    let topics: Vec<_> =
-        lists.map(|(topic, lists)| changes(ResourceType::Topic, topic, THROTTLED_REPLICAS, lists)).collect();
-    for topics in topics.chunks(TOPICS_PER_REQUEST) {
-        send(topics.iter().cloned().collect()).await.map_err(|fault| refusal(fault.into()))?;
+    let topics = of_topics.keys().map(|topic| topic.name.clone()).collect();
+    while !of_topics.is_empty() {
+        let mut batch = Changes::new();
+        batch.extend(std::iter::from_fn(|| of_topics.pop_first()).take(TOPICS_PER_REQUEST));
+        send(batch).await.map_err(|fault| refusal(fault.into()))?;
     }
-    Ok(())
-}
-
-fn changes(
-    kind: ResourceType,
-    name: String,
-    keys: [&str; 2],
-    values: [Option<String>; 2],
-) -> (Resource, Vec<configs::Change>) {
-    let changes = keys.into_iter().zip(values).map(|(key, value)| {
-        let operation = if value.is_some() { Operation::Set } else { Operation::Delete };
-        configs::Change { name: key.to_owned(), operation, value }
-    });
-    (Resource { kind, name }, changes.collect())
+    Ok(Throttled { brokers, topics })
 }
 
 /// Whether each live broker has a rate of its own, and the rate, which some versions of Kafka hide.

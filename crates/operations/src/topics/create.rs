@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_client_core::Cluster;
+use klamm_client_core::admin::plans::throttles::THROTTLED_REPLICAS;
 use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, create_topics};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,7 +13,7 @@ use super::visible;
 use crate::brokers::ask::only;
 use crate::brokers::layout::Layout;
 use crate::brokers::{moving, permission};
-use crate::configs::{self, ConfigKind, THROTTLED_REPLICAS};
+use crate::configs::{self, ConfigKind};
 use crate::{Change, CommandLine, Mode, Result};
 
 /// In a request: the broker chooses.

@@ -1,22 +1,19 @@
 //! Transactions that are open in a partition, although their coordinator has ended them or does not know them. They
 //! stop consumers with `read_committed`, and compaction, until they are aborted.
 
-use std::collections::BTreeSet;
-
-use klamm_client_core::admin::transactions::{OpenTransaction, abort_transaction};
+use klamm_client_core::admin::plans::hanging::{
+    Coordinated, DEFAULT_AGE_MS, is_suspect, open_transaction, starting_at,
+};
+use klamm_client_core::admin::transactions::{ProducerState, abort_transaction};
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::list::Transactions;
 use super::producers::{self, PartitionProducer, Producers};
-use super::transaction::Transaction;
 use crate::brokers::layout::Layout;
 use crate::brokers::permission::{may_alter_cluster, refusal};
 use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
-
-/// The default of `transaction.max.timeout.ms`.
-const MIN_AGE_MS: i64 = 900_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -47,48 +44,40 @@ pub async fn find(cluster: &Cluster, query: &HangingQuery) -> Result<Producers> 
         None => Layout::all(cluster).await?,
     };
     query.topic.as_ref().map(|name| layout.topic(name)).transpose()?;
-    let mut found = open_in(cluster, &layout, layout.partition_ids()).await;
-    let newest_ms = crate::now_ms().saturating_sub(query.min_age_ms.unwrap_or(MIN_AGE_MS));
-    found.items.retain(|open| open.last_timestamp_ms.is_none_or(|last| last <= newest_ms));
+    let (now_ms, age_ms) = (crate::now_ms(), query.min_age_ms.unwrap_or(DEFAULT_AGE_MS));
+    let is_old = |producer: &ProducerState| is_suspect(producer, now_ms, age_ms);
+    let mut found = Producers::from(
+        producers::describe(cluster, &layout, layout.partition_ids().collect(), &is_old).await,
+    );
     if !found.items.is_empty() {
         let known = coordinated(cluster).await?;
-        found.items.retain(|open| owner(&known, open).is_none());
+        found.items.retain(|open| {
+            open.producer_id.parse().is_ok_and(|id| known.owner(id, &open.partition_id()).is_none())
+        });
         // A transaction that has ended between the two questions looks like a hanging one.
-        let ids = BTreeSet::from_iter(found.items.iter().map(PartitionProducer::partition_id));
-        let mut again = open_in(cluster, &layout, ids).await;
+        let mut ids = Vec::from_iter(found.items.iter().map(PartitionProducer::partition_id));
+        ids.dedup();
+        let mut again = Producers::from(producers::describe(cluster, &layout, ids, &is_old).await);
         found.items.retain(|open| again.items.contains(open));
         found.missing.append(&mut again.missing);
     }
     Ok(found)
 }
 
-async fn open_in(
-    cluster: &Cluster,
-    layout: &Layout,
-    ids: impl IntoIterator<Item = TopicPartition>,
-) -> Producers {
-    producers::describe(cluster, layout, ids, |producer| producer.current_txn_start_offset >= 0).await.into()
-}
-
 /// The open transactions of all coordinators. With a part of them, others would seem to hang.
-async fn coordinated(cluster: &Cluster) -> Result<Vec<Transaction>> {
+async fn coordinated(cluster: &Cluster) -> Result<Coordinated> {
     let Transactions { all, missing } = Transactions::load(cluster, true).await?;
-    match missing.into_iter().next() {
-        Some(missing) => {
-            Err(missing.fault.context(format!("cannot tell what hangs without {}", missing.what)))
-        }
-        None => Ok(all),
+    if let Some(missing) = missing.into_iter().next() {
+        return Err(missing.fault.context(format!("cannot tell what hangs without {}", missing.what)));
     }
-}
-
-/// The transaction whose coordinator will write a marker to this partition.
-fn owner<'a>(known: &'a [Transaction], open: &PartitionProducer) -> Option<&'a Transaction> {
-    known.iter().filter(|known| known.producer_id == open.producer_id).find(|known| {
-        known
-            .topics
-            .iter()
-            .any(|topic| topic.topic == open.topic && topic.partitions.contains(&open.partition))
-    })
+    let mut known = Coordinated::default();
+    for transaction in all {
+        let producer_id = transaction.producer_id.parse().map_err(Fault::invalid)?;
+        for topic in &transaction.topics {
+            topic.ids().for_each(|id| known.add(&transaction.transactional_id, producer_id, id));
+        }
+    }
+    Ok(known)
 }
 
 impl Change for AbortHanging {
@@ -101,63 +90,36 @@ impl Change for AbortHanging {
 
     async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<PartitionProducer> {
         let layout = Layout::of(cluster, [&self.topic]).await?;
-        let open = self.open(cluster, &layout).await?;
-        if let Some(Transaction { transactional_id: id, .. }) = owner(&coordinated(cluster).await?, &open) {
+        let partition = TopicPartition::new(self.topic.as_str(), self.partition);
+        let open = self.open(cluster, &layout, &partition).await?;
+        if let Some(id) = coordinated(cluster).await?.owner(open.producer_id, &partition) {
             let message = format!("the transaction does not hang: it belongs to the transactional id {id}");
             return Err(Fault::new(FaultKind::Conflict, message)
                 .with_remedy("`klamm transaction terminate` aborts it in all of its partitions."));
         }
         // It may have ended meanwhile, and the marker would abort the producer's next one.
-        let open = self.open(cluster, &layout).await?;
+        let open = self.open(cluster, &layout, &partition).await?;
         let aborted = match mode {
             Mode::DryRun => may_alter_cluster(cluster).await,
-            Mode::Apply => abort_transaction(cluster, &marker(&open)?).await.map_err(Fault::from),
+            Mode::Apply => abort_transaction(cluster, &open_transaction(partition.clone(), &open))
+                .await
+                .map_err(Fault::from),
         };
         aborted.map_err(|fault| refusal(fault, "cannot abort the transaction", "Alter on the cluster"))?;
-        Ok(open)
+        Ok(PartitionProducer::new(&partition, &open))
     }
 }
 
 impl AbortHanging {
-    async fn open(&self, cluster: &Cluster, layout: &Layout) -> Result<PartitionProducer> {
-        let (id, offset) = (TopicPartition::new(self.topic.as_str(), self.partition), self.start_offset);
-        layout.partition(&id)?;
-        let Producers { items, mut missing } = open_in(cluster, layout, [id.clone()]).await;
-        if let Some(missing) = missing.pop() {
-            return Err(missing.fault.context(format!("cannot read the {}", missing.what)));
-        }
-        items.into_iter().find(|open| open.transaction_start_offset == Some(offset)).ok_or_else(|| {
-            Fault::not_found(format!("no open transaction begins at offset {offset} of {id}"))
+    /// The producer whose transaction begins at the start offset.
+    async fn open(&self, cluster: &Cluster, layout: &Layout, id: &TopicPartition) -> Result<ProducerState> {
+        layout.partition(id)?;
+        let found = producers::describe(cluster, layout, vec![id.clone()], &|_| true).await.remove(id);
+        let found =
+            found.transpose().map_err(|fault| fault.context(format!("cannot read the producers of {id}")))?;
+        starting_at(found.unwrap_or_default(), self.start_offset).ok_or_else(|| {
+            Fault::not_found(format!("no open transaction begins at offset {} of {id}", self.start_offset))
                 .with_remedy("`klamm transaction hanging` shows the start offsets.")
         })
-    }
-}
-
-fn marker(open: &PartitionProducer) -> Result<OpenTransaction> {
-    Ok(OpenTransaction {
-        partition: open.partition_id(),
-        producer_id: open.producer_id.parse().map_err(Fault::invalid)?,
-        producer_epoch: open.producer_epoch.try_into().map_err(Fault::invalid)?,
-        // A producer whose first transaction hangs has no epoch of a coordinator yet.
-        coordinator_epoch: open.coordinator_epoch.unwrap_or(0),
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::groups::group::TopicPartitions;
-
-    #[test]
-    fn a_transaction_hangs_in_partitions_that_its_coordinator_does_not_name() {
-        let topics = vec![TopicPartitions { topic: "t".to_owned(), partitions: vec![0, 2] }];
-        let known = [Transaction { producer_id: "7".to_owned(), topics, ..Transaction::default() }];
-        let hangs = |producer_id: &str, topic: &str, partition| {
-            let (producer_id, topic) = (producer_id.to_owned(), topic.to_owned());
-            owner(&known, &PartitionProducer { producer_id, topic, partition, ..Default::default() })
-                .is_none()
-        };
-        assert!(!hangs("7", "t", 2));
-        assert!(hangs("7", "t", 1) && hangs("7", "u", 0) && hangs("8", "t", 0));
     }
 }

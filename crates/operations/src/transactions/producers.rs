@@ -54,7 +54,7 @@ pub async fn of_topic(cluster: &Cluster, query: &ProducerQuery) -> Result<Produc
         Some(id) => layout.partition(&id).map(|_| vec![id])?,
         None => layout.partition_ids().collect(),
     };
-    let found = describe(cluster, &layout, ids, |_| true).await;
+    let found = describe(cluster, &layout, ids, &|_| true).await;
     match found.values().all(Result::is_err).then(|| found.values().find_map(|found| found.as_ref().err())) {
         Some(Some(fault)) => {
             Err(fault.clone().context(format!("cannot read the producers of {}", query.topic)))
@@ -67,8 +67,8 @@ pub async fn of_topic(cluster: &Cluster, query: &ProducerQuery) -> Result<Produc
 pub(super) async fn describe(
     cluster: &Cluster,
     layout: &Layout,
-    ids: impl IntoIterator<Item = TopicPartition>,
-    is_wanted: fn(&ProducerState) -> bool,
+    ids: Vec<TopicPartition>,
+    is_wanted: &dyn Fn(&ProducerState) -> bool,
 ) -> ByPartition<Vec<ProducerState>> {
     let mut led = BTreeMap::<Option<i32>, Vec<TopicPartition>>::new();
     for id in ids {
@@ -82,7 +82,7 @@ async fn of_leader(
     cluster: &Cluster,
     leader: Option<i32>,
     ids: &[TopicPartition],
-    is_wanted: fn(&ProducerState) -> bool,
+    is_wanted: &dyn Fn(&ProducerState) -> bool,
 ) -> ByPartition<Vec<ProducerState>> {
     let mut found = ByPartition::new();
     let mut failure = Fault::new(FaultKind::Unavailable, "the partition has no leader");
@@ -126,7 +126,7 @@ impl From<ByPartition<Vec<ProducerState>>> for Producers {
 }
 
 impl PartitionProducer {
-    fn new(id: &TopicPartition, state: &ProducerState) -> PartitionProducer {
+    pub(super) fn new(id: &TopicPartition, state: &ProducerState) -> PartitionProducer {
         PartitionProducer {
             topic: id.topic.to_string(),
             partition: id.partition,

@@ -1,10 +1,11 @@
-//! Sets the offsets of a group. [`plan`] has the calculation.
+//! Sets the offsets of a group. [`plan`] describes the effect.
 
 pub mod plan;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_client_core::admin::groups::alter_offsets;
+use klamm_client_core::admin::plans::offsets::Position;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
@@ -14,9 +15,9 @@ use super::delete::check_each;
 use super::group::{Group, GroupKind, Permission, TopicPartitions};
 use super::read;
 use crate::brokers::layout::Layout;
-use crate::brokers::offsets;
+use crate::brokers::offsets::{self, OffsetRange};
 use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
-use plan::{OffsetMove, PartitionReset, Position, ResetTarget};
+use plan::{OffsetMove, Partition, PartitionReset, ResetTarget};
 
 /// Sets the offsets of a group without members.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -110,11 +111,12 @@ impl ResetOffsets {
         let reset = |(id, range): (TopicPartition, Result<_>)| {
             let unread = |fault: Fault| fault.context(format!("cannot read the offsets of {id}"));
             let at_time = at_time.remove(&id).transpose().map_err(unread)?.filter(|offset| *offset >= 0);
-            let range = range.map_err(unread)?;
-            let position = Position { committed: committed.get(&id).copied().flatten(), range, id };
-            match previewed.get(&position.id) {
-                Some(previewed) => position.as_previewed(previewed),
-                None => position.toward(self.to, at_time),
+            let OffsetRange { start, end } = range.map_err(unread)?;
+            let position = Position { start, end, committed: committed.get(&id).copied().flatten(), at_time };
+            let partition = Partition { id, position };
+            match previewed.get(&partition.id) {
+                Some(previewed) => partition.as_previewed(previewed),
+                None => partition.toward(self.to),
             }
         };
         offsets::ranges(cluster, &layout, &ids).await.into_iter().map(reset).collect()

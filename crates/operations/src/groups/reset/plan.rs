@@ -1,10 +1,10 @@
 //! Calculates the new offsets of a group, and their effect.
 
 use klamm_client_core::TopicPartition;
+use klamm_client_core::admin::plans::offsets::{Position, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::brokers::offsets::OffsetRange;
 use crate::{Fault, FaultKind, Result};
 
 /// Where a group continues.
@@ -46,54 +46,51 @@ pub struct PartitionReset {
     pub is_limited: bool,
 }
 
-/// What is known about a partition.
-pub struct Position {
+/// A partition whose offset is reset.
+pub struct Partition {
     pub id: TopicPartition,
-    pub committed: Option<i64>,
-    pub range: OffsetRange,
+    pub position: Position,
 }
 
-impl Position {
-    /// `at_time` is the offset for [`ResetTarget::TimeMs`], if there is one.
-    ///
+impl Partition {
     /// # Errors
     /// There is no offset to shift.
-    pub fn toward(&self, target: ResetTarget, at_time: Option<i64>) -> Result<PartitionReset> {
+    pub fn toward(&self, target: ResetTarget) -> Result<PartitionReset> {
         let nothing_to_shift = || {
             Fault::invalid(format!("the group has no offset in {} that could be shifted", self.id))
                 .with_remedy("Choose other partitions, or reset to a time or to an offset.")
         };
-        Ok(self.moved_to(match target {
-            ResetTarget::Earliest => self.range.start,
-            ResetTarget::Latest => self.range.end,
-            ResetTarget::TimeMs(_) => at_time.unwrap_or(self.range.end),
-            ResetTarget::Offset(offset) => offset,
-            ResetTarget::Shift(by) => self.committed.ok_or_else(nothing_to_shift)?.saturating_add(by),
-        }))
+        let target = match target {
+            ResetTarget::Earliest => Target::Earliest,
+            ResetTarget::Latest => Target::Latest,
+            ResetTarget::TimeMs(ms) => Target::TimeMs(ms),
+            ResetTarget::Offset(offset) => Target::Offset(offset),
+            ResetTarget::Shift(by) => Target::Shift(by),
+        };
+        Ok(self.moved_to(self.position.requested(target).ok_or_else(nothing_to_shift)?))
     }
 
     /// # Errors
     /// The group has committed another offset since the preview, whose numbers are therefore wrong.
     pub fn as_previewed(&self, previewed: &OffsetMove) -> Result<PartitionReset> {
-        if self.committed != previewed.from {
+        if self.position.committed != previewed.from {
             let message = format!("the offset of {} has changed since the preview", self.id);
             return Err(Fault::new(FaultKind::Conflict, message)
                 .with_remedy("Stop the clients that commit offsets for the group, and try again."));
         }
-        Ok(self.moved_to(previewed.to))
+        Ok(self.moved_to(previewed.to.into()))
     }
 
-    fn moved_to(&self, wanted: i64) -> PartitionReset {
-        let in_log = |offset: i64| offset.clamp(self.range.start, self.range.end);
-        let to = in_log(wanted);
-        let distance = self.committed.map_or(0, |from| to - in_log(from));
+    fn moved_to(&self, wanted: i128) -> PartitionReset {
+        let to = self.position.limited(wanted);
+        let distance = self.position.committed.map_or(0, |from| to - self.position.limited(from.into()));
         let (topic, partition) = (self.id.topic.to_string(), self.id.partition);
         PartitionReset {
-            change: OffsetMove { topic, partition, from: self.committed, to },
+            change: OffsetMove { topic, partition, from: self.position.committed, to },
             read_again: (-distance).max(0),
             skipped: distance.max(0),
-            lag: self.range.end - to,
-            is_limited: to != wanted,
+            lag: self.position.end - to,
+            is_limited: wanted != i128::from(to),
         }
     }
 }
@@ -103,13 +100,16 @@ mod tests {
     use super::ResetTarget::*;
     use super::*;
 
-    fn at(committed: Option<i64>) -> Position {
-        Position { id: TopicPartition::new("t", 0), committed, range: OffsetRange { start: 10, end: 100 } }
+    fn at(committed: Option<i64>) -> Partition {
+        Partition {
+            id: TopicPartition::new("t", 0),
+            position: Position { start: 10, end: 100, committed, at_time: None },
+        }
     }
 
     /// (to, read again, skipped, is limited)
     fn plan(committed: Option<i64>, target: ResetTarget) -> (i64, i64, i64, bool) {
-        let reset = at(committed).toward(target, None).unwrap();
+        let reset = at(committed).toward(target).unwrap();
         assert_eq!(reset.lag, 100 - reset.change.to);
         (reset.change.to, reset.read_again, reset.skipped, reset.is_limited)
     }
@@ -123,7 +123,9 @@ mod tests {
         assert_eq!(plan(Some(40), Shift(-5)), (35, 5, 0, false));
         assert_eq!(plan(Some(40), Shift(i64::MAX)), (100, 0, 60, true));
         assert_eq!(plan(Some(40), Shift(i64::MIN)), (10, 30, 0, true));
-        assert_eq!(at(Some(40)).toward(TimeMs(5), Some(25)).unwrap().read_again, 15);
+        let mut with_record = at(Some(40));
+        with_record.position.at_time = Some(25);
+        assert_eq!(with_record.toward(TimeMs(5)).unwrap().read_again, 15);
     }
 
     #[test]
@@ -131,7 +133,7 @@ mod tests {
         assert_eq!(plan(Some(2), Offset(15)), (15, 0, 5, false));
         assert_eq!(plan(Some(500), Offset(90)), (90, 10, 0, false));
         assert_eq!(plan(None, Earliest), (10, 0, 0, false));
-        assert_eq!(at(None).toward(Shift(1), None).unwrap_err().kind, FaultKind::Invalid);
+        assert_eq!(at(None).toward(Shift(1)).unwrap_err().kind, FaultKind::Invalid);
     }
 
     #[test]

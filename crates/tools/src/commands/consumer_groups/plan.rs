@@ -1,8 +1,9 @@
-//! Calculates the new offsets of a group (Kafka: `GroupOffsetsResetter`).
+//! The new offsets of a group, with the order, exceptions and warnings of Kafka's `GroupOffsetsResetter`.
 
 use std::collections::BTreeMap;
 
 use klamm_base::TopicPartition;
+use klamm_client_core::admin::plans::offsets::{Position, Target};
 use klamm_java::JavaHashMap;
 
 use klamm_tool_base::exception::Exception;
@@ -12,93 +13,53 @@ pub type Offsets = JavaHashMap<TopicPartition, i64>;
 
 const ILLEGAL_STATE: &str = "java.lang.IllegalStateException";
 
-/// One offset for all partitions.
-///
-/// # Errors
-/// A partition twice.
-pub fn to_offset(partitions: &[TopicPartition], offset: i64) -> Result<Offsets, Exception> {
-    collect(partitions.iter().map(|partition| Ok((partition.clone(), offset))))
-}
+pub type Positions = BTreeMap<TopicPartition, Position>;
 
-/// The offset that was found for each partition.
+/// The offset that `target` names in each partition. It may be outside the log.
 ///
 /// # Errors
-/// A partition twice.
-pub fn to_found(
+/// A partition is named twice, or has no offset that could be shifted.
+pub fn requested(
     partitions: &[TopicPartition],
-    found: &BTreeMap<TopicPartition, i64>,
+    target: Target,
+    positions: &Positions,
 ) -> Result<Offsets, Exception> {
-    collect(partitions.iter().filter_map(|partition| Some(Ok((partition.clone(), *found.get(partition)?)))))
-}
-
-/// By a number of records forwards or backwards.
-///
-/// # Errors
-/// A partition twice, or without an offset of the group.
-pub fn shift_by(
-    partitions: &[TopicPartition],
-    committed: &BTreeMap<TopicPartition, i64>,
-    by: i64,
-) -> Result<Offsets, Exception> {
-    collect(partitions.iter().map(|partition| {
-        let offset = committed.get(partition).ok_or_else(|| {
+    let (mut offsets, mut later) = (Offsets::default(), Offsets::default());
+    for partition in partitions {
+        let Some(position) = positions.get(partition) else { continue };
+        // The sum of a shift wraps, as in Java.
+        let offset = position.requested(target).map(|offset| offset as i64).ok_or_else(|| {
             Exception::illegal_argument(format!(
                 "Cannot shift offset for partition {partition} since there is no current committed offset"
             ))
         })?;
-        Ok((partition.clone(), offset.wrapping_add(by)))
-    }))
-}
-
-/// The committed offset, or the end of the partition without one.
-///
-/// # Errors
-/// A partition twice.
-pub fn to_current(
-    partitions: &[TopicPartition],
-    committed: &BTreeMap<TopicPartition, i64>,
-    ends: &BTreeMap<TopicPartition, i64>,
-) -> Result<Offsets, Exception> {
-    let (with, without): (Vec<_>, Vec<_>) =
-        partitions.iter().cloned().partition(|partition| committed.contains_key(partition));
-    let mut offsets = to_found(&with, committed)?;
-    for (partition, end) in to_found(&without, ends)? {
-        offsets.insert(partition, end);
+        // Kafka adds the partitions without a current offset last, which affects their order.
+        let plan =
+            if target == Target::Current && position.committed.is_none() { &mut later } else { &mut offsets };
+        if let Some(other) = plan.get(partition) {
+            let text = format!("Duplicate key {partition} (attempted merging values {other} and {offset})");
+            return Err(Exception::new(ILLEGAL_STATE, text));
+        }
+        plan.insert(partition.clone(), offset);
+    }
+    for (partition, offset) in later {
+        offsets.insert(partition, offset);
     }
     Ok(offsets)
 }
 
-fn collect(
-    offsets: impl Iterator<Item = Result<(TopicPartition, i64), Exception>>,
-) -> Result<Offsets, Exception> {
-    let mut collected = Offsets::default();
-    for offset in offsets {
-        let (partition, offset) = offset?;
-        if let Some(other) = collected.get(&partition) {
-            let text = format!("Duplicate key {partition} (attempted merging values {other} and {offset})");
-            return Err(Exception::new(ILLEGAL_STATE, text));
-        }
-        collected.insert(partition, offset);
-    }
-    Ok(collected)
-}
-
 /// Limits the offsets of a plan to the range of each partition, and returns warnings about changed ones.
-pub fn clamp(
-    requested: &Offsets,
-    starts: &BTreeMap<TopicPartition, i64>,
-    ends: &BTreeMap<TopicPartition, i64>,
-) -> (Offsets, Vec<String>) {
+pub fn clamp(requested: &Offsets, positions: &Positions) -> (Offsets, Vec<String>) {
     let mut warnings = Vec::new();
-    let clamped = requested.iter().map(|(partition, offset)| {
-        let end = ends.get(partition).filter(|end| offset > end).map(|end| ("higher than latest", *end));
-        let start = starts.get(partition).filter(|start| offset < start);
-        let bound = end.or(start.map(|start| ("lower than earliest", *start)));
-        let Some((what, bound)) = bound else { return (partition.clone(), *offset) };
-        warnings.push(format!(
-            "New offset ({offset}) is {what} offset for topic partition {partition}. Value will be set to {bound}."
-        ));
-        (partition.clone(), bound)
+    let clamped = requested.iter().map(|(partition, &offset)| {
+        let limited = positions.get(partition).map_or(offset, |position| position.limited(offset.into()));
+        if limited != offset {
+            let what = if limited < offset { "higher than latest" } else { "lower than earliest" };
+            warnings.push(format!(
+                "New offset ({offset}) is {what} offset for topic partition {partition}. Value will be set to {limited}."
+            ));
+        }
+        (partition.clone(), limited)
     });
     (clamped.collect(), warnings)
 }
@@ -111,8 +72,10 @@ mod tests {
         TopicPartition::new("t", index)
     }
 
-    fn found(offsets: &[(i32, i64)]) -> BTreeMap<TopicPartition, i64> {
-        offsets.iter().map(|(index, offset)| (place(*index), *offset)).collect()
+    /// Two partitions that begin at 5. The group has an offset only in the first.
+    fn positions() -> Positions {
+        let position = |end, committed| Position { start: 5, end, committed, at_time: None };
+        Positions::from([(place(0), position(10, Some(7))), (place(1), position(20, None))])
     }
 
     fn sorted(offsets: Offsets) -> Vec<(i32, i64)> {
@@ -125,20 +88,20 @@ mod tests {
     #[test]
     fn plans_have_the_requested_offsets() {
         let partitions = [place(0), place(1)];
-        let committed = found(&[(0, 7)]);
-        let ends = found(&[(0, 10), (1, 20)]);
-        assert_eq!(to_offset(&partitions, 3).map(sorted), Ok(vec![(0, 3), (1, 3)]));
-        assert_eq!(to_found(&partitions, &ends).map(sorted), Ok(vec![(0, 10), (1, 20)]));
-        assert_eq!(shift_by(&partitions[..1], &committed, -9).map(sorted), Ok(vec![(0, -2)]));
-        assert_eq!(to_current(&partitions, &committed, &ends).map(sorted), Ok(vec![(0, 7), (1, 20)]));
+        let plan = |count: usize, target| requested(&partitions[..count], target, &positions()).map(sorted);
+        assert_eq!(plan(2, Target::Offset(3)), Ok(vec![(0, 3), (1, 3)]));
+        assert_eq!(plan(2, Target::Latest), Ok(vec![(0, 10), (1, 20)]));
+        assert_eq!(plan(1, Target::Shift(-9)), Ok(vec![(0, -2)]));
+        assert_eq!(plan(1, Target::Shift(i64::MAX)), Ok(vec![(0, i64::MIN + 6)]));
+        assert_eq!(plan(2, Target::Current), Ok(vec![(0, 7), (1, 20)]));
     }
 
     #[test]
     fn impossible_plans() {
         let twice = [place(0), place(0)];
-        let refused = to_offset(&twice, 5).expect_err("twice");
+        let refused = requested(&twice, Target::Offset(5), &positions()).expect_err("twice");
         assert_eq!(refused.message(), "Duplicate key t-0 (attempted merging values 5 and 5)");
-        let refused = shift_by(&[place(1)], &found(&[(0, 7)]), 1).expect_err("nothing committed");
+        let refused = requested(&[place(1)], Target::Shift(1), &positions()).expect_err("nothing committed");
         assert_eq!(
             refused.to_string(),
             "java.lang.IllegalArgumentException: Cannot shift offset for partition t-1 since there is no current \
@@ -148,17 +111,16 @@ mod tests {
 
     #[test]
     fn offsets_stay_within_the_log() {
-        let (starts, ends) = (found(&[(0, 5), (1, 5)]), found(&[(0, 10), (1, 10)]));
-        let plan = |a, b| found(&[(0, a), (1, b)]).into_iter().collect::<Offsets>();
-        let (inside, warnings) = clamp(&plan(5, 10), &starts, &ends);
-        assert_eq!((sorted(inside), warnings), (vec![(0, 5), (1, 10)], Vec::new()));
-        let (clamped, mut warnings) = clamp(&plan(4, 11), &starts, &ends);
+        let plan = |a, b| Offsets::from_iter([(place(0), a), (place(1), b)]);
+        let (inside, warnings) = clamp(&plan(5, 20), &positions());
+        assert_eq!((sorted(inside), warnings), (vec![(0, 5), (1, 20)], Vec::new()));
+        let (clamped, mut warnings) = clamp(&plan(4, 21), &positions());
         warnings.sort();
-        assert_eq!(sorted(clamped), [(0, 5), (1, 10)]);
+        assert_eq!(sorted(clamped), [(0, 5), (1, 20)]);
         assert_eq!(
             warnings,
             [
-                "New offset (11) is higher than latest offset for topic partition t-1. Value will be set to 10.",
+                "New offset (21) is higher than latest offset for topic partition t-1. Value will be set to 20.",
                 "New offset (4) is lower than earliest offset for topic partition t-0. Value will be set to 5.",
             ]
         );

@@ -6,11 +6,12 @@ use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::group_state::GroupState;
 use klamm_client_core::admin::groups::alter_offsets;
+use klamm_client_core::admin::plans::offsets::{Position, Target};
 use klamm_client_core::admin::records::OffsetSpec;
 use klamm_java::{JavaHashMap, java_list};
 
 use super::describe::{answers, offsets_of};
-use super::plan::{self, Offsets};
+use super::plan::{self, Offsets, Positions};
 use super::{
     chosen_groups, committed, csv, datetime, in_runtime, of_group_call, options, print_error, tables, topics,
 };
@@ -107,34 +108,27 @@ impl Request {
         options: &Options,
         env: &mut Environment<'_>,
     ) -> Result<Offsets, Exit> {
-        let all = || partitions.iter().cloned().collect::<BTreeSet<_>>();
-        if let Some(offset) = self.to_offset {
-            let plan = plan::to_offset(partitions, offset)?;
-            return clamped(plan, cluster, env).await;
+        let target = match (self.to_offset, self.shift_by) {
+            (Some(offset), _) => Target::Offset(offset),
+            _ if options.has(&options::TO_EARLIEST) => Target::Earliest,
+            _ if options.has(&options::TO_LATEST) => Target::Latest,
+            (_, Some(by)) => Target::Shift(by),
+            _ => match (self.timestamp(env)?, &self.from_file) {
+                (Some(timestamp), _) => Target::TimeMs(timestamp),
+                (_, Some(path)) => return from_file(path, group_id, cluster, options, env).await,
+                _ if options.has(&options::TO_CURRENT) => Target::Current,
+                _ => return Err(options::no_scenario()),
+            },
+        };
+        let positions = positions(cluster, group_id, partitions, target).await?;
+        if let Target::TimeMs(_) = target {
+            warn_about_empty(&positions, env)?;
         }
-        if options.has(&options::TO_EARLIEST) {
-            return Ok(plan::to_found(partitions, &offsets_of(cluster, all(), OffsetSpec::Earliest).await?)?);
+        let plan = plan::requested(partitions, target, &positions)?;
+        match target {
+            Target::Offset(_) | Target::Shift(_) => clamped(&plan, &positions, env),
+            _ => Ok(plan),
         }
-        if options.has(&options::TO_LATEST) {
-            return Ok(plan::to_found(partitions, &offsets_of(cluster, all(), OffsetSpec::Latest).await?)?);
-        }
-        if let Some(by) = self.shift_by {
-            let plan = plan::shift_by(partitions, &committed_places(cluster, group_id).await?, by)?;
-            return clamped(plan, cluster, env).await;
-        }
-        if let Some(timestamp) = self.timestamp(env)? {
-            return at_time(timestamp, partitions, cluster, env).await;
-        }
-        if let Some(path) = &self.from_file {
-            return from_file(path, group_id, cluster, options, env).await;
-        }
-        if options.has(&options::TO_CURRENT) {
-            let committed = committed_places(cluster, group_id).await?;
-            let unknown = all().into_iter().filter(|partition| !committed.contains_key(partition)).collect();
-            let ends = offsets_of(cluster, unknown, OffsetSpec::Latest).await?;
-            return Ok(plan::to_current(partitions, &committed, &ends)?);
-        }
-        Err(options::no_scenario())
     }
 
     /// The time of `--to-datetime` or `--by-duration`, ms since 1970.
@@ -223,40 +217,54 @@ async fn check_partitions(cluster: &Cluster, partitions: &[TopicPartition]) -> R
     Ok(())
 }
 
+/// Reads the range of each partition, and the other offsets that `target` needs.
+async fn positions(
+    cluster: &Cluster,
+    group_id: &str,
+    partitions: &[TopicPartition],
+    target: Target,
+) -> Result<Positions, Exception> {
+    let mut all = BTreeSet::new();
+    all.extend(partitions.iter().cloned());
+    let (mut committed, mut at_time) = (BTreeMap::new(), BTreeMap::new());
+    match target {
+        Target::Shift(_) | Target::Current => committed = committed_places(cluster, group_id).await?,
+        Target::TimeMs(ms) => at_time = offsets_of(cluster, all.clone(), OffsetSpec::Timestamp(ms)).await?,
+        _ => {}
+    }
+    let starts = offsets_of(cluster, all.clone(), OffsetSpec::Earliest).await?;
+    let mut positions = Positions::new();
+    for (id, end) in offsets_of(cluster, all, OffsetSpec::Latest).await? {
+        let Some(&start) = starts.get(&id) else { continue };
+        let at_time = at_time.remove(&id).filter(|offset| *offset != UNKNOWN_OFFSET);
+        let position = Position { start, end, committed: committed.remove(&id), at_time };
+        positions.insert(id, position);
+    }
+    Ok(positions)
+}
+
 /// The plan, limited to the offsets in the logs.
-async fn clamped(plan: Offsets, cluster: &Cluster, env: &mut Environment<'_>) -> Result<Offsets, Exit> {
+fn clamped(plan: &Offsets, positions: &Positions, env: &mut Environment<'_>) -> Result<Offsets, Exit> {
     const CLASS: &str = "org.apache.kafka.tools.GroupOffsetsResetter";
-    let all = || plan.keys().cloned().collect::<BTreeSet<_>>();
-    let starts = offsets_of(cluster, all(), OffsetSpec::Earliest).await?;
-    let ends = offsets_of(cluster, all(), OffsetSpec::Latest).await?;
-    let (plan, warnings) = plan::clamp(&plan, &starts, &ends);
+    let (plan, warnings) = plan::clamp(plan, positions);
     for warning in warnings {
         log::warn(env, CLASS, warning)?;
     }
     Ok(plan)
 }
 
-/// The offsets of the first records at or after this time; the end of a partition without such records.
-async fn at_time(
-    timestamp: i64,
-    partitions: &[TopicPartition],
-    cluster: &Cluster,
-    env: &mut Environment<'_>,
-) -> Result<Offsets, Exit> {
-    let all = partitions.iter().cloned().collect();
-    let mut found = offsets_of(cluster, all, OffsetSpec::Timestamp(timestamp)).await?;
-    let missing = found.iter().filter(|(_, offset)| **offset == UNKNOWN_OFFSET);
-    let missing: JavaHashMap<TopicPartition, ()> =
-        missing.map(|(partition, _)| (partition.clone(), ())).collect();
-    for TopicPartition { topic, partition } in missing.keys() {
+/// Prints a warning for each partition without a record at or after the requested time.
+fn warn_about_empty(positions: &Positions, env: &mut Environment<'_>) -> Result<(), Exit> {
+    let empty = positions.iter().filter(|(_, position)| position.at_time.is_none());
+    let empty: JavaHashMap<TopicPartition, ()> =
+        empty.map(|(partition, _)| (partition.clone(), ())).collect();
+    for TopicPartition { topic, partition } in empty.keys() {
         writeln!(
             env.out,
             "\nWarn: Partition {partition} from topic {topic} is empty. Falling back to latest known offset."
         )?;
     }
-    let missing = missing.keys().cloned().collect();
-    found.extend(offsets_of(cluster, missing, OffsetSpec::Latest).await?);
-    Ok(plan::to_found(partitions, &found)?)
+    Ok(())
 }
 
 async fn from_file(
@@ -272,7 +280,10 @@ async fn from_file(
     let plan = csv::read_plan(&String::from_utf8_lossy(&text), &groups);
     let plan = plan.map_err(|fault| Exception::new("java.lang.RuntimeException", fault.to_string()))?;
     match plan.into_iter().find(|(group, _)| group == group_id) {
-        Some((_, offsets)) => clamped(offsets, cluster, env).await,
+        Some((_, offsets)) => {
+            let partitions = Vec::from_iter(offsets.keys().cloned());
+            clamped(&offsets, &positions(cluster, group_id, &partitions, Target::Latest).await?, env)
+        }
         None => {
             print_error(&format!("No reset plan for group {group_id} found."), env)?;
             Ok(Offsets::default())

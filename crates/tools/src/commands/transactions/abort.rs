@@ -2,6 +2,7 @@
 
 use klamm_base::ErrorCode;
 use klamm_client_core::Cluster;
+use klamm_client_core::admin::plans::hanging;
 use klamm_client_core::admin::transactions::{OpenTransaction, abort_transaction, terminate_transaction};
 
 use super::{PARTITION, TOPIC, failed, number, partition_of, producers_not_described, producers_of, sub};
@@ -60,20 +61,12 @@ async fn open_transaction(cluster: &Cluster, matches: &Matches) -> Result<OpenTr
             let what = format!("Failed to validate producer state for partition {partition}");
             producers_not_described(what, fault, &partition, None)
         })?;
-        let open = producers.into_iter().find(|producer| {
-            producer.current_txn_start_offset >= 0 && producer.current_txn_start_offset == start_offset
-        });
-        let producer = open.ok_or_else(|| {
+        let producer = hanging::starting_at(producers, start_offset).ok_or_else(|| {
             Exit::line(format!(
                 "Could not find any open transactions starting at offset {start_offset} on partition {partition}"
             ))
         })?;
-        return Ok(OpenTransaction {
-            partition,
-            producer_id: producer.producer_id,
-            producer_epoch: producer.producer_epoch as i16,
-            coordinator_epoch: producer.coordinator_epoch.max(0),
-        });
+        return Ok(hanging::open_transaction(partition, &producer));
     }
     let Some(producer_id) = number(matches, &PRODUCER_ID) else {
         return Err(Exit::line(

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
+use klamm_client_core::admin::plans::hanging::{Coordinated, DEFAULT_AGE_MS, is_suspect};
 use klamm_client_core::admin::topics::{describe_topics, list_topics};
 use klamm_client_core::admin::transactions::{
     ProducerState, TransactionFilter, describe_producers, describe_transaction,
@@ -61,7 +62,8 @@ pub async fn find(cluster: &Cluster, matches: &Matches, env: &mut Environment<'_
             partitions_of(cluster, &names, broker).await?
         }
     };
-    let age_min = i64::from(number(matches, &MAX_TIMEOUT).unwrap_or(15)) * MS_PER_MINUTE;
+    let age_min = number::<i32>(matches, &MAX_TIMEOUT)
+        .map_or(DEFAULT_AGE_MS, |minutes| i64::from(minutes) * MS_PER_MINUTE);
     let candidates = open_for_longer(cluster, &partitions, broker, age_min).await?;
     let hanging = match candidates.is_empty() {
         true => Vec::new(),
@@ -117,10 +119,8 @@ async fn open_for_longer(
             by_partition.insert(partition, producers);
         }
         for (partition, producers) in by_partition.iter() {
-            let is_old = |producer: &&ProducerState| {
-                producer.current_txn_start_offset >= 0 && now_ms - producer.last_timestamp > age_min
-            };
-            let old = producers.iter().filter(is_old);
+            // Kafka's tool leaves out a transaction of exactly this age.
+            let old = producers.iter().filter(|producer| is_suspect(producer, now_ms, age_min + 1));
             open.extend(old.map(|producer| (partition.clone(), producer.clone())));
         }
     }
@@ -147,23 +147,19 @@ async fn without_coordinator(
     let listings = listed(cluster, &filter, &what, env).await?.into_iter().flat_map(|(_, listings)| listings);
     let names: BTreeMap<i64, String> =
         listings.map(|listing| (listing.producer_id, listing.transactional_id)).collect();
-    let mut hanging = Vec::new();
-    for (producer_id, open) in by_producer.iter() {
-        let known = match names.get(producer_id) {
-            None => BTreeSet::new(),
-            Some(name) => match describe_transaction(cluster, name).await {
-                Ok(described) => described.partitions,
-                Err(fault) if fault.error_code() == Some(ErrorCode::TransactionalIdNotFound) => {
-                    BTreeSet::new()
-                }
+    let (mut known, mut hanging) = (Coordinated::default(), Vec::new());
+    for (&producer_id, open) in by_producer.iter() {
+        if let Some(name) = names.get(&producer_id) {
+            match describe_transaction(cluster, name).await {
+                Ok(found) => found.partitions.into_iter().for_each(|id| known.add(name, producer_id, id)),
+                Err(fault) if fault.error_code() == Some(ErrorCode::TransactionalIdNotFound) => {}
                 Err(fault) => {
                     let what = format!("Failed to describe {} transactions", names.len());
                     return Err(not_described(what, fault, name));
                 }
-            },
-        };
-        // The coordinator will still end the transaction in the partitions that it names.
-        hanging.extend(open.iter().filter(|(partition, _)| !known.contains(partition)).cloned());
+            }
+        }
+        hanging.extend(open.iter().filter(|(id, _)| known.owner(producer_id, id).is_none()).cloned());
     }
     Ok(hanging)
 }
