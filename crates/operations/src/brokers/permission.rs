@@ -3,16 +3,13 @@
 use std::fmt::Display;
 
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
+use klamm_security::acl::Operation;
 use klamm_wire::metadata::MetadataRequestTopic;
 use klamm_wire::{DescribeClusterRequest, MetadataRequest};
 
 use super::ask;
 use crate::{Fault, FaultKind, Result};
 
-/// Bits of authorized operations (Kafka: `AclOperation`).
-const WRITE: i32 = 1 << 4;
-const DELETE: i32 = 1 << 6;
-const ALTER: i32 = 1 << 7;
 /// The broker has not reported the operations.
 const UNKNOWN: i32 = i32::MIN;
 
@@ -28,16 +25,16 @@ pub fn refusal(fault: impl Into<Fault>, failure: impl Display, permission: &str)
 /// # Errors
 /// The user lacks Delete on the topic.
 pub async fn may_delete(cluster: &Cluster, topic: &str) -> Result<()> {
-    may_use(cluster, topic, DELETE).await
+    may_use(cluster, topic, Operation::Delete).await
 }
 
 /// # Errors
 /// The user lacks Write on the topic.
 pub async fn may_write(cluster: &Cluster, topic: &str) -> Result<()> {
-    may_use(cluster, topic, WRITE).await
+    may_use(cluster, topic, Operation::Write).await
 }
 
-async fn may_use(cluster: &Cluster, topic: &str, needed: i32) -> Result<()> {
+async fn may_use(cluster: &Cluster, topic: &str, needed: Operation) -> Result<()> {
     let request = MetadataRequest {
         topics: Some(vec![MetadataRequestTopic { name: Some(topic.to_owned()), ..Default::default() }]),
         allow_auto_topic_creation: false,
@@ -55,11 +52,11 @@ pub async fn may_alter_cluster(cluster: &Cluster) -> Result<()> {
     let request =
         DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
     let response = ask::any(cluster, || cluster.send_to_any(&request)).await?;
-    check(response.cluster_authorized_operations, ALTER, ErrorCode::ClusterAuthorizationFailed)
+    check(response.cluster_authorized_operations, Operation::Alter, ErrorCode::ClusterAuthorizationFailed)
 }
 
-fn check(operations: i32, needed: i32, error: ErrorCode) -> Result<()> {
-    match operations == UNKNOWN || operations & needed != 0 {
+fn check(operations: i32, needed: Operation, error: ErrorCode) -> Result<()> {
+    match operations == UNKNOWN || operations & (1 << needed.code()) != 0 {
         true => Ok(()),
         false => Err(ClientFault::refused(error).into()),
     }

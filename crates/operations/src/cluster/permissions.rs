@@ -1,17 +1,11 @@
 //! The user's permissions on the cluster, for data that does not come from a broker's response.
 
 use klamm_client_core::{ClientFault, Cluster};
+use klamm_security::acl::Operation;
 use klamm_wire::DescribeClusterRequest;
 
 use crate::brokers::ask;
 use crate::{Fault, FaultKind, Result};
-
-/// With the codes of Kafka's `AclOperation`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Permission {
-    Describe = 8,
-    DescribeConfigs = 10,
-}
 
 /// A bit for each operation. Brokers report none to a user who lacks Describe.
 #[derive(Clone, Copy, Debug)]
@@ -30,13 +24,13 @@ impl Permissions {
 
     /// # Errors
     /// The user lacks the permission.
-    pub fn check(self, permission: Permission, subject: &str) -> Result<()> {
-        if self.0 & (1 << permission as i32) != 0 {
+    pub fn check(self, operation: Operation, subject: &str) -> Result<()> {
+        if self.0 & (1 << operation.code()) != 0 {
             return Ok(());
         }
-        let needed = match permission {
-            Permission::Describe => "the permission Describe",
-            Permission::DescribeConfigs => "the permissions Describe and DescribeConfigs",
+        let needed = match operation {
+            Operation::Describe => "the permission Describe".to_owned(),
+            other => format!("the permissions Describe and {other:?}"),
         };
         let fault = Fault::new(FaultKind::Forbidden, format!("the user may not see {subject}"));
         Err(fault.with_remedy(format!("The user needs {needed} on the cluster.")))

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_client_core::admin::groups::{delete_groups, delete_offsets};
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
+use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::group::{Group, GroupTopic, Member, Permission};
+use super::group::{Group, GroupTopic, Member};
 use super::read;
 use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
 
@@ -42,7 +43,7 @@ impl Change for DeleteGroup {
 
     async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedOffsets> {
         let group = read::one(cluster, &self.group).await?;
-        group.check_permission(Permission::Delete)?;
+        group.check_permission(Operation::Delete)?;
         group.check_empty()?;
         if mode == Mode::Apply {
             for (id, result) in delete_groups(cluster, std::slice::from_ref(&self.group)).await {
@@ -62,7 +63,7 @@ impl Change for DeleteOffsets {
 
     async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedOffsets> {
         let group = read::one(cluster, &self.group).await?;
-        group.check_permission(Permission::Delete)?;
+        group.check_permission(Operation::Delete)?;
         let topic = self.unread_topic(&group)?;
         if mode == Mode::Apply {
             let ids =

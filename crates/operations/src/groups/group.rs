@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use klamm_client_core::TopicPartition;
+use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -110,13 +111,6 @@ pub enum Outside {
     AfterEnd,
 }
 
-/// Operations of ACLs, with Kafka's codes.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Permission {
-    Read = 3,
-    Delete = 6,
-}
-
 impl Group {
     pub fn members(&self) -> &[Member] {
         self.members.as_deref().unwrap_or_default()
@@ -148,12 +142,12 @@ impl Group {
     }
 
     /// Lets a dry run fail for a user whose change would be refused.
-    pub(super) fn check_permission(&self, permission: Permission) -> Result<()> {
-        if self.operations.is_none_or(|bits| bits & (1 << permission as i32) != 0) {
+    pub(super) fn check_permission(&self, operation: Operation) -> Result<()> {
+        if self.operations.is_none_or(|bits| bits & (1 << operation.code()) != 0) {
             return Ok(());
         }
         let fault = Fault::new(FaultKind::Forbidden, format!("not allowed to change group {}", self.id));
-        Err(fault.with_remedy(format!("The user needs the permission {permission:?} on the group.")))
+        Err(fault.with_remedy(format!("The user needs the permission {operation:?} on the group.")))
     }
 }
 

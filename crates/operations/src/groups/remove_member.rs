@@ -2,10 +2,11 @@
 
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::groups::remove_member;
+use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::group::{Member, Permission};
+use super::group::Member;
 use super::read;
 use crate::{Change, CommandLine, Fault, Mode, Result};
 
@@ -28,7 +29,7 @@ impl Change for RemoveMember {
     async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Member> {
         let RemoveMember { group: id, instance_id } = self;
         let group = read::one(cluster, id).await?;
-        group.check_permission(Permission::Read)?;
+        group.check_permission(Operation::Read)?;
         let member = group.members().iter().find(|member| member.instance_id.as_ref() == Some(instance_id));
         let member = member.ok_or_else(|| {
             Fault::not_found(format!("group {id} has no member with the instance id {instance_id}"))

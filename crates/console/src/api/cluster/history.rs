@@ -7,8 +7,8 @@ use std::time::Duration;
 use klamm_operations::brokers::ask::{self, Missing};
 use klamm_operations::cluster::history::{DiskHistory, NodeHistory, Throughput};
 use klamm_operations::cluster::nodes;
-use klamm_operations::cluster::permissions::Permission;
 use klamm_operations::{Fault, Result, now_ms};
+use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -67,7 +67,7 @@ pub async fn history(call: Call, query: HistoryQuery) -> Result<History> {
 }
 
 pub async fn gathered(call: &Call) -> Result<Rc<Gathered>> {
-    local::check(call, Permission::Describe, "the history of nodes").await?;
+    local::check(call, Operation::Describe, "the history of nodes").await?;
     call.cached("cluster/history", AGE_MAX, gather(call)).await
 }
 

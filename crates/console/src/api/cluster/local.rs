@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use klamm_operations::Result;
-use klamm_operations::cluster::permissions::{Permission, Permissions};
+use klamm_operations::cluster::permissions::Permissions;
 use klamm_operations::page::Search;
+use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -34,26 +35,26 @@ pub struct LogLines {
     next: u64,
 }
 
-pub async fn check(call: &Call, permission: Permission, subject: &str) -> Result<()> {
+pub async fn check(call: &Call, operation: Operation, subject: &str) -> Result<()> {
     let permissions =
         call.cached("cluster/permissions", PERMISSIONS_MAX_AGE, Permissions::of(call.cluster()));
-    permissions.await?.check(permission, subject)
+    permissions.await?.check(operation, subject)
 }
 
 pub async fn history(call: Call, (): ()) -> Result<NodeHistory> {
-    check(&call, Permission::Describe, "the history of nodes").await?;
+    check(&call, Operation::Describe, "the history of nodes").await?;
     Ok(call.node().history())
 }
 
 pub async fn activity(call: Call, (): ()) -> Result<Activity> {
-    check(&call, Permission::Describe, "the activity of nodes").await?;
+    check(&call, Operation::Describe, "the activity of nodes").await?;
     let activity =
         call.cached("local/activity", ACTIVITY_MAX_AGE, async { Ok(call.node().activity()) }).await?;
     Ok(Activity::clone(&activity))
 }
 
 pub async fn logs(call: Call, query: LogQuery) -> Result<LogLines> {
-    check(&call, Permission::DescribeConfigs, "the log").await?;
+    check(&call, Operation::DescribeConfigs, "the log").await?;
     let mut lines = call.node().log_lines(query.after);
     let (next, search) = (lines.last().map_or(query.after, |line| line.id), Search::new(&query.search));
     lines.retain(|line| line.level >= query.level && search.matches(&[&line.message, &line.logger]));

@@ -8,11 +8,12 @@ use klamm_client_core::admin::groups::alter_offsets;
 use klamm_client_core::admin::plans::offsets::Position;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
+use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::delete::check_each;
-use super::group::{Group, GroupKind, Permission, TopicPartitions};
+use super::group::{Group, GroupKind, TopicPartitions};
 use super::read;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{self, OffsetRange};
@@ -165,7 +166,7 @@ fn check(group: &Group) -> Result<()> {
         return Err(Fault::new(FaultKind::Unsupported, "the offsets of share groups cannot be reset here")
             .with_remedy("Use kafka-share-groups.sh of Apache Kafka."));
     }
-    group.check_permission(Permission::Read)?;
+    group.check_permission(Operation::Read)?;
     group.check_empty()
 }
 
