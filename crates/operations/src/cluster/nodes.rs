@@ -13,7 +13,8 @@ use crate::{Fault, FaultKind, Result};
 
 /// A broker, a controller, or both.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-pub struct Node {
+#[schemars(rename = "Node")]
+pub struct ClusterNode {
     pub id: i32,
     pub is_broker: bool,
     /// It is a voter of the quorum. False also if the quorum could not be described.
@@ -71,11 +72,13 @@ pub fn no_broker(id: i32) -> Fault {
 }
 
 /// The brokers by id. One that has replicas and is not listed counts as fenced.
-pub(super) fn brokers(listed: Vec<klamm_client_core::Node>, layout: &Layout) -> Vec<Node> {
-    let mut nodes: BTreeMap<i32, Node> = listed.into_iter().map(|node| (node.id, broker(node))).collect();
+pub(super) fn brokers(listed: Vec<klamm_client_core::Node>, layout: &Layout) -> Vec<ClusterNode> {
+    let mut nodes: BTreeMap<i32, ClusterNode> =
+        listed.into_iter().map(|node| (node.id, broker(node))).collect();
     for partition in layout.topics.values().flat_map(|topic| &topic.partitions) {
         for &id in &partition.replicas {
-            let absent = || Node { id, is_broker: true, state: NodeState::Fenced, ..Node::default() };
+            let absent =
+                || ClusterNode { id, is_broker: true, state: NodeState::Fenced, ..ClusterNode::default() };
             let node = nodes.entry(id).or_insert_with(absent);
             node.replicas += 1;
             node.leaders += usize::from(partition.leader == Some(id));
@@ -84,8 +87,8 @@ pub(super) fn brokers(listed: Vec<klamm_client_core::Node>, layout: &Layout) -> 
     nodes.into_values().collect()
 }
 
-fn broker(node: klamm_client_core::Node) -> Node {
+fn broker(node: klamm_client_core::Node) -> ClusterNode {
     let state = if node.is_fenced { NodeState::Fenced } else { NodeState::Running };
     let address = Some(node.address.to_string());
-    Node { id: node.id, is_broker: true, address, rack: node.rack, state, ..Node::default() }
+    ClusterNode { id: node.id, is_broker: true, address, rack: node.rack, state, ..ClusterNode::default() }
 }

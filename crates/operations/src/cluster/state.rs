@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::directories::Directory;
 use super::history::NodeHistory;
-use super::nodes::{self, Node, NodeState};
+use super::nodes::{self, ClusterNode, NodeState};
 use super::partitions::{PartitionContext, PartitionCounts};
 use super::quorum::{Quorum, QuorumReplicaState};
 use crate::brokers::ask::Missing;
@@ -19,7 +19,7 @@ use crate::{FaultKind, Result};
 pub struct ClusterState {
     pub cluster_id: Option<String>,
     /// By id.
-    pub nodes: Vec<Node>,
+    pub nodes: Vec<ClusterNode>,
     /// Number of topics that the user may describe, without internal ones, whose names begin with `_`.
     pub topics: usize,
     pub partitions: PartitionCounts,
@@ -59,9 +59,10 @@ impl ClusterState {
             let (id, address) = (voter.id, voter.address.clone());
             match self.nodes.binary_search_by_key(&id, |node| node.id) {
                 Ok(at) => self.nodes[at].is_controller = true,
-                Err(at) => {
-                    self.nodes.insert(at, Node { id, is_controller: true, address, state, ..Node::default() })
-                }
+                Err(at) => self.nodes.insert(
+                    at,
+                    ClusterNode { id, is_controller: true, address, state, ..ClusterNode::default() },
+                ),
             }
         }
     }

@@ -1,6 +1,6 @@
 //! The nodes and the quorum.
 
-use klamm_operations::cluster::nodes::{Node, NodeState};
+use klamm_operations::cluster::nodes::{ClusterNode, NodeState};
 use klamm_operations::cluster::problems::Overview;
 use klamm_operations::cluster::quorum::{self, QuorumReplicaState};
 use klamm_operations::cluster::state::ClusterState;
@@ -41,8 +41,8 @@ fn partitions(state: &ClusterState) -> String {
     found.fold(counts.total.to_string(), |text, (count, condition)| format!("{text}, {count} {condition}"))
 }
 
-fn nodes(page: &mut Page, nodes: &[Node]) {
-    let roles = |node: &Node| {
+fn nodes(page: &mut Page, nodes: &[ClusterNode]) {
+    let roles = |node: &ClusterNode| {
         Cell::list(
             node.is_broker.then_some("broker").into_iter().chain(node.is_controller.then_some("controller")),
         )

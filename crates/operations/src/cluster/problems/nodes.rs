@@ -3,7 +3,7 @@
 use super::problem::Problem;
 use super::problem::Severity::{Critical, Notice, Warning};
 use crate::CommandLine;
-use crate::cluster::nodes::{Node, NodeState};
+use crate::cluster::nodes::{ClusterNode, NodeState};
 use crate::cluster::quorum::{Quorum, QuorumReplica, QuorumReplicaState};
 use crate::cluster::state::ClusterState;
 use crate::cluster::words::{counted, duration, listed};
@@ -27,7 +27,7 @@ fn no_controller() -> Problem {
     Critical.problem("no_controller", "No controller responds".to_owned(), evidence.to_owned(), action)
 }
 
-fn down(node: &Node) -> Option<Problem> {
+fn down(node: &ClusterNode) -> Option<Problem> {
     let id = node.id;
     let problem = match node.state {
         NodeState::Running => return None,
@@ -43,7 +43,7 @@ fn down(node: &Node) -> Option<Problem> {
     Some(problem.with_link(format!("/nodes/{id}")))
 }
 
-fn fenced(node: &Node) -> Problem {
+fn fenced(node: &ClusterNode) -> Problem {
     let title = format!("Broker {} is down", node.id);
     let evidence = format!("The controller has fenced it. It has {}.", counted(node.replicas, "replica"));
     let action = "Start it, or read its log if it runs. If it is gone for good, move its replicas to other brokers \
@@ -51,7 +51,7 @@ fn fenced(node: &Node) -> Problem {
     Warning.problem("node_down", title, evidence, action)
 }
 
-fn unreachable(node: &Node) -> Problem {
+fn unreachable(node: &ClusterNode) -> Problem {
     let title = format!("Broker {} does not respond", node.id);
     let (address, led) =
         (node.address.as_deref().unwrap_or("its address"), counted(node.leaders, "partition"));

@@ -4,7 +4,7 @@ use super::Severity::{Critical, Notice, Warning};
 use super::{Overview, Severity, Verdict};
 use crate::cluster::directories::{Directory, Space};
 use crate::cluster::forecast::{Forecast, Trend};
-use crate::cluster::nodes::{Node, NodeState};
+use crate::cluster::nodes::{ClusterNode, NodeState};
 use crate::cluster::partitions::{Affected, PartitionCounts};
 use crate::cluster::quorum::{Quorum, QuorumReplica, QuorumReplicaState};
 use crate::cluster::state::ClusterState;
@@ -13,7 +13,7 @@ const GB: u64 = 1_000_000_000;
 const HOUR_MS: i64 = 3_600_000;
 
 fn healthy(nodes: i32) -> ClusterState {
-    let node = |id| Node { id, is_broker: true, is_controller: true, ..Node::default() };
+    let node = |id| ClusterNode { id, is_broker: true, is_controller: true, ..ClusterNode::default() };
     let voters = (1..=nodes).map(|id| QuorumReplica { id, ..QuorumReplica::default() }).collect();
     ClusterState {
         nodes: (1..=nodes).map(node).collect(),
