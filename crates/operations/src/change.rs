@@ -4,7 +4,7 @@ use klamm_client_core::Cluster;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::{CommandLine, Result};
+use crate::{CommandLine, LocalBoxFuture, Result};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
@@ -29,7 +29,7 @@ pub trait Change {
 
     /// # Errors
     /// The change is invalid, or the cluster refuses it or cannot be reached.
-    fn run(&self, cluster: &Cluster, mode: Mode) -> impl Future<Output = Result<Self::Outcome>>;
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Self::Outcome>>;
 }
 
 /// The result of a change.

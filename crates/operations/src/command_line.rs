@@ -25,13 +25,17 @@ impl CommandLine {
     /// Adds `--name VALUE` for each value, so an `Option` adds at most one.
     #[must_use]
     pub fn option(mut self, name: &'static str, values: impl IntoIterator<Item: Display>) -> CommandLine {
-        for value in values.into_iter().map(|value| value.to_string()) {
-            match value.starts_with('-') {
-                true => self.options.push(format!("--{name}={value}")),
-                false => self.options.extend([format!("--{name}"), value]),
-            }
+        for value in values {
+            self.add_option(name, value.to_string());
         }
         self
+    }
+
+    fn add_option(&mut self, name: &str, value: String) {
+        match value.starts_with('-') {
+            true => self.options.push(format!("--{name}={value}")),
+            false => self.options.extend([format!("--{name}"), value]),
+        }
     }
 
     #[must_use]

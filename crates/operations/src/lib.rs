@@ -34,3 +34,7 @@ pub use change::{Change, Changed, Mode};
 pub use clock::now_ms;
 pub use command_line::CommandLine;
 pub use fault::{Fault, FaultKind, Result};
+
+/// The result of an asynchronous function that is compiled only in its own crate. An `async fn` is compiled again in each
+/// crate that awaits it if it is a method, or if that crate is optimised.
+pub type LocalBoxFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + 'a>>;

@@ -1,5 +1,6 @@
 //! Requests with a short time limit, and results that say what is missing.
 
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use klamm_client_core::{ClientFault, Cluster};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::{Fault, FaultKind, Result};
+use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 /// Maximum time for the response of one broker.
 pub const TIME_LIMIT: Duration = Duration::from_secs(2);
@@ -42,10 +43,12 @@ pub async fn within<T, E: Into<Fault>>(
 ) -> Result<T> {
     match tokio::time::timeout(limit, request).await {
         Ok(result) => result.map_err(Into::into),
-        Err(_) => {
-            Err(Fault::new(FaultKind::Unavailable, format!("no response within {} s", limit.as_secs())))
-        }
+        Err(_) => Err(no_response(limit)),
     }
+}
+
+fn no_response(limit: Duration) -> Fault {
+    Fault::new(FaultKind::Unavailable, format!("no response within {} s", limit.as_secs()))
 }
 
 /// Asks the brokers concurrently, each for at most [`TIME_LIMIT`].
@@ -62,9 +65,18 @@ pub async fn each_about<T, E: Into<Fault>, F: Future<Output = std::result::Resul
     brokers: impl IntoIterator<Item = i32>,
     ask: impl Fn(i32) -> F,
 ) -> BTreeMap<i32, Result<T>> {
-    let (ask, limit) = (&ask, TIME_LIMIT + Duration::from_secs(partitions as u64 / 2000));
-    let asked = brokers.into_iter().map(|id| async move { (id, within(limit, ask(id)).await) });
-    join_all(asked.collect()).await.into_iter().collect()
+    let (limit, results) =
+        (TIME_LIMIT + Duration::from_secs(partitions as u64 / 2000), RefCell::new(BTreeMap::new()));
+    let mut asked: Vec<LocalBoxFuture<'_, ()>> = Vec::new();
+    for id in brokers {
+        let (ask, results) = (&ask, &results);
+        asked.push(Box::pin(async move {
+            let result = within(limit, ask(id)).await;
+            results.borrow_mut().insert(id, result);
+        }));
+    }
+    join_all(asked).await;
+    results.take()
 }
 
 /// Asks a question that every broker can answer. Without a response within [`TIME_LIMIT`] it is asked again, and
@@ -76,8 +88,23 @@ pub async fn any<T, F: Future<Output = std::result::Result<T, ClientFault>>>(
     cluster: &Cluster,
     ask: impl Fn() -> F,
 ) -> Result<T> {
+    let response = Cell::new(None);
+    let attempt = || -> Attempt<'_> {
+        Box::pin(async {
+            response.set(Some(ask().await?));
+            Ok(())
+        })
+    };
+    first_attempt(cluster, &attempt).await?;
+    response.take().ok_or_else(|| no_response(TIME_LIMIT))
+}
+
+type Attempt<'a> = LocalBoxFuture<'a, std::result::Result<(), ClientFault>>;
+
+/// The part of [`any`] that is compiled once.
+async fn first_attempt<'a>(cluster: &Cluster, attempt: &dyn Fn() -> Attempt<'a>) -> Result<()> {
     const ATTEMPTS: usize = 3;
-    let attempts = (0..ATTEMPTS).map(|_| async { Ok::<_, ()>(cluster.retry(&ask).await) });
+    let attempts = (0..ATTEMPTS).map(|_| async { Ok::<_, ()>(cluster.retry(attempt).await) });
     let first = first_ok(attempts.collect(), TIME_LIMIT).await;
     Ok(first.unwrap_or(Err(ClientFault::TimedOut { api: None }))?)
 }

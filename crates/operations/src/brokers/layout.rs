@@ -8,7 +8,7 @@ use klamm_wire::MetadataRequest;
 use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponsePartition, MetadataResponseTopic};
 
 use super::ask;
-use crate::{Fault, FaultKind, Result};
+use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 pub struct Layout {
     /// The racks of the brokers that are alive.
@@ -41,25 +41,38 @@ impl Layout {
     ///
     /// # Errors
     /// No broker responds.
-    pub async fn all(cluster: &Cluster) -> Result<Layout> {
-        Layout::load(cluster, None).await
+    pub fn all(cluster: &Cluster) -> LocalBoxFuture<'_, Result<Layout>> {
+        Layout::load(cluster, None)
     }
 
     /// # Errors
     /// No broker responds. Faults of single topics are in [`Layout::refused`].
-    pub async fn of(cluster: &Cluster, names: impl IntoIterator<Item: ToString>) -> Result<Layout> {
-        let names = names.into_iter().map(|name| Some(name.to_string()));
-        let topics = names.map(|name| MetadataRequestTopic { name, ..MetadataRequestTopic::default() });
-        Layout::load(cluster, Some(topics.collect())).await
+    pub fn of(
+        cluster: &Cluster,
+        names: impl IntoIterator<Item: ToString>,
+    ) -> LocalBoxFuture<'_, Result<Layout>> {
+        let mut topics = Vec::new();
+        for name in names {
+            topics.push(MetadataRequestTopic {
+                name: Some(name.to_string()),
+                ..MetadataRequestTopic::default()
+            });
+        }
+        Layout::load(cluster, Some(topics))
     }
 
-    async fn load(cluster: &Cluster, topics: Option<Vec<MetadataRequestTopic>>) -> Result<Layout> {
-        let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
-        let response = ask::any(cluster, || cluster.metadata(&request)).await?;
-        let brokers = response.brokers.into_iter().map(|broker| (broker.node_id, broker.rack)).collect();
-        let mut layout = Layout { brokers, topics: BTreeMap::new(), refused: BTreeMap::new() };
-        response.topics.into_iter().for_each(|topic| layout.add(topic));
-        Ok(layout)
+    fn load(
+        cluster: &Cluster,
+        topics: Option<Vec<MetadataRequestTopic>>,
+    ) -> LocalBoxFuture<'_, Result<Layout>> {
+        Box::pin(async move {
+            let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
+            let response = ask::any(cluster, || cluster.metadata(&request)).await?;
+            let brokers = response.brokers.into_iter().map(|broker| (broker.node_id, broker.rack)).collect();
+            let mut layout = Layout { brokers, topics: BTreeMap::new(), refused: BTreeMap::new() };
+            response.topics.into_iter().for_each(|topic| layout.add(topic));
+            Ok(layout)
+        })
     }
 
     fn add(&mut self, topic: MetadataResponseTopic) {

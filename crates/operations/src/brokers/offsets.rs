@@ -11,7 +11,7 @@ use klamm_wire::{ListOffsetsRequest, ListOffsetsResponse};
 
 use super::ask::{self, Missing};
 use super::layout::Layout;
-use crate::{Fault, FaultKind, Result};
+use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 pub type ByPartition<T> = BTreeMap<TopicPartition, Result<T>>;
 
@@ -23,44 +23,48 @@ pub struct OffsetRange {
 }
 
 /// The start and end offset of each partition.
-pub async fn ranges(
-    cluster: &Cluster,
-    layout: &Layout,
-    partitions: &[TopicPartition],
-) -> ByPartition<OffsetRange> {
-    let at = |spec| find(cluster, layout, partitions, spec, IsolationLevel::ReadUncommitted);
-    let (starts, ends) = tokio::join!(at(OffsetSpec::Earliest), at(OffsetSpec::Latest));
-    let range = |start: Result<i64>, end: Result<i64>| {
-        let start = start?;
-        Ok(OffsetRange { start, end: end?.max(start) })
-    };
-    starts.into_iter().zip(ends.into_values()).map(|((id, start), end)| (id, range(start, end))).collect()
+pub fn ranges<'a>(
+    cluster: &'a Cluster,
+    layout: &'a Layout,
+    partitions: &'a [TopicPartition],
+) -> LocalBoxFuture<'a, ByPartition<OffsetRange>> {
+    Box::pin(async move {
+        let at = |spec| find(cluster, layout, partitions, spec, IsolationLevel::ReadUncommitted);
+        let (starts, ends) = tokio::join!(at(OffsetSpec::Earliest), at(OffsetSpec::Latest));
+        let range = |start: Result<i64>, end: Result<i64>| {
+            let start = start?;
+            Ok(OffsetRange { start, end: end?.max(start) })
+        };
+        starts.into_iter().zip(ends.into_values()).map(|((id, start), end)| (id, range(start, end))).collect()
+    })
 }
 
 /// The offset that `spec` names in each partition; -1 if no record is as new as its timestamp.
-pub async fn find(
-    cluster: &Cluster,
-    layout: &Layout,
-    partitions: &[TopicPartition],
+pub fn find<'a>(
+    cluster: &'a Cluster,
+    layout: &'a Layout,
+    partitions: &'a [TopicPartition],
     spec: OffsetSpec,
     isolation: IsolationLevel,
-) -> ByPartition<i64> {
-    let (mut found, mut led) = (ByPartition::new(), BTreeMap::<i32, Vec<&TopicPartition>>::new());
-    for id in partitions {
-        match layout.partition(id).and_then(|partition| partition.leader.ok_or_else(no_leader)) {
-            Ok(leader) => led.entry(leader).or_default().push(id),
-            Err(fault) => drop(found.insert(id.clone(), Err(fault))),
+) -> LocalBoxFuture<'a, ByPartition<i64>> {
+    Box::pin(async move {
+        let (mut found, mut led) = (ByPartition::new(), BTreeMap::<i32, Vec<&TopicPartition>>::new());
+        for id in partitions {
+            match layout.partition(id).and_then(|partition| partition.leader.ok_or_else(no_leader)) {
+                Ok(leader) => led.entry(leader).or_default().push(id),
+                Err(fault) => drop(found.insert(id.clone(), Err(fault))),
+            }
         }
-    }
-    let ask = |leader| ask_leader(cluster, leader, request(&led[&leader], spec, isolation));
-    for (leader, mut response) in ask::each_about(partitions.len(), led.keys().copied(), ask).await {
-        let mut take = |id: &TopicPartition| match &mut response {
-            Ok(offsets) => offsets.remove(id).unwrap_or_else(|| Err(no_leader())),
-            Err(fault) => Err(fault.clone().context(format!("broker {leader}"))),
-        };
-        found.extend(led[&leader].iter().map(|id| ((*id).clone(), take(id))));
-    }
-    found
+        let ask = |leader| ask_leader(cluster, leader, request(&led[&leader], spec, isolation));
+        for (leader, mut response) in ask::each_about(partitions.len(), led.keys().copied(), ask).await {
+            let mut take = |id: &TopicPartition| match &mut response {
+                Ok(offsets) => offsets.remove(id).unwrap_or_else(|| Err(no_leader())),
+                Err(fault) => Err(fault.clone().context(format!("broker {leader}"))),
+            };
+            found.extend(led[&leader].iter().map(|id| ((*id).clone(), take(id))));
+        }
+        found
+    })
 }
 
 /// One entry for each cause, such as `offsets of 3 partitions`.

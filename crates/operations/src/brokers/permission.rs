@@ -8,7 +8,7 @@ use klamm_wire::metadata::MetadataRequestTopic;
 use klamm_wire::{DescribeClusterRequest, MetadataRequest};
 
 use super::ask;
-use crate::{Fault, FaultKind, Result};
+use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 /// The broker has not reported the operations.
 const UNKNOWN: i32 = i32::MIN;
@@ -34,16 +34,18 @@ pub async fn may_write(cluster: &Cluster, topic: &str) -> Result<()> {
     may_use(cluster, topic, Operation::Write).await
 }
 
-async fn may_use(cluster: &Cluster, topic: &str, needed: Operation) -> Result<()> {
-    let request = MetadataRequest {
-        topics: Some(vec![MetadataRequestTopic { name: Some(topic.to_owned()), ..Default::default() }]),
-        allow_auto_topic_creation: false,
-        include_topic_authorized_operations: true,
-        ..MetadataRequest::default()
-    };
-    let response = ask::any(cluster, || cluster.metadata(&request)).await?;
-    let operations = response.topics.first().map_or(UNKNOWN, |topic| topic.topic_authorized_operations);
-    check(operations, needed, ErrorCode::TopicAuthorizationFailed)
+fn may_use<'a>(cluster: &'a Cluster, topic: &'a str, needed: Operation) -> LocalBoxFuture<'a, Result<()>> {
+    Box::pin(async move {
+        let request = MetadataRequest {
+            topics: Some(vec![MetadataRequestTopic { name: Some(topic.to_owned()), ..Default::default() }]),
+            allow_auto_topic_creation: false,
+            include_topic_authorized_operations: true,
+            ..MetadataRequest::default()
+        };
+        let response = ask::any(cluster, || cluster.metadata(&request)).await?;
+        let operations = response.topics.first().map_or(UNKNOWN, |topic| topic.topic_authorized_operations);
+        check(operations, needed, ErrorCode::TopicAuthorizationFailed)
+    })
 }
 
 /// # Errors

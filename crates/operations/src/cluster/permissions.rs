@@ -5,7 +5,7 @@ use klamm_security::acl::Operation;
 use klamm_wire::DescribeClusterRequest;
 
 use crate::brokers::ask;
-use crate::{Fault, FaultKind, Result};
+use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 /// A bit for each operation. Brokers report none to a user who lacks Describe.
 #[derive(Clone, Copy, Debug)]
@@ -14,12 +14,14 @@ pub struct Permissions(i32);
 impl Permissions {
     /// # Errors
     /// No broker responds.
-    pub async fn of(cluster: &Cluster) -> Result<Permissions> {
-        let request =
-            DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
-        let response = ask::any(cluster, || cluster.send_to_any(&request)).await?;
-        ClientFault::check(response.error_code, response.error_message)?;
-        Ok(Permissions(response.cluster_authorized_operations))
+    pub fn of(cluster: &Cluster) -> LocalBoxFuture<'_, Result<Permissions>> {
+        Box::pin(async move {
+            let request =
+                DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
+            let response = ask::any(cluster, || cluster.send_to_any(&request)).await?;
+            ClientFault::check(response.error_code, response.error_message)?;
+            Ok(Permissions(response.cluster_authorized_operations))
+        })
     }
 
     /// # Errors

@@ -11,9 +11,9 @@ use super::partitions::{PartitionContext, lacks_replicas};
 use super::quorum::{self, Quorum};
 use super::state::ClusterState;
 use super::{directories, nodes, settings};
-use crate::Result;
 use crate::brokers::ask::{self, Missing};
 use crate::brokers::layout::Layout;
+use crate::{LocalBoxFuture, Result};
 
 type Reassignments = BTreeMap<TopicPartition, Reassignment>;
 
@@ -40,26 +40,29 @@ impl Surveyor {
     ///
     /// # Errors
     /// No broker responds.
-    pub async fn survey(&self, cluster: &Cluster) -> Result<ClusterState> {
-        let (described, layout) = tokio::try_join!(nodes::registered(cluster), Layout::all(cluster))?;
-        let unfenced = described.nodes.iter().filter(|node| !node.is_fenced).map(|node| node.id);
-        let ((quorum, reassignments), directories, (min_isr, unread)) = tokio::join!(
-            self.send_to_controller(cluster),
-            ask::each(unfenced, |id| directories::describe(cluster, id)),
-            min_isr(cluster, &layout)
-        );
-        let mut missing = Vec::from_iter(unread);
-        // The fault of the quorum has the same cause.
-        let reassignments = if quorum.is_ok() { reassignments } else { Ok(Reassignments::new()) };
-        let reassignments = ask::optional(reassignments, "reassignments", &mut missing).unwrap_or_default();
-        let known = PartitionContext { min_isr, reassignments };
-        let mut state = ClusterState { missing, ..ClusterState::new(described, &layout, &known) };
-        state.add_quorum(quorum);
-        directories.into_iter().for_each(|(id, described)| state.add_directories(id, described));
-        Ok(state)
+    pub fn survey<'a>(&'a self, cluster: &'a Cluster) -> LocalBoxFuture<'a, Result<ClusterState>> {
+        Box::pin(async move {
+            let (described, layout) = tokio::try_join!(nodes::registered(cluster), Layout::all(cluster))?;
+            let unfenced = described.nodes.iter().filter(|node| !node.is_fenced).map(|node| node.id);
+            let ((quorum, reassignments), directories, (min_isr, unread)) = tokio::join!(
+                self.describe_controller(cluster),
+                ask::each(unfenced, |id| directories::describe(cluster, id)),
+                min_isr(cluster, &layout)
+            );
+            let mut missing = Vec::from_iter(unread);
+            // The fault of the quorum has the same cause.
+            let reassignments = if quorum.is_ok() { reassignments } else { Ok(Reassignments::new()) };
+            let reassignments =
+                ask::optional(reassignments, "reassignments", &mut missing).unwrap_or_default();
+            let known = PartitionContext { min_isr, reassignments };
+            let mut state = ClusterState { missing, ..ClusterState::new(described, &layout, &known) };
+            state.add_quorum(quorum);
+            directories.into_iter().for_each(|(id, described)| state.add_directories(id, described));
+            Ok(state)
+        })
     }
 
-    async fn send_to_controller(&self, cluster: &Cluster) -> (Result<Quorum>, Result<Reassignments>) {
+    async fn describe_controller(&self, cluster: &Cluster) -> (Result<Quorum>, Result<Reassignments>) {
         let own = self.to_controller.take().unwrap_or_else(|| cluster.with_own_connections());
         let found =
             tokio::join!(quorum::describe(&own), ask::within(quorum::TIME_LIMIT, list_reassignments(&own)));

@@ -13,7 +13,7 @@ use super::outcome::{ChangedSetting, ChangedSettings};
 use super::resource::ConfigKind;
 use super::{values, warnings};
 use crate::brokers::{ask, permission};
-use crate::{Change, CommandLine, Fault, Mode, Result};
+use crate::{Change, CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
 /// The name that the command gives to the file with the secrets.
 const SECRETS_FILE: &str = "secrets.properties";
@@ -46,10 +46,12 @@ impl Change for SetConfig {
         pairs.fold(command, CommandLine::operand).option("file", secret.first().map(|_| SECRETS_FILE))
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<ChangedSettings> {
-        let values = values::parse_values(self.kind, &self.values)?.into_iter();
-        let values = values.map(|(key, value)| (key, Some(value))).collect();
-        Alteration { kind: self.kind, name: &self.name, values }.run(cluster, mode).await
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedSettings>> {
+        Box::pin(async move {
+            let values = values::parse_values(self.kind, &self.values)?.into_iter();
+            let values = values.map(|(key, value)| (key, Some(value))).collect();
+            Alteration { kind: self.kind, name: &self.name, values }.run(cluster, mode).await
+        })
     }
 }
 
@@ -61,9 +63,11 @@ impl Change for UnsetConfig {
         self.keys.iter().fold(command, CommandLine::operand)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<ChangedSettings> {
-        let values = self.keys.iter().map(|key| (key.trim().to_owned(), None)).collect();
-        Alteration { kind: self.kind, name: &self.name, values }.run(cluster, mode).await
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedSettings>> {
+        Box::pin(async move {
+            let values = self.keys.iter().map(|key| (key.trim().to_owned(), None)).collect();
+            Alteration { kind: self.kind, name: &self.name, values }.run(cluster, mode).await
+        })
     }
 }
 

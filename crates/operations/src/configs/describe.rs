@@ -14,7 +14,7 @@ use super::setting::{ConfigOrigin, Setting};
 use crate::brokers::layout::Layout;
 use crate::brokers::{ask, permission};
 use crate::page::Search;
-use crate::{Fault, FaultKind, Result};
+use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -32,15 +32,17 @@ pub struct ConfigQuery {
 impl ConfigQuery {
     /// # Errors
     /// As [`describe`].
-    pub async fn run(&self, cluster: &Cluster) -> Result<Settings> {
-        let mut settings = describe(cluster, self.kind, &self.name).await?;
-        let search = Search::new(&self.search);
-        settings.items.retain(|setting| {
-            let (value, description) = (setting.text(), setting.description.as_deref());
-            search.matches(&[&setting.name, value.unwrap_or_default(), description.unwrap_or_default()])
-                && !(self.changed && setting.origin == ConfigOrigin::Default)
-        });
-        Ok(settings)
+    pub fn run<'a>(&'a self, cluster: &'a Cluster) -> LocalBoxFuture<'a, Result<Settings>> {
+        Box::pin(async move {
+            let mut settings = describe(cluster, self.kind, &self.name).await?;
+            let search = Search::new(&self.search);
+            settings.items.retain(|setting| {
+                let (value, description) = (setting.text(), setting.description.as_deref());
+                search.matches(&[&setting.name, value.unwrap_or_default(), description.unwrap_or_default()])
+                    && !(self.changed && setting.origin == ConfigOrigin::Default)
+            });
+            Ok(settings)
+        })
     }
 }
 

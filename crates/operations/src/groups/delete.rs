@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::group::{Group, GroupTopic, Member};
 use super::read;
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 /// Deletes a group without members, and its offsets.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -41,16 +41,19 @@ impl Change for DeleteGroup {
         CommandLine::new("group delete").operand(&self.group)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedOffsets> {
-        let group = read::one(cluster, &self.group).await?;
-        group.check_permission(Operation::Delete)?;
-        group.check_empty()?;
-        if mode == Mode::Apply {
-            for (id, result) in delete_groups(cluster, std::slice::from_ref(&self.group)).await {
-                result.map_err(|fault| Fault::from(fault).context(format!("cannot delete group {id}")))?;
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<DeletedOffsets>> {
+        Box::pin(async move {
+            let group = read::one(cluster, &self.group).await?;
+            group.check_permission(Operation::Delete)?;
+            group.check_empty()?;
+            if mode == Mode::Apply {
+                for (id, result) in delete_groups(cluster, std::slice::from_ref(&self.group)).await {
+                    result
+                        .map_err(|fault| Fault::from(fault).context(format!("cannot delete group {id}")))?;
+                }
             }
-        }
-        Ok(DeletedOffsets { group: group.id, topics: group.topics })
+            Ok(DeletedOffsets { group: group.id, topics: group.topics })
+        })
     }
 }
 
@@ -61,17 +64,19 @@ impl Change for DeleteOffsets {
         CommandLine::new("group delete-offsets").operand(&self.group).option("topic", [&self.topic])
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedOffsets> {
-        let group = read::one(cluster, &self.group).await?;
-        group.check_permission(Operation::Delete)?;
-        let topic = self.unread_topic(&group)?;
-        if mode == Mode::Apply {
-            let ids =
-                topic.partitions.iter().map(|at| TopicPartition::new(self.topic.as_str(), at.partition));
-            let ids = BTreeSet::from_iter(ids);
-            check_each("delete", &ids, delete_offsets(cluster, &self.group, &ids).await)?;
-        }
-        Ok(DeletedOffsets { group: self.group.clone(), topics: vec![topic.clone()] })
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<DeletedOffsets>> {
+        Box::pin(async move {
+            let group = read::one(cluster, &self.group).await?;
+            group.check_permission(Operation::Delete)?;
+            let topic = self.unread_topic(&group)?;
+            if mode == Mode::Apply {
+                let ids =
+                    topic.partitions.iter().map(|at| TopicPartition::new(self.topic.as_str(), at.partition));
+                let ids = BTreeSet::from_iter(ids);
+                check_each("delete", &ids, delete_offsets(cluster, &self.group, &ids).await)?;
+            }
+            Ok(DeletedOffsets { group: self.group.clone(), topics: vec![topic.clone()] })
+        })
     }
 }
 

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::group::Member;
 use super::read;
-use crate::{Change, CommandLine, Fault, Mode, Result};
+use crate::{Change, CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
 /// Removes a static member from its group. A client that still runs joins again.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -26,22 +26,26 @@ impl Change for RemoveMember {
         CommandLine::new("group remove-member").operand(&self.group).operand(&self.instance_id)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Member> {
-        let RemoveMember { group: id, instance_id } = self;
-        let group = read::one(cluster, id).await?;
-        group.check_permission(Operation::Read)?;
-        let member = group.members().iter().find(|member| member.instance_id.as_ref() == Some(instance_id));
-        let member = member.ok_or_else(|| {
-            Fault::not_found(format!("group {id} has no member with the instance id {instance_id}"))
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Member>> {
+        Box::pin(async move {
+            let RemoveMember { group: id, instance_id } = self;
+            let group = read::one(cluster, id).await?;
+            group.check_permission(Operation::Read)?;
+            let member =
+                group.members().iter().find(|member| member.instance_id.as_ref() == Some(instance_id));
+            let member = member.ok_or_else(|| {
+                Fault::not_found(format!("group {id} has no member with the instance id {instance_id}"))
                 .with_remedy(
                     "`klamm group describe` shows the members. Others than static ones leave when they stop.",
                 )
-        })?;
-        if mode == Mode::Apply {
-            let removed = remove_member(cluster, id, "", Some(instance_id)).await;
-            removed
-                .map_err(|fault| Fault::from(fault).context(format!("cannot remove member {instance_id}")))?;
-        }
-        Ok(member.clone())
+            })?;
+            if mode == Mode::Apply {
+                let removed = remove_member(cluster, id, "", Some(instance_id)).await;
+                removed.map_err(|fault| {
+                    Fault::from(fault).context(format!("cannot remove member {instance_id}"))
+                })?;
+            }
+            Ok(member.clone())
+        })
     }
 }

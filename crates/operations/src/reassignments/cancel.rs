@@ -8,7 +8,7 @@ use serde::Deserialize;
 use super::moves::{Move, Moves};
 use crate::brokers::{moving, permission};
 use crate::topics::selection::all_succeeded;
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -27,22 +27,24 @@ impl Change for CancelReassignments {
         command.flag("all-topics", self.topic.is_none()).option("partition", &self.partitions)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Moves> {
-        let running = moving::load(cluster).await?.into_iter().filter(|(id, _)| self.names(id));
-        let moves: Vec<Move> = running
-            .map(|(id, found)| Move::new(&id, moving::after(&found), moving::before(&found)))
-            .collect();
-        if moves.is_empty() {
-            return Err(Fault::new(FaultKind::Conflict, "none of these partitions is being reassigned"));
-        }
-        let cancelled = match mode {
-            Mode::DryRun => permission::may_alter_cluster(cluster).await,
-            Mode::Apply => send(cluster, &moves).await,
-        };
-        cancelled.map_err(|fault| {
-            permission::refusal(fault, "cannot cancel the reassignment", "Alter on the cluster")
-        })?;
-        Ok(Moves { moves, copy_bytes: Some(0), warnings: Vec::new() })
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Moves>> {
+        Box::pin(async move {
+            let running = moving::load(cluster).await?.into_iter().filter(|(id, _)| self.names(id));
+            let moves: Vec<Move> = running
+                .map(|(id, found)| Move::new(&id, moving::after(&found), moving::before(&found)))
+                .collect();
+            if moves.is_empty() {
+                return Err(Fault::new(FaultKind::Conflict, "none of these partitions is being reassigned"));
+            }
+            let cancelled = match mode {
+                Mode::DryRun => permission::may_alter_cluster(cluster).await,
+                Mode::Apply => send(cluster, &moves).await,
+            };
+            cancelled.map_err(|fault| {
+                permission::refusal(fault, "cannot cancel the reassignment", "Alter on the cluster")
+            })?;
+            Ok(Moves { moves, copy_bytes: Some(0), warnings: Vec::new() })
+        })
     }
 }
 

@@ -17,7 +17,7 @@ use crate::brokers::moving::{self, Moving};
 use crate::brokers::permission;
 use crate::brokers::sizes::Sizes;
 use crate::topics::selection::{all_succeeded, select};
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 /// Needs `replicas`, or some of `replication_factor`, `brokers` and `exclude`. With the latter, as few replicas as
 /// possible move, and those of a partition are in different racks if possible.
@@ -55,29 +55,31 @@ impl Change for StartReassignment {
             .option("throttle", self.throttle)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Moves> {
-        self.check_shape()?;
-        let layout = if self.all_topics {
-            Layout::all(cluster).await?
-        } else {
-            Layout::of(cluster, &self.topics).await?
-        };
-        let ids = select(&layout, &self.partitions)?;
-        let refusal =
-            |fault| permission::refusal(fault, "cannot start the reassignment", "Alter on the cluster");
-        permission::may_alter_cluster(cluster).await.map_err(refusal)?;
-        let moving = moving::load(cluster).await?;
-        self.check_state(&layout, &ids, &moving)?;
-        let outcome = outcome(cluster, &layout, self.moves(&layout, &ids)?).await;
-        if let Some(rate) = self.throttle.filter(|_| !outcome.moves.is_empty()) {
-            let mut copies = Copies::running(&moving);
-            outcome.moves.iter().for_each(|change| copies.add(change.id(), &change.from, &change.to));
-            throttle::set(cluster, &copies, rate, mode).await?;
-        }
-        if mode == Mode::Apply && !outcome.moves.is_empty() {
-            send(cluster, &outcome.moves).await.map_err(|fault| self.mention_throttle(refusal(fault)))?;
-        }
-        Ok(outcome)
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Moves>> {
+        Box::pin(async move {
+            self.check_shape()?;
+            let layout = if self.all_topics {
+                Layout::all(cluster).await?
+            } else {
+                Layout::of(cluster, &self.topics).await?
+            };
+            let ids = select(&layout, &self.partitions)?;
+            let refusal =
+                |fault| permission::refusal(fault, "cannot start the reassignment", "Alter on the cluster");
+            permission::may_alter_cluster(cluster).await.map_err(refusal)?;
+            let moving = moving::load(cluster).await?;
+            self.check_state(&layout, &ids, &moving)?;
+            let outcome = outcome(cluster, &layout, self.moves(&layout, &ids)?).await;
+            if let Some(rate) = self.throttle.filter(|_| !outcome.moves.is_empty()) {
+                let mut copies = Copies::running(&moving);
+                outcome.moves.iter().for_each(|change| copies.add(change.id(), &change.from, &change.to));
+                throttle::set(cluster, &copies, rate, mode).await?;
+            }
+            if mode == Mode::Apply && !outcome.moves.is_empty() {
+                send(cluster, &outcome.moves).await.map_err(|fault| self.mention_throttle(refusal(fault)))?;
+            }
+            Ok(outcome)
+        })
     }
 }
 

@@ -15,7 +15,7 @@ use crate::brokers::layout::Layout;
 use crate::brokers::moving::{self, Moving};
 use crate::brokers::{ask, permission};
 use crate::configs::{ConfigOrigin, describe_request, entries_of};
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 /// Maximum number of topics in one request.
 const TOPICS_PER_REQUEST: usize = 500;
@@ -45,11 +45,15 @@ impl Change for SetThrottle {
         CommandLine::new("reassignment throttle").operand(self.bytes_per_second)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Throttled> {
-        match Copies::running(&moving::load(cluster).await?) {
-            copies if copies.is_empty() => Err(Fault::new(FaultKind::Conflict, "no reassignment is running")),
-            copies => set(cluster, &copies, self.bytes_per_second, mode).await,
-        }
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Throttled>> {
+        Box::pin(async move {
+            match Copies::running(&moving::load(cluster).await?) {
+                copies if copies.is_empty() => {
+                    Err(Fault::new(FaultKind::Conflict, "no reassignment is running"))
+                }
+                copies => set(cluster, &copies, self.bytes_per_second, mode).await,
+            }
+        })
     }
 }
 
@@ -60,17 +64,25 @@ impl Change for RemoveThrottle {
         CommandLine::new("reassignment unthrottle")
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Throttled> {
-        let layout = Layout::all(cluster).await?;
-        let topics = throttled_topics(cluster, &layout).await?;
-        let brokers: Vec<i32> = rates(cluster, &layout)
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Throttled>> {
+        Box::pin(async move {
+            let layout = Layout::all(cluster).await?;
+            let topics = throttled_topics(cluster, &layout).await?;
+            let brokers: Vec<i32> = rates(cluster, &layout)
+                .await
+                .into_iter()
+                .filter(|(_, rate)| !matches!(rate, Ok(None)))
+                .map(|(id, _)| id)
+                .collect();
+            alter(
+                cluster,
+                brokers,
+                None,
+                changes(ResourceType::Topic, &topics, &THROTTLED_REPLICAS, None),
+                mode,
+            )
             .await
-            .into_iter()
-            .filter(|(_, rate)| !matches!(rate, Ok(None)))
-            .map(|(id, _)| id)
-            .collect();
-        alter(cluster, brokers, None, changes(ResourceType::Topic, &topics, &THROTTLED_REPLICAS, None), mode)
-            .await
+        })
     }
 }
 

@@ -4,7 +4,7 @@ use klamm_client_core::registry::Registry;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::{Changed, CommandLine, Mode, Result};
+use crate::{Changed, CommandLine, LocalBoxFuture, Mode, Result};
 
 /// Like [`Change`](crate::Change), for a registry. A registry has no dry runs, so these do not check the caller's rights.
 pub trait SchemaChange {
@@ -14,7 +14,7 @@ pub trait SchemaChange {
 
     /// # Errors
     /// The change is invalid, or the registry refuses it or cannot be reached.
-    fn run(&self, registry: &Registry, mode: Mode) -> impl Future<Output = Result<Self::Outcome>>;
+    fn run<'a>(&'a self, registry: &'a Registry, mode: Mode) -> LocalBoxFuture<'a, Result<Self::Outcome>>;
 }
 
 /// Runs a change, and adds its command to the outcome.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::change::SchemaChange;
 use super::terms::{Compatibility, optional};
 use crate::words::Word;
-use crate::{CommandLine, Fault, Mode, Result};
+use crate::{CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
 /// Applies to later versions. Those that exist are not checked.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -38,27 +38,33 @@ impl SchemaChange for SetCompatibility {
         self.subject.iter().fold(line, CommandLine::operand).flag("global", self.subject.is_none())
     }
 
-    async fn run(&self, registry: &Registry, mode: Mode) -> Result<ChangedCompatibility> {
-        let subject = self.subject.as_deref();
-        // This also refuses an empty name, which the registry would take for its default.
-        let is_unused = match subject {
-            Some(subject) => optional(registry.versions(subject).await)?.is_none(),
-            None if self.level.is_none() => {
-                return Err(Fault::invalid("only a subject can inherit its level"));
+    fn run<'a>(
+        &'a self,
+        registry: &'a Registry,
+        mode: Mode,
+    ) -> LocalBoxFuture<'a, Result<ChangedCompatibility>> {
+        Box::pin(async move {
+            let subject = self.subject.as_deref();
+            // This also refuses an empty name, which the registry would take for its default.
+            let is_unused = match subject {
+                Some(subject) => optional(registry.versions(subject).await)?.is_none(),
+                None if self.level.is_none() => {
+                    return Err(Fault::invalid("only a subject can inherit its level"));
+                }
+                None => false,
+            };
+            let before = registry.level(subject).await?.parse()?;
+            let after = match self.level {
+                Some(level) => level,
+                None => registry.level(subject.and_then(context_of)).await?.parse()?,
+            };
+            if !mode.is_dry_run() {
+                registry
+                    .set_level(subject, self.level.map(|level| level.word().to_uppercase()).as_deref())
+                    .await?;
             }
-            None => false,
-        };
-        let before = registry.level(subject).await?.parse()?;
-        let after = match self.level {
-            Some(level) => level,
-            None => registry.level(subject.and_then(context_of)).await?.parse()?,
-        };
-        if !mode.is_dry_run() {
-            registry
-                .set_level(subject, self.level.map(|level| level.word().to_uppercase()).as_deref())
-                .await?;
-        }
-        Ok(ChangedCompatibility { subject: self.subject.clone(), is_unused, before, after })
+            Ok(ChangedCompatibility { subject: self.subject.clone(), is_unused, before, after })
+        })
     }
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::change::SchemaChange;
 use super::describe::{VersionNumber, places, select, versions};
-use crate::{CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 /// Maximum number of versions whose references are checked in advance. The registry checks all of them.
 const CHECKED_MAX: usize = 100;
@@ -37,16 +37,18 @@ impl SchemaChange for DeleteSchema {
         line.option("version", self.version).flag("permanent", self.permanent)
     }
 
-    async fn run(&self, registry: &Registry, mode: Mode) -> Result<DeletedSchema> {
-        let selected = self.select(versions(registry, &self.subject).await?)?;
-        for live in selected.iter().filter(|it| !it.deleted).take(CHECKED_MAX) {
-            self.check_unreferenced(registry, live.version).await?;
-        }
-        if !mode.is_dry_run() {
-            self.delete(registry, selected.iter().any(|it| !it.deleted)).await?;
-        }
-        let versions = selected.iter().map(|it| it.version).collect();
-        Ok(DeletedSchema { subject: self.subject.clone(), versions, permanent: self.permanent })
+    fn run<'a>(&'a self, registry: &'a Registry, mode: Mode) -> LocalBoxFuture<'a, Result<DeletedSchema>> {
+        Box::pin(async move {
+            let selected = self.select(versions(registry, &self.subject).await?)?;
+            for live in selected.iter().filter(|it| !it.deleted).take(CHECKED_MAX) {
+                self.check_unreferenced(registry, live.version).await?;
+            }
+            if !mode.is_dry_run() {
+                self.delete(registry, selected.iter().any(|it| !it.deleted)).await?;
+            }
+            let versions = selected.iter().map(|it| it.version).collect();
+            Ok(DeletedSchema { subject: self.subject.clone(), versions, permanent: self.permanent })
+        })
     }
 }
 

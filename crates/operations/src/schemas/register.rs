@@ -9,7 +9,7 @@ use super::change::SchemaChange;
 use super::describe::differences;
 use super::diff::DiffLine;
 use super::terms::{SchemaFormat, SchemaReference, optional};
-use crate::{CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 /// Maximum size of a schema in its command. A longer one is a file there.
 const QUOTED_BYTES_MAX: usize = 400;
@@ -54,29 +54,31 @@ impl SchemaChange for RegisterSchema {
         line.option("format", self.format).option("reference", &self.references)
     }
 
-    async fn run(&self, registry: &Registry, mode: Mode) -> Result<RegisteredSchema> {
-        let subject = &self.subject;
-        let previous = optional(registry.version(subject, None).await)?;
-        let schema = self.schema(previous.as_ref())?;
-        // Also finds invalid schemas for new subjects, which not every registry checks.
-        let canonical =
-            SchemaText { text: registry.parse(&schema).await?.canonical().to_owned(), ..schema.clone() };
-        let mut stored = optional(registry.look_up(subject, &schema).await)?;
-        let is_new = stored.is_none();
-        if is_new {
-            stored = self.add(registry, &schema, mode).await?;
-        }
-        Ok(RegisteredSchema {
-            subject: subject.clone(),
-            format: schema.format.into(),
-            is_new,
-            version: stored.as_ref().map(|it| it.version),
-            id: stored.map(|it| it.id),
-            previous_version: previous.as_ref().map(|it| it.version),
-            diff: previous
-                .filter(|_| is_new)
-                .map(|it| differences(&it.schema, &canonical))
-                .unwrap_or_default(),
+    fn run<'a>(&'a self, registry: &'a Registry, mode: Mode) -> LocalBoxFuture<'a, Result<RegisteredSchema>> {
+        Box::pin(async move {
+            let subject = &self.subject;
+            let previous = optional(registry.version(subject, None).await)?;
+            let schema = self.schema(previous.as_ref())?;
+            // Also finds invalid schemas for new subjects, which not every registry checks.
+            let canonical =
+                SchemaText { text: registry.parse(&schema).await?.canonical().to_owned(), ..schema.clone() };
+            let mut stored = optional(registry.look_up(subject, &schema).await)?;
+            let is_new = stored.is_none();
+            if is_new {
+                stored = self.add(registry, &schema, mode).await?;
+            }
+            Ok(RegisteredSchema {
+                subject: subject.clone(),
+                format: schema.format.into(),
+                is_new,
+                version: stored.as_ref().map(|it| it.version),
+                id: stored.map(|it| it.id),
+                previous_version: previous.as_ref().map(|it| it.version),
+                diff: previous
+                    .filter(|_| is_new)
+                    .map(|it| differences(&it.schema, &canonical))
+                    .unwrap_or_default(),
+            })
         })
     }
 }

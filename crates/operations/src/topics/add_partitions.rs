@@ -9,7 +9,7 @@ use super::visible;
 use crate::brokers::ask::only;
 use crate::brokers::layout::Layout;
 use crate::brokers::permission;
-use crate::{Change, CommandLine, Fault, Mode, Result};
+use crate::{Change, CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
 const KEYS_MOVE: &str = "Most keys get another partition, so their new records may be read before their old ones. \
                          Partitions cannot be removed again.";
@@ -39,26 +39,28 @@ impl Change for AddPartitions {
         CommandLine::new("topic add-partitions").operand(&self.name).option("total", [self.total])
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<AddedPartitions> {
-        let layout = Layout::of(cluster, [&self.name]).await?;
-        let topic = layout.topic(&self.name)?;
-        let (before, after) = (topic.partitions.len(), usize::try_from(self.total).unwrap_or(0));
-        if after <= before {
-            return Err(Fault::invalid(format!(
-                "the partition count of topic {} is {before} already",
-                self.name
-            ))
-            .with_remedy("Give a larger total. Partitions cannot be removed."));
-        }
-        let failure = format!("cannot add partitions to topic {}", self.name);
-        self.send(cluster, mode)
-            .await
-            .map_err(|fault| permission::refusal(fault, failure, "Alter on the topic"))?;
-        if mode == Mode::Apply {
-            visible::partitions(cluster, &self.name, after).await;
-        }
-        let warning = if topic.is_internal { INTERNAL } else { KEYS_MOVE };
-        Ok(AddedPartitions { name: self.name.clone(), before, after, warnings: vec![warning.to_owned()] })
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<AddedPartitions>> {
+        Box::pin(async move {
+            let layout = Layout::of(cluster, [&self.name]).await?;
+            let topic = layout.topic(&self.name)?;
+            let (before, after) = (topic.partitions.len(), usize::try_from(self.total).unwrap_or(0));
+            if after <= before {
+                return Err(Fault::invalid(format!(
+                    "the partition count of topic {} is {before} already",
+                    self.name
+                ))
+                .with_remedy("Give a larger total. Partitions cannot be removed."));
+            }
+            let failure = format!("cannot add partitions to topic {}", self.name);
+            self.send(cluster, mode)
+                .await
+                .map_err(|fault| permission::refusal(fault, failure, "Alter on the topic"))?;
+            if mode == Mode::Apply {
+                visible::partitions(cluster, &self.name, after).await;
+            }
+            let warning = if topic.is_internal { INTERNAL } else { KEYS_MOVE };
+            Ok(AddedPartitions { name: self.name.clone(), before, after, warnings: vec![warning.to_owned()] })
+        })
     }
 }
 

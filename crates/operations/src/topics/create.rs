@@ -14,7 +14,7 @@ use crate::brokers::ask::only;
 use crate::brokers::layout::Layout;
 use crate::brokers::{moving, permission};
 use crate::configs::{self, ConfigKind};
-use crate::{Change, CommandLine, Mode, Result};
+use crate::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
 /// In a request: the broker chooses.
 const DEFAULT: i16 = -1;
@@ -56,21 +56,24 @@ impl Change for CreateTopic {
             .option("config", self.config.iter().map(|(key, value)| format!("{key}={value}")))
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<CreatedTopic> {
-        let mut topic = self.resolve(cluster).await?;
-        let created = async { only(create_topics(cluster, vec![topic.request()], mode.is_dry_run()).await?) };
-        let failure = format!("cannot create topic {}", topic.name);
-        let created = created.await.map_err(|fault| {
-            let fault = configs::with_suggestion(fault, ConfigKind::Topic, topic.config.keys());
-            permission::refusal(fault, failure, "Create on the topic")
-        })?;
-        topic.partitions = Some(created.num_partitions).filter(|count| *count > 0).or(topic.partitions);
-        topic.replication_factor =
-            Some(created.replication_factor).filter(|factor| *factor > 0).or(topic.replication_factor);
-        if let (Mode::Apply, Ok(count)) = (mode, usize::try_from(created.num_partitions)) {
-            visible::partitions(cluster, &topic.name, count).await;
-        }
-        Ok(topic)
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<CreatedTopic>> {
+        Box::pin(async move {
+            let mut topic = self.resolve(cluster).await?;
+            let created =
+                async { only(create_topics(cluster, vec![topic.request()], mode.is_dry_run()).await?) };
+            let failure = format!("cannot create topic {}", topic.name);
+            let created = created.await.map_err(|fault| {
+                let fault = configs::with_suggestion(fault, ConfigKind::Topic, topic.config.keys());
+                permission::refusal(fault, failure, "Create on the topic")
+            })?;
+            topic.partitions = Some(created.num_partitions).filter(|count| *count > 0).or(topic.partitions);
+            topic.replication_factor =
+                Some(created.replication_factor).filter(|factor| *factor > 0).or(topic.replication_factor);
+            if let (Mode::Apply, Ok(count)) = (mode, usize::try_from(created.num_partitions)) {
+                visible::partitions(cluster, &topic.name, count).await;
+            }
+            Ok(topic)
+        })
     }
 }
 

@@ -10,7 +10,7 @@ use super::summary::TopicSummary;
 use super::visible;
 use crate::brokers::ask::only;
 use crate::brokers::permission;
-use crate::{Change, CommandLine, Mode, Result};
+use crate::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
 const INTERNAL: &str =
     "The topic is internal. Offsets of groups, transactions or schemas may be lost with it.";
@@ -35,15 +35,17 @@ impl Change for DeleteTopic {
         CommandLine::new("topic delete").operand(&self.name)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedTopic> {
-        let topic = describe(cluster, &self.name).await?.topic;
-        let deleted = match mode {
-            Mode::DryRun => permission::may_delete(cluster, &self.name).await,
-            Mode::Apply => self.delete(cluster).await,
-        };
-        let failure = format!("cannot delete topic {}", self.name);
-        deleted.map_err(|fault| permission::refusal(fault, failure, "Delete on the topic"))?;
-        Ok(DeletedTopic { warnings: Vec::from_iter(topic.internal.then(|| INTERNAL.to_owned())), topic })
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<DeletedTopic>> {
+        Box::pin(async move {
+            let topic = describe(cluster, &self.name).await?.topic;
+            let deleted = match mode {
+                Mode::DryRun => permission::may_delete(cluster, &self.name).await,
+                Mode::Apply => self.delete(cluster).await,
+            };
+            let failure = format!("cannot delete topic {}", self.name);
+            deleted.map_err(|fault| permission::refusal(fault, failure, "Delete on the topic"))?;
+            Ok(DeletedTopic { warnings: Vec::from_iter(topic.internal.then(|| INTERNAL.to_owned())), topic })
+        })
     }
 }
 

@@ -10,7 +10,7 @@ use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{self, OffsetRange};
 use crate::brokers::permission;
 use crate::configs::{self, ConfigKind};
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -51,22 +51,25 @@ impl Change for DeleteRecords {
             .flag("all", self.before.is_none())
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedRecords> {
-        let layout = Layout::of(cluster, [&self.name]).await?;
-        let ids = select(&layout, &self.partitions)?;
-        let deleted = async {
-            self.check(cluster, &layout).await?;
-            let partitions = self.ranges(cluster, &layout, &ids).await?;
-            if mode == Mode::Apply {
-                self.delete(cluster, &partitions).await?;
-            }
-            Ok::<_, Fault>(partitions)
-        };
-        let failure = format!("cannot delete records of topic {}", self.name);
-        let partitions =
-            deleted.await.map_err(|fault| permission::refusal(fault, failure, "Delete on the topic"))?;
-        let records = partitions.iter().map(|range| range.new_start_offset - range.old_start_offset).sum();
-        Ok(DeletedRecords { name: self.name.clone(), records, partitions })
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<DeletedRecords>> {
+        Box::pin(async move {
+            let layout = Layout::of(cluster, [&self.name]).await?;
+            let ids = select(&layout, &self.partitions)?;
+            let deleted = async {
+                self.check(cluster, &layout).await?;
+                let partitions = self.ranges(cluster, &layout, &ids).await?;
+                if mode == Mode::Apply {
+                    self.delete(cluster, &partitions).await?;
+                }
+                Ok::<_, Fault>(partitions)
+            };
+            let failure = format!("cannot delete records of topic {}", self.name);
+            let partitions =
+                deleted.await.map_err(|fault| permission::refusal(fault, failure, "Delete on the topic"))?;
+            let records =
+                partitions.iter().map(|range| range.new_start_offset - range.old_start_offset).sum();
+            Ok(DeletedRecords { name: self.name.clone(), records, partitions })
+        })
     }
 }
 

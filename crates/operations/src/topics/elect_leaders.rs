@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::selection::{all_succeeded, select};
 use crate::brokers::layout::{Layout, PartitionLayout};
 use crate::brokers::permission;
-use crate::{Change, CommandLine, Fault, Mode, Result};
+use crate::{Change, CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
 const UNCLEAN: &str =
     "Records that the new leaders have not copied are lost, even if they were acknowledged.";
@@ -49,20 +49,23 @@ impl Change for ElectLeaders {
         command.option("partition", &self.partitions).flag("unclean", self.unclean)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Elections> {
-        let layout = match &self.topic {
-            Some(topic) => Layout::of(cluster, [topic]).await?,
-            None if self.partitions.is_empty() => Layout::all(cluster).await?,
-            None => return Err(Fault::invalid("partitions need a topic")),
-        };
-        let plan = self.plan(&layout)?;
-        let elected = match mode {
-            Mode::Apply if !plan.elections.is_empty() => self.elect(cluster, &plan.elections).await,
-            _ => permission::may_alter_cluster(cluster).await,
-        };
-        elected
-            .map_err(|fault| permission::refusal(fault, "cannot elect leaders", "Alter on the cluster"))?;
-        Ok(plan)
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Elections>> {
+        Box::pin(async move {
+            let layout = match &self.topic {
+                Some(topic) => Layout::of(cluster, [topic]).await?,
+                None if self.partitions.is_empty() => Layout::all(cluster).await?,
+                None => return Err(Fault::invalid("partitions need a topic")),
+            };
+            let plan = self.plan(&layout)?;
+            let elected = match mode {
+                Mode::Apply if !plan.elections.is_empty() => self.elect(cluster, &plan.elections).await,
+                _ => permission::may_alter_cluster(cluster).await,
+            };
+            elected.map_err(|fault| {
+                permission::refusal(fault, "cannot elect leaders", "Alter on the cluster")
+            })?;
+            Ok(plan)
+        })
     }
 }
 

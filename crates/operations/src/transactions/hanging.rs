@@ -13,7 +13,7 @@ use super::list::Transactions;
 use super::producers::{self, PartitionProducer, Producers};
 use crate::brokers::layout::Layout;
 use crate::brokers::permission::{may_alter_cluster, refusal};
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -88,25 +88,29 @@ impl Change for AbortHanging {
         command.option("partition", [self.partition]).option("start-offset", [self.start_offset])
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<PartitionProducer> {
-        let layout = Layout::of(cluster, [&self.topic]).await?;
-        let partition = TopicPartition::new(self.topic.as_str(), self.partition);
-        let open = self.open(cluster, &layout, &partition).await?;
-        if let Some(id) = coordinated(cluster).await?.owner(open.producer_id, &partition) {
-            let message = format!("the transaction does not hang: it belongs to the transactional id {id}");
-            return Err(Fault::new(FaultKind::Conflict, message)
-                .with_remedy("`klamm transaction terminate` aborts it in all of its partitions."));
-        }
-        // It may have ended meanwhile, and the marker would abort the producer's next one.
-        let open = self.open(cluster, &layout, &partition).await?;
-        let aborted = match mode {
-            Mode::DryRun => may_alter_cluster(cluster).await,
-            Mode::Apply => abort_transaction(cluster, &open_transaction(partition.clone(), &open))
-                .await
-                .map_err(Fault::from),
-        };
-        aborted.map_err(|fault| refusal(fault, "cannot abort the transaction", "Alter on the cluster"))?;
-        Ok(PartitionProducer::new(&partition, &open))
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<PartitionProducer>> {
+        Box::pin(async move {
+            let layout = Layout::of(cluster, [&self.topic]).await?;
+            let partition = TopicPartition::new(self.topic.as_str(), self.partition);
+            let open = self.open(cluster, &layout, &partition).await?;
+            if let Some(id) = coordinated(cluster).await?.owner(open.producer_id, &partition) {
+                let message =
+                    format!("the transaction does not hang: it belongs to the transactional id {id}");
+                return Err(Fault::new(FaultKind::Conflict, message)
+                    .with_remedy("`klamm transaction terminate` aborts it in all of its partitions."));
+            }
+            // It may have ended meanwhile, and the marker would abort the producer's next one.
+            let open = self.open(cluster, &layout, &partition).await?;
+            let aborted = match mode {
+                Mode::DryRun => may_alter_cluster(cluster).await,
+                Mode::Apply => abort_transaction(cluster, &open_transaction(partition.clone(), &open))
+                    .await
+                    .map_err(Fault::from),
+            };
+            aborted
+                .map_err(|fault| refusal(fault, "cannot abort the transaction", "Alter on the cluster"))?;
+            Ok(PartitionProducer::new(&partition, &open))
+        })
     }
 }
 

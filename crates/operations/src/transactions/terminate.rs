@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::transaction::{Transaction, describe};
 use crate::brokers::permission::refusal;
-use crate::{Change, CommandLine, Mode, Result};
+use crate::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
 /// Aborts the open transaction of a transactional id, and fences its producer. A commit that has begun is completed.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -24,15 +24,17 @@ impl Change for TerminateTransaction {
         CommandLine::new("transaction terminate").operand(&self.transactional_id)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Transaction> {
-        let id = &self.transactional_id;
-        // The request would create an id that does not exist.
-        let before = describe(cluster, id).await?;
-        if mode == Mode::Apply {
-            let refused =
-                |fault| refusal(fault, format!("cannot terminate {id}"), "Write on the transactional id");
-            terminate_transaction(cluster, id).await.map_err(refused)?;
-        }
-        Ok(before)
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Transaction>> {
+        Box::pin(async move {
+            let id = &self.transactional_id;
+            // The request would create an id that does not exist.
+            let before = describe(cluster, id).await?;
+            if mode == Mode::Apply {
+                let refused =
+                    |fault| refusal(fault, format!("cannot terminate {id}"), "Write on the transactional id");
+                terminate_transaction(cluster, id).await.map_err(refused)?;
+            }
+            Ok(before)
+        })
     }
 }

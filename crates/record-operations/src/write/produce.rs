@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::encode::{Encoder, Encoding, Input};
 use super::writer::{Draft, Writer};
 use crate::LocalBoxFuture;
-use klamm_operations::{Change, CommandLine, Mode, Result};
+use klamm_operations::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum length of a value in a command. A longer one is read from a file.
@@ -85,26 +85,29 @@ impl Change for Produce {
             .option("header-encoding", unless_text(*header_encoding))
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<Produced> {
-        let draft = self.draft().await?;
-        let writer = Writer::open(cluster, &self.record.name, Compression::NONE, TIMEOUT).await?;
-        writer.check(&draft)?;
-        let (key_size, value_size) = (draft.key.as_ref().map(Vec::len), draft.value.as_ref().map(Vec::len));
-        if mode.is_dry_run() {
-            let by_key = draft.key.map(|key| partition_for_key(&key, writer.partition_count));
-            return Ok(Produced {
-                partition: draft.partition.or(by_key),
-                offset: None,
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Produced>> {
+        Box::pin(async move {
+            let draft = self.draft().await?;
+            let writer = Writer::open(cluster, &self.record.name, Compression::NONE, TIMEOUT).await?;
+            writer.check(&draft)?;
+            let (key_size, value_size) =
+                (draft.key.as_ref().map(Vec::len), draft.value.as_ref().map(Vec::len));
+            if mode.is_dry_run() {
+                let by_key = draft.key.map(|key| partition_for_key(&key, writer.partition_count));
+                return Ok(Produced {
+                    partition: draft.partition.or(by_key),
+                    offset: None,
+                    key_size,
+                    value_size,
+                });
+            }
+            let delivered = writer.send(&draft).await?.await?;
+            Ok(Produced {
+                partition: Some(delivered.partition),
+                offset: Some(delivered.offset),
                 key_size,
                 value_size,
-            });
-        }
-        let delivered = writer.send(&draft).await?.await?;
-        Ok(Produced {
-            partition: Some(delivered.partition),
-            offset: Some(delivered.offset),
-            key_size,
-            value_size,
+            })
         })
     }
 }

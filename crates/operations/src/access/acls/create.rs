@@ -16,7 +16,7 @@ use super::set::{AclSet, grouped};
 use super::terms::{AclResource, PatternType, ResourceType};
 use crate::access::rights::{check_alter, needing};
 use crate::access::visible;
-use crate::{Change, CommandLine, Fault, Mode, Result};
+use crate::{Change, CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
 const FAILURE: &str = "cannot create the ACLs";
 
@@ -40,20 +40,22 @@ impl Change for CreateAcls {
         self.acls.command("acl create")
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<CreatedAcls> {
-        let selection = self.checked()?;
-        let filters = selection.filters()?;
-        check_alter(cluster, FAILURE).await?;
-        let existing = matching(cluster, &filters).await?;
-        let wanted: BTreeSet<AclBinding> = filters.iter().filter_map(binding).collect();
-        if !mode.is_dry_run() {
-            // Includes the existing ones, because the broker may not know of a deletion yet.
-            create(cluster, &Vec::from_iter(wanted.iter().cloned())).await?;
-            visible::until(async || Ok(matching(cluster, &filters).await? == wanted)).await;
-        }
-        Ok(CreatedAcls {
-            created: grouped(wanted.difference(&existing).cloned()),
-            existing: grouped(existing),
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<CreatedAcls>> {
+        Box::pin(async move {
+            let selection = self.checked()?;
+            let filters = selection.filters()?;
+            check_alter(cluster, FAILURE).await?;
+            let existing = matching(cluster, &filters).await?;
+            let wanted: BTreeSet<AclBinding> = filters.iter().filter_map(binding).collect();
+            if !mode.is_dry_run() {
+                // Includes the existing ones, because the broker may not know of a deletion yet.
+                create(cluster, &Vec::from_iter(wanted.iter().cloned())).await?;
+                visible::until(async || Ok(matching(cluster, &filters).await? == wanted)).await;
+            }
+            Ok(CreatedAcls {
+                created: grouped(wanted.difference(&existing).cloned()),
+                existing: grouped(existing),
+            })
         })
     }
 }

@@ -12,7 +12,7 @@ use super::selection::AclSelection;
 use super::set::{AclSet, grouped};
 use crate::access::rights::{check_alter, needing};
 use crate::access::visible;
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 const FAILURE: &str = "cannot delete the ACLs";
 
@@ -42,21 +42,23 @@ impl Change for DeleteAcls {
         self.acls.command("acl delete").flag("all-matching", self.all_matching)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedAcls> {
-        let selection = self.checked()?;
-        let filters = selection.filters()?;
-        check_alter(cluster, FAILURE).await?;
-        let mut found = matching(cluster, &filters).await?;
-        self.check_count(found.len())?;
-        if !mode.is_dry_run() {
-            found = delete(cluster, &filters).await?;
-            visible::until(async || Ok(matching(cluster, &filters).await?.is_empty())).await;
-        }
-        if found.is_empty() {
-            let remedy = "List the ACLs, and compare permission, host, pattern and operations.";
-            return Err(Fault::not_found("no ACL matches").with_remedy(remedy));
-        }
-        Ok(DeletedAcls { count: found.len(), deleted: grouped(found) })
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<DeletedAcls>> {
+        Box::pin(async move {
+            let selection = self.checked()?;
+            let filters = selection.filters()?;
+            check_alter(cluster, FAILURE).await?;
+            let mut found = matching(cluster, &filters).await?;
+            self.check_count(found.len())?;
+            if !mode.is_dry_run() {
+                found = delete(cluster, &filters).await?;
+                visible::until(async || Ok(matching(cluster, &filters).await?.is_empty())).await;
+            }
+            if found.is_empty() {
+                let remedy = "List the ACLs, and compare permission, host, pattern and operations.";
+                return Err(Fault::not_found("no ACL matches").with_remedy(remedy));
+            }
+            Ok(DeletedAcls { count: found.len(), deleted: grouped(found) })
+        })
     }
 }
 

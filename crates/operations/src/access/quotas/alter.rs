@@ -13,7 +13,7 @@ use super::list::of_entity;
 use super::units::{Quota, QuotaAmount, QuotaKey};
 use crate::access::rights::needing;
 use crate::access::visible;
-use crate::{Change, CommandLine, Fault, Mode, Result};
+use crate::{Change, CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -56,23 +56,26 @@ impl Change for AlterQuotas {
             .option("unset", &self.unset)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<AlteredQuotas> {
-        self.entity.validate()?;
-        if !self.set.is_empty() && self.entity.user.as_ref().is_some_and(|user| user.starts_with("User:")) {
-            return Err(Fault::invalid("a quota names a user, not a principal")
-                .with_remedy("Give the name without User:."));
-        }
-        let wanted = self.wanted()?;
-        self.send(cluster, &wanted, Mode::DryRun).await?;
-        let changes = self.differences(cluster, &wanted).await?;
-        if self.set.is_empty() && changes.is_empty() {
-            return Err(Fault::not_found(format!("{} has no such quota", self.entity)));
-        }
-        if !mode.is_dry_run() {
-            self.send(cluster, &wanted, mode).await?;
-            visible::until(async || Ok(self.differences(cluster, &wanted).await?.is_empty())).await;
-        }
-        Ok(AlteredQuotas { entity: self.entity.clone(), changes })
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<AlteredQuotas>> {
+        Box::pin(async move {
+            self.entity.validate()?;
+            if !self.set.is_empty() && self.entity.user.as_ref().is_some_and(|user| user.starts_with("User:"))
+            {
+                return Err(Fault::invalid("a quota names a user, not a principal")
+                    .with_remedy("Give the name without User:."));
+            }
+            let wanted = self.wanted()?;
+            self.send(cluster, &wanted, Mode::DryRun).await?;
+            let changes = self.differences(cluster, &wanted).await?;
+            if self.set.is_empty() && changes.is_empty() {
+                return Err(Fault::not_found(format!("{} has no such quota", self.entity)));
+            }
+            if !mode.is_dry_run() {
+                self.send(cluster, &wanted, mode).await?;
+                visible::until(async || Ok(self.differences(cluster, &wanted).await?.is_empty())).await;
+            }
+            Ok(AlteredQuotas { entity: self.entity.clone(), changes })
+        })
     }
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::credentials::{self, Credential};
 use crate::access::rights::check_alter;
 use crate::access::{acls, visible};
-use crate::{Change, CommandLine, Mode, Result};
+use crate::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
 /// Connections that are open stay so. ACLs and quotas stay too.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -31,17 +31,19 @@ impl Change for DeleteUser {
         CommandLine::new("user delete").operand(&self.name)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<DeletedUser> {
-        let name = &self.name;
-        check_alter(cluster, "cannot delete the user").await?;
-        let credentials = credentials::of_existing_user(cluster, name).await?;
-        let acl_count = acls::count_of(cluster, &format!("User:{name}")).await.ok();
-        if !mode.is_dry_run() {
-            for credential in &credentials {
-                credentials::remove(cluster, name, credential.mechanism).await?;
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<DeletedUser>> {
+        Box::pin(async move {
+            let name = &self.name;
+            check_alter(cluster, "cannot delete the user").await?;
+            let credentials = credentials::of_existing_user(cluster, name).await?;
+            let acl_count = acls::count_of(cluster, &format!("User:{name}")).await.ok();
+            if !mode.is_dry_run() {
+                for credential in &credentials {
+                    credentials::remove(cluster, name, credential.mechanism).await?;
+                }
+                visible::until(async || Ok(credentials::of_user(cluster, name).await?.is_empty())).await;
             }
-            visible::until(async || Ok(credentials::of_user(cluster, name).await?.is_empty())).await;
-        }
-        Ok(DeletedUser { name: name.clone(), credentials, acl_count })
+            Ok(DeletedUser { name: name.clone(), credentials, acl_count })
+        })
     }
 }

@@ -10,7 +10,7 @@ use super::credentials::{self, Credential, Mechanism, Password};
 use crate::access::rights::{check_alter, needing};
 use crate::access::visible;
 use crate::words::Word;
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -58,15 +58,17 @@ impl Change for CreateUser {
         line.option("mechanism", &self.mechanisms).option("iterations", self.iterations)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<UserCredentials> {
-        let name = &self.name;
-        check_name(name)?;
-        check_alter(cluster, "cannot create the user").await?;
-        if !credentials::of_user(cluster, name).await?.is_empty() {
-            let fault = Fault::new(FaultKind::Conflict, format!("the user {name} exists"));
-            return Err(fault.with_remedy("Choose another name, or set the user's password."));
-        }
-        plan(name, &[], &self.mechanisms, self.iterations)?.store(cluster, &self.password, mode).await
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<UserCredentials>> {
+        Box::pin(async move {
+            let name = &self.name;
+            check_name(name)?;
+            check_alter(cluster, "cannot create the user").await?;
+            if !credentials::of_user(cluster, name).await?.is_empty() {
+                let fault = Fault::new(FaultKind::Conflict, format!("the user {name} exists"));
+                return Err(fault.with_remedy("Choose another name, or set the user's password."));
+            }
+            plan(name, &[], &self.mechanisms, self.iterations)?.store(cluster, &self.password, mode).await
+        })
     }
 }
 
@@ -78,12 +80,14 @@ impl Change for SetPassword {
         line.option("mechanism", &self.mechanisms).option("iterations", self.iterations)
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<UserCredentials> {
-        check_alter(cluster, "cannot set the password").await?;
-        let present = credentials::of_existing_user(cluster, &self.name).await?;
-        plan(&self.name, &present, &self.mechanisms, self.iterations)?
-            .store(cluster, &self.password, mode)
-            .await
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<UserCredentials>> {
+        Box::pin(async move {
+            check_alter(cluster, "cannot set the password").await?;
+            let present = credentials::of_existing_user(cluster, &self.name).await?;
+            plan(&self.name, &present, &self.mechanisms, self.iterations)?
+                .store(cluster, &self.password, mode)
+                .await
+        })
     }
 }
 

@@ -17,7 +17,7 @@ use super::group::{Group, GroupKind, TopicPartitions};
 use super::read;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{self, OffsetRange};
-use crate::{Change, CommandLine, Fault, FaultKind, Mode, Result};
+use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 use plan::{OffsetMove, Partition, PartitionReset, ResetTarget};
 
 /// Sets the offsets of a group without members.
@@ -64,29 +64,33 @@ impl Change for ResetOffsets {
         }
     }
 
-    async fn run(&self, cluster: &Cluster, mode: Mode) -> Result<OffsetsReset> {
-        if matches!(self.to, ResetTarget::TimeMs(..0) | ResetTarget::Offset(..0)) {
-            return Err(Fault::invalid("an offset cannot be negative, and a time cannot be before 1970"));
-        }
-        let group = match read::one(cluster, &self.group).await {
-            Err(fault) if fault.kind == FaultKind::NotFound && !self.topics.is_empty() => None,
-            found => Some(found?),
-        };
-        let obstacle = group.as_ref().and_then(|group| check(group).err());
-        if let (Some(obstacle), Mode::Apply) = (&obstacle, mode) {
-            return Err(obstacle.clone());
-        }
-        let partitions = self.plan(cluster, &group.as_ref().map(committed).unwrap_or_default()).await?;
-        if mode == Mode::Apply {
-            let offsets: BTreeMap<_, _> =
-                partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect();
-            let response = alter_offsets(cluster, &self.group, &offsets).await;
-            check_each("reset", &offsets.into_keys().collect(), response)?;
-        }
-        let sum = |part: fn(&PartitionReset) -> i64| partitions.iter().map(part).fold(0, i64::saturating_add);
-        let (read_again, skipped, lag) = (sum(|at| at.read_again), sum(|at| at.skipped), sum(|at| at.lag));
-        let (is_new_group, group) = (group.is_none(), self.group.clone());
-        Ok(OffsetsReset { group, is_new_group, read_again, skipped, lag, partitions, obstacle })
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<OffsetsReset>> {
+        Box::pin(async move {
+            if matches!(self.to, ResetTarget::TimeMs(..0) | ResetTarget::Offset(..0)) {
+                return Err(Fault::invalid("an offset cannot be negative, and a time cannot be before 1970"));
+            }
+            let group = match read::one(cluster, &self.group).await {
+                Err(fault) if fault.kind == FaultKind::NotFound && !self.topics.is_empty() => None,
+                found => Some(found?),
+            };
+            let obstacle = group.as_ref().and_then(|group| check(group).err());
+            if let (Some(obstacle), Mode::Apply) = (&obstacle, mode) {
+                return Err(obstacle.clone());
+            }
+            let partitions = self.plan(cluster, &group.as_ref().map(committed).unwrap_or_default()).await?;
+            if mode == Mode::Apply {
+                let offsets: BTreeMap<_, _> =
+                    partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect();
+                let response = alter_offsets(cluster, &self.group, &offsets).await;
+                check_each("reset", &offsets.into_keys().collect(), response)?;
+            }
+            let sum =
+                |part: fn(&PartitionReset) -> i64| partitions.iter().map(part).fold(0, i64::saturating_add);
+            let (read_again, skipped, lag) =
+                (sum(|at| at.read_again), sum(|at| at.skipped), sum(|at| at.lag));
+            let (is_new_group, group) = (group.is_none(), self.group.clone());
+            Ok(OffsetsReset { group, is_new_group, read_again, skipped, lag, partitions, obstacle })
+        })
     }
 }
 
