@@ -52,6 +52,7 @@ pub mod registry;
 pub mod runtime;
 pub mod security;
 mod sorting;
+pub mod sorting;
 pub mod telemetry;
 
 pub use address::{Address, NoAddress};

@@ -6,6 +6,7 @@ use klamm_wire::{
     ApiKey, DescribeClusterRequest, MetadataRequest, UnregisterBrokerRequest, UnregisterControllerRequest,
 };
 
+use crate::sorting::sort_by_key;
 use crate::{Address, ClientFault, Cluster, Node, Role};
 
 /// A cluster: its nodes are brokers or controllers, as one began with one or the other.
@@ -52,7 +53,7 @@ pub async fn describe_cluster(
         Some(Node { id: node.broker_id, address, rack: node.rack, is_fenced: node.is_fenced })
     });
     let mut nodes: Vec<Node> = nodes.collect();
-    nodes.sort_by_key(|node| node.id);
+    sort_by_key(&mut nodes, |node| node.id);
     let controller_id = (response.controller_id >= 0).then_some(response.controller_id);
     Ok(ClusterDescription { cluster_id: Some(response.cluster_id), controller_id, nodes })
 }

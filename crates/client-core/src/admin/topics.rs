@@ -16,6 +16,7 @@ use klamm_wire::{
     DescribeTopicPartitionsRequest, MetadataRequest,
 };
 
+use crate::sorting::{sort_by, sort_by_key};
 use crate::{ClientFault, Cluster};
 
 /// Each topic's own result.
@@ -63,7 +64,7 @@ pub async fn list_topics(cluster: &Cluster) -> Result<Vec<TopicListing>, ClientF
         Some(TopicListing { name: topic.name?, id: topic.topic_id, is_internal: topic.is_internal })
     };
     let mut topics: Vec<TopicListing> = response.topics.into_iter().filter_map(listing).collect();
-    topics.sort_by(|a, b| a.name.cmp(&b.name));
+    sort_by(&mut topics, &|a, b| a.name.cmp(&b.name));
     Ok(topics)
 }
 
@@ -137,7 +138,7 @@ fn add_described(
     // The rest of a topic comes with the next response.
     if let Ok(description) = found.entry(name.clone()).or_insert_with(fresh) {
         description.partitions.extend(partitions);
-        description.partitions.sort_by_key(|partition| partition.index);
+        sort_by_key(&mut description.partitions, |partition| partition.index);
     }
 }
 
@@ -188,7 +189,7 @@ fn description_of(name: String, topic: MetadataResponseTopic) -> TopicDescriptio
         last_known_elr: None,
     };
     let mut partitions: Vec<PartitionDescription> = topic.partitions.into_iter().map(partition).collect();
-    partitions.sort_by_key(|partition| partition.index);
+    sort_by_key(&mut partitions, |partition| partition.index);
     TopicDescription { name, id: topic.topic_id, is_internal: topic.is_internal, partitions }
 }
 

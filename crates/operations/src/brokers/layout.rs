@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use klamm_client_core::sorting::sort_by_key;
 use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::MetadataRequest;
 use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponsePartition, MetadataResponseTopic};
@@ -83,7 +84,7 @@ impl Layout {
             return;
         }
         let mut partitions: Vec<_> = topic.partitions.into_iter().map(PartitionLayout::from).collect();
-        partitions.sort_by_key(|partition| partition.index);
+        sort_by_key(&mut partitions, |partition| partition.index);
         let (name, id, is_internal) = (Arc::<str>::from(name), topic.topic_id, topic.is_internal);
         self.topics.insert(name.clone(), TopicLayout { name, id, is_internal, partitions });
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::features::{Features, describe_features};
 use klamm_client_core::admin::log_dirs::LogDirDescription;
+use klamm_client_core::sorting::sort_by_key;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -76,7 +77,7 @@ fn contents(node_id: i32, described: &LogDirDescription) -> DirectoryContents {
         *size += replica.size.max(0) as u64;
     }
     let mut topics = Vec::from_iter(topics);
-    topics.sort_by_key(|(_, (_, size))| Reverse(*size));
+    sort_by_key(&mut topics, |(_, (_, size))| Reverse(*size));
     let largest = topics.into_iter().take(LARGEST_MAX);
     let largest =
         largest.map(|(name, (replicas, size_bytes))| TopicShare { name: name.into(), replicas, size_bytes });

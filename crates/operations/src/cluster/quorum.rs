@@ -1,6 +1,7 @@
 //! The controllers that vote, and the nodes that copy their log.
 
 use klamm_client_core::admin::quorum::{QuorumDescription, ReplicaState, describe_quorum};
+use klamm_client_core::sorting::sort_by_key;
 use klamm_client_core::{Address, Cluster};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -68,7 +69,7 @@ impl Quorum {
     fn of(described: &QuorumDescription) -> Quorum {
         let replicas = |states: &[ReplicaState]| {
             let mut replicas: Vec<_> = states.iter().map(|state| replica(state, described)).collect();
-            replicas.sort_by_key(|replica| replica.id);
+            sort_by_key(&mut replicas, |replica| replica.id);
             replicas
         };
         Quorum {

@@ -2,6 +2,7 @@
 
 use klamm_client_core::admin::configs::{DescribeConfigsResourceResult as Entry, Resource, ResourceType};
 use klamm_client_core::runtime::concurrent::first_ok;
+use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_wire::describe_configs::DescribeConfigsResource;
 use klamm_wire::{DescribeConfigsRequest, DescribeConfigsResponse};
@@ -81,7 +82,7 @@ pub async fn describe(cluster: &Cluster, kind: ConfigKind, name: &str) -> Result
     let entries = entries.map_err(|fault| permission::refusal(fault, failure, &needed))?;
     let levels = Levels::new(kind, name, of_broker);
     let mut items: Vec<Setting> = entries.into_iter().filter_map(|entry| levels.setting(entry)).collect();
-    items.sort_by(|a, b| a.name.cmp(&b.name));
+    sort_by(&mut items, &|a, b| a.name.cmp(&b.name));
     Ok(Settings { items })
 }
 

@@ -1,5 +1,6 @@
 //! The lag of groups in the last hour, from the results that a user has asked for anyway.
 
+use klamm_client_core::sorting::sort_by_key;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -198,7 +199,7 @@ fn largest_topics(points: &[Point]) -> impl Iterator<Item = &str> {
         *peak = point.sample.lag.max(*peak);
     }
     let mut peaks = Vec::from_iter(peaks);
-    peaks.sort_by_key(|(_, peak)| std::cmp::Reverse(*peak));
+    sort_by_key(&mut peaks, |(_, peak)| std::cmp::Reverse(*peak));
     peaks.into_iter().take(TOPICS_MAX).map(|(name, _)| name)
 }
 

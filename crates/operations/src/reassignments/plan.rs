@@ -4,6 +4,7 @@
 //! the topic, then the fewest of all topics in the plan. A replica moves for balance only to a better broker, so the
 //! search ends.
 
+use klamm_client_core::sorting::sort_by_key;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub struct Goal<'a> {
@@ -129,7 +130,7 @@ impl Planner<'_> {
     fn improve(&mut self, replicas: &mut Vec<i32>, above: i64) -> bool {
         let mut places: Vec<usize> =
             (0..replicas.len()).filter(|place| self.of_topic.get(replicas[*place]) > above).collect();
-        places.sort_by_key(|place| self.cost(replicas[*place], replicas));
+        sort_by_key(&mut places, |place| self.cost(replicas[*place], replicas));
         places.into_iter().rev().any(|place| {
             let old = replicas.remove(place);
             self.count(old, -1);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use klamm_client_core::registry::{Registry, SubjectVersion};
 use klamm_client_core::runtime::concurrent::join_all;
+use klamm_client_core::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +67,7 @@ pub async fn all(registry: &Registry) -> Result<Vec<SubjectSummary>> {
     let latest: BTreeMap<&str, &SubjectVersion> = latest.iter().map(|it| (it.subject.as_str(), it)).collect();
     let mut all: Vec<_> =
         names.iter().map(|name| summary(name, latest.get(name.as_str()).copied())).collect();
-    all.sort_by(|a, b| natural(&a.name, &b.name));
+    sort_by(&mut all, &|a, b| natural(&a.name, &b.name));
     Ok(all)
 }
 

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -90,7 +91,7 @@ impl Catalog {
         let moving = moving::behind(cluster, &layout).await;
         let mut topics: Vec<_> =
             layout.topics.values().map(|topic| TopicSummary::of(topic, &moving)).collect();
-        topics.sort_by(|a, b| natural(&a.name, &b.name));
+        sort_by(&mut topics, &|a, b| natural(&a.name, &b.name));
         Ok(Catalog { layout, topics })
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
 use klamm_wire::ListTransactionsRequest;
 use schemars::JsonSchema;
@@ -55,7 +56,7 @@ impl Transactions {
         let ask = |broker| of_coordinator(cluster, broker, &request);
         let (parts, missing) = coordinators::list(cluster, CoordinatorType::Transaction, ask).await?;
         let mut all: Vec<Transaction> = parts.into_values().flatten().collect();
-        all.sort_by(|a, b| natural(&a.transactional_id, &b.transactional_id));
+        sort_by(&mut all, &|a, b| natural(&a.transactional_id, &b.transactional_id));
         Ok(Transactions { all, missing })
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use klamm_client_core::admin::transactions::{ProducerState, describe_producers};
 use klamm_client_core::runtime::concurrent::join_all;
+use klamm_client_core::sorting::sort_by_key;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -118,7 +119,7 @@ impl From<ByPartition<Vec<ProducerState>>> for Producers {
         missing.iter_mut().for_each(|entry| entry.what = entry.what.replacen("offsets", "producers", 1));
         let items = found.into_iter().flat_map(|(id, producers)| {
             let mut producers = producers.unwrap_or_default();
-            producers.sort_by_key(|producer| producer.producer_id);
+            sort_by_key(&mut producers, |producer| producer.producer_id);
             producers.into_iter().map(move |producer| PartitionProducer::new(&id, &producer))
         });
         Producers { items: items.collect(), missing }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::Operation;
 use klamm_client_core::admin::quotas::{DescribedQuotas, NameFilter, describe_quotas};
+use klamm_client_core::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -42,7 +43,7 @@ pub enum QuotaSort {
 /// The caller may not describe the configs of the cluster.
 pub async fn all(cluster: &Cluster) -> Result<Vec<EntityQuotas>> {
     let mut all = describe(cluster, &[]).await?;
-    all.sort_by(|a, b| natural(&a.name, &b.name));
+    sort_by(&mut all, &|a, b| natural(&a.name, &b.name));
     Ok(all)
 }
 

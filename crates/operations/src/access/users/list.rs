@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_client_core::Cluster;
+use klamm_client_core::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +51,7 @@ pub async fn all(cluster: &Cluster) -> Result<Vec<User>> {
         credentials,
     });
     let mut users: Vec<User> = users.collect();
-    users.sort_by(|a, b| natural(&a.name, &b.name));
+    sort_by(&mut users, &|a, b| natural(&a.name, &b.name));
     Ok(users)
 }
 

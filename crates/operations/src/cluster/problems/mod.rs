@@ -9,6 +9,7 @@ mod problem;
 #[cfg(test)]
 mod tests;
 
+use klamm_client_core::sorting::sort_by_key;
 use std::cmp::Reverse;
 
 use schemars::JsonSchema;
@@ -33,7 +34,7 @@ impl Overview {
         let mut problems = nodes::find(&state);
         problems.extend(partitions::find(&state));
         problems.extend(state.directories.iter().filter_map(disks::find));
-        problems.sort_by_key(|problem| Reverse(problem.severity));
+        sort_by_key(&mut problems, |problem| Reverse(problem.severity));
         let verdict = match problems.first().map(|problem| problem.severity) {
             Some(Severity::Critical) => Verdict::Critical,
             Some(Severity::Warning) => Verdict::Degraded,

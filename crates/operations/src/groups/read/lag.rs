@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_client_core::TopicPartition;
+use klamm_client_core::sorting::sort_by;
 
 use super::offsets::Commits;
 use crate::brokers::offsets::{ByPartition, OffsetRange, missing};
@@ -28,7 +29,7 @@ pub fn add(mut group: Group, commits: &Commits, ranges: &ByPartition<OffsetRange
     group.missing.extend(failed);
     group.topics = by_topic(positions, group.members());
     group.lag = known_sum(group.topics.iter().map(|topic| topic.lag));
-    group.members.iter_mut().for_each(|members| members.sort_by(by_name));
+    group.members.iter_mut().for_each(|members| sort_by(members, &by_name));
     group
 }
 

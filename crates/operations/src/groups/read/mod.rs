@@ -10,6 +10,7 @@ mod members;
 mod offsets;
 
 use klamm_client_core::runtime::concurrent::join_all;
+use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{Cluster, CoordinatorType, TopicPartition};
 
 use super::group::Group;
@@ -32,7 +33,7 @@ pub async fn all(cluster: &Cluster) -> Result<(Vec<Group>, Vec<Missing>)> {
     let (listed, mut absent) = coordinators::list(cluster, CoordinatorType::Group, list).await?;
     let read = listed.into_iter().map(|(broker, groups)| of_coordinator(cluster, broker, groups));
     let mut groups: Vec<_> = join_all(read.collect()).await.into_iter().flatten().collect();
-    groups.sort_by(|a, b| page::natural(&a.0.id, &b.0.id));
+    sort_by(&mut groups, &|a, b| page::natural(&a.0.id, &b.0.id));
     // A group that moves may be listed by both coordinators.
     groups.dedup_by(|a, b| a.0.id == b.0.id);
     let ranges = ranges_of(cluster, &groups).await?;
