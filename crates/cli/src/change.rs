@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::context::Context;
 use crate::exit::Done;
 use crate::input;
-use crate::output::{Format, Page};
+use crate::output::{Format, Json, Page};
 
 // The flags of every change, for `#[command(flatten)]`.
 #[derive(Args, Clone, Copy, Debug, Default)]
@@ -33,29 +33,31 @@ impl ChangeFlags {
 
 impl Context {
     /// Runs a change and prints its outcome. `describe` chooses its words with [`Page::tense`].
-    pub async fn change<C: Change>(
+    pub fn change<C: Change>(
         &self,
         change: &C,
         flags: ChangeFlags,
         describe: impl Fn(&mut Page, &C::Outcome),
-    ) -> Done {
-        let run = async |mode| perform(change, &self.cluster().await?, mode).await;
-        self.change_with(run, flags, None, describe).await
+    ) -> impl Future<Output = Done> {
+        self.change_with(move |mode| self.perform(change, mode), flags, None, describe)
     }
 
-    /// As [`Context::change`], but shows the dry run and asks `question` first. Without a terminal it needs `--yes`.
-    pub async fn destructive_change<C: Change>(
+    /// Shows the dry run of a change and asks `question` before it runs the change. Without a terminal it needs `--yes`.
+    pub fn destructive_change<C: Change>(
         &self,
         change: &C,
         flags: ChangeFlags,
         question: &str,
         describe: impl Fn(&mut Page, &C::Outcome),
-    ) -> Done {
-        let run = async |mode| perform(change, &self.cluster().await?, mode).await;
-        self.change_with(run, flags, Some(question), describe).await
+    ) -> impl Future<Output = Done> {
+        self.change_with(move |mode| self.perform(change, mode), flags, Some(question), describe)
     }
 
-    /// For a change that needs more than a cluster. It is destructive if there is a `question`.
+    async fn perform<C: Change>(&self, change: &C, mode: Mode) -> Result<Changed<C::Outcome>> {
+        perform(change, &self.cluster().await?, mode).await
+    }
+
+    /// Runs a change that needs more than a cluster. It is destructive if there is a `question`.
     pub async fn change_with<T: Serialize>(
         &self,
         run: impl AsyncFn(Mode) -> Result<Changed<T>>,
@@ -63,20 +65,34 @@ impl Context {
         question: Option<&str>,
         describe: impl Fn(&mut Page, &T),
     ) -> Done {
-        if let Some(question) = question.filter(|_| flags.needs_confirmation()) {
-            let mut preview = Page::new(Format::Table, true);
-            describe(&mut preview, &run(Mode::DryRun).await?.outcome);
-            preview.print_preview();
-            confirm(question)?;
+        // This function is compiled for each change, so it awaits in one place and leaves the rest to others.
+        let mut question = if flags.needs_confirmation() { question } else { None };
+        loop {
+            let changed = run(if question.is_some() { Mode::DryRun } else { flags.mode() }).await?;
+            let describe = |page: &mut Page| describe(page, &changed.outcome);
+            match question.take() {
+                Some(question) => preview(&describe, question)?,
+                None => return self.show_change(&changed, changed.dry_run, &describe),
+            }
         }
-        let changed = run(flags.mode()).await?;
-        let mut page = Page::new(self.format, changed.dry_run);
-        describe(&mut page, &changed.outcome);
-        if changed.dry_run {
+    }
+
+    fn show_change(&self, changed: &dyn Json, is_dry_run: bool, describe: &dyn Fn(&mut Page)) -> Done {
+        let mut page = Page::new(self.format, is_dry_run);
+        describe(&mut page);
+        if is_dry_run {
             page.note("this was a dry run; nothing has changed");
         }
-        self.print(&changed, &page)
+        self.print(changed, &page)
     }
+}
+
+/// Shows the outcome of a dry run, and succeeds if the user agrees to the change.
+fn preview(describe: &dyn Fn(&mut Page), question: &str) -> Done {
+    let mut page = Page::new(Format::Table, true);
+    describe(&mut page);
+    page.print_preview();
+    confirm(question)
 }
 
 /// Succeeds if the user agrees on a terminal.

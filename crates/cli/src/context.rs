@@ -6,11 +6,10 @@ use std::io;
 use klamm_client_core::Cluster;
 use klamm_client_core::registry::Registry;
 use klamm_operations::{Fault, Result};
-use serde::Serialize;
 
 use crate::client::{Target, TargetFlags};
 use crate::exit::{Done, Exit};
-use crate::output::{self, Format, Page};
+use crate::output::{self, Format, Json, Page};
 use crate::program::Program;
 
 pub struct Context {
@@ -45,13 +44,13 @@ impl Context {
     }
 
     /// Prints the value as JSON, or else the page that `describe` fills.
-    pub fn show(&self, value: &impl Serialize, describe: impl FnOnce(&mut Page)) -> Done {
+    pub fn show(&self, value: &dyn Json, describe: impl FnOnce(&mut Page)) -> Done {
         let mut page = Page::new(self.format, false);
         describe(&mut page);
         self.print(value, &page)
     }
 
-    pub(crate) fn print(&self, value: &impl Serialize, page: &Page) -> Done {
+    pub(crate) fn print(&self, value: &dyn Json, page: &Page) -> Done {
         let printed = output::print(match self.format {
             Format::Table | Format::Wide => page.render(output::has_colour(&io::stdout())),
             Format::Json => output::json(value)?,

@@ -17,7 +17,11 @@ pub struct Cell {
 
 impl Cell {
     pub fn text(text: impl Display) -> Cell {
-        Cell { text: escaped(&text.to_string()).into_owned(), tone: Tone::Plain, is_number: false }
+        Cell::of_string(text.to_string())
+    }
+
+    fn of_string(text: String) -> Cell {
+        Cell { text: escaped(&text).into_owned(), tone: Tone::Plain, is_number: false }
     }
 
     /// Its column is aligned to the right.
@@ -30,8 +34,11 @@ impl Cell {
     }
 
     pub fn list(items: impl IntoIterator<Item: Display>) -> Cell {
-        let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
-        if items.is_empty() { Cell::absent() } else { Cell::text(items.join(",")) }
+        let mut texts = Vec::new();
+        for item in items {
+            texts.push(item.to_string());
+        }
+        if texts.is_empty() { Cell::absent() } else { Cell::text(texts.join(",")) }
     }
 
     /// The name of an enum's variant, as in JSON.
@@ -50,7 +57,8 @@ impl Cell {
     }
 
     pub(super) fn width(&self) -> usize {
-        self.text.width()
+        // The text is escaped, so each ASCII character is one column wide.
+        if self.text.is_ascii() { self.text.len() } else { self.text.width() }
     }
 }
 

@@ -15,5 +15,6 @@ pub use page::{Format, Page};
 pub use progress::Progress;
 pub use table::Table;
 pub use terminal::{
-    Tone, escaped, escaped_json, escaped_lines, has_colour, json, notify, notify_json, print, without_login,
+    Json, Tone, escaped, escaped_json, escaped_lines, has_colour, json, notify, notify_json, print,
+    without_login,
 };

@@ -8,7 +8,7 @@ use klamm_operations::brokers::ask::Missing;
 
 use super::cell::Cell;
 use super::table::{self, Column, Table};
-use super::terminal::{self, Tone, escaped, escaped_lines};
+use super::terminal::{self, Tone, escaped_lines};
 
 const PARAGRAPH_WIDTH: usize = 80;
 
@@ -68,7 +68,7 @@ impl Page {
     }
 
     pub fn toned_line(&mut self, tone: Tone, text: impl Display) -> &mut Page {
-        self.blocks.push(Block::Text(escaped(&text.to_string()).into_owned(), tone));
+        self.blocks.push(Block::Text(Cell::text(text).text, tone));
         self
     }
 
@@ -94,7 +94,11 @@ impl Page {
 
     /// `Label  value`. Consecutive fields are aligned.
     pub fn field(&mut self, label: &str, value: impl Into<Cell>) -> &mut Page {
-        let field = (label.to_owned(), Cell { is_number: false, ..value.into() });
+        self.add_field(label, value.into())
+    }
+
+    fn add_field(&mut self, label: &str, value: Cell) -> &mut Page {
+        let field = (label.to_owned(), Cell { is_number: false, ..value });
         match self.blocks.last_mut() {
             Some(Block::Fields(fields)) => fields.push(field),
             _ => self.blocks.push(Block::Fields(vec![field])),

@@ -20,8 +20,7 @@ pub struct Table<'a, T> {
 impl<T: Copy> Table<'_, T> {
     /// The heading is in capitals, with `-` between words, so that `awk` can split the lines.
     pub fn column<C: Into<Cell>>(&mut self, heading: &str, cell: impl Fn(T) -> C) -> &mut Self {
-        let cells = self.rows.iter().map(|row| cell(*row).into());
-        self.columns.push([Cell::text(heading).tone(Tone::Heading)].into_iter().chain(cells).collect());
+        add_column(self.columns, heading, self.rows.len(), &|row| cell(self.rows[row]).into());
         self
     }
 
@@ -40,15 +39,22 @@ impl<T: Copy> Table<'_, T> {
     }
 }
 
+fn add_column(columns: &mut Vec<Column>, heading: &str, rows: usize, cell: &dyn Fn(usize) -> Cell) {
+    let mut column = vec![Cell::text(heading).tone(Tone::Heading)];
+    column.extend((0..rows).map(cell));
+    columns.push(column);
+}
+
 pub(super) fn render(columns: &[Column], has_colour: bool) -> String {
     let mut lines = vec![String::new(); columns.first().map_or(0, Vec::len)];
+    let spaces = " ".repeat(WIDTH_MAX);
     for column in columns {
         let width = column.iter().map(Cell::width).filter(|width| *width <= WIDTH_MAX).max().unwrap_or(0);
         let is_right = column.iter().any(|cell| cell.is_number);
         for (line, cell) in lines.iter_mut().zip(column) {
-            let padding = " ".repeat(width.saturating_sub(cell.width()));
+            let padding = &spaces[..width.saturating_sub(cell.width())];
             let text = cell.tone.paint(&cell.text, has_colour);
-            line.extend(if is_right { [&*padding, &*text, GAP] } else { [&*text, &*padding, GAP] });
+            line.extend(if is_right { [padding, &*text, GAP] } else { [&*text, padding, GAP] });
         }
     }
     lines.iter().flat_map(|line| [line.trim_end_matches(' '), "\n"]).collect()

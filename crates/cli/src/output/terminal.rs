@@ -58,9 +58,20 @@ pub fn escaped_json(json: &str) -> Cow<'_, str> {
     replace(json, |c| is_active(c) && c != '\n', |c| format!("\\u{:04x}", u32::from(c)))
 }
 
+/// A serializable value behind a `dyn` reference, so that the functions which print it are not generic.
+pub trait Json {
+    fn to_indented(&self) -> serde_json::Result<String>;
+}
+
+impl<T: Serialize> Json for T {
+    fn to_indented(&self) -> serde_json::Result<String> {
+        serde_json::to_string_pretty(self)
+    }
+}
+
 /// Indented JSON with a line end.
-pub fn json(value: &impl Serialize) -> io::Result<String> {
-    Ok(escaped_json(&serde_json::to_string_pretty(value)?).into_owned() + "\n")
+pub fn json(value: &dyn Json) -> io::Result<String> {
+    Ok(escaped_json(&value.to_indented()?).into_owned() + "\n")
 }
 
 /// Hides the user and the password in a URL.
@@ -72,7 +83,14 @@ pub fn without_login(text: &str) -> String {
 }
 
 fn replace(text: &str, is_replaced: fn(char) -> bool, escape: fn(char) -> String) -> Cow<'_, str> {
-    if !text.contains(is_replaced) {
+    // An indexed loop over the usual characters is quick even without optimisation.
+    let (bytes, mut plain) = (text.as_bytes(), 0);
+    while plain < bytes.len()
+        && (matches!(bytes[plain], b' '..=b'~') || (bytes[plain] == b'\n' && !is_replaced('\n')))
+    {
+        plain += 1;
+    }
+    if plain == bytes.len() || !text[plain..].contains(is_replaced) {
         return text.into();
     }
     let mut replaced = String::with_capacity(text.len());
@@ -93,7 +111,7 @@ pub fn notify(tone: Tone, label: &str, text: &str) {
     print_error(&format!("{label}: {}\n", escaped_lines(text)));
 }
 
-pub fn notify_json(value: &impl Serialize) {
+pub fn notify_json(value: &dyn Json) {
     print_error(&json(value).unwrap_or_default());
 }
 

@@ -56,13 +56,13 @@ impl Call {
     ///
     /// # Errors
     /// That of `load`, which callers at the same time share.
-    pub async fn cached<T: 'static>(
+    pub fn cached<T: 'static>(
         &self,
         key: impl Into<String>,
         max_age: Duration,
         load: impl Future<Output = Result<T>>,
-    ) -> Result<Rc<T>> {
-        self.user.cache.get(key.into(), max_age, load).await
+    ) -> impl Future<Output = Result<Rc<T>>> {
+        self.user.cache.get(key.into(), max_age, load)
     }
 
     /// Sends a GET with the user's credentials to another node's console, such as `https://kafka-2:8080`. `target` is path

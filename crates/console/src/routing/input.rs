@@ -2,8 +2,8 @@
 //! numbers, flags and lists.
 
 use klamm_operations::{Fault, Result};
-use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
+use schemars::{Schema, SchemaGenerator};
 use serde_json::{Map, Value};
 
 /// Maximum number of values in a body. Each needs far more memory than its text.
@@ -13,14 +13,14 @@ const ALTERNATIVES: [&str; 3] = ["allOf", "anyOf", "oneOf"];
 
 /// The type of a handler's input: a struct, or `()`.
 pub struct Input {
-    /// Without references.
+    /// Its schema, without references.
     pub schema: Value,
 }
 
 impl Input {
-    pub fn of<I: JsonSchema>() -> Input {
+    pub fn of(schema_of: fn(&mut SchemaGenerator) -> Schema) -> Input {
         let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
-        Input { schema: settings.into_generator().subschema_for::<I>().to_value() }
+        Input { schema: schema_of(&mut settings.into_generator()).to_value() }
     }
 
     /// Names and schemas, including those of flattened enums.
@@ -137,6 +137,7 @@ fn count_values(json: &[u8]) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use schemars::JsonSchema;
     use serde::{Deserialize, Serialize};
     use serde_json::json;
 
@@ -159,7 +160,8 @@ mod tests {
     }
 
     fn read(query: &str, body: &str) -> Result<Value> {
-        Input::of::<Query>().read(serde_urlencoded::from_str(query).unwrap(), body.as_bytes())
+        Input::of(SchemaGenerator::subschema_for::<Query>)
+            .read(serde_urlencoded::from_str(query).unwrap(), body.as_bytes())
     }
 
     #[test]
@@ -169,7 +171,7 @@ mod tests {
             Ok(json!({"name": "12", "partitions": [1, 2, 3], "limit": 5, "descending": true}))
         );
         assert_eq!(read("name=&limit=", ""), Ok(json!({"name": ""})));
-        assert_eq!(Input::of::<()>().read(Vec::new(), b"{}"), Ok(Value::Null));
+        assert_eq!(Input::of(SchemaGenerator::subschema_for::<()>).read(Vec::new(), b"{}"), Ok(Value::Null));
     }
 
     #[test]

@@ -12,8 +12,11 @@ pub fn json(value: &impl Serialize) -> Result<Response> {
 
 /// JSON in one line.
 pub fn text(value: &impl Serialize) -> Result<String> {
-    serde_json::to_string(value)
-        .map_err(|error| Fault::new(FaultKind::Unavailable, error).context("internal error"))
+    serde_json::to_string(value).map_err(not_serialized)
+}
+
+fn not_serialized(error: serde_json::Error) -> Fault {
+    Fault::new(FaultKind::Unavailable, error).context("internal error")
 }
 
 /// Has no `WWW-Authenticate`, for which browsers would show their own dialog.

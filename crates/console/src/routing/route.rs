@@ -1,10 +1,7 @@
 //! A handler with its method, path and types.
 
-use std::pin::Pin;
-use std::rc::Rc;
-
 use klamm_http::{Method, Reply};
-use klamm_operations::{Mode, Result};
+use klamm_operations::{LocalBoxFuture, Mode, Result};
 use schemars::{Schema, SchemaGenerator};
 use serde_json::Value;
 
@@ -15,7 +12,7 @@ pub const PREFIX: &str = "/api/v1";
 /// The header field that requests other than GET need, unless they have `Authorization`.
 pub const CHANGE_FIELD: &str = "x-klamm-console";
 
-pub type Pending = Pin<Box<dyn Future<Output = Result<Reply>>>>;
+pub type Pending = LocalBoxFuture<'static, Result<Reply>>;
 pub type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
 
 pub struct Route<H> {
@@ -25,13 +22,13 @@ pub struct Route<H> {
     pub summary: &'static str,
     pub kind: Kind,
     pub input: Input,
-    /// Of the response, or of each event.
+    /// The schema of the response, or of each event.
     pub output: SchemaOf,
     pub handler: H,
 }
 
 /// A handler without its types. `C` says who calls it.
-pub type Handle<C> = Rc<dyn Fn(C, Value, Mode) -> Pending>;
+pub type Handle<C> = Box<dyn Fn(C, Value, Mode) -> Pending>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kind {

@@ -4,9 +4,9 @@
 
 use std::rc::Rc;
 
-use klamm_http::{Method, Reply, Request};
+use klamm_http::{Method, Reply, Request, Response, Status};
 use klamm_operations::change::perform;
-use klamm_operations::{Change, Fault, Mode, Result};
+use klamm_operations::{Change, Changed, Fault, Mode, Result};
 use schemars::{JsonSchema, SchemaGenerator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -16,9 +16,9 @@ use super::call::Call;
 use super::dispatch::{self, Handler};
 use super::input::Input;
 use super::openapi;
-use super::responses::json;
+use super::responses::{JSON, text};
 use super::route::{Handle, Kind, Route, SchemaOf};
-use super::streams::{self, Download, Events};
+use super::streams::{self, Download, Events, Produce};
 use crate::access::Sender;
 use crate::context::Context;
 
@@ -36,103 +36,114 @@ impl<T: Serialize + JsonSchema + 'static> Out for T {}
 #[derive(Default)]
 pub struct Routes(Vec<Route<Handler>>);
 
+// Each method is compiled for each of its routes, so it only converts the input and the result.
 impl Routes {
-    /// A question.
+    /// Adds a question.
     pub fn get<I: In, O: Out>(
         &mut self,
         path: &'static str,
         summary: &'static str,
-        handler: impl AsyncFn(Call, I) -> Result<O> + 'static,
+        handler: impl AsyncFn(Call, I) -> Result<O> + Copy + 'static,
     ) {
-        let handle = erase(async move |call, input, _| Ok(json(&handler(call, input).await?)?.into()));
-        self.add::<I, O>((Method::Get, path, summary), Kind::Question, Handler::OfUser(handle));
-    }
-
-    /// A question with a body: a POST that changes nothing.
-    pub fn ask<I: In, O: Out>(
-        &mut self,
-        path: &'static str,
-        summary: &'static str,
-        handler: impl AsyncFn(Call, I) -> Result<O> + 'static,
-    ) {
-        let handle = erase(async move |call, input, _| Ok(json(&handler(call, input).await?)?.into()));
-        self.add::<I, O>((Method::Post, path, summary), Kind::Question, Handler::OfUser(handle));
-    }
-
-    /// A change, which `?dry_run=true` only tries.
-    pub fn change<C: Change + In>(&mut self, method: Method, path: &'static str, summary: &'static str) {
-        self.action(method, path, summary, async |call: Call, change: C, mode| {
-            perform(&change, call.cluster(), mode).await
+        let handle: Handle<Call> = Box::new(move |call, input, _| {
+            Box::pin(async move { reply(handler(call, parse(input)?).await) })
         });
+        self.add((Method::Get, path, summary), Kind::Question, types::<I, O>(), Handler::OfUser(handle));
     }
 
-    /// A change that needs more than a cluster. In a dry run the handler must change nothing.
+    /// Adds a change, which `?dry_run=true` only tries.
+    pub fn change<C: Change + In>(&mut self, method: Method, path: &'static str, summary: &'static str)
+    where
+        C::Outcome: 'static,
+    {
+        let handle: Handle<Call> = Box::new(|call, input, mode| {
+            Box::pin(async move { reply(perform(&parse::<C>(input)?, call.cluster(), mode).await) })
+        });
+        self.add(
+            (method, path, summary),
+            Kind::Change,
+            types::<C, Changed<C::Outcome>>(),
+            Handler::OfUser(handle),
+        );
+    }
+
+    /// Adds a change that needs more than a cluster. In a dry run the handler must change nothing.
     pub fn action<I: In, O: Out>(
         &mut self,
         method: Method,
         path: &'static str,
         summary: &'static str,
-        handler: impl AsyncFn(Call, I, Mode) -> Result<O> + 'static,
+        handler: impl AsyncFn(Call, I, Mode) -> Result<O> + Copy + 'static,
     ) {
-        assert!(!matches!(method, Method::Get | Method::Head), "{path}: GET must not change anything");
-        let handle =
-            erase(async move |call, input, mode| Ok(json(&handler(call, input, mode).await?)?.into()));
-        self.add::<I, O>((method, path, summary), Kind::Change, Handler::OfUser(handle));
+        let handle: Handle<Call> = Box::new(move |call, input, mode| {
+            Box::pin(async move { reply(handler(call, parse(input)?, mode).await) })
+        });
+        self.add((method, path, summary), Kind::Change, types::<I, O>(), Handler::OfUser(handle));
     }
 
-    /// Server-sent events. The handler is dropped when the client leaves.
+    /// Adds server-sent events. The handler is dropped when the client leaves.
     pub fn events<I: In, T: Out>(
         &mut self,
         path: &'static str,
         summary: &'static str,
-        handler: impl AsyncFn(Call, I, Events<T>) -> Result<()> + Clone + 'static,
+        handler: impl AsyncFn(Call, I, Events<T>) -> Result<()> + Copy + 'static,
     ) {
-        let handle = erase(async move |call: Call, input: I, _| {
-            let (handler, own) = (handler.clone(), call.clone());
-            streams::events(call, move |events| async move { handler(own, input, events).await }).await
+        let handle: Handle<Call> = Box::new(move |call, input, _| {
+            Box::pin(async move {
+                let (own, input) = (call.clone(), parse(input)?);
+                let produce: Produce<Events<T>> =
+                    Box::new(move |events| Box::pin(async move { handler(own, input, events).await }));
+                streams::events(call, produce).await
+            })
         });
-        self.add::<I, T>((Method::Get, path, summary), Kind::Events, Handler::OfUser(handle));
+        self.add((Method::Get, path, summary), Kind::Events, types::<I, T>(), Handler::OfUser(handle));
     }
 
-    /// A file that is sent while it is produced. The handler is dropped when the client leaves.
+    /// Adds a file that is sent while it is produced. The handler is dropped when the client leaves.
     pub fn download<I: In>(
         &mut self,
         path: &'static str,
         summary: &'static str,
-        handler: impl AsyncFn(Call, I, Download) -> Result<()> + Clone + 'static,
+        handler: impl AsyncFn(Call, I, Download) -> Result<()> + Copy + 'static,
     ) {
-        let handle = erase(async move |call: Call, input: I, _| {
-            let (handler, own) = (handler.clone(), call.clone());
-            streams::download(call, move |download| async move { handler(own, input, download).await }).await
+        let handle: Handle<Call> = Box::new(move |call, input, _| {
+            Box::pin(async move {
+                let (own, input) = (call.clone(), parse(input)?);
+                let produce: Produce<Download> =
+                    Box::new(move |download| Box::pin(async move { handler(own, input, download).await }));
+                streams::download(call, produce).await
+            })
         });
-        self.add::<I, ()>((Method::Get, path, summary), Kind::Download, Handler::OfUser(handle));
+        self.add((Method::Get, path, summary), Kind::Download, types::<I, ()>(), Handler::OfUser(handle));
     }
 
-    /// A route that needs no login.
+    /// Adds a route that needs no login.
     pub(crate) fn public<I: In, O: Out>(
         &mut self,
         method: Method,
         path: &'static str,
         summary: &'static str,
-        handler: impl AsyncFn(Rc<Context>, Sender, I) -> Result<WithCookie<O>> + 'static,
+        handler: impl AsyncFn(Rc<Context>, Sender, I) -> Result<WithCookie<O>> + Copy + 'static,
     ) {
-        let handle = erase(async move |(context, sender), input, _| {
-            let (output, cookie) = handler(context, sender, input).await?;
-            let mut response = json(&output)?;
-            response.fields.extend(cookie.map(|cookie| ("set-cookie", cookie)));
-            Ok(response.into())
+        let handle: Handle<(Rc<Context>, Sender)> = Box::new(move |(context, sender), input, _| {
+            Box::pin(async move {
+                let (output, cookie) = handler(context, sender, parse(input)?).await?;
+                json_reply(text(&output), cookie)
+            })
         });
-        self.add::<I, O>((method, path, summary), Kind::Public, Handler::Public(handle));
+        self.add((method, path, summary), Kind::Public, types::<I, O>(), Handler::Public(handle));
     }
 
-    fn add<I: In, O: Out>(
+    fn add(
         &mut self,
         (method, path, summary): (Method, &'static str, &'static str),
         kind: Kind,
+        [input, output]: [SchemaOf; 2],
         handler: Handler,
     ) {
-        let output: SchemaOf = SchemaGenerator::subschema_for::<O>;
-        self.0.push(Route { method, path, summary, kind, input: Input::of::<I>(), output, handler });
+        let is_safe = matches!(method, Method::Get | Method::Head);
+        assert!(kind != Kind::Change || !is_safe, "{path}: GET must not change anything");
+        self.0.push(Route { method, path, summary, kind, input: Input::of(input), output, handler });
     }
 
     pub(crate) async fn respond(&self, context: &Rc<Context>, request: Request) -> Result<Reply> {
@@ -145,12 +156,24 @@ impl Routes {
     }
 }
 
-fn erase<C: 'static, I: In>(handler: impl AsyncFn(C, I, Mode) -> Result<Reply> + 'static) -> Handle<C> {
-    let handler = Rc::new(handler);
-    Rc::new(move |caller, input, mode| {
-        let handler = handler.clone();
-        Box::pin(async move {
-            handler(caller, serde_json::from_value(input).map_err(Fault::invalid)?, mode).await
-        })
-    })
+/// The schemas of a handler's input and result.
+fn types<I: In, O: Out>() -> [SchemaOf; 2] {
+    [SchemaGenerator::subschema_for::<I>, SchemaGenerator::subschema_for::<O>]
+}
+
+fn parse<I: In>(input: Value) -> Result<I> {
+    serde_json::from_value(input).map_err(Fault::invalid)
+}
+
+fn reply<O: Out>(output: Result<O>) -> Result<Reply> {
+    match output {
+        Ok(output) => json_reply(text(&output), None),
+        Err(fault) => Err(fault),
+    }
+}
+
+fn json_reply(text: Result<String>, cookie: Option<String>) -> Result<Reply> {
+    let mut response = Response::new(Status::Ok, JSON, text?);
+    response.fields.extend(cookie.map(|cookie| ("set-cookie", cookie)));
+    Ok(response.into())
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_http::{Part, Reply, Response, Status};
-use klamm_operations::{Fault, FaultKind, Result};
+use klamm_operations::{Fault, FaultKind, LocalBoxFuture, Result};
 use serde::Serialize;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_local;
@@ -100,11 +100,12 @@ impl File {
     }
 }
 
-pub async fn events<T: 'static, F: Future<Output = Result<()>>>(
-    call: Call,
-    handler: impl FnOnce(Events<T>) -> F + 'static,
-) -> Result<Reply> {
-    stream(call.clone(), move |outlet| async move {
+/// A handler that has its input, and waits for the place to which it sends.
+pub type Produce<To, T = Result<()>> = Box<dyn FnOnce(To) -> LocalBoxFuture<'static, T>>;
+
+pub async fn events<T: 'static>(call: Call, handler: Produce<Events<T>>) -> Result<Reply> {
+    let own = call.clone();
+    let produce = move |outlet: Rc<Outlet>| async move {
         let result = tokio::select! {
             result = handler(Events(outlet.clone(), PhantomData)) => result,
             fault = call.login_ended() => Err(fault),
@@ -116,15 +117,13 @@ pub async fn events<T: 'static, F: Future<Output = Result<()>>>(
         let last = result.map_or_else(|fault| fault_event(&fault), |()| "event: end\ndata: null".to_owned());
         outlet.send_event(last).await;
         outlet.send(Part::End).await;
-    })
-    .await
+    };
+    stream(own, Box::new(|outlet| Box::pin(produce(outlet)))).await
 }
 
-pub async fn download<F: Future<Output = Result<()>>>(
-    call: Call,
-    handler: impl FnOnce(Download) -> F + 'static,
-) -> Result<Reply> {
-    stream(call.clone(), move |outlet| async move {
+pub async fn download(call: Call, handler: Produce<Download>) -> Result<Reply> {
+    let own = call.clone();
+    let produce = move |outlet: Rc<Outlet>| async move {
         let result = tokio::select! {
             result = handler(Download(outlet.clone())) => result,
             fault = call.login_ended() => Err(fault),
@@ -133,14 +132,11 @@ pub async fn download<F: Future<Output = Result<()>>>(
             Ok(()) => outlet.send(Part::End).await,
             Err(fault) => outlet.begin(|| Err(fault)),
         }
-    })
-    .await
+    };
+    stream(own, Box::new(|outlet| Box::pin(produce(outlet)))).await
 }
 
-async fn stream<F: Future<Output = ()>>(
-    call: Call,
-    produce: impl FnOnce(Rc<Outlet>) -> F + 'static,
-) -> Result<Reply> {
+async fn stream(call: Call, produce: Produce<Rc<Outlet>, ()>) -> Result<Reply> {
     let permit = call.context.streams.clone().try_acquire_owned().map_err(|_| {
         Fault::new(FaultKind::Unavailable, "the console has too many live views and downloads")
             .with_remedy("close some, or use the console of another node")

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use klamm_operations::Result;
+use klamm_operations::{LocalBoxFuture, Result};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
@@ -14,17 +14,18 @@ use tokio::time::Instant;
 const ENTRIES_MAX: usize = 256;
 
 /// The last result, and when its load has ended. It is locked during a load.
-type Slot<T> = Mutex<Option<(Instant, Result<Rc<T>>)>>;
+type Slot = Mutex<Option<(Instant, Result<Rc<dyn Any>>)>>;
+type Key = (TypeId, String);
 
 struct Entry {
-    slot: Rc<dyn Any>,
+    slot: Rc<Slot>,
     /// After this time, the result is too old for the last caller.
     expires: Instant,
 }
 
 #[derive(Default)]
 pub struct Cache {
-    entries: RefCell<HashMap<(TypeId, String), Entry>>,
+    entries: RefCell<HashMap<Key, Entry>>,
 }
 
 impl Cache {
@@ -35,23 +36,35 @@ impl Cache {
         max_age: Duration,
         load: impl Future<Output = Result<T>>,
     ) -> Result<Rc<T>> {
-        let (slot, asked) = (self.slot::<T>(key, max_age), Instant::now());
+        let load = Box::pin(async move { Ok(Rc::new(load.await?) as Rc<dyn Any>) });
+        match self.get_any((TypeId::of::<T>(), key), max_age, load).await?.downcast() {
+            Ok(value) => Ok(value),
+            Err(_) => unreachable!("the key contains the type"),
+        }
+    }
+
+    async fn get_any(
+        &self,
+        key: Key,
+        max_age: Duration,
+        load: LocalBoxFuture<'_, Result<Rc<dyn Any>>>,
+    ) -> Result<Rc<dyn Any>> {
+        let (slot, asked) = (self.slot(key, max_age), Instant::now());
         let mut last = slot.lock().await;
         match &*last {
             Some((loaded, Ok(value))) if asked < *loaded + max_age => Ok(value.clone()),
             Some((loaded, Err(fault))) if asked < *loaded => Err(fault.clone()),
             _ => {
-                let result = load.await.map(Rc::new);
+                let result = load.await;
                 *last = Some((Instant::now(), result.clone()));
                 result
             }
         }
     }
 
-    fn slot<T: 'static>(&self, key: String, max_age: Duration) -> Rc<Slot<T>> {
-        let (mut entries, key) = (self.entries.borrow_mut(), (TypeId::of::<T>(), key));
-        let slot: Rc<Slot<T>> =
-            entries.remove(&key).and_then(|it| it.slot.downcast().ok()).unwrap_or_default();
+    fn slot(&self, key: Key, max_age: Duration) -> Rc<Slot> {
+        let mut entries = self.entries.borrow_mut();
+        let slot = entries.remove(&key).map(|entry| entry.slot).unwrap_or_default();
         if entries.len() >= ENTRIES_MAX {
             let first = entries.values().map(|entry| entry.expires).min();
             entries.retain(|_, entry| Some(entry.expires) != first);
