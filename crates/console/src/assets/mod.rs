@@ -1,14 +1,14 @@
-//! The files of the pages, which are part of the program.
+//! Serves the files of the pages. They are part of the program, but debug builds read them from the source tree, so that
+//! a change needs no build.
 
-use std::borrow::Cow;
+#[cfg(any(test, not(debug_assertions)))]
+mod embedded;
+
+use std::hash::{DefaultHasher, Hasher};
 
 use bytes::Bytes;
 use klamm_http::server::method_not_allowed;
 use klamm_http::{Head, Method, Response, Status};
-
-#[derive(rust_embed::Embed)]
-#[folder = "web"]
-struct Files;
 
 /// The file for the URLs of all pages.
 const INDEX: &str = "index.html";
@@ -19,20 +19,27 @@ pub fn respond(head: &Head) -> Response {
     if !matches!(head.method, Method::Get | Method::Head) {
         return method_not_allowed(&[Method::Get, Method::Head]);
     }
-    let Some((name, file)) = file_name(&head.path).and_then(|name| Some((name, Files::get(name)?))) else {
+    let Some((name, body)) = file_name(&head.path).and_then(|name| Some((name, content(name)?))) else {
         return Response::text(Status::NotFound, "no such file");
     };
-    let hash: String = file.metadata.sha256_hash()[..12].iter().map(|byte| format!("{byte:02x}")).collect();
-    let tag = format!("\"{hash}\"");
+    let mut hasher = DefaultHasher::new();
+    hasher.write(&body);
+    let tag = format!("\"{:016x}\"", hasher.finish());
     // Proxies that compress a file mark its tag as weak.
     let status = if head.field("if-none-match").contains(&tag) { Status::NotModified } else { Status::Ok };
-    let body = match file.data {
-        Cow::Borrowed(data) => Bytes::from_static(data),
-        Cow::Owned(data) => data.into(),
-    };
     Response::new(status, content_type(name), body)
         .with_field("etag", tag)
         .with_field("cache-control", "no-cache")
+}
+
+#[cfg(debug_assertions)]
+fn content(name: &str) -> Option<Bytes> {
+    std::fs::read(format!("{}/web/{name}", env!("CARGO_MANIFEST_DIR"))).ok().map(Bytes::from)
+}
+
+#[cfg(not(debug_assertions))]
+fn content(name: &str) -> Option<Bytes> {
+    embedded::content(name).map(Bytes::from_static)
 }
 
 fn file_name(path: &str) -> Option<&str> {
@@ -41,7 +48,7 @@ fn file_name(path: &str) -> Option<&str> {
     if PAGES_WITH_NAMES.contains(&first) || !path.contains('.') {
         return Some(INDEX);
     }
-    // Debug builds read from the disk.
+    // Debug builds read from the disk, so a path must not leave the folder.
     path.split('/').all(|segment| !segment.is_empty() && !segment.starts_with('.')).then_some(path)
 }
 
