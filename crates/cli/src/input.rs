@@ -18,7 +18,7 @@ pub fn bytes(path: &Path) -> Result<Vec<u8>> {
     read.map_err(|error| Fault::invalid(format_args!("cannot read {}: {error}", path.display())))
 }
 
-/// As [`bytes`], for UTF-8 text. A byte-order mark is dropped.
+/// The UTF-8 text of a file, or of standard input for `-`. A byte-order mark is dropped.
 pub fn text(path: &Path) -> Result<String> {
     let not_text = |_| Fault::invalid(format_args!("{} is not UTF-8 text", path.display()));
     let text = String::from_utf8(bytes(path)?).map_err(not_text)?;

@@ -15,7 +15,7 @@ pub struct Options {
     /// `host_names` includes the advertised names of the node.
     pub settings: ConsoleSettings,
     pub listener: HttpListener,
-    /// For `https`: the console's own certificate, and the trust in those of other nodes' consoles.
+    /// The console's own certificate for `https`, and its trust in the certificates of other nodes' consoles.
     pub tls: Option<(TlsAcceptor, TlsConnector)>,
     /// Maximum number of connections of a socket.
     pub connections_max: usize,
@@ -26,7 +26,7 @@ pub struct Options {
     pub registry: Option<RegistryAccess>,
     /// `None` if the console serves every client as the user ANONYMOUS.
     pub logins: Option<Logins>,
-    /// For the keys of sessions, so it must be unpredictable.
+    /// Creates the generator of session keys, which must be unpredictable.
     pub rng: fn() -> Box<dyn Rng>,
 }
 

@@ -46,7 +46,7 @@ pub struct Changed<T> {
 /// Runs a change, and adds its command to the outcome.
 ///
 /// # Errors
-/// Those of [`Change::run`].
+/// The faults of [`Change::run`].
 pub async fn perform<C: Change>(change: &C, cluster: &Cluster, mode: Mode) -> Result<Changed<C::Outcome>> {
     let outcome = change.run(cluster, mode).await?;
     Ok(Changed { dry_run: mode.is_dry_run(), command: change.command().to_string(), outcome })

@@ -23,7 +23,7 @@ const DEFAULTS: [(&str, &str); 4] = [
 /// A cluster and the settings of its client.
 #[derive(Clone)]
 pub struct Target {
-    /// With secrets. Producers and consumers take their settings from here.
+    /// All properties, including secrets. Producers and consumers take their settings from here.
     pub properties: Properties,
     /// Name of the profile that is used.
     pub profile: Option<String>,

@@ -112,7 +112,7 @@ fn table_in<'a>(parent: &'a mut Table, name: &str) -> &'a mut Table {
     table
 }
 
-/// Without quotes, TOML reads `bootstrap.servers` as a table in a table.
+/// Joins nested keys with dots, because TOML reads `bootstrap.servers` without quotes as a table in a table.
 fn flattened(table: &dyn TableLike) -> Properties {
     let properties = table.iter().flat_map(|(name, item)| match item.as_table_like() {
         Some(inner) => {

@@ -48,7 +48,7 @@ pub fn escaped(text: &str) -> Cow<'_, str> {
     replace(text, is_active, |c| c.escape_default().to_string())
 }
 
-/// As [`escaped`], but keeps line ends and tabs.
+/// Escapes the text as [`escaped`] does, but keeps line ends and tabs.
 pub fn escaped_lines(text: &str) -> Cow<'_, str> {
     replace(text, |c| is_active(c) && c != '\n' && c != '\t', |c| c.escape_default().to_string())
 }

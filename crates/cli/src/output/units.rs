@@ -32,7 +32,7 @@ pub fn duration(duration: Duration) -> Cell {
     Cell::number(if text.is_empty() { "0s" } else { text.as_str() })
 }
 
-/// As [`duration`]; `-` for a negative number.
+/// Formats milliseconds as [`duration`] does; `-` for a negative number.
 pub fn millis(millis: impl TryInto<u64>) -> Cell {
     millis.try_into().ok().map(|millis| duration(Duration::from_millis(millis))).into()
 }

@@ -13,9 +13,9 @@ pub use klamm_security::acl::{
 
 use crate::{ClientFault, Cluster};
 
-/// In a filter, every value of a field.
+/// The code in a filter that matches every value of a field.
 const ANY: i8 = 1;
-/// In a filter, [`PatternFilter::Match`].
+/// The code of [`PatternFilter::Match`] in a filter.
 const MATCH: i8 = 2;
 
 /// The resources that an ACL is about. `Display` is Kafka's.

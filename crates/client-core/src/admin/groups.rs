@@ -1,4 +1,4 @@
-//! Groups from the outside: which there are, their offsets, their end (Kafka: `KafkaAdminClient.listGroups`,
+//! Lists and deletes groups, and reads and changes their offsets (Kafka: `KafkaAdminClient.listGroups`,
 //! `DeleteGroupsHandler`, `ListConsumerGroupOffsetsHandler`, `AlterConsumerGroupOffsetsHandler`,
 //! `DeleteConsumerGroupOffsetsHandler`).
 
@@ -17,7 +17,7 @@ use crate::fault::Unsupported;
 use crate::group::commits::{self, Committed, GroupMetadata};
 use crate::{ClientFault, Cluster, CoordinatorType, Node};
 
-/// The first versions of ListGroups that choose.
+/// The first versions of ListGroups with filters.
 const FIRST_WITH_STATES: i16 = 4;
 const FIRST_WITH_TYPES: i16 = 5;
 
@@ -27,7 +27,7 @@ pub struct GroupListing {
     pub group_id: String,
     /// `consumer`, `connect`, ... and empty for a group without members that only has offsets.
     pub protocol_type: String,
-    /// `None` when the broker is too old to say.
+    /// The state; `None` if the broker is too old to report it.
     pub state: Option<GroupState>,
     pub kind: Option<GroupType>,
 }
@@ -136,7 +136,7 @@ pub async fn committed_offsets(
 /// Commits for a group without members, which begins to exist with that; each partition has its own code.
 ///
 /// # Errors
-/// [`ClientFault`] when nothing was answered.
+/// [`ClientFault`] for the whole request.
 pub async fn alter_offsets(
     cluster: &Cluster,
     group_id: &str,
@@ -147,10 +147,10 @@ pub async fn alter_offsets(
     commit_offsets(cluster, group_id, &offsets).await
 }
 
-/// As [`alter_offsets`], with metadata.
+/// Commits offsets with their metadata for a group without members; each partition has its own code.
 ///
 /// # Errors
-/// [`ClientFault`] when nothing was answered.
+/// [`ClientFault`] for the whole request.
 pub async fn commit_offsets(
     cluster: &Cluster,
     group_id: &str,
@@ -158,7 +158,7 @@ pub async fn commit_offsets(
 ) -> Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault> {
     let attempt = || async {
         let codes = commits::commit(cluster, GroupMetadata::outside(group_id), offsets).await?;
-        // Members come or go; that ends.
+        // A rebalance is temporary, so the commit is repeated.
         let is_passing = |error: &&ErrorCode| **error == ErrorCode::RebalanceInProgress;
         match codes.values().find(is_passing) {
             Some(_) => Err(ClientFault::refused(ErrorCode::CoordinatorLoadInProgress)),
@@ -171,7 +171,7 @@ pub async fn commit_offsets(
 /// Removes offsets of topics that no member reads; each partition has its own code.
 ///
 /// # Errors
-/// [`ClientFault`], that of the group among them.
+/// [`ClientFault`] for the whole request or for the group.
 pub async fn delete_offsets(
     cluster: &Cluster,
     group_id: &str,

@@ -29,7 +29,7 @@ pub struct ReplicaInfo {
     pub size: i64,
     /// How many records it is behind.
     pub offset_lag: i64,
-    /// On its way from another directory.
+    /// Whether the replica is still being copied from another directory.
     pub is_future: bool,
 }
 

@@ -15,7 +15,7 @@ pub struct ClusterDescription {
     /// `None` when the broker is too old to say.
     pub cluster_id: Option<String>,
     pub controller_id: Option<i32>,
-    /// By id.
+    /// The nodes, sorted by id.
     pub nodes: Vec<Node>,
 }
 
@@ -58,7 +58,7 @@ pub async fn describe_cluster(
     Ok(ClusterDescription { cluster_id: Some(response.cluster_id), controller_id, nodes })
 }
 
-/// For brokers older than DescribeCluster.
+/// Describes the cluster through brokers that do not support DescribeCluster.
 async fn describe_by_metadata(cluster: &Cluster) -> Result<ClusterDescription, ClientFault> {
     let nothing = MetadataRequest { topics: Some(Vec::new()), ..MetadataRequest::default() };
     let response = cluster.retry(|| cluster.metadata(&nothing)).await?;
@@ -95,7 +95,7 @@ pub async fn unregister_controller(cluster: &Cluster, controller_id: i32) -> Res
     retry_timeouts(cluster, ask).await
 }
 
-/// Of the codes of a response only REQUEST_TIMED_OUT is worth another try.
+/// Repeats a request after REQUEST_TIMED_OUT, but after no other error in its response.
 async fn retry_timeouts<F: Future<Output = Result<(), ClientFault>>>(
     cluster: &Cluster,
     mut ask: impl FnMut() -> F,

@@ -61,7 +61,7 @@ impl AclFilter {
         filter.operation(acl.operation).permission(acl.permission)
     }
 
-    /// Those about resources of this type.
+    /// Selects the ACLs for resources of this type.
     ///
     /// ```
     /// let filter = klamm_client::admin::AclFilter::all().resource_type(klamm_client::admin::AclResourceType::Topic);
@@ -70,7 +70,7 @@ impl AclFilter {
         AclFilter { resource_type: Some(resource_type), ..self }
     }
 
-    /// Those that were created with exactly this resource or prefix.
+    /// Selects the ACLs that were created with exactly this resource or prefix.
     ///
     /// ```
     /// let filter = klamm_client::admin::AclFilter::all().resource(klamm_client::admin::AclResource::cluster());
@@ -80,7 +80,7 @@ impl AclFilter {
         AclFilter { pattern, name: Some(resource.name), ..self.resource_type(resource.resource_type) }
     }
 
-    /// Those that apply to the resource with this name: by the name, by a prefix, or by `*`.
+    /// Selects the ACLs that apply to the resource with this name: by the name, by a prefix, or by `*`.
     ///
     /// ```
     /// use klamm_client::admin::{AclFilter, AclResourceType};
@@ -95,7 +95,7 @@ impl AclFilter {
         }
     }
 
-    /// Those with this principal.
+    /// Selects the ACLs with this principal.
     ///
     /// ```
     /// let filter = klamm_client::admin::AclFilter::all().principal("User:alice");
@@ -104,7 +104,7 @@ impl AclFilter {
         AclFilter { principal: Some(principal.into()), ..self }
     }
 
-    /// Those with this host.
+    /// Selects the ACLs with this host.
     ///
     /// ```
     /// let filter = klamm_client::admin::AclFilter::all().host("10.0.0.7");
@@ -113,7 +113,7 @@ impl AclFilter {
         AclFilter { host: Some(host.into()), ..self }
     }
 
-    /// Those with this operation.
+    /// Selects the ACLs with this operation.
     ///
     /// ```
     /// let filter = klamm_client::admin::AclFilter::all().operation(klamm_client::admin::AclOperation::Read);
@@ -122,7 +122,7 @@ impl AclFilter {
         AclFilter { operation: Some(operation), ..self }
     }
 
-    /// Those that allow, or those that deny.
+    /// Selects the ACLs that allow, or the ACLs that deny.
     ///
     /// ```
     /// let filter = klamm_client::admin::AclFilter::all().permission(klamm_client::admin::AclPermission::Allow);

@@ -59,21 +59,21 @@ pub struct ConfigSynonym {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ConfigSource {
-    /// For the topic.
+    /// The value is set for the topic.
     Topic,
-    /// For the broker, by an admin client.
+    /// An admin client has set the value for this broker.
     Broker,
-    /// For all brokers, by an admin client.
+    /// An admin client has set the value for all brokers.
     AllBrokers,
-    /// In the file with which the broker has started.
+    /// The value is in the file with which the broker has started.
     Static,
     /// Nowhere: it is the built-in default.
     Default,
-    /// For the broker's logger.
+    /// The value is set for the broker's logger.
     BrokerLogger,
-    /// For the subscription to metrics.
+    /// The value is set for the subscription to metrics.
     ClientMetrics,
-    /// For the group.
+    /// The value is set for the group.
     Group,
     /// A source that this client does not know.
     Unknown,

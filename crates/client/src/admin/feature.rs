@@ -23,7 +23,7 @@ pub struct Features {
     pub finalized: BTreeMap<String, i16>,
     /// The levels that the node supports.
     pub supported: BTreeMap<String, RangeInclusive<i16>>,
-    /// Of two descriptions, that with the larger epoch is newer.
+    /// The epoch of the finalized features. A description with a larger epoch is newer.
     pub epoch: Option<i64>,
 }
 

@@ -96,7 +96,7 @@ impl Admin {
         result.map_err(|fault| not_removed(group, member_id, fault))
     }
 
-    /// As [`remove_group_member`](Admin::remove_group_member), for the member with this `group.instance.id`.
+    /// Removes the member with this `group.instance.id`, as [`remove_group_member`](Admin::remove_group_member) does.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] if the group has no such member.

@@ -105,7 +105,7 @@ pub struct GroupDescription {
     pub epoch: Option<i32>,
     /// The broker that coordinates it.
     pub coordinator: Node,
-    /// Sorted by id.
+    /// The members, sorted by id.
     pub members: Vec<MemberDescription>,
 }
 

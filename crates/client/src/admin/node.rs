@@ -50,7 +50,7 @@ impl Node {
 pub struct ClusterDescription {
     /// The id of the cluster; `None` before Kafka 0.10.1.
     pub id: Option<String>,
-    /// With `bootstrap.controllers`, the active controller. Brokers name any broker, which forwards requests to it.
+    /// The id of the active controller with `bootstrap.controllers`; otherwise that of a broker that forwards requests to it.
     pub controller: Option<i32>,
     /// The brokers, or with `bootstrap.controllers` the controllers, sorted by id.
     pub nodes: Vec<Node>,

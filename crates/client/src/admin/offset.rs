@@ -23,15 +23,15 @@ const LOOK_UP: &str = "look up an offset of";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum OffsetSpec {
-    /// That of the oldest record.
+    /// The offset of the oldest record.
     Earliest,
     /// The end: the high watermark.
     Latest,
     /// The end for consumers with `read_committed`: the start of the oldest open transaction, if there is one.
     LastStable,
-    /// That of the first record with this timestamp or a later one, in milliseconds since 1970; the end if there is none.
+    /// The offset of the first record at or after this time, in milliseconds since 1970; the end if there is none.
     Timestamp(i64),
-    /// That of the record with the largest timestamp; the end if the partition is empty.
+    /// The offset of the record with the largest timestamp; the end if the partition is empty.
     MaxTimestamp,
 }
 

@@ -26,7 +26,7 @@ impl<T> PartitionResults<T> {
     /// The values of all partitions.
     ///
     /// # Errors
-    /// That of the first partition that has failed. Changes of the other partitions stay in effect.
+    /// The error of the first partition that has failed. Changes of the other partitions stay in effect.
     ///
     /// ```
     /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
@@ -53,12 +53,12 @@ pub fn cannot(action: impl fmt::Display, fault: ClientFault) -> Error {
     Error::of_request(fault).context(format_args!("cannot {action}"))
 }
 
-/// As [`cannot`]; the name of the topic follows the action.
+/// The error of an action on a topic, whose name follows the action in the message.
 pub fn at_topic(action: &str, topic: &str, fault: ClientFault) -> Error {
     cannot(format_args!("{action} topic {topic}"), fault).at_topic(topic)
 }
 
-/// As [`cannot`]; the partition follows the action.
+/// The error of an action on a partition, which follows the action in the message.
 pub fn at_partition(action: &str, partition: &TopicPartition, fault: ClientFault) -> Error {
     cannot(format_args!("{action} {partition}"), fault).at(partition)
 }

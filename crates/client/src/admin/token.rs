@@ -163,7 +163,7 @@ impl Admin {
     /// The tokens that this client owns, may renew or may describe, sorted by id.
     ///
     /// # Errors
-    /// As [`create_token`](Admin::create_token).
+    /// The same errors as [`create_token`](Admin::create_token).
     ///
     /// ```
     /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
@@ -202,7 +202,7 @@ impl Admin {
     /// it is deleted at once.
     ///
     /// # Errors
-    /// As [`renew_token`](Admin::renew_token).
+    /// The same errors as [`renew_token`](Admin::renew_token).
     ///
     /// ```
     /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {

@@ -44,7 +44,7 @@ pub struct TopicDescription {
     pub id: Option<String>,
     /// Whether the topic is one of the cluster's own, such as `__consumer_offsets`.
     pub is_internal: bool,
-    /// Sorted by index.
+    /// The partitions, sorted by index.
     pub partitions: Vec<PartitionDescription>,
 }
 

@@ -73,7 +73,7 @@ impl TransactionFilter {
         TransactionFilter(transactions::TransactionFilter::default())
     }
 
-    /// Those with this producer id, or with one of an earlier call.
+    /// Selects the transactional ids with this producer id, or with a producer id of an earlier call.
     ///
     /// ```
     /// let filter = klamm_client::admin::TransactionFilter::all().producer_id(17).producer_id(18);
@@ -83,7 +83,7 @@ impl TransactionFilter {
         self
     }
 
-    /// Those whose last transaction has begun more than this time ago. It needs Kafka 3.8.
+    /// Selects the transactional ids whose last transaction began more than this time ago. It needs Kafka 3.8.
     ///
     /// ```
     /// let filter = klamm_client::admin::TransactionFilter::all().older_than(std::time::Duration::from_secs(900));
@@ -93,7 +93,7 @@ impl TransactionFilter {
         self
     }
 
-    /// Those that match a regular expression in the syntax of RE2. It needs Kafka 4.1.
+    /// Selects the transactional ids that match a regular expression in the syntax of RE2. It needs Kafka 4.1.
     ///
     /// ```
     /// let filter = klamm_client::admin::TransactionFilter::all().id_pattern("billing-[0-9]+");

@@ -25,7 +25,7 @@ use crate::routing::{Call, Download, Events, Method, Routes};
 const DOWNLOAD_STEP: usize = 500;
 
 thread_local! {
-    /// Of the tails of all users.
+    /// The pace that the tails of all users share.
     static PACE: Rc<Pace> = Rc::default();
 }
 

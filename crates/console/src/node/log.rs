@@ -10,7 +10,7 @@ pub struct LogLine {
     pub time_ms: u64,
     pub level: LogLevel,
     pub logger: String,
-    /// With its fields. Control characters are escaped.
+    /// The message with its fields. Control characters are escaped.
     pub message: String,
 }
 

@@ -55,7 +55,7 @@ impl Call {
     /// The user's last result with this key and type, unless it is older than `max_age` or than the last change.
     ///
     /// # Errors
-    /// That of `load`, which callers at the same time share.
+    /// The fault of `load`, which concurrent callers share.
     pub fn cached<T: 'static>(
         &self,
         key: impl Into<String>,

@@ -24,7 +24,7 @@ pub fn matches(pattern: &str, path: &str) -> Option<Vec<(String, String)>> {
     segments.next().is_none().then_some(values)
 }
 
-/// Of the patterns that match a path, the one with the least rank applies: fixed segments come before parameters.
+/// The rank of a pattern. The matching pattern with the least rank applies: fixed segments come before parameters.
 pub fn rank(pattern: &str) -> Vec<bool> {
     pattern.split('/').map(|segment| parameter(segment).is_some()).collect()
 }

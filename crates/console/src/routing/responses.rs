@@ -33,7 +33,7 @@ pub fn of_fault(fault: &Fault) -> Response {
     Response::new(status, JSON, text(fault).unwrap_or_default())
 }
 
-/// After a panic of a handler.
+/// The fault for a handler that has panicked.
 pub fn internal_fault() -> Fault {
     Fault::new(FaultKind::Unavailable, "internal error").with_remedy("the log of the node has details")
 }

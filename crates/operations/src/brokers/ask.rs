@@ -36,7 +36,7 @@ pub fn optional<T>(result: Result<T>, what: impl Into<String>, missing: &mut Vec
 /// Waits for a request for at most `limit`.
 ///
 /// # Errors
-/// That of the request, or [`FaultKind::Unavailable`].
+/// The fault of the request, or [`FaultKind::Unavailable`] after `limit`.
 pub async fn within<T, E: Into<Fault>>(
     limit: Duration,
     request: impl Future<Output = std::result::Result<T, E>>,
@@ -59,7 +59,7 @@ pub async fn each<T, E: Into<Fault>, F: Future<Output = std::result::Result<T, E
     each_about(0, brokers, ask).await
 }
 
-/// As [`each`], with another second for every 2,000 partitions that the requests are about.
+/// Asks the brokers as [`each`] does, with another second for every 2,000 partitions in the requests.
 pub async fn each_about<T, E: Into<Fault>, F: Future<Output = std::result::Result<T, E>>>(
     partitions: usize,
     brokers: impl IntoIterator<Item = i32>,
@@ -83,7 +83,7 @@ pub async fn each_about<T, E: Into<Fault>, F: Future<Output = std::result::Resul
 /// [`Cluster::any`] then picks a broker that is not busy. Not for changes.
 ///
 /// # Errors
-/// That of the first attempt that ends.
+/// The fault of the first attempt that ends.
 pub async fn any<T, F: Future<Output = std::result::Result<T, ClientFault>>>(
     cluster: &Cluster,
     ask: impl Fn() -> F,

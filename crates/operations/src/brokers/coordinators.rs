@@ -44,7 +44,7 @@ fn leaderless(layout: &Layout, topic: &str) -> Option<Fault> {
 /// id of the broker.
 ///
 /// # Errors
-/// That of the last attempt.
+/// The fault of the last attempt.
 pub async fn ask<T, F: Future<Output = Result<T>>>(
     cluster: &Cluster,
     kind: CoordinatorType,

@@ -24,7 +24,7 @@ pub struct TopicLayout {
     pub name: Arc<str>,
     pub id: klamm_base::Uuid,
     pub is_internal: bool,
-    /// Sorted by index.
+    /// The partitions, sorted by index.
     pub partitions: Vec<PartitionLayout>,
 }
 
@@ -96,7 +96,7 @@ impl Layout {
     }
 
     /// # Errors
-    /// As [`Layout::topic`], or the topic does not have this partition.
+    /// The topic or the partition does not exist, or the user may not describe the topic.
     pub fn partition(&self, id: &TopicPartition) -> Result<&PartitionLayout> {
         let partitions = &self.topic(&id.topic)?.partitions;
         let place = partitions.binary_search_by_key(&id.partition, |partition| partition.index);

@@ -30,7 +30,7 @@ pub struct BrokerDetails {
 pub struct DirectoryContents {
     #[serde(flatten)]
     pub directory: Directory,
-    /// At most ten, the largest first.
+    /// The ten largest topics, the largest first.
     pub largest_topics: Vec<TopicShare>,
 }
 

@@ -16,7 +16,7 @@ const DISK_SAMPLES_MAX: usize = 120;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeHistory {
     pub node_id: i32,
-    /// Of the last hour, oldest first. The last sample is from the time of the request.
+    /// The samples of the last hour, oldest first. The last one is from the time of the request.
     pub traffic: Vec<TrafficSample>,
     pub disks: Vec<DiskHistory>,
 }
@@ -35,7 +35,7 @@ pub struct TrafficSample {
 pub struct DiskHistory {
     pub path: String,
     pub forecast: Forecast,
-    /// At most 120, oldest first.
+    /// Up to 120 samples, oldest first.
     pub samples: Vec<DiskSample>,
 }
 

@@ -17,15 +17,15 @@ const NAMED_MAX: usize = 5;
 pub struct PartitionCounts {
     /// Including those of internal topics.
     pub total: usize,
-    /// Without a leader.
+    /// Partitions without a leader.
     pub offline: Affected,
-    /// With a leader, and with replicas that are not in sync. Replicas that a reassignment adds do not count.
+    /// Partitions with a leader, and with replicas that are not in sync. Replicas that a reassignment adds do not count.
     pub under_replicated: Affected,
-    /// With a leader, and with fewer replicas in sync than `min.insync.replicas`.
+    /// Partitions with a leader, and with fewer replicas in sync than `min.insync.replicas`.
     pub under_min_isr: Affected,
     /// Led by another broker than the first replica, although that is in sync.
     pub not_preferred: Affected,
-    /// With replication factor 1.
+    /// Partitions with replication factor 1.
     pub single_replica: Affected,
     pub reassigning: Affected,
 }

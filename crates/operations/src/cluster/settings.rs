@@ -28,7 +28,7 @@ pub(super) fn request(kind: ResourceType, names: Vec<String>, setting: &str) -> 
     DescribeConfigsRequest { resources: resources.collect(), ..DescribeConfigsRequest::default() }
 }
 
-/// By the name of the resource.
+/// The values in a response, by the name of their resource.
 pub(super) fn values(response: DescribeConfigsResponse) -> BTreeMap<String, Result<Option<String>>> {
     let values = response.results.into_iter().map(|result| {
         let checked = ClientFault::check(result.error_code, result.error_message).map_err(Fault::from);

@@ -18,7 +18,7 @@ use crate::{FaultKind, Result};
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct ClusterState {
     pub cluster_id: Option<String>,
-    /// By id.
+    /// Brokers and controllers, sorted by id.
     pub nodes: Vec<ClusterNode>,
     /// Number of topics that the user may describe, without internal ones, whose names begin with `_`.
     pub topics: usize,

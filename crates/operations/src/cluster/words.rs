@@ -17,7 +17,7 @@ pub fn bytes(count: u64) -> String {
     }
 }
 
-/// In the largest unit of which there are at least two.
+/// Formats a duration in the largest unit of which it has at least two.
 pub fn duration(ms: i64) -> String {
     let seconds = usize::try_from(ms / 1000).unwrap_or(0);
     let units = [(86_400, "day"), (3_600, "hour"), (60, "minute")];

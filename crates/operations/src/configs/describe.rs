@@ -32,7 +32,7 @@ pub struct ConfigQuery {
 
 impl ConfigQuery {
     /// # Errors
-    /// As [`describe`].
+    /// The faults of [`describe`].
     pub fn run<'a>(&'a self, cluster: &'a Cluster) -> LocalBoxFuture<'a, Result<Settings>> {
         Box::pin(async move {
             let mut settings = describe(cluster, self.kind, &self.name).await?;
@@ -49,7 +49,7 @@ impl ConfigQuery {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Settings {
-    /// Sorted by name.
+    /// The settings, sorted by name.
     pub items: Vec<Setting>,
 }
 

@@ -30,7 +30,7 @@ impl Levels {
         Levels { kind, own, of_broker }
     }
 
-    /// For the defaults of all brokers, `entry` is that of one broker. `None` if it cannot be set for all.
+    /// Converts an entry. The defaults of all brokers take the entry of one broker, and omit what cannot be set for all.
     pub fn setting(&self, mut entry: Entry) -> Option<Setting> {
         let row = self.kind.definition(&entry.name);
         if self.own == ConfigOrigin::Cluster {

@@ -23,7 +23,7 @@ pub struct ChangedSetting {
 }
 
 impl ChangedSetting {
-    /// Without a value, the setting is reset.
+    /// Describes the change of a setting. Without a value, the setting is reset.
     pub(super) fn new(
         kind: ConfigKind,
         key: &str,

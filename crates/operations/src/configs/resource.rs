@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Fault, Result};
 
-/// In place of a broker's id: the defaults of all brokers.
+/// The name that stands for the defaults of all brokers, in place of a broker's id.
 pub const ALL_BROKERS: &str = "default";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -55,11 +55,11 @@ pub enum ConfigOrigin {
     Topic,
     Group,
     Logger,
-    /// For one broker, while it runs.
+    /// The value was set for one broker while it was running.
     Broker,
-    /// For all brokers, while they run.
+    /// The value was set for all brokers while they were running.
     Cluster,
-    /// In the broker's file, variables or arguments.
+    /// The value is in the broker's file, variables or arguments.
     File,
     Default,
 }

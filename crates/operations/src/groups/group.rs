@@ -82,7 +82,7 @@ pub struct TopicPartitions {
 pub struct GroupTopic {
     pub name: String,
     pub lag: Option<i64>,
-    /// Those that have an offset or a member.
+    /// The partitions that have an offset or a member.
     pub partitions: Vec<GroupPartition>,
 }
 

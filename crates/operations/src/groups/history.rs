@@ -38,7 +38,7 @@ pub struct LagHistory {
     /// Milliseconds since 1970, oldest first.
     pub times_ms: Vec<i64>,
     pub total: Vec<Option<i64>>,
-    /// At most six: those with the largest lag in this time.
+    /// The lag of the six topics with the largest lag in this time.
     pub topics: BTreeMap<String, Vec<Option<i64>>>,
     pub trend: Option<Trend>,
 }
@@ -63,7 +63,7 @@ impl History {
         self.groups.remove(group);
     }
 
-    /// Of one topic, or of all. Without a recent sample there is none.
+    /// The trend of a group's lag in one topic, or in all. `None` without a recent sample.
     pub fn trend(&self, group: &str, topic: Option<&str>, now_ms: i64) -> Option<Trend> {
         let samples = sums(self.groups.get(group)?, topic);
         Trend::of(&samples)
@@ -167,7 +167,7 @@ fn thin(points: &mut Vec<Point>, now_ms: i64) {
     });
 }
 
-/// For each time, the sample of one topic or the sum of all.
+/// The sample of one topic, or the sum of all topics, for each time.
 fn sums(points: &[Point], topic: Option<&str>) -> Vec<Sample> {
     let add = |a: Sample, b: Sample| Sample {
         lag: a.lag.saturating_add(b.lag),

@@ -25,7 +25,7 @@ use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result}
 #[serde(default, deny_unknown_fields)]
 pub struct StartReassignment {
     pub topics: Vec<String>,
-    /// In place of `topics`. Includes internal ones.
+    /// Reassigns all topics, including internal ones, in place of `topics`.
     pub all_topics: bool,
     /// Default: all partitions.
     pub partitions: Vec<i32>,

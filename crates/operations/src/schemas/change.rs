@@ -20,7 +20,7 @@ pub trait SchemaChange {
 /// Runs a change, and adds its command to the outcome.
 ///
 /// # Errors
-/// Those of [`SchemaChange::run`].
+/// The faults of [`SchemaChange::run`].
 pub async fn perform<C: SchemaChange>(
     change: &C,
     registry: &Registry,

@@ -24,7 +24,7 @@ pub struct Subject {
     pub inherits_compatibility: bool,
     /// Such as `READWRITE`, `READONLY` or `IMPORT`. Null if the registry does not tell.
     pub mode: Option<String>,
-    /// From the oldest to the latest.
+    /// The versions, from the oldest to the latest.
     pub versions: Vec<VersionNumber>,
     /// The version that was asked for.
     pub schema: SchemaVersion,
@@ -42,7 +42,7 @@ pub struct SchemaVersion {
     pub version: i32,
     pub id: i32,
     pub format: SchemaFormat,
-    /// With line breaks.
+    /// The text of the schema, with line breaks.
     pub text: String,
     pub references: Vec<SchemaReference>,
     /// Number of schemas that refer to this version.
@@ -71,7 +71,7 @@ pub struct SchemaDiff {
     pub lines: Vec<DiffLine>,
 }
 
-/// Without a version, the latest.
+/// Describes a subject and one of its versions, by default the latest.
 ///
 /// # Errors
 /// The subject or the version does not exist, or the registry refuses a request or cannot be reached.
@@ -95,10 +95,10 @@ pub async fn describe(registry: &Registry, name: &str, version: Option<i32>) -> 
     })
 }
 
-/// Without `to`, the latest version; without `from`, the one before `to`.
+/// Compares two versions. By default, `to` is the latest version, and `from` the one before `to`.
 ///
 /// # Errors
-/// As for [`describe`].
+/// The faults of [`describe`].
 pub async fn compare(
     registry: &Registry,
     name: &str,

@@ -16,7 +16,7 @@ use crate::brokers::{moving, permission};
 use crate::configs::{self, ConfigKind};
 use crate::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
-/// In a request: the broker chooses.
+/// The value in a request that lets the broker choose.
 const DEFAULT: i16 = -1;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]

@@ -37,7 +37,7 @@ pub struct Election {
     pub topic: String,
     pub partition: i32,
     pub old_leader: Option<i32>,
-    /// In an unclean election, the controller may choose another live replica.
+    /// The expected leader. In an unclean election, the controller may choose another live replica.
     pub new_leader: i32,
 }
 

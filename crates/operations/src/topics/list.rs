@@ -79,7 +79,7 @@ pub async fn list(cluster: &Cluster, query: &TopicQuery) -> Result<TopicList> {
 /// All topics without offsets and sizes, for callers that keep them between queries.
 pub struct Catalog {
     layout: Layout,
-    /// Sorted by name.
+    /// The topics, sorted by name.
     topics: Vec<TopicSummary>,
 }
 
@@ -108,12 +108,12 @@ impl Catalog {
         Usage::load(cluster, &self.layout, &self.layout.partition_ids().collect::<Vec<_>>()).await
     }
 
-    /// For an order that [needs usage](TopicSort::needs_usage).
+    /// Lists the topics in an order that [needs usage](TopicSort::needs_usage).
     pub fn list_with(&self, query: &TopicQuery, usage: &Usage) -> TopicList {
         TopicList { missing: usage.missing(), ..self.page(query, |summary| self.fill(summary, usage)) }
     }
 
-    /// For all other orders.
+    /// Lists the topics in an order that needs no usage, and loads the usage of the page.
     pub async fn list(&self, cluster: &Cluster, query: &TopicQuery) -> TopicList {
         let mut list = self.page(query, |_| {});
         let topics = list.items.iter().filter_map(|summary| self.layout.topics.get(summary.name.as_str()));

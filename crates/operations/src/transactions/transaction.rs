@@ -22,7 +22,7 @@ pub struct Transaction {
     /// The id of the broker.
     pub coordinator: i32,
     pub producer_id: String,
-    /// In a list, this and the timeout are known only for open transactions.
+    /// The epoch of the producer. A list has the epoch and the timeout only for open transactions.
     pub producer_epoch: Option<i16>,
     pub timeout_ms: Option<i32>,
     /// The start of the open transaction, in milliseconds since 1970.

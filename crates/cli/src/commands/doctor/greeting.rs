@@ -19,7 +19,7 @@ const RESPONSE_MAX: usize = 4096;
 pub enum Greeting {
     Kafka,
     Tls,
-    /// With the kind of the server.
+    /// An HTTP server, with its kind.
     Http(&'static str),
     /// The first line of another protocol.
     Other(String),

@@ -23,7 +23,7 @@ pub struct Client {
     pub bootstrap: Vec<Address>,
     pub security: Security,
     options: ConnectionOptions,
-    /// For probes inside of TLS.
+    /// The connector for probes inside of TLS.
     tls: Option<TlsConnector>,
     limit: Duration,
 }

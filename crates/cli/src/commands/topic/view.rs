@@ -89,7 +89,7 @@ fn topic_health(topic: &TopicSummary) -> Cell {
 struct Description {
     #[serde(flatten)]
     details: TopicDetails,
-    /// Those that are set on the topic.
+    /// The settings that are set on the topic.
     settings: Vec<Setting>,
 }
 

@@ -39,7 +39,7 @@ struct SampledNode {
     id: i32,
     /// Time of its oldest sample. A node has none from before its start.
     since_ms: i64,
-    /// Only if the query names the broker.
+    /// The history of its disks. Null unless the query names the broker.
     disks: Option<Vec<DiskHistory>>,
 }
 

@@ -29,7 +29,7 @@ pub struct CreateAcls {
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CreatedAcls {
     pub created: Vec<AclSet>,
-    /// Those that the cluster had before.
+    /// The ACLs that the cluster already had.
     pub existing: Vec<AclSet>,
 }
 

@@ -53,7 +53,7 @@ pub struct AclSelection {
 }
 
 impl AclSelection {
-    /// With the type of each principal, which [`AclSelection::filters`] needs.
+    /// Adds the type to each principal, which [`AclSelection::filters`] needs.
     pub(super) fn with_full_principals(&self) -> Result<AclSelection> {
         let names = self.resources.iter().map(|resource| &resource.name);
         if self.principals.iter().chain(&self.hosts).chain(names).any(|text| text.trim().is_empty()) {
@@ -65,7 +65,7 @@ impl AclSelection {
         })
     }
 
-    /// With the defaults, so that each filter is one ACL.
+    /// Adds the defaults, so that each filter is one ACL.
     pub(super) fn completed(mut self) -> Result<AclSelection> {
         let missing = |what: &str| Err(Fault::invalid(format!("no {what} is given")));
         if self.principals.is_empty() {

@@ -21,7 +21,7 @@ pub struct AclSet {
     pub operations: Vec<AclOperation>,
 }
 
-/// Sorted by principal and resource, denials first.
+/// Combines ACLs into sets, sorted by principal and resource, denials first.
 pub fn grouped(acls: impl IntoIterator<Item = AclBinding>) -> Vec<AclSet> {
     let mut groups = BTreeMap::<_, Vec<AclOperation>>::new();
     for AclBinding { pattern, entry } in acls {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::words::words;
 use crate::{Fault, Result, units};
 
-/// From the largest to the smallest.
+/// Units of bytes, from the largest to the smallest.
 const BYTE_UNITS: [(&str, f64); 7] = [
     ("GiB", 1_073_741_824.0),
     ("GB", 1e9),

@@ -23,7 +23,7 @@ pub struct CreateUser {
     /// The default is both.
     #[serde(default)]
     pub mechanisms: Vec<Mechanism>,
-    /// From 4096, the default, to 16384.
+    /// Number of iterations of the hash, from 4096, the default, to 16384.
     pub iterations: Option<i32>,
 }
 
@@ -37,7 +37,7 @@ pub struct SetPassword {
     /// The default is those that the user has. Other credentials are deleted, so that the old password ends.
     #[serde(default)]
     pub mechanisms: Vec<Mechanism>,
-    /// From 4096 to 16384. The default is the present number.
+    /// Number of iterations of the hash, from 4096 to 16384. The default is the present number.
     pub iterations: Option<i32>,
 }
 

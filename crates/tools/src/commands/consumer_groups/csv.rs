@@ -291,7 +291,7 @@ pub fn write(group: Option<&str>, partition: &TopicPartition, offset: i64) -> St
     format!("{group}{},{},{offset}\n", quote(&partition.topic), partition.partition)
 }
 
-/// In quotes when it is long or anything in it is below `-`, which is above the comma and the quote.
+/// Quotes a text that is long or has a character below `-`, such as a comma or a quote.
 fn quote(text: &str) -> String {
     if text.encode_utf16().count() > UNQUOTED_MAX || text.chars().any(|c| c <= ',') {
         return format!("\"{}\"", text.replace('"', "\"\""));

@@ -51,7 +51,7 @@ pub fn types(text: &str) -> Result<Vec<GroupType>, Exception> {
     Err(Exception::illegal_argument(format!("Invalid types list '{text}'. Valid types are: {valid}")))
 }
 
-/// As Java splits: what is empty at the end is left out.
+/// Splits as Java does: empty parts at the end are left out.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.trim_end_matches(',').split(',').map(str::trim)
 }

@@ -26,7 +26,7 @@ pub type Replica = (i32, TopicPartition);
 /// What a file with partitions asks for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Plan {
-    /// In the order of the file.
+    /// The partitions with their new replicas, in the order of the file.
     pub partitions: Vec<(TopicPartition, Vec<i32>)>,
     pub directories: BTreeMap<Replica, String>,
 }

@@ -43,7 +43,7 @@ pub enum Status {
 
 #[derive(Serialize)]
 pub struct Problem {
-    /// Of the setting, if the problem has only one.
+    /// The line of the setting, if the problem concerns only one.
     pub line: Option<usize>,
     pub message: String,
     pub remedy: Option<&'static str>,

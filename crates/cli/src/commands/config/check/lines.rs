@@ -3,7 +3,7 @@
 use klamm_config::parse_properties;
 
 pub struct Entry {
-    /// Of its first line, from 1.
+    /// Number of the entry's first line, from 1.
     pub line: usize,
     pub name: String,
     pub value: String,
