@@ -51,7 +51,6 @@ pub mod properties;
 pub mod registry;
 pub mod runtime;
 pub mod security;
-mod sorting;
 pub mod sorting;
 pub mod telemetry;
 

@@ -14,6 +14,3 @@ pub mod lines;
 pub mod read;
 pub mod selection;
 pub mod write;
-
-/// The result of a public function that waits.
-pub type LocalBoxFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + 'a>>;

@@ -16,8 +16,7 @@ use super::content::binary::{as_text, to_base64};
 use super::content::decode::{Decoder, Format, Part};
 use super::write::encode::{Encoder, Encoding};
 use super::write::writer::Draft;
-use crate::LocalBoxFuture;
-use klamm_operations::{Fault, Result};
+use klamm_operations::{Fault, LocalBoxFuture, Result};
 
 type Members = Vec<(String, Document)>;
 

@@ -84,7 +84,7 @@ pub fn check_syntax(expression: &str) -> Result<()> {
 
 impl<'a> Parser<'a> {
     fn new(expression: &'a str, alphabet: Option<Alphabet>) -> Parser<'a> {
-        let (rest, flags, names) = (expression.chars(), Flags::default(), BTreeSet::new());
+        let (rest, flags, names) = (expression.chars(), Flags::default(), SortedSet::new());
         Parser { rest, flags, alphabet, names, ranges_left: RANGES_MAX, has_no_names: false }
     }
 

@@ -5,12 +5,12 @@ use std::borrow::Cow;
 use bytes::Bytes;
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_client_core::registry::{self, Framed, SchemaId, header_name};
+use klamm_operations::LocalBoxFuture;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::binary::{as_text, to_base64, to_hex};
 use super::schemas::Schemas;
-use crate::LocalBoxFuture;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]

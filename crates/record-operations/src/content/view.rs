@@ -1,12 +1,12 @@
 //! Records as the API shows them: in full, or as previews of a bounded size.
 
 use klamm_client_core::consumer::ConsumedRecord;
+use klamm_operations::LocalBoxFuture;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 
 use super::decode::{Decoded, Decoder, Format, FormatChoice, Part};
-use crate::LocalBoxFuture;
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Record")]

@@ -9,12 +9,11 @@ use serde::Serialize;
 
 use super::scan::Scan;
 use super::source::Source;
-use crate::LocalBoxFuture;
 use crate::content::schemas::Schemas;
 use crate::content::view::RecordView;
 use crate::selection::{Order, Selection};
 use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
-use klamm_operations::{Fault, Result};
+use klamm_operations::{Fault, LocalBoxFuture, Result};
 
 const LIMIT_DEFAULT: usize = 50;
 const LIMIT_MAX: usize = 500;

@@ -14,13 +14,12 @@ use super::cursor::Cursor;
 use super::fetch::{Bounds, Want, is_out_of_range, is_passing};
 use super::partition_reader::{FirstStep, PartitionReader};
 use super::source::{Source, missing};
-use crate::LocalBoxFuture;
 use crate::content::decode::Decoder;
 use crate::content::matcher::Matcher;
 use crate::content::schemas::Schemas;
 use crate::selection::{Order, Selection};
 use klamm_operations::brokers::ask::Missing;
-use klamm_operations::{Fault, FaultKind, Result};
+use klamm_operations::{Fault, FaultKind, LocalBoxFuture, Result};
 
 /// Maximum size of the requests that are sent together.
 const ROUND_BYTES: usize = 6 << 20;

@@ -16,14 +16,13 @@ use super::pace::Pace;
 use super::polls::Polls;
 use super::sampling::{Arrivals, Limits, MATCHES_MAX, Position};
 use super::source::{Source, missing};
-use crate::LocalBoxFuture;
 use crate::content::decode::Decoder;
 use crate::content::matcher::Matcher;
 use crate::content::schemas::Schemas;
 use crate::content::view::RecordView;
 use crate::selection::{Order, Selection};
 use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
-use klamm_operations::{Fault, Result};
+use klamm_operations::{Fault, LocalBoxFuture, Result};
 
 /// Time between lookups of leaders and partitions.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);

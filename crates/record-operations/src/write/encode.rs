@@ -5,9 +5,8 @@ use klamm_schema::Document;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::LocalBoxFuture;
 use crate::content::binary::{from_base64, from_hex};
-use klamm_operations::{Fault, FaultKind, Result};
+use klamm_operations::{Fault, FaultKind, LocalBoxFuture, Result};
 
 /// How a text becomes bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::encode::{Encoder, Encoding, Input};
 use super::writer::{Draft, Writer};
-use crate::LocalBoxFuture;
+
 use klamm_operations::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
 const TIMEOUT: Duration = Duration::from_secs(10);

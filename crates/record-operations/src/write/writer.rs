@@ -8,9 +8,7 @@ use klamm_records::Header;
 
 use klamm_operations::brokers::layout::Layout;
 use klamm_operations::brokers::permission::{may_write, refusal};
-use klamm_operations::{Fault, Result};
-
-use crate::LocalBoxFuture;
+use klamm_operations::{Fault, LocalBoxFuture, Result};
 
 /// Maximum size of a record; that of a request to a broker by default. The topic's limit is usually lower.
 const RECORD_BYTES_MAX: usize = 100 << 20;
