@@ -8,8 +8,10 @@
 //!              ISR is empty); the last known leader, when ISR and ELR are empty
 //! Unclean      the same; else the first replica that is alive, which may lose records
 //! ```
+//!
+//! Unlike in Kafka, a broker that is no longer a replica is neither in the ELR nor the last known leader.
 
-use klamm_base::{SortedSet, Uuid};
+use klamm_base::Uuid;
 
 use super::reassignment;
 use crate::RecordOptions;
@@ -25,7 +27,7 @@ pub(crate) enum Election {
     Unclean,
 }
 
-/// Which replicas a partition shall have: all for now, and which of them come and go.
+/// The replicas that a partition will have, including those that are being added and removed.
 pub(crate) struct Target {
     pub replicas: Vec<i32>,
     pub adding: Vec<i32>,
@@ -126,10 +128,18 @@ impl Builder<'_> {
             self.elr = Vec::new();
             return;
         }
-        let candidates: SortedSet<i32> = self.elr.iter().chain(&self.input.partition.isr).copied().collect();
+        let mut elr = [&self.elr[..], &self.input.partition.isr].concat();
         let lost = self.input.unclean_shutdown;
-        let eligible = |id: &i32| !self.isr.contains(id) && Some(*id) != lost;
-        self.elr = candidates.into_iter().filter(eligible).collect();
+        elr.retain(|&id| self.keeps_its_log(id) && !self.isr.contains(&id) && Some(id) != lost);
+        elr.sort_unstable();
+        elr.dedup();
+        self.elr = elr;
+    }
+
+    /// Whether `broker` is a replica both before and after the change. A removed replica deletes its log. Kafka's
+    /// controller leaves it in the ELR, so it can still be listed there when a reassignment adds it again.
+    fn keeps_its_log(&self, broker: i32) -> bool {
+        self.input.partition.replicas.contains(&broker) && self.replicas.contains(&broker)
     }
 
     fn elect(&mut self) {
@@ -184,7 +194,7 @@ impl Builder<'_> {
             return None;
         }
         match self.input.partition.last_known_elr[..] {
-            [last] if (self.input.is_acceptable_leader)(last) => Some(last),
+            [last] if self.keeps_its_log(last) && (self.input.is_acceptable_leader)(last) => Some(last),
             _ => None,
         }
     }
@@ -232,10 +242,14 @@ impl Builder<'_> {
             return;
         }
         let partition = self.input.partition;
-        if self.record.leader == NO_LEADER && partition.last_known_elr.is_empty() {
-            self.record.last_known_elr = Some(vec![partition.leader]);
-        } else if self.record.leader >= 0 && !partition.last_known_elr.is_empty() {
-            self.record.last_known_elr = Some(Vec::new());
+        let mut last_known = match self.record.leader {
+            NO_LEADER if partition.last_known_elr.is_empty() => vec![partition.leader],
+            0.. => Vec::new(),
+            _ => partition.last_known_elr.clone(),
+        };
+        last_known.retain(|&id| self.keeps_its_log(id));
+        if last_known != partition.last_known_elr {
+            self.record.last_known_elr = Some(last_known);
         }
     }
 

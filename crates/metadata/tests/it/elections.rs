@@ -129,3 +129,46 @@ fn many_leaders_return_in_rounds() {
     cluster.after_ms(10);
     assert_eq!((due(&mut cluster), due(&mut cluster)), (500, 0));
 }
+
+/// With Kafka's controller, broker 1 stays in the ELR and the partition has no leader after the restart.
+#[test]
+fn a_replica_that_a_reassignment_removes_is_not_eligible() {
+    play(
+        &[1, 2],
+        &[("min.insync.replicas", "2")],
+        "move 2     => leader 2 epoch 1; isr 2
+         kill 2     => leader -1 epoch 2; elr 2; last 2
+         restart 2  => leader 2 epoch 3; isr 2; recovering",
+    );
+}
+
+/// With Kafka's controller, broker 1 becomes the leader with an empty log.
+#[test]
+fn a_removed_replica_does_not_lead_when_it_is_added_again() {
+    play(
+        &[1, 2],
+        &[("min.insync.replicas", "2")],
+        "move 2     => leader 2 epoch 1; isr 2
+         fence 1    => leader 2 epoch 1; isr 2
+         kill 2     => leader -1 epoch 2; elr 2; last 2
+         move 2,1   => leader -1 epoch 2; elr 2; last 2; replicas 2,1; adding 1
+         unfence 1  => leader -1 epoch 2; elr 2; last 2; replicas 2,1; adding 1
+         unfence 2  => leader 2 epoch 3; isr 2; replicas 2,1; adding 1",
+    );
+}
+
+#[test]
+fn a_cancelled_reassignment_leaves_no_added_replica_in_the_elr_or_as_last_known_leader() {
+    play(
+        &[1],
+        &[("min.insync.replicas", "2")],
+        "move 2,3    => leader 1 epoch 0; isr 1; replicas 2,3,1; adding 2,3; removing 1
+         isr 1: 1,2  => leader 1 epoch 0; isr 1,2; replicas 2,3,1; adding 2,3; removing 1
+         kill 1      => leader 2 epoch 1; isr 2; elr 1; replicas 2,3,1; adding 2,3; removing 1
+         kill 2      => leader -1 epoch 2; elr 1,2; last 2; replicas 2,3,1; adding 2,3; removing 1
+         set unclean.leader.election.enable=true => leader -1 epoch 2; elr 1,2; last 2; replicas 2,3,1; adding 2,3; removing 1
+         cancel      => leader -1 epoch 3; isr 1
+         unfence 2   => leader -1 epoch 3; isr 1
+         unfence 1   => leader 1 epoch 4; isr 1",
+    );
+}

@@ -317,6 +317,7 @@ fn check(image: &MetadataImage) {
             let (replicas, isr, elr) = (set(&partition.replicas), set(&partition.isr), set(&partition.elr));
             assert!(isr.is_subset(&replicas) && elr.is_subset(&replicas), "{what}");
             assert!(isr.is_disjoint(&elr), "{what}");
+            assert!(set(&partition.last_known_elr).is_subset(&replicas), "{what}");
             assert!(partition.leader == -1 || isr.contains(&partition.leader), "{what}");
             let fenced = |broker: &i32| image.cluster.broker(*broker).is_none_or(|broker| broker.fenced);
             // Without ELR the last in sync stays in the ISR when it leaves: no other replica may lead.

@@ -10,6 +10,8 @@ struct Scene {
     partition: PartitionRegistration,
     alive: Vec<i32>,
     target_isr: Vec<i32>,
+    /// A broker that the change adds to the replicas.
+    added: Option<i32>,
     min_isr: usize,
     election: Election,
     unclean_shutdown: Option<i32>,
@@ -35,6 +37,7 @@ fn scene() -> Scene {
         },
         alive: vec![1, 2, 3],
         target_isr: vec![1, 2, 3],
+        added: None,
         min_isr: 2,
         election: Election::Online,
         unclean_shutdown: None,
@@ -61,7 +64,11 @@ impl Scene {
             target_recovery_state: self.partition.leader_recovery_state,
             unclean_shutdown: self.unclean_shutdown,
             assigned: None,
-            target: None,
+            target: self.added.map(|id| Target {
+                replicas: [&self.partition.replicas[..], &[id]].concat(),
+                adding: vec![id],
+                removing: vec![],
+            }),
             is_acceptable_leader: &|id| self.alive.contains(&id),
             default_directory: &|_| directory_id::UNASSIGNED,
         }
@@ -229,4 +236,38 @@ fn an_added_replica_waits_until_it_is_in_sync() {
         (record.adding_replicas, record.isr, record.replicas),
         (Some(vec![]), Some(vec![1, 2, 3]), None)
     );
+}
+
+/// A partition without a leader whose lists name broker 4, which is not a replica. Kafka's controller writes such states.
+fn with_removed_replica(elr: &[i32], last_known_leader: i32) -> Scene {
+    let mut scene = Scene { target_isr: vec![], alive: vec![4], ..scene() };
+    let (elr, last_known_elr) = (elr.to_vec(), vec![last_known_leader]);
+    scene.partition =
+        PartitionRegistration { isr: vec![], leader: NO_LEADER, elr, last_known_elr, ..scene.partition };
+    scene
+}
+
+#[test]
+fn no_election_chooses_a_removed_replica() {
+    for election in [Election::Preferred, Election::Online, Election::Unclean] {
+        for elr in [&[][..], &[4], &[1, 4]] {
+            let after = Scene { election, ..with_removed_replica(elr, 4) }.after();
+            assert_eq!((after.leader, after.last_known_elr), (NO_LEADER, vec![]), "{election:?} {elr:?}");
+            assert!(!after.elr.contains(&4), "{election:?} {elr:?}");
+        }
+    }
+}
+
+#[test]
+fn a_removed_replica_that_is_added_again_is_not_eligible() {
+    for (elr, expected) in [(&[1, 4][..], &[1][..]), (&[], &[])] {
+        let after = Scene { added: Some(4), ..with_removed_replica(elr, 4) }.after();
+        assert_eq!((after.leader, &after.elr[..], after.last_known_elr), (NO_LEADER, expected, vec![]));
+    }
+}
+
+#[test]
+fn a_removed_replica_in_the_elr_does_not_block_the_last_known_leader() {
+    let after = Scene { alive: vec![1, 4], ..with_removed_replica(&[4], 1) }.after();
+    assert_eq!((after.leader, after.isr, after.elr), (1, vec![1], vec![]));
 }
