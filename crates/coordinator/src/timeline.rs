@@ -185,9 +185,11 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(klamm_testing::proptest_config!(256))]
+
         /// Readers see the same as after replaying the log up to the committed offset.
         #[test]
-        fn what_is_committed_is_what_the_log_says_up_to_there(
+        fn what_is_committed_is_what_the_log_says_up_to_there_randomized(
             changes in proptest::collection::vec((0..3_i64, 0..4_i32, proptest::option::of(0..9_i32)), 0..40),
             ends in proptest::collection::btree_set(0..60_i64, 1..5),
         ) {

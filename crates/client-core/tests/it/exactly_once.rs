@@ -10,6 +10,7 @@ use klamm_base::codec::Records;
 use klamm_client_core::producer::{NewRecord, Producer, ProducerOptions};
 use klamm_client_core::{Cluster, Rng, SeededRng};
 use klamm_records::{BatchView, Limits, Scratch};
+use klamm_testing::random::seeds;
 use klamm_wire::{ApiKey, InitProducerIdResponse, ProduceRequest};
 
 use crate::broker::{Asked, Broker, Reply};
@@ -122,15 +123,15 @@ async fn run(seed: u64, retries: u32) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_record_is_stored_twice_or_out_of_order() {
-    for seed in 0..12 {
+async fn no_record_is_stored_twice_or_out_of_order_randomized() {
+    for seed in seeds(0..12) {
         run(seed, u32::MAX).await;
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_record_is_stored_twice_or_out_of_order_with_one_retry() {
-    for seed in 0..12 {
+async fn no_record_is_stored_twice_or_out_of_order_with_one_retry_randomized() {
+    for seed in seeds(0..12) {
         run(seed, 1).await;
     }
 }

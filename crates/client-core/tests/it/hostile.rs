@@ -8,6 +8,7 @@ use klamm_client_core::admin::groups::committed_offsets;
 use klamm_client_core::admin::topics::{describe_topics, list_topics};
 use klamm_client_core::consumer::{ConsumerOptions, StartAt};
 use klamm_client_core::{Address, Cluster, ClusterOptions, Consumer, TopicPartition};
+use klamm_testing::random::seeds;
 use klamm_wire::ApiKey;
 use tokio::io::AsyncWriteExt;
 
@@ -30,8 +31,8 @@ fn noise(rng: &mut SeededRng) -> Bytes {
 }
 
 #[tokio::test]
-async fn noise_is_no_answer_and_no_panic() {
-    for seed in 0..60 {
+async fn noise_is_no_answer_and_no_panic_randomized() {
+    for seed in seeds(0..60) {
         let mut rng = SeededRng::new(seed);
         // Some of the brokers begin well.
         let is_polite = seed % 3 > 0;

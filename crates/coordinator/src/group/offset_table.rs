@@ -347,8 +347,10 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(klamm_testing::proptest_config!(256))]
+
         #[test]
-        fn offsets_are_found_as_in_a_map(
+        fn offsets_are_found_as_in_a_map_randomized(
             changes in proptest::collection::vec(
                 ((0..3_u8, 0..3_u8, -300..300_i32), proptest::option::of(0..3_usize)), 0..300),
             from in (0..3_u8, 0..3_u8, -300..300_i32),

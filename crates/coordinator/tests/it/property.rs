@@ -54,13 +54,13 @@ fn command() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 500, ..ProptestConfig::default() })]
+    #![proptest_config(klamm_testing::proptest_config!(500))]
 
     /// `Conversation::say` checks the shard after each command, also that its bytes are those of a recount, and that none
     /// of what is asked makes it grow beyond its limit. In the end every request has one answer, and a
     /// coordinator that reads the log knows the same generation and assignments.
     #[test]
-    fn any_conversation_ends_well(commands in proptest::collection::vec(command(), 1..60), hold_at in 0..60_usize, was_left in any::<bool>()) {
+    fn any_conversation_ends_well_randomized(commands in proptest::collection::vec(command(), 1..60), hold_at in 0..60_usize, was_left in any::<bool>()) {
         let mut conversation = Conversation::new();
         let mut text = Vec::new();
         let mut asked = 0;

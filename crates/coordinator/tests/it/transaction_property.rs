@@ -87,10 +87,10 @@ impl Seen {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(klamm_testing::proptest_config!(256))]
 
     #[test]
-    fn any_sequence_of_requests_keeps_the_order_of_epochs_and_decisions(steps in prop::collection::vec(step(), 1..80)) {
+    fn any_sequence_of_requests_keeps_the_order_of_epochs_and_decisions_randomized(steps in prop::collection::vec(step(), 1..80)) {
         let (mut coordinator, mut seen, mut is_held) = (Transactions::default(), Seen::default(), false);
         for step in steps {
             let line = match step {

@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crash_at_any_operation_takes_nothing_back() {
+    fn a_crash_at_any_operation_takes_nothing_back_randomized() {
         let mut points = 0;
         for deleted_records in [0, 2, 5, 10] {
             let mut subject = filled(hour());
@@ -292,7 +292,7 @@ mod tests {
             note(&subject, &mut seen);
             let config = subject.log.config().clone();
             for (disk, start) in seen {
-                for seed in 0..4 {
+                for seed in klamm_testing::random::seeds(0..4) {
                     let subject = Subject::after_cut(&disk, &config, seed);
                     let ends = subject.log.ends();
                     assert!(ends.log_start >= start, "{} after {start}", ends.log_start);

@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crash_at_any_operation_leaves_one_history() {
+    fn a_crash_at_any_operation_leaves_one_history_randomized() {
         let mut points = 0;
         for offset in 0..10 {
             let mut subject = filled();
@@ -301,7 +301,7 @@ mod tests {
             drop(subject);
             let during = during.iter().map(|disk| (disk, false));
             for (disk, is_over) in during.chain(after.iter().map(|disk| (disk, true))) {
-                for seed in 0..4 {
+                for seed in klamm_testing::random::seeds(0..4) {
                     let config = if is_over { &plain } else { &compacted };
                     let subject = Subject::after_cut(disk, config, seed);
                     check_history(&subject, offset as usize, is_over);

@@ -2,6 +2,7 @@
 
 use klamm_log::{AppendError, AppendOrigin, Appended, LogConfig};
 use klamm_records::patch;
+use klamm_testing::random::seeds;
 
 use crate::harness::{Subject, Wanted, batch, headers, open_params, small_config};
 
@@ -47,7 +48,7 @@ fn one_turn_is_one_write() {
 }
 
 #[test]
-fn a_sync_makes_the_name_durable_too() {
+fn a_sync_makes_the_name_durable_too_randomized() {
     let mut subject = Subject::create(&LogConfig::default());
     let (header, bytes) = batch(Wanted::default());
     let appended = subject.append_bytes(&header, bytes, AppendOrigin::Client, true).unwrap();
@@ -55,7 +56,7 @@ fn a_sync_makes_the_name_durable_too() {
     subject.turn().unwrap();
     assert_eq!(subject.log.ends().durable, 1);
     assert_eq!(subject.log.ends().recovery_point, 0);
-    for seed in 0..20 {
+    for seed in seeds(0..20) {
         subject.disk.power_cut(seed);
         let mut names = subject.file_names();
         names.sort();

@@ -17,6 +17,7 @@ use klamm_base::rng::{Rng, SeededRng};
 use klamm_log::disk::sim::{Damage, SimDisk};
 use klamm_log::{Checkpoint, Log, LogDir, LogFault, ReadError};
 use klamm_records::BatchHeader;
+use klamm_testing::random::{count_from, seeds};
 
 use crate::crash::checks::{AllResponses, all_responses};
 use crate::crash::explorer::{Effort, Explorer};
@@ -269,18 +270,15 @@ fn last_offset(bytes: &[u8]) -> i64 {
     last
 }
 
-fn cases() -> u64 {
-    let asked = std::env::var("KLAMM_CORRUPT_CASES").ok();
-    asked.and_then(|count| count.parse().ok()).unwrap_or(SAMPLE)
-}
-
 #[test]
-fn damage_is_repaired_or_refused_by_name() {
+fn damage_is_repaired_or_refused_by_name_randomized() {
     let subjects = [Subject::new(1, true), Subject::new(2, false)];
     let mut outcomes: SortedMap<(Kind, Outcome), u64> = SortedMap::new();
     let mut done = 0;
-    for seed in 0.. {
-        if done >= cases() {
+    let cases = count_from("KLAMM_CORRUPT_CASES").unwrap_or(seeds(0..SAMPLE).count() as u64);
+    // Some seeds damage nothing.
+    for seed in seeds(0..SAMPLE).endless() {
+        if done >= cases {
             break;
         }
         let mut rng = SeededRng::new(seed);

@@ -45,10 +45,10 @@ fn apply(bytes: &mut Vec<u8>, damage: &Damage) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(300))]
+    #![proptest_config(klamm_testing::proptest_config!(300))]
 
     #[test]
-    fn damaged_directories_are_survived(
+    fn damaged_directories_are_survived_randomized(
         partition in prop::sample::select(vec!["mixed-0", "txn-0"]),
         damages in prop::collection::vec((any::<prop::sample::Index>(), damage()), 1..4),
         clean: bool,
@@ -81,7 +81,7 @@ proptest! {
     }
 
     #[test]
-    fn a_scan_lets_no_bad_batch_through(
+    fn a_scan_lets_no_bad_batch_through_randomized(
         partition in prop::sample::select(vec!["mixed-0", "txn-0"]),
         damages in prop::collection::vec((any::<prop::sample::Index>(), damage()), 1..4),
     ) {
@@ -109,7 +109,7 @@ proptest! {
     }
 
     #[test]
-    fn decoders_take_any_bytes(bytes in prop::collection::vec(any::<u8>(), 0..300), text in "[0-9a-z:={}\", \n.-]{0,200}") {
+    fn decoders_take_any_bytes_randomized(bytes in prop::collection::vec(any::<u8>(), 0..300), text in "[0-9a-z:={}\", \n.-]{0,200}") {
         for bytes in [bytes.as_slice(), text.as_bytes()] {
             let _ = meta_properties::decode(bytes);
             let _ = clean_shutdown::decode(bytes);

@@ -47,10 +47,10 @@ fn answers(view: &LogView) -> Result<Vec<String>, ReadError> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(klamm_testing::proptest_config!(64))]
 
     #[test]
-    fn deleting_all_index_files_changes_no_answer(shapes in shapes(), interval in 0..600u32, clean: bool) {
+    fn deleting_all_index_files_changes_no_answer_randomized(shapes in shapes(), interval in 0..600u32, clean: bool) {
         let config = LogConfig { segment_bytes: 3000, index_interval_bytes: interval, ..LogConfig::default() };
         let subject = written(&shapes, &config);
         let expected = answers(&subject.log.view()).unwrap();
@@ -69,7 +69,7 @@ proptest! {
     }
 
     #[test]
-    fn the_files_are_what_the_batches_demand(shapes in shapes(), interval in 0..600u32) {
+    fn the_files_are_what_the_batches_demand_randomized(shapes in shapes(), interval in 0..600u32) {
         let config = LogConfig { segment_bytes: 3000, index_interval_bytes: interval, ..LogConfig::default() };
         let subject = written(&shapes, &config);
         let index_files = |subject: &Subject| {
@@ -91,7 +91,7 @@ proptest! {
     }
 
     #[test]
-    fn damaged_offset_indexes_change_no_answer(
+    fn damaged_offset_indexes_change_no_answer_randomized(
         shapes in shapes(),
         damage in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..20),
     ) {

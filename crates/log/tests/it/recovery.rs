@@ -3,6 +3,7 @@
 use klamm_log::disk::OpenMode;
 use klamm_log::disk::sim::{Faults, Loss};
 use klamm_log::{Checkpoint, DirKind, LogConfig, LogDir, LogFault, Malformed, MetaProperties, Shutdown};
+use klamm_testing::random::seeds;
 
 use crate::harness::{
     DIR, NOW_MS, Subject, TOPIC_ID, Wanted, disk_of, headers, open_params, partition_dir, small_config, tp,
@@ -96,9 +97,9 @@ fn segments_behind_the_cut_go() {
 }
 
 #[test]
-fn what_was_cut_off_never_comes_back() {
+fn what_was_cut_off_never_comes_back_randomized() {
     let config = LogConfig::default();
-    for seed in 0..60 {
+    for seed in seeds(0..60) {
         let mut subject = Subject::create(&config);
         for _ in 0..3 {
             subject.append(Wanted::default());
@@ -118,7 +119,7 @@ fn what_was_cut_off_never_comes_back() {
 }
 
 #[test]
-fn a_cut_that_is_interrupted_leaves_no_hole() {
+fn a_cut_that_is_interrupted_leaves_no_hole_randomized() {
     // Compacted, so that a hole between segments would be believed.
     let config = LogConfig { compact: true, ..small_config() };
     let damaged = || {
@@ -133,7 +134,7 @@ fn a_cut_that_is_interrupted_leaves_no_hole() {
     let (expected, operations) = (whole.read_all(0), whole.disk.operations());
     // The last one is the moment after everything was done.
     for at in 1..=operations + 1 {
-        for seed in 0..6 {
+        for seed in seeds(0..6) {
             let subject = damaged();
             subject.disk.set_faults(Faults { power_cut_at: Some(at), ..Faults::default() });
             let interrupted = crate::harness::open_again(&subject.disk, open_params(&config, false));
@@ -454,7 +455,7 @@ fn recovered_bytes_are_made_durable_when_asked() {
 }
 
 #[test]
-fn a_scan_that_came_to_the_disk_in_part_is_not_taken_for_none() {
+fn a_scan_that_came_to_the_disk_in_part_is_not_taken_for_none_randomized() {
     let config = small_config();
     let mut subject = filled(&config);
     subject.append(Wanted { timestamp: NOW_MS + 3, ..Wanted::default() });
@@ -469,7 +470,7 @@ fn a_scan_that_came_to_the_disk_in_part_is_not_taken_for_none() {
     subject.disk.kill();
     // This scan syncs nothing; what it has scanned is lost afterwards.
     let (subject, _) = subject.reopen(open(false));
-    for seed in 0..400 {
+    for seed in seeds(0..400) {
         let disk = subject.disk.fork();
         disk.power_cut_losing(Loss::ALL[seed as usize % Loss::ALL.len()], seed);
         let (_, log, _) = crate::harness::open_again(&disk, open(false)).unwrap();

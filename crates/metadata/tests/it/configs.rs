@@ -410,9 +410,11 @@ fn operations() -> impl Strategy<Value = (String, i8, Option<String>)> {
 }
 
 proptest! {
+    #![proptest_config(klamm_testing::proptest_config!(256))]
+
     /// After any requests, a topic's settings are valid together, and are those of the accepted requests.
     #[test]
-    fn a_topic_never_has_what_it_must_not_have(
+    fn a_topic_never_has_what_it_must_not_have_randomized(
         requests in prop::collection::vec(prop::collection::vec(operations(), 1..4), 1..30),
     ) {
         let mut cluster = with_topic();

@@ -153,10 +153,10 @@ fn restored(image: &MetadataImage, records: Vec<VersionedRecord>) -> ImageHistor
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
+    #![proptest_config(klamm_testing::proptest_config!(200))]
 
     #[test]
-    fn a_snapshot_loses_nothing_at_any_level((version, history) in history(), partitions in 1..4i32) {
+    fn a_snapshot_loses_nothing_at_any_level_randomized((version, history) in history(), partitions in 1..4i32) {
         let mut cluster = working(version);
         for record in history {
             cluster.apply(Decision::atomic(vec![VersionedRecord::new(record, 0)], ()));

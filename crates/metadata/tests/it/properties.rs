@@ -339,10 +339,10 @@ fn check(image: &MetadataImage) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
+    #![proptest_config(klamm_testing::proptest_config!(64))]
 
     #[test]
-    fn a_log_replays_to_the_state_that_wrote_it(steps in prop::collection::vec(step(), 1..60)) {
+    fn a_log_replays_to_the_state_that_wrote_it_randomized(steps in prop::collection::vec(step(), 1..60)) {
         let mut cluster = Cluster::active(&[]);
         let mut commit = true;
         for step in &steps {

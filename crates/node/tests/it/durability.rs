@@ -7,6 +7,7 @@ use klamm_sim::Script;
 use klamm_sim::calls::create_topic;
 use klamm_sim::requests::{batch, fetch, produce, records};
 use klamm_sim::{Client, SimNode};
+use klamm_testing::random::seeds;
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::{
     ApiKey, FetchRequest, FetchResponse, IncrementalAlterConfigsRequest, ProduceRequest, ProduceResponse,
@@ -38,18 +39,18 @@ fn after_a_power_cut(mut script: Script) -> Vec<String> {
 }
 
 #[test]
-fn with_commit_an_acknowledged_record_survives_a_power_cut() {
+fn with_commit_an_acknowledged_record_survives_a_power_cut_randomized() {
     let ways: [(&[_], &[_]); 3] = [(&[], &COMMIT), (&COMMIT, &[]), (&[], &[("flush.messages", "1")])];
-    for (seed, (broker, topic)) in (0..48).zip(ways.into_iter().cycle()) {
+    for (seed, (broker, topic)) in seeds(0..48).zip(ways.into_iter().cycle()) {
         assert_eq!(after_a_power_cut(with_settings(seed, broker, topic)), ["a", "b"], "seed {seed}");
     }
     let os = |seed| with_settings(seed, &COMMIT, &[("klamm.durability", "os")]);
-    assert!((0..16).any(|seed| after_a_power_cut(os(seed)).len() < 2), "with os nothing was ever lost");
+    assert!(seeds(0..16).any(|seed| after_a_power_cut(os(seed)).len() < 2), "with os nothing was ever lost");
 }
 
 #[test]
-fn a_new_default_of_the_cluster_applies_to_existing_topics() {
-    for seed in 0..16 {
+fn a_new_default_of_the_cluster_applies_to_existing_topics_randomized() {
+    for seed in seeds(0..16) {
         let mut script = with_settings(seed, &[], &[]);
         script.produce(&produce("t", &[(0, batch(&["before"]))]));
         let config = AlterableConfig {

@@ -8,6 +8,7 @@ use klamm_node::{ListenerRole, NodeFault, Severity, StartFault};
 use klamm_sim::calls::{create_topic, delete_topic, produce_to, read_all};
 use klamm_sim::requests::{batch, fetch, produce};
 use klamm_sim::{Client, SimNode};
+use klamm_testing::random::seeds;
 use klamm_wire::metadata::MetadataRequestTopic;
 use klamm_wire::{
     ApiKey, FetchResponse, MetadataRequest, MetadataResponse, ProduceResponse, VoteRequest, VoteResponse,
@@ -128,8 +129,8 @@ fn a_read_only_file_system_is_a_failed_directory_when_something_is_written() {
 }
 
 #[test]
-fn a_directory_that_comes_back_has_everything_that_was_acknowledged() {
-    for seed in 0..20 {
+fn a_directory_that_comes_back_has_everything_that_was_acknowledged_randomized() {
+    for seed in seeds(0..20) {
         let (mut sim, mut client) = running(seed);
         assert_eq!(produce_to(&mut sim, &mut client, "t", 1, &["a"]), 0);
         fail(&mut sim, &mut client, "/two", "t", 1);

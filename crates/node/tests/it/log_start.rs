@@ -11,6 +11,7 @@ use klamm_sim::calls::create_topic;
 use klamm_sim::client::Pending;
 use klamm_sim::machine::DIR;
 use klamm_sim::requests::{batch, fetch, produce, records};
+use klamm_testing::random::seeds;
 use klamm_wire::delete_records::{DeleteRecordsPartition, DeleteRecordsTopic};
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
@@ -126,8 +127,8 @@ fn the_response_waits_for_the_checkpoint() {
 }
 
 #[test]
-fn an_acknowledged_log_start_survives_a_power_cut() {
-    for seed in 0..50 {
+fn an_acknowledged_log_start_survives_a_power_cut_randomized() {
+    for seed in seeds(0..50) {
         let mut script = Script::with_configs("t", 1, &[("flush.messages", "1")]);
         script.sim.rng = SeededRng::new(seed);
         script.produce(&produce("t", &[(0, batch(&["a", "b"]))]));
@@ -366,9 +367,9 @@ fn changed_settings_apply_at_the_next_check() {
 }
 
 #[test]
-fn records_older_than_flush_ms_survive_a_power_cut() {
+fn records_older_than_flush_ms_survive_a_power_cut_randomized() {
     let overrides = [("log.flush.scheduler.interval.ms", "1000"), ("log.initial.task.delay.ms", "0")];
-    for seed in 0..20 {
+    for seed in seeds(0..20) {
         let mut sim = SimNode::started(seed, &overrides);
         let mut client = klamm_sim::Client::new(&sim);
         let topic_id = create_topic(&mut sim, &mut client, "t", 1, &[("flush.ms", "3000")]);
@@ -387,8 +388,8 @@ fn records_older_than_flush_ms_survive_a_power_cut() {
 
 /// Random starts and stops: no log start or record that a client has seen changes.
 #[test]
-fn a_log_start_never_decreases_and_all_records_above_it_are_kept() {
-    for seed in 0..6 {
+fn a_log_start_never_decreases_and_all_records_above_it_are_kept_randomized() {
+    for seed in seeds(0..6) {
         let configs = [("segment.bytes", "1048576"), ("flush.messages", "1"), ("retention.bytes", "1500000")];
         let mut script = Script::with_configs("t", 1, &configs);
         script.sim.rng = SeededRng::new(seed);

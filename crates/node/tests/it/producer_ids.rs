@@ -4,6 +4,7 @@ use klamm_base::SortedSet;
 use klamm_base::rng::Rng;
 use klamm_sim::client::Pending;
 use klamm_sim::{Client, SimNode};
+use klamm_testing::random::seeds;
 use klamm_wire::{ApiKey, InitProducerIdRequest, InitProducerIdResponse};
 
 fn plain() -> InitProducerIdRequest {
@@ -71,8 +72,8 @@ fn a_thousand_requests_share_a_block() {
 }
 
 #[test]
-fn no_id_is_returned_twice_after_power_cuts() {
-    for seed in 0..30 {
+fn no_id_is_returned_twice_after_power_cuts_randomized() {
+    for seed in seeds(0..30) {
         let mut sim = SimNode::started(seed, &[]);
         let mut told = SortedSet::new();
         for _ in 0..6 {

@@ -2,6 +2,7 @@
 
 use klamm_base::Uuid;
 use klamm_sim::{Client, SimNode};
+use klamm_testing::random::seeds;
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicResult};
 use klamm_wire::delete_topics::DeleteTopicState;
 use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponseTopic};
@@ -223,8 +224,8 @@ fn topics_stay_where_deletion_is_switched_off() {
 }
 
 #[test]
-fn acknowledged_changes_survive_a_power_cut() {
-    for seed in 0..20 {
+fn acknowledged_changes_survive_a_power_cut_randomized() {
+    for seed in seeds(0..20) {
         let mut admin = Admin::new(seed, &[]);
         admin.create(7, &creating(&["kept", "gone"]));
         admin.delete(5, &deleting(&["gone"]));

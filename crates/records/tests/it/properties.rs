@@ -45,10 +45,10 @@ fn lenient() -> ProduceRules {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(300) })]
+    #![proptest_config(klamm_testing::proptest_config!(300))]
 
     #[test]
-    fn what_is_built_validates_and_reads_back(options in any_options(), records in vec(any_record(), 1..60)) {
+    fn what_is_built_validates_and_reads_back_randomized(options in any_options(), records in vec(any_record(), 1..60)) {
         let mut scratch = Scratch::new();
         let batch = build(options, &records);
         let validated = validate(&batch, &lenient(), &mut scratch).unwrap();
@@ -61,7 +61,7 @@ proptest! {
     }
 
     #[test]
-    fn valid_batches_can_be_read(
+    fn valid_batches_can_be_read_randomized(
         options in any_options(),
         records in vec(any_record(), 1..8),
         changes in vec((any::<prop::sample::Index>(), any::<u8>()), 1..4),
@@ -79,7 +79,7 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_answered(mut bytes in vec(any::<u8>(), 0..300), magic in -1i8..4, length in 0i32..300) {
+    fn any_bytes_are_answered_randomized(mut bytes in vec(any::<u8>(), 0..300), magic in -1i8..4, length in 0i32..300) {
         let mut scratch = Scratch::new();
         if bytes.len() > 21 {
             bytes[8..12].copy_from_slice(&length.to_be_bytes());
@@ -103,13 +103,13 @@ proptest! {
     }
 
     #[test]
-    fn any_stream_is_answered(codec in any_codec(), bytes in vec(any::<u8>(), 0..400)) {
+    fn any_stream_is_answered_randomized(codec in any_codec(), bytes in vec(any::<u8>(), 0..400)) {
         let limits = Limits { decompressed_bytes_max: 1 << 20, ..Limits::default() };
         let _ = decompress(codec, &bytes, &limits, &mut Scratch::new(), &mut BytesMut::new());
     }
 
     #[test]
-    fn codecs_give_back_what_they_took(
+    fn codecs_give_back_what_they_took_randomized(
         codec in any_codec(),
         seed in vec(any::<u8>(), 0..200),
         times in 0usize..1500,
@@ -122,7 +122,7 @@ proptest! {
     }
 
     #[test]
-    fn headers_survive(head in any::<[u8; 32]>(), tail in any::<[u8; 29]>()) {
+    fn headers_survive_randomized(head in any::<[u8; 32]>(), tail in any::<[u8; 29]>()) {
         let mut bytes: Vec<u8> = head.iter().chain(&tail).copied().collect();
         bytes[16] = 2;
         bytes[8] &= 0x7f;

@@ -106,8 +106,10 @@ fn some_resource_is_allowed_unless_denials_cover_all_allowed_ones() {
 }
 
 proptest! {
+    #![proptest_config(klamm_testing::proptest_config!(256))]
+
     #[test]
-    fn the_index_selects_what_a_search_through_all_acls_selects(
+    fn the_index_selects_what_a_search_through_all_acls_selects_randomized(
         patterns in prop::collection::vec((any::<bool>(), "[aäö*]{1,3}", any::<bool>()), 0..20),
         name in "[aäö*]{0,4}",
     ) {

@@ -184,12 +184,12 @@ fn each_address_has_its_own_rate_of_connections() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(klamm_testing::proptest_config!(48))]
 
     /// Sends for ten minutes as fast as its throttle times allow. The tolerance is for the burst, and for the oldest sample,
     /// which leaves the window as a whole.
     #[test]
-    fn a_greedy_client_gets_about_its_quota(
+    fn a_greedy_client_gets_about_its_quota_randomized(
         kind in prop::sample::select(vec![QuotaKind::Produce, QuotaKind::Fetch, QuotaKind::ControllerMutation]),
         limit in 100..100_000usize,
         percents in prop::collection::vec(5..100usize, 1..8),
@@ -212,7 +212,7 @@ proptest! {
     }
 
     #[test]
-    fn extreme_values_give_valid_throttle_times(
+    fn extreme_values_give_valid_throttle_times_randomized(
         limit in prop::sample::select(vec![f64::MIN_POSITIVE, 1e-9, 1.0, 9e18, f64::MAX, f64::INFINITY]),
         samples in prop::sample::select(vec![1, 11, i32::MAX as u32]),
         seconds in prop::sample::select(vec![1, i64::from(i32::MAX)]),

@@ -10,6 +10,7 @@ use klamm_base::rng::{Rng, SeededRng};
 use klamm_log::DiskFile;
 use klamm_log::disk::real::RealDisk;
 use klamm_log::disk::{Disk, OpenMode};
+use klamm_testing::random::seeds;
 use tempfile::TempDir;
 
 use crate::harness::{Client, ECHO, FILE, MARK, Server, limits, request};
@@ -42,9 +43,9 @@ fn parts(content: &[u8], rng: &mut SeededRng, sizes: &[usize]) -> (Vec<u8>, Vec<
 }
 
 /// Responses of one to six parts of all sizes, pipelined.
-fn expect_all_parts(client: &mut Client, content: &[u8], rounds: usize) {
-    let mut rng = SeededRng::new(11);
-    for _ in 0..rounds {
+fn expect_all_parts(client: &mut Client, content: &[u8], seeds: impl Iterator<Item = u64>) {
+    for seed in seeds {
+        let mut rng = SeededRng::new(seed);
         let asked: Vec<_> = (0..4)
             .map(|_| {
                 let count = 1 + rng.below(6);
@@ -62,19 +63,19 @@ fn expect_all_parts(client: &mut Client, content: &[u8], rounds: usize) {
 }
 
 #[test]
-fn parts_of_files_leave_as_they_are() {
+fn parts_of_files_leave_as_they_are_randomized() {
     let dir = TempDir::new().expect("a directory");
     let (content, file) = file(dir.path());
     let server = Server::with(limits(), Some(file));
-    expect_all_parts(&mut server.connect(), &content, 8);
+    expect_all_parts(&mut server.connect(), &content, seeds(0..8));
 }
 
 #[test]
-fn a_file_without_a_descriptor_is_read() {
+fn a_file_without_a_descriptor_is_read_randomized() {
     let dir = TempDir::new().expect("a directory");
     let (content, file) = file(dir.path());
     let server = Server::with(limits(), Some(Arc::new(NoDescriptor(file))));
-    expect_all_parts(&mut server.connect(), &content, 4);
+    expect_all_parts(&mut server.connect(), &content, seeds(0..4));
 }
 
 #[test]
@@ -108,7 +109,7 @@ fn a_client_that_stops_reading_does_not_delay_others() {
     for _ in 0..200 {
         mute.send(&parts(&content, &mut rng, &[5_000_000, 60_000, 60_000]).0);
     }
-    expect_all_parts(&mut server.connect(), &content, 2);
+    expect_all_parts(&mut server.connect(), &content, 0..2);
     let begun = server.stage.begun();
     assert!(begun < 8 + 64, "{begun} have begun; most requests of the mute reader wait in its socket");
 }

@@ -1,6 +1,7 @@
 //! From bytes to frames, however the bytes come.
 
 use klamm_base::rng::{Rng, SeededRng};
+use klamm_testing::random::seeds;
 
 use crate::harness::{ECHO, Server, limits, request};
 
@@ -28,34 +29,37 @@ fn many_frames_may_come_at_once() {
 
 /// Sizes around every bound of the receive buffers, cut into pieces of all sizes.
 #[test]
-fn frames_come_back_whole_however_they_are_cut() {
-    let server = Server::start();
-    let mut client = server.connect();
-    let mut rng = SeededRng::new(20261121);
-    let sizes = [4, 5, 4095, 4096, 4097, 65_535, 65_537, 262_143, 262_144, 262_145, 700_000, 3_000_000];
-    let frames: Vec<_> = (0..60)
-        .map(|number| {
-            let size = sizes[rng.below(sizes.len() as u64) as usize];
-            let rest: Vec<u8> = (4..size).map(|_| rng.next_u64() as u8).collect();
-            request(ECHO, number, &rest)
-        })
-        .collect();
-    let bytes = frames.concat();
-    let mut sender = crate::harness::Client { socket: client.socket.try_clone().expect("a second handle") };
-    let sending = std::thread::spawn(move || {
-        let mut left = &bytes[..];
-        while !left.is_empty() {
-            let magnitude = rng.below(20);
-            let cut = 1 + rng.below(1 << magnitude) as usize;
-            let (now, later) = left.split_at(cut.min(left.len()));
-            sender.send(now);
-            left = later;
+fn frames_come_back_whole_however_they_are_cut_randomized() {
+    for seed in seeds(0..1) {
+        let server = Server::start();
+        let mut client = server.connect();
+        let mut rng = SeededRng::new(seed);
+        let sizes = [4, 5, 4095, 4096, 4097, 65_535, 65_537, 262_143, 262_144, 262_145, 700_000, 3_000_000];
+        let frames: Vec<_> = (0..60)
+            .map(|number| {
+                let size = sizes[rng.below(sizes.len() as u64) as usize];
+                let rest: Vec<u8> = (4..size).map(|_| rng.next_u64() as u8).collect();
+                request(ECHO, number, &rest)
+            })
+            .collect();
+        let bytes = frames.concat();
+        let mut sender =
+            crate::harness::Client { socket: client.socket.try_clone().expect("a second handle") };
+        let sending = std::thread::spawn(move || {
+            let mut left = &bytes[..];
+            while !left.is_empty() {
+                let magnitude = rng.below(20);
+                let cut = 1 + rng.below(1 << magnitude) as usize;
+                let (now, later) = left.split_at(cut.min(left.len()));
+                sender.send(now);
+                left = later;
+            }
+        });
+        for frame in &frames {
+            client.expect_echo(frame);
         }
-    });
-    for frame in &frames {
-        client.expect_echo(frame);
+        sending.join().expect("all was sent");
     }
-    sending.join().expect("all was sent");
 }
 
 #[test]

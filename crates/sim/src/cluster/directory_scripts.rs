@@ -5,6 +5,7 @@ use std::path::Path;
 use klamm_log::disk::sim::Faults;
 use klamm_metadata::directory_id::LOST;
 use klamm_metadata::image::PartitionRegistration;
+use klamm_testing::random::seeds;
 
 use super::Cluster;
 use super::member::DIRECTORIES;
@@ -212,8 +213,8 @@ fn a_damaged_leader_hands_over_and_is_copied_again() {
 }
 
 #[test]
-fn a_damaged_follower_is_copied_again_and_is_never_in_the_isr_while_empty() {
-    for seed in 1..=4 {
+fn a_damaged_follower_is_copied_again_and_is_never_in_the_isr_while_empty_randomized() {
+    for seed in seeds(1..5) {
         let mut cluster = Cluster::idle(seed);
         let (leader, follower) = (cluster.registration(0).leader, cluster.followers()[0]);
         cluster.let_pass(5_000);

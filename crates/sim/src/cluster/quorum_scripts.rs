@@ -4,6 +4,7 @@ use klamm_base::Mono;
 use klamm_base::rng::{SeededRng, random_uuid};
 use klamm_metadata::bootstrap::FormatQuorum;
 use klamm_raft::VoterSet;
+use klamm_testing::random::seeds;
 
 use super::Cluster;
 use super::network::Delays;
@@ -33,8 +34,8 @@ impl Cluster {
 }
 
 #[test]
-fn controllers_whose_connections_are_reset_keep_their_leader() {
-    for seed in 0..4 {
+fn controllers_whose_connections_are_reset_keep_their_leader_randomized() {
+    for seed in seeds(0..4) {
         let mut cluster = Cluster::with_static_voters(seed);
         let before = cluster.elections.last();
         for pause_ms in [2_500, 700, 10, 1, 2_500] {
@@ -46,8 +47,8 @@ fn controllers_whose_connections_are_reset_keep_their_leader() {
 }
 
 #[test]
-fn controllers_behind_a_firewall_that_refuses_connections_for_a_moment_keep_their_leader() {
-    for seed in 0..4 {
+fn controllers_behind_a_firewall_that_refuses_connections_for_a_moment_keep_their_leader_randomized() {
+    for seed in seeds(0..4) {
         let mut cluster = Cluster::with_static_voters(seed);
         let before = cluster.elections.last();
         for refused_ms in [1, 50, 300, 700] {
@@ -60,9 +61,9 @@ fn controllers_behind_a_firewall_that_refuses_connections_for_a_moment_keep_thei
 }
 
 #[test]
-fn a_killed_active_controller_is_replaced_before_the_fetch_timeout() {
+fn a_killed_active_controller_is_replaced_before_the_fetch_timeout_randomized() {
     let mut replaced = 0;
-    for seed in 0..SEEDS {
+    for seed in seeds(0..SEEDS) {
         let mut cluster = Cluster::with_static_voters(seed);
         let (epoch, leader) = cluster.elections.last();
         cluster.machine(leader).kill();
@@ -93,8 +94,8 @@ fn a_controller_without_a_vote_says_what_it_needs() {
 }
 
 #[test]
-fn the_leader_shows_the_new_disk_of_a_voter() {
-    for seed in 0..4 {
+fn the_leader_shows_the_new_disk_of_a_voter_randomized() {
+    for seed in seeds(0..4) {
         let mut cluster = Cluster::with_static_voters(seed);
         let (epoch, leader) = cluster.elections.last();
         let replaced = if leader == 1 { 2 } else { 1 };

@@ -9,6 +9,7 @@ use klamm_base::{ErrorCode, Mono, SortedMap};
 use klamm_log::disk::sim::Loss;
 use klamm_node::{Channel, ListenerRole, Phase, Recipient};
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
+use klamm_testing::random::seeds;
 use klamm_wire::fetch::{FetchableTopicResponse, LeaderIdAndEpoch, PartitionData};
 use klamm_wire::{ApiKey, BrokerHeartbeatRequest, FetchResponse};
 
@@ -144,11 +145,11 @@ fn a_broker_that_has_lost_its_metadata_log_keeps_its_partitions() {
 }
 
 #[test]
-fn a_broker_starts_with_a_damaged_end_of_its_metadata_log() {
+fn a_broker_starts_with_a_damaged_end_of_its_metadata_log_randomized() {
     let mut cluster = Cluster::started(1);
     // Until there is a snapshot that contains records without a sync.
     cluster.run_for(20_000);
-    for seed in 0..4 {
+    for seed in seeds(0..4) {
         cluster.cut_power_losing(BROKER, Loss::Sectors, seed);
         cluster.recover();
     }

@@ -1,10 +1,11 @@
 //! Clusters from seeds.
 
-use std::ops::RangeInclusive;
+use std::ops::Range;
 
 use klamm_sim::cluster::{self, Outcome};
+use klamm_testing::random::seeds_from;
 
-use crate::seeds_or;
+use crate::SEEDS_VARIABLE;
 
 /// Events with faults in one run.
 const STEPS: u32 = 6_000;
@@ -13,7 +14,7 @@ const REPLICATED_STEPS: u32 = 10_000;
 
 #[test]
 fn a_cluster_keeps_its_promises_and_recovers_from_all_faults() {
-    let all = run_all(1..=6, |seed, is_shown| cluster::run(seed, STEPS, is_shown));
+    let all = run_all(1..7, |seed, is_shown| cluster::run(seed, STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(&[
         ("seconds", sum(|run| run.seconds)),
@@ -33,7 +34,7 @@ fn a_cluster_keeps_its_promises_and_recovers_from_all_faults() {
 
 #[test]
 fn c_what_a_quorum_of_three_has_answered_stays() {
-    let all = run_all(1..=6, |seed, is_shown| cluster::run_with_voters(seed, STEPS, is_shown));
+    let all = run_all(1..7, |seed, is_shown| cluster::run_with_voters(seed, STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(&[
         ("kills", sum(|run| run.kills.into())),
@@ -47,7 +48,7 @@ fn c_what_a_quorum_of_three_has_answered_stays() {
 
 #[test]
 fn m3_answered_changes_stay_when_voters_change_and_lose_their_disks() {
-    let all = run_all(1..=13, |seed, is_shown| cluster::run_with_voter_changes(seed, STEPS, is_shown));
+    let all = run_all(1..14, |seed, is_shown| cluster::run_with_voter_changes(seed, STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(&[
         ("seconds", sum(|run| run.seconds)),
@@ -65,7 +66,7 @@ fn m3_answered_changes_stay_when_voters_change_and_lose_their_disks() {
 
 #[test]
 fn b1_replicated_records_survive_and_all_replicas_become_equal() {
-    let all = run_all(1..=5, |seed, is_shown| cluster::run_replicated(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(1..6, |seed, is_shown| cluster::run_replicated(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(&[
         ("seconds", sum(|run| run.seconds)),
@@ -83,7 +84,7 @@ fn b1_replicated_records_survive_and_all_replicas_become_equal() {
 
 #[test]
 fn b1_replicated_records_survive_on_nodes_that_are_brokers_and_controllers() {
-    let all = run_all(1..=5, |seed, is_shown| cluster::run_combined(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(1..6, |seed, is_shown| cluster::run_combined(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(&[
         ("seconds", sum(|run| run.seconds)),
@@ -100,8 +101,7 @@ fn b1_replicated_records_survive_on_nodes_that_are_brokers_and_controllers() {
 
 #[test]
 fn replicated_records_survive_failed_directories_and_moves() {
-    let all =
-        run_all(1..=5, |seed, is_shown| cluster::run_with_directories(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(1..6, |seed, is_shown| cluster::run_with_directories(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(&[
         ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
@@ -114,7 +114,7 @@ fn replicated_records_survive_failed_directories_and_moves() {
 }
 
 /// Runs the ordinary seeds or those that are asked for, every fifth one twice.
-fn run_all(ordinary: RangeInclusive<u64>, run: impl Fn(u64, bool) -> Outcome) -> Vec<Outcome> {
+fn run_all(ordinary: Range<u64>, run: impl Fn(u64, bool) -> Outcome) -> Vec<Outcome> {
     let is_shown = std::env::var_os("KLAMM_SIM_EVENTS").is_some();
     let run_one = |seed: u64| {
         let run = || std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(seed, is_shown)));
@@ -124,7 +124,7 @@ fn run_all(ordinary: RangeInclusive<u64>, run: impl Fn(u64, bool) -> Outcome) ->
         }
         outcome
     };
-    seeds_or(ordinary).map(run_one).collect()
+    seeds_from(SEEDS_VARIABLE, ordinary).map(run_one).collect()
 }
 
 /// The runs must contain the events that they test.

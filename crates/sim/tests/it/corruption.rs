@@ -14,6 +14,7 @@ use klamm_log::disk::{Disk, OpenMode};
 use klamm_sim::calls::{self, Found};
 use klamm_sim::machine::DIR;
 use klamm_sim::{Client, SimNode};
+use klamm_testing::random::{count_from, seeds};
 
 const SAMPLE: u64 = 30;
 const TOPICS: [(&str, i32); 2] = [("rolled", 1), ("small", 2)];
@@ -223,18 +224,15 @@ impl Case<'_> {
     }
 }
 
-fn cases() -> u64 {
-    let asked = std::env::var("KLAMM_CORRUPT_CASES").ok();
-    asked.and_then(|count| count.parse().ok()).unwrap_or(SAMPLE)
-}
-
 #[test]
-fn a_node_serves_intact_records_and_names_damaged_files() {
+fn a_node_serves_intact_records_and_names_damaged_files_randomized() {
     let subjects = [Left::Clean, Left::Killed, Left::OldFormat].map(Subject::new);
     let mut outcomes: SortedMap<(String, Outcome), u64> = SortedMap::new();
     let mut done = 0;
-    for seed in 0.. {
-        if done >= cases() {
+    let cases = count_from("KLAMM_CORRUPT_CASES").unwrap_or(seeds(0..SAMPLE).count() as u64);
+    // Some seeds damage nothing.
+    for seed in seeds(0..SAMPLE).endless() {
+        if done >= cases {
             break;
         }
         let mut rng = SeededRng::new(seed);

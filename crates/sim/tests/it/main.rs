@@ -3,28 +3,20 @@
 mod cluster;
 mod corruption;
 
-use std::ops::RangeInclusive;
-
 use klamm_sim::churn;
 use klamm_sim::workload::{self, Outcome};
+use klamm_testing::random::seeds_from;
 
 /// Steps of one run.
 const STEPS: u32 = 250;
 
-/// Seeds that `KLAMM_SIM_SEEDS` asks for, as `first-last`; those of the ordinary test run without it.
-fn seeds_or(ordinary: RangeInclusive<u64>) -> RangeInclusive<u64> {
-    let asked = std::env::var("KLAMM_SIM_SEEDS").ok();
-    let parsed = asked.as_deref().and_then(|text| text.split_once('-'));
-    match parsed.map(|(first, last)| (first.parse(), last.parse())) {
-        Some((Ok(first), Ok(last))) => first..=last,
-        _ => ordinary,
-    }
-}
+/// Continuous integration runs these tests optimised, with new seeds in this variable.
+const SEEDS_VARIABLE: &str = "KLAMM_SIM_SEEDS";
 
 #[test]
 fn nothing_acknowledged_is_lost_or_doubled_and_a_seed_repeats_itself() {
     let mut all = Vec::new();
-    for seed in seeds_or(1..=20) {
+    for seed in seeds_from(SEEDS_VARIABLE, 1..21) {
         let run = || std::panic::catch_unwind(|| workload::run(seed, STEPS));
         let outcome = run().unwrap_or_else(|_| panic!("seed {seed} fails"));
         // Every tenth seed twice: the same trace, down to the bytes on the disk.
@@ -50,7 +42,7 @@ fn nothing_acknowledged_is_lost_or_doubled_and_a_seed_repeats_itself() {
 #[test]
 fn acknowledged_records_survive_while_topics_are_deleted_and_created() {
     let mut all = Vec::new();
-    for seed in seeds_or(1..=3) {
+    for seed in seeds_from(SEEDS_VARIABLE, 1..4) {
         let run = || std::panic::catch_unwind(|| churn::run(seed, STEPS));
         let outcome = run().unwrap_or_else(|_| panic!("seed {seed} fails"));
         if seed % 3 == 0 {

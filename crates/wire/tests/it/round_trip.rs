@@ -4,6 +4,7 @@ use crate::random_json;
 use bytes::Bytes;
 use klamm_base::codec::{AnyMessage, EncodeError, MessageType, Reader, Writer};
 use klamm_base::rng::{Rng, SeededRng};
+use klamm_testing::random::seeds;
 use klamm_wire::registry;
 
 const SEEDS: u64 = 8;
@@ -21,7 +22,7 @@ fn encode(message: &dyn AnyMessage, version: i16) -> Bytes {
 fn for_each_sample(mut check: impl FnMut(&MessageType, i16, Box<dyn AnyMessage>, &mut SeededRng)) {
     for message in registry() {
         for version in message.schema.versions.iter() {
-            for seed in 0..SEEDS {
+            for seed in seeds(0..SEEDS) {
                 let mut rng = SeededRng::new(seed);
                 let json = random_json::message(message.schema, version, &mut rng);
                 let value = (message.from_json)(&json, version);
@@ -53,7 +54,7 @@ fn defaults_come_back() {
 }
 
 #[test]
-fn any_values_come_back() {
+fn any_values_come_back_randomized() {
     for_each_sample(|message, version, value, _| {
         let mut r = Reader::new(encode(&*value, version));
         let read = (message.decode)(&mut r, version).expect("what was written");
@@ -67,7 +68,7 @@ fn any_values_come_back() {
 }
 
 #[test]
-fn bytes_after_the_message_are_left_alone() {
+fn bytes_after_the_message_are_left_alone_randomized() {
     for_each_sample(|message, version, value, _| {
         let mut bytes = encode(&*value, version).to_vec();
         bytes.extend([1, 2, 3]);
@@ -79,7 +80,7 @@ fn bytes_after_the_message_are_left_alone() {
 }
 
 #[test]
-fn a_message_cut_anywhere_is_refused() {
+fn a_message_cut_anywhere_is_refused_randomized() {
     for_each_sample(|message, version, value, rng| {
         let bytes = encode(&*value, version);
         for _ in 0..bytes.len().min(16) {
@@ -91,7 +92,7 @@ fn a_message_cut_anywhere_is_refused() {
 }
 
 #[test]
-fn damaged_bytes_are_refused_or_mean_something() {
+fn damaged_bytes_are_refused_or_mean_something_randomized() {
     for_each_sample(|message, version, value, rng| {
         let bytes = encode(&*value, version);
         for _ in 0..bytes.len().min(16) {
@@ -108,11 +109,11 @@ fn damaged_bytes_are_refused_or_mean_something() {
 }
 
 #[test]
-fn noise_is_refused_or_means_something() {
+fn noise_is_refused_or_means_something_randomized() {
     for message in registry() {
         for version in message.schema.versions.iter() {
-            let mut rng = SeededRng::new(u64::from(version.unsigned_abs()) + 1);
-            for _ in 0..32 {
+            for seed in seeds(0..32) {
+                let mut rng = SeededRng::new(seed ^ (u64::from(version.unsigned_abs()) << 56));
                 let len = rng.below(200);
                 let noise: Vec<u8> = (0..len).map(|_| (rng.next_u64() >> (8 * rng.below(8))) as u8).collect();
                 // Nothing to compare with; it must only come to an end without a panic.

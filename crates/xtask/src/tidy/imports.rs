@@ -160,6 +160,7 @@ const CRATES: &[Entry] = &[
         "sim",
         &["base", "wire", "records", "config", "raft", "replica", "metadata", "coordinator", "log", "node"],
     ),
+    with_io("testing", &[]),
     // The minimal broker validates batches, and the clients build them.
     with_io("bench", &["records"]),
     with_io("xtask", &["base", "wire", "config", "metadata", "coordinator", "raft"]),
@@ -205,8 +206,9 @@ fn check_imports(entry: &Entry, dependencies: &[Dependency<'_>]) -> Findings {
                     && ["base", "wire", "client", "client-core", "records", "http"]
                         .contains(&imported.name)
                     && dependency.table == Table::Dev => {}
-            // Tests may run a crate in the simulator, which is not shipped.
-            Some(imported) if imported.name == "sim" && dependency.table == Table::Dev => {}
+            // Tests may use the simulator and the helpers for tests, which are not shipped.
+            Some(imported)
+                if ["sim", "testing"].contains(&imported.name) && dependency.table == Table::Dev => {}
             Some(imported) if !entry.may_import.contains(&imported.name) => {
                 findings.push(format!("{}: must not import {}", entry.name, imported.name));
             }

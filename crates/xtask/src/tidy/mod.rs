@@ -5,6 +5,7 @@ mod features;
 mod files;
 mod imports;
 mod profiles;
+mod seeds;
 mod words;
 
 use crate::Findings;
@@ -23,6 +24,7 @@ pub fn run(repo: &Repo) -> Findings {
     for package in repo.crates() {
         let modules = modules::of_crate(repo, &package);
         findings.extend(words::check(&package, &modules));
+        findings.extend(seeds::check(&modules));
         findings.extend(files::check_modules(repo, &package, &modules));
         let manifest = repo.text(&package.folder.join("Cargo.toml")).unwrap_or_default();
         findings.extend(doctests::check(&manifest, &modules));

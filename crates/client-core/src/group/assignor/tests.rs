@@ -1,6 +1,7 @@
 //! Shares written down, and any groups through generations.
 
 use klamm_base::rng::{Rng, SeededRng};
+use klamm_testing::random::seeds;
 
 use super::*;
 
@@ -106,8 +107,8 @@ fn metadata_has_what_each_assignor_expects() {
 
 /// Any members over any topics, through generations in which members come, go and change their minds.
 #[test]
-fn every_generation_is_complete_even_and_without_two_owners() {
-    for seed in 0..300 {
+fn every_generation_is_complete_even_and_without_two_owners_randomized() {
+    for seed in seeds(0..300) {
         let mut rng = SeededRng::new(seed);
         let mut below = |count: u64| (rng.next_u64() % count) as i32;
         let topics: Vec<String> = (0..1 + below(4)).map(|at| format!("t{at}")).collect();

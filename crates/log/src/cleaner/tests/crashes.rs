@@ -1,19 +1,21 @@
 //! Power cuts during a round.
 
+use klamm_testing::random::seeds;
+
 use super::*;
 
 #[test]
-fn a_crash_leaves_the_old_or_the_new_segments() {
+fn a_crash_leaves_the_old_or_the_new_segments_randomized() {
     crash_everywhere(i32::MAX as u32);
 }
 
 #[test]
-fn a_crash_between_new_segments_of_a_group_loses_nothing() {
+fn a_crash_between_new_segments_of_a_group_loses_nothing_randomized() {
     crash_everywhere(150);
 }
 
 #[test]
-fn a_crash_during_recovery_loses_nothing() {
+fn a_crash_during_recovery_loses_nothing_randomized() {
     let mut subject = durably_filled();
     let before = last_values(&subject.log.view());
     subject.disk.record_crashes();
@@ -28,7 +30,7 @@ fn a_crash_during_recovery_loses_nothing() {
         disk.record_crashes();
         drop(Subject::opened(disk.clone(), subject.log.config().clone(), false));
         for disk in disk.take_crashes() {
-            for seed in 0..4 {
+            for seed in seeds(0..4) {
                 let subject = Subject::after_cut(&disk, subject.log.config(), seed);
                 assert_eq!(last_values(&subject.log.view()), before);
                 points += 1;
@@ -57,7 +59,7 @@ fn crash_everywhere(size_max: u32) {
     let new = read(&subject.log.view());
     let (mut points, mut changed) = (0, 0);
     for disk in subject.disk.take_crashes() {
-        for seed in 0..8 {
+        for seed in seeds(0..8) {
             let mut subject = Subject::after_cut(&disk, subject.log.config(), seed);
             let found = read(&subject.log.view());
             assert_eq!(last_values(&subject.log.view()), before);
@@ -79,7 +81,7 @@ fn crash_everywhere(size_max: u32) {
 }
 
 #[test]
-fn a_record_goes_only_when_a_newer_one_is_durable() {
+fn a_record_goes_only_when_a_newer_one_is_durable_randomized() {
     let mut subject = durably_filled();
     let before = last_values(&subject.log.view());
     // These batches are written, but not synced. A round replaces the first groups before it reaches them.
@@ -99,7 +101,7 @@ fn a_record_goes_only_when_a_newer_one_is_durable() {
     subject.disk.record_crashes();
     clean(&mut subject, &rules(), None, NOW_MS).unwrap();
     for disk in subject.disk.take_crashes() {
-        for seed in 0..4 {
+        for seed in seeds(0..4) {
             let subject = Subject::after_cut(&disk, subject.log.config(), seed);
             let found = last_values(&subject.log.view());
             assert!(found.keys().eq(before.keys()), "{found:?}");

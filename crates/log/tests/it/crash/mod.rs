@@ -14,6 +14,8 @@ pub mod house;
 pub mod memory;
 pub mod world;
 
+use klamm_testing::random::{count_from, seeds};
+
 use self::explorer::{Count, Effort, Explorer};
 use self::world::{Deeds, World};
 
@@ -24,11 +26,6 @@ const SAMPLE_SEEDS: u64 = 2;
 const SAMPLE: Effort = Effort { stride: 10, losses: 1, reopened: 6, interrupted: 40 };
 const FULL: Effort = Effort { stride: 1, losses: 10, reopened: 10, interrupted: 100 };
 
-/// Points asked for in the environment.
-fn asked() -> Option<u64> {
-    std::env::var("KLAMM_CRASH_POINTS").ok()?.parse().ok()
-}
-
 /// Runs one world. With odd seeds, most appends go through the write-ahead log.
 fn run(seed: u64, effort: Effort) -> (Count, Deeds) {
     let mut world = World::begin(seed, Explorer::new(effort, seed));
@@ -38,13 +35,13 @@ fn run(seed: u64, effort: Effort) -> (Count, Deeds) {
 }
 
 #[test]
-fn power_cut_at_every_operation() {
-    let asked = asked();
+fn power_cut_at_every_operation_randomized() {
+    let asked = count_from("KLAMM_CRASH_POINTS");
     let effort = if asked.is_some() { FULL } else { SAMPLE };
     let mut all = Count::default();
-    for seed in 0.. {
-        let through = asked.map_or(seed >= SAMPLE_SEEDS, |points| all.points >= points);
-        if through {
+    let sample = seeds(0..SAMPLE_SEEDS);
+    for seed in if asked.is_some() { sample.endless() } else { sample } {
+        if asked.is_some_and(|points| all.points >= points) {
             break;
         }
         let (count, deeds) = run(seed, effort);
@@ -67,9 +64,9 @@ fn power_cut_in_the_first_moments_of_a_directory() {
 }
 
 #[test]
-fn power_cut_soon_after_a_start() {
+fn power_cut_soon_after_a_start_randomized() {
     const CLOSE: Effort = Effort { stride: 1, losses: 3, reopened: 50, interrupted: 100 };
-    for seed in 0..3 {
+    for seed in seeds(0..3) {
         let mut world = World::begin(seed, Explorer::new(CLOSE, seed));
         world.write_and_sync();
         world.stop_and_start();

@@ -11,21 +11,13 @@ mod host;
 mod rules;
 mod world;
 
-use std::ops::RangeInclusive;
-
+use klamm_testing::random::seeds_from;
 use world::{Counts, Template, World};
 
-/// Seeds that `KLAMM_FAILOVER_SEEDS` asks for, as `first-last`; a sample without it.
-fn seeds() -> RangeInclusive<u64> {
-    let Ok(asked) = std::env::var("KLAMM_FAILOVER_SEEDS") else { return 1..=300 };
-    let (first, last) = asked.split_once('-').expect("first-last");
-    first.parse().expect("a number")..=last.parse().expect("a number")
-}
-
 #[test]
-fn no_live_broker_is_fenced_and_a_killed_one_is_fenced_at_once() {
+fn no_live_broker_is_fenced_and_a_killed_one_is_fenced_at_once_randomized() {
     let (template, mut counts) = (Template::new(), Counts::new());
-    for seed in seeds() {
+    for seed in seeds_from("KLAMM_FAILOVER_SEEDS", 1..301) {
         let mut world = World::new(&template, seed);
         world.run_with_faults();
         world.kill_in_quiet_cluster();

@@ -6,6 +6,7 @@ use std::path::Path;
 use klamm_base::SortedMap;
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_sim::machine::DIR;
+use klamm_testing::random::seeds;
 
 use super::group_requests::{Groups, Member};
 
@@ -88,8 +89,8 @@ impl Run {
 }
 
 #[test]
-fn acknowledged_commits_survive_a_kill() {
-    for seed in 0..10 {
+fn acknowledged_commits_survive_a_kill_randomized() {
+    for seed in seeds(0..10) {
         let mut run = Run::new(seed, &[("offsets.topic.num.partitions", "3")]);
         for _ in 0..6 {
             (0..30).for_each(|_| run.step());
@@ -101,8 +102,8 @@ fn acknowledged_commits_survive_a_kill() {
 }
 
 #[test]
-fn acknowledged_commits_survive_a_power_cut_where_every_record_is_synced() {
-    for seed in 0..10 {
+fn acknowledged_commits_survive_a_power_cut_where_every_record_is_synced_randomized() {
+    for seed in seeds(0..10) {
         let synced = [("offsets.topic.num.partitions", "3"), ("log.flush.interval.messages", "1")];
         let mut run = Run::new(seed, &synced);
         for _ in 0..6 {
@@ -115,8 +116,8 @@ fn acknowledged_commits_survive_a_power_cut_where_every_record_is_synced() {
 }
 
 #[test]
-fn groups_are_the_same_after_they_are_loaded_from_the_log() {
-    for seed in 0..10 {
+fn groups_are_the_same_after_they_are_loaded_from_the_log_randomized() {
+    for seed in seeds(0..10) {
         // Short segments and a busy cleaner: the log that is read is not the one that was written. It is read in
         // many slices.
         let settings = [

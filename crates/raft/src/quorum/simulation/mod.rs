@@ -18,10 +18,10 @@ mod log;
 mod network;
 mod unreachable;
 
-use std::ops::RangeInclusive;
 
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_base::{Mono, SortedMap};
+use klamm_testing::random::seeds_from;
 
 use self::administrator::Removal;
 use self::committed::Committed;
@@ -381,19 +381,10 @@ impl World {
     }
 }
 
-/// Seeds that `KLAMM_RAFT_SEEDS` asks for, as `first-last`; those of the ordinary test run without it.
-fn seeds() -> RangeInclusive<u64> {
-    let Ok(asked) = std::env::var("KLAMM_RAFT_SEEDS") else { return 0..=59 };
-    let numbers = asked.split_once('-').map(|(first, last)| (first.parse(), last.parse()));
-    let Some((Ok(first), Ok(last))) = numbers else { panic!("KLAMM_RAFT_SEEDS={asked} is not first-last") };
-    first..=last
-}
-
 #[test]
-fn epochs_have_one_leader_and_committed_records_stay() {
+fn epochs_have_one_leader_and_committed_records_stay_randomized() {
     let mut sum = Marks::default();
-    for seed in seeds() {
-        eprintln!("seed {seed}");
+    for seed in seeds_from("KLAMM_RAFT_SEEDS", 0..60) {
         let marks = World::new(seed).run();
         sum.changes += marks.changes;
         sum.removals += marks.removals;

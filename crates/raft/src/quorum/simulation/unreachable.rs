@@ -1,6 +1,7 @@
 //! Leaders whose connections are refused, because their process has ended or a firewall is in the way.
 
 use klamm_base::Mono;
+use klamm_testing::random::seeds;
 
 use super::{FAULTS_END, World};
 use crate::{Event, Role};
@@ -28,8 +29,8 @@ fn refuse_all(world: &mut World, leader: i32) {
 }
 
 #[test]
-fn a_leader_stays_whose_connections_were_refused_for_a_moment() {
-    for seed in 0..SEEDS {
+fn a_leader_stays_whose_connections_were_refused_for_a_moment_randomized() {
+    for seed in seeds(0..SEEDS) {
         let (mut world, leader) = healthy(seed);
         let epoch = world.controller(leader).quorum.epoch();
         for _ in 0..5 {
@@ -45,9 +46,9 @@ fn a_leader_stays_whose_connections_were_refused_for_a_moment() {
 }
 
 #[test]
-fn a_leader_whose_process_has_ended_is_replaced_at_once() {
+fn a_leader_whose_process_has_ended_is_replaced_at_once_randomized() {
     let mut replaced = 0;
-    for seed in 0..SEEDS {
+    for seed in seeds(0..SEEDS) {
         let (mut world, leader) = healthy(seed);
         world.controller(leader).dead_until = Some(Mono::NEVER);
         refuse_all(&mut world, leader);
@@ -58,9 +59,9 @@ fn a_leader_whose_process_has_ended_is_replaced_at_once() {
 }
 
 #[test]
-fn a_split_vote_delays_the_replacement_by_less_than_an_election_timeout() {
+fn a_split_vote_delays_the_replacement_by_less_than_an_election_timeout_randomized() {
     let mut splits = 0;
-    for seed in 0..SEEDS {
+    for seed in seeds(0..SEEDS) {
         let (mut world, leader) = healthy(seed);
         let epoch = world.controller(leader).quorum.epoch();
         world.controller(leader).dead_until = Some(Mono::NEVER);

@@ -103,8 +103,10 @@ fn a_reader_of_more_topics_gets_fewer_partitions_of_the_shared_one() {
 }
 
 proptest! {
+    #![proptest_config(klamm_testing::proptest_config!(256))]
+
     #[test]
-    fn assignments_are_complete_and_balanced(
+    fn assignments_are_complete_and_balanced_randomized(
         subscriptions in proptest::collection::vec(proptest::collection::vec(0..5_u8, 1..5), 1..9),
         sizes in proptest::collection::vec(1..12_i32, 5),
         is_even in any::<bool>(),
