@@ -8,6 +8,7 @@ use klamm_client_core::admin::groups::committed_offsets;
 use klamm_client_core::admin::topics::{describe_topics, list_topics};
 use klamm_client_core::consumer::{ConsumerOptions, StartAt};
 use klamm_client_core::{Address, Cluster, ClusterOptions, Consumer, TopicPartition};
+use klamm_testing::process::{PeakMemory, alone};
 use klamm_testing::random::seeds;
 use klamm_wire::ApiKey;
 use tokio::io::AsyncWriteExt;
@@ -55,9 +56,14 @@ async fn noise_is_no_answer_and_no_panic_randomized() {
     }
 }
 
-/// A response that is announced and never comes costs what has come.
-#[tokio::test]
-async fn an_announced_gigabyte_is_not_taken() {
+/// A response uses memory only for the bytes that have arrived.
+#[test]
+fn an_announced_gigabyte_is_not_taken() {
+    alone(announce_a_gigabyte);
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn announce_a_gigabyte() {
     let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
     let address = Address::new("127.0.0.1", listener.local_addr().expect("an address").port());
     tokio::spawn(async move {
@@ -69,17 +75,11 @@ async fn an_announced_gigabyte_is_not_taken() {
             kept.push(stream);
         }
     });
-    let before = resident_kib();
+    let peak = PeakMemory::start();
     let mut options = ClusterOptions::new(vec![address]);
     options.api_timeout = Duration::from_millis(400);
     options.connection.setup_timeout = Duration::from_millis(150);
     let fault = list_topics(&Cluster::new(options)).await.expect_err("no answer");
     assert!(fault.is_retriable(), "{fault}");
-    assert!(resident_kib() < before + (64 << 10), "memory follows what arrives");
-}
-
-fn resident_kib() -> u64 {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap_or("0 kB");
-    line.trim().trim_end_matches(" kB").parse().expect("a number")
+    assert!(peak.growth_kib() < 64 << 10, "memory follows what arrives");
 }

@@ -6,6 +6,7 @@ use klamm_records::{
     BatchHeader, BatchView, CodecFault, Compression, CompressionType, Limits, RecordFault, Refusal, Scratch,
     validate,
 };
+use klamm_testing::process::{PeakMemory, alone};
 
 use crate::support::{NOW_MS, rules, seal};
 
@@ -80,28 +81,20 @@ fn batch(codec: CompressionType, stream: &[u8]) -> Vec<u8> {
     batch
 }
 
-/// The most memory this process has ever held, where the system tells.
-fn peak_kib() -> Option<u64> {
-    let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find(|line| line.starts_with("VmHWM:"))?;
-    line.split_whitespace().nth(1)?.parse().ok()
-}
-
 #[test]
 fn a_huge_record_is_validated_in_little_memory() {
-    for codec in CODECS {
-        let bomb = batch(codec, &bomb_stream(codec));
-        let mut rules = rules();
-        rules.max_message_bytes = usize::MAX;
-        let before = peak_kib();
-        let validated = validate(&bomb, &rules, &mut Scratch::new()).unwrap();
-        assert!(validated.uncompressed_bytes > (VALUE_MIB as u64) << 20, "{codec:?}");
-        if let (Some(before), Some(after)) = (before, peak_kib()) {
-            // Other tests run at the same time; they use a few MiB.
-            let grown = after - before;
+    alone(|| {
+        for codec in CODECS {
+            let bomb = batch(codec, &bomb_stream(codec));
+            let mut rules = rules();
+            rules.max_message_bytes = usize::MAX;
+            let peak = PeakMemory::start();
+            let validated = validate(&bomb, &rules, &mut Scratch::new()).unwrap();
+            assert!(validated.uncompressed_bytes > (VALUE_MIB as u64) << 20, "{codec:?}");
+            let grown = peak.growth_kib();
             assert!(grown < 48 << 10, "{codec:?}: {grown} KiB more for {VALUE_MIB} MiB");
         }
-    }
+    });
 }
 
 #[test]
@@ -155,27 +148,27 @@ fn a_limit_that_is_just_met_refuses_nothing() {
 
 #[test]
 fn announced_sizes_take_no_memory() {
-    let before = peak_kib();
-    let mut scratch = Scratch::new();
-    // A record of 2 GiB in ten bytes, and a raw snappy block of 4 GiB in five.
-    let mut announced = BytesMut::new();
-    klamm_records::varint::put_varint(&mut announced, Limits::RECORD_BYTES_MAX as i32);
-    announced.extend_from_slice(&[0; 5]);
-    for codec in CODECS {
-        let liar = batch(codec, &packed(codec, &announced));
-        let result = validate(&liar, &rules(), &mut scratch);
-        assert!(matches!(result, Err(Refusal::Records(_))), "{codec:?}: {result:?}");
-        let view = BatchView::parse(&liar).unwrap();
-        let mut records = view.records(&mut scratch, &Limits::default()).unwrap();
-        assert_eq!(records.next(), Some(Err(RecordFault::Missing { index: 0 })), "{codec:?}");
-    }
-    let liar = batch(CompressionType::Snappy, &[0xff, 0xff, 0xff, 0xff, 0x0f, 0, 0]);
-    let fault = CodecFault::Corrupt(CompressionType::Snappy);
-    let refused = Err(Refusal::Records(RecordFault::Codec(fault)));
-    assert_eq!(validate(&liar, &rules(), &mut scratch), refused);
-    if let (Some(before), Some(after)) = (before, peak_kib()) {
-        assert!(after - before < 48 << 10, "{} KiB more", after - before);
-    }
+    alone(|| {
+        let peak = PeakMemory::start();
+        let mut scratch = Scratch::new();
+        // A record of 2 GiB in ten bytes, and a raw snappy block of 4 GiB in five.
+        let mut announced = BytesMut::new();
+        klamm_records::varint::put_varint(&mut announced, Limits::RECORD_BYTES_MAX as i32);
+        announced.extend_from_slice(&[0; 5]);
+        for codec in CODECS {
+            let liar = batch(codec, &packed(codec, &announced));
+            let result = validate(&liar, &rules(), &mut scratch);
+            assert!(matches!(result, Err(Refusal::Records(_))), "{codec:?}: {result:?}");
+            let view = BatchView::parse(&liar).unwrap();
+            let mut records = view.records(&mut scratch, &Limits::default()).unwrap();
+            assert_eq!(records.next(), Some(Err(RecordFault::Missing { index: 0 })), "{codec:?}");
+        }
+        let liar = batch(CompressionType::Snappy, &[0xff, 0xff, 0xff, 0xff, 0x0f, 0, 0]);
+        let fault = CodecFault::Corrupt(CompressionType::Snappy);
+        let refused = Err(Refusal::Records(RecordFault::Codec(fault)));
+        assert_eq!(validate(&liar, &rules(), &mut scratch), refused);
+        assert!(peak.growth_kib() < 48 << 10, "{} KiB more", peak.growth_kib());
+    });
 }
 
 #[test]

@@ -1,9 +1,10 @@
 //! What the log says when answering a request panics.
 
 use std::fmt::{Debug, Write};
-use std::sync::{Mutex, Once};
+use std::sync::Mutex;
 
 use klamm_server::panics::log_panics;
+use klamm_testing::process::alone;
 use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Metadata, Subscriber};
@@ -47,29 +48,29 @@ impl Subscriber for Keep {
     fn exit(&self, _: &Id) {}
 }
 
-/// The lines that a request leaves which panics; no other test has one of this version.
+/// Sends a request that panics, and returns the log lines of the panic.
 fn lines_about(what: i16, version: i16) -> Vec<String> {
-    static KEPT: Once = Once::new();
-    KEPT.call_once(|| {
-        tracing::subscriber::set_global_default(Keep).expect("the only one");
-        log_panics();
-    });
     let server = Server::start();
     let mut client = server.connect();
     client.send(&request(what, version, b""));
     client.expect_close();
     server.stop();
-    let lines = LINES.lock().expect("no panic in here");
-    // Only this request panics in this test.
-    lines.iter().filter(|line| line.contains(&version.to_string())).cloned().collect()
+    let mut lines = std::mem::take(&mut *LINES.lock().expect("no panic in here"));
+    lines.retain(|line| line.contains(&format!("version {version}")) || line.contains("as told"));
+    lines
 }
 
 #[test]
 fn a_panic_is_one_line_with_the_kind_of_the_request() {
-    for (what, version) in [(PANIC, 4321), (LONG | PANIC, 4322)] {
-        let lines = lines_about(what, version);
-        let kind = format!("a request (key {what}, version {version})");
-        let is_told = |line: &str| line.contains(&kind) && line.contains("as told");
-        assert!(matches!(&lines[..], [line] if is_told(line)), "{lines:?}");
-    }
+    // The subscriber and the panic hook belong to the process.
+    alone(|| {
+        tracing::subscriber::set_global_default(Keep).expect("the only one");
+        log_panics();
+        for (what, version) in [(PANIC, 4321), (LONG | PANIC, 4322)] {
+            let lines = lines_about(what, version);
+            let kind = format!("a request (key {what}, version {version})");
+            let is_told = |line: &str| line.contains(&kind) && line.contains("as told");
+            assert!(matches!(&lines[..], [line] if is_told(line)), "{lines:?}");
+        }
+    });
 }
