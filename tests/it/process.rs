@@ -1,7 +1,7 @@
 //! Runs `klamm` and sends it simple requests.
 
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::mpsc::{Receiver, channel};
@@ -235,8 +235,13 @@ impl Client {
     }
 }
 
-/// A port that is free at the moment.
+/// A port that refuses connections until a node listens on it. A bound socket that never listens keeps the system from
+/// giving the port to other sockets until the tests end.
 pub fn free_port() -> u16 {
-    let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
-    listener.local_addr().expect("has an address").port()
+    let socket = tokio::net::TcpSocket::new_v4().expect("a socket");
+    socket.set_reuseaddr(true).expect("a TCP socket");
+    socket.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let port = socket.local_addr().expect("has an address").port();
+    std::mem::forget(socket);
+    port
 }

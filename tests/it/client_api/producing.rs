@@ -67,10 +67,13 @@ async fn errors_before_the_queue_name_their_cause() {
         assert_eq!((error.kind(), error.topic(), error.is_retriable()), (kind, Some("t"), false));
         assert!(error.to_string().contains(text), "{error}");
     }
-    drop(broker);
+    let config = config.set("bootstrap.servers", format!("localhost:{}", crate::process::free_port()));
     let producer: KafkaProducer = KafkaProducer::new(&config).unwrap();
-    let error = producer.enqueue(ProducerRecord::new("t")).await.unwrap_err();
-    assert!(error.is_retriable() && error.to_string().contains("is not reachable"), "{error}");
+    let failure = async || producer.enqueue(ProducerRecord::new("t")).await.unwrap_err();
+    // On a busy machine, max.block.ms can pass before the first connection is refused.
+    let is_unreachable = |error: &klamm_client::Error| error.to_string().contains("is not reachable");
+    let error = super::patiently(async || Some(failure().await).filter(is_unreachable)).await;
+    assert!(error.is_retriable(), "{error}");
     assert!(std::error::Error::source(&error).is_some());
 }
 

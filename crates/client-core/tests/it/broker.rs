@@ -113,6 +113,15 @@ impl Broker {
     }
 }
 
+/// A port that refuses connections. It stays bound, so that no other test gets it.
+pub fn closed_port() -> u16 {
+    let socket = tokio::net::TcpSocket::new_v4().expect("a socket");
+    socket.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let port = socket.local_addr().expect("an address").port();
+    std::mem::forget(socket);
+    port
+}
+
 async fn serve(
     mut stream: TcpStream,
     broker: Broker,

@@ -8,7 +8,6 @@ use klamm_base::ErrorCode;
 use klamm_client_core::producer::{Acks, Delivered, NewRecord, ProduceFault, Producer, ProducerOptions};
 use klamm_wire::metadata::{MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic};
 use klamm_wire::{ApiKey, InitProducerIdResponse, MetadataResponse};
-use tokio::net::TcpListener;
 use tokio::time::Instant;
 
 use crate::broker::{Asked, Broker, Reply, id_of};
@@ -102,13 +101,13 @@ async fn a_producer_id_that_is_refused_fails_the_records() {
 
 #[tokio::test(start_paused = true)]
 async fn refused_connections_do_not_count_as_retries() {
-    let closed = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port").local_addr().expect("an address");
+    let closed = crate::broker::closed_port();
     let (port, asked) = (Arc::new(AtomicUsize::new(0)), AtomicUsize::new(0));
     let own_port = port.clone();
     let broker = broker(move |request| {
         // The leader is back at its own port after 20 requests for metadata.
         let is_back = request.api != ApiKey::Metadata || asked.fetch_add(1, Ordering::Relaxed) > 20;
-        let port = if is_back { own_port.load(Ordering::Relaxed) as u16 } else { closed.port() };
+        let port = if is_back { own_port.load(Ordering::Relaxed) as u16 } else { closed };
         (request.api == ApiKey::Metadata).then(|| metadata(request, port, &[0, 0]))
     })
     .await;

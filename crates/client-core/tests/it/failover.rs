@@ -23,17 +23,11 @@ use klamm_wire::{
     RemoveRaftVoterResponse,
 };
 
-use crate::broker::{Asked, Broker, Reply, metadata, versions};
+use crate::broker::{Asked, Broker, Reply, closed_port, metadata, versions};
 use crate::membership::Coordinator as Group;
 
 /// Far below every timeout and far above every pause.
 const SOON: Duration = Duration::from_secs(5);
-
-/// A port that refuses connections.
-async fn closed_port() -> u16 {
-    let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
-    listener.local_addr().expect("an address").port()
-}
 
 /// A port that accepts connections and never answers.
 async fn silent_port() -> u16 {
@@ -135,7 +129,7 @@ async fn all_brokers_are_asked_when_some_forward_to_a_former_controller() {
 async fn a_wrong_advertised_address_is_reported_with_its_broker() {
     // A name that is too long for DNS, so that no server is asked.
     let unknown = format!("{}.invalid", "x".repeat(64));
-    let (closed, silent) = (closed_port().await, silent_port().await);
+    let (closed, silent) = (closed_port(), silent_port().await);
     let nodes = [
         (1, unknown.clone(), 9092),
         (2, "127.0.0.1".to_owned(), closed),
@@ -222,7 +216,7 @@ async fn a_silent_bootstrap_server_does_not_hold_up_the_next_one() {
 
 #[tokio::test]
 async fn a_dead_or_silent_leader_does_not_delay_the_records_of_others() {
-    let dead = [closed_port().await, silent_port().await];
+    let dead = [closed_port(), silent_port().await];
     let port = Arc::new(AtomicU16::new(0));
     let own_port = port.clone();
     let broker = Broker::start(&[("t", 4)], move |asked| match asked.api {
@@ -270,7 +264,7 @@ async fn a_partition_is_read_after_it_has_moved_from_a_silent_leader() {
 
 #[tokio::test]
 async fn a_member_finds_the_coordinator_that_replaces_a_failed_one() {
-    for dead in [closed_port().await, silent_port().await] {
+    for dead in [closed_port(), silent_port().await] {
         let (mut group, port) = (Group::default(), Arc::new(AtomicU16::new(0)));
         let (own_port, mut lookups) = (port.clone(), 0);
         let broker = Broker::start(&[("t", 1)], move |asked| match asked.api {
@@ -306,7 +300,7 @@ async fn read_from_new_address(old_host: &'static str) {
     let own_port = port.clone();
     let moved =
         Broker::start(&[("t", 1)], |asked| (asked.api == ApiKey::Fetch).then(|| fetched(asked))).await;
-    let (new_port, first) = (moved.port, closed_port().await);
+    let (new_port, first) = (moved.port, closed_port());
     let requests = Arc::new(AtomicU32::new(0));
     let broker = Broker::start(&[("t", 1)], move |asked| match asked.api {
         ApiKey::Metadata => {
