@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use klamm_testing::timing::with_growing_limit;
 use tempfile::TempDir;
 
 use crate::process::{Client, Node, PATIENCE, free_port, klamm, refusal_of, run};
@@ -153,16 +154,19 @@ fn serve(dir: &Path, (id, roles): (u8, &str), controller_port: u16, cluster_id: 
 
 #[test]
 fn a_broker_without_a_controller_ends_after_its_timeout() {
-    let dir = TempDir::new().expect("a folder");
-    let port = free_port();
-    let mut broker = serve(dir.path(), (2, "broker"), port, CLUSTER_ID);
-    let line = refusal_of(broker.env("KAFKA_INITIAL_BROKER_REGISTRATION_TIMEOUT_MS", "200"));
-    let text =
-        format!("within 200 ms: no response from a controller at localhost:{port} (controller.quorum.voters");
-    assert!(
-        line.contains(&text) && line.ends_with("start the controller, or correct its address\n"),
-        "{line}"
-    );
+    with_growing_limit(Duration::from_millis(200), |limit| {
+        let dir = TempDir::new().expect("a folder");
+        let (port, ms) = (free_port(), limit.as_millis());
+        let mut broker = serve(dir.path(), (2, "broker"), port, CLUSTER_ID);
+        let line = refusal_of(broker.env("KAFKA_INITIAL_BROKER_REGISTRATION_TIMEOUT_MS", ms.to_string()));
+        let text = format!(
+            "within {ms} ms: no response from a controller at localhost:{port} (controller.quorum.voters"
+        );
+        assert!(
+            line.contains(&text) && line.ends_with("start the controller, or correct its address\n"),
+            "{line}"
+        );
+    });
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
+use klamm_testing::timing::with_growing_limit;
 use tempfile::TempDir;
 
 use crate::process::{Node, klamm, run};
@@ -89,38 +90,48 @@ fn a_consumer_ends_when_its_reader_closes_the_pipe() {
 /// twice.
 #[test]
 fn a_consumer_stays_in_its_group_while_its_reader_pauses() {
-    const LINES: usize = 50_000;
-    let dir = TempDir::new().expect("a folder");
-    let mut command = klamm();
-    command.args(["dev", "--port", "0", "--override", "group.min.session.timeout.ms=500", "--dir"]);
-    let node = Node::start(command.arg(dir.path()));
-    let server = format!("127.0.0.1:{}", node.port);
-    let mut producer = klamm();
-    producer.args(["kafka-console-producer", "--bootstrap-server", &server, "--topic", "t"]);
-    let mut producer = producer.stdin(Stdio::piped()).spawn().expect("the program runs");
-    // More than the pipe and the consumer's buffers hold.
-    let lines: String = (0..LINES).map(|number| format!("line number {number:08}\n")).collect();
-    producer.stdin.take().expect("piped").write_all(lines.as_bytes()).expect("the producer reads");
-    assert!(producer.wait().expect("our child").success());
-    let mut consumer = klamm();
-    consumer.args(["kafka-console-consumer", "--bootstrap-server", &server, "--topic", "t", "--group", "g"]);
-    consumer.args(["--from-beginning", "--max-messages", &LINES.to_string()]);
-    for property in ["session.timeout.ms=1500", "heartbeat.interval.ms=300"] {
-        consumer.args(["--command-property", property]);
-    }
-    let mut consumer = consumer.stdout(Stdio::piped()).spawn().expect("the program runs");
-    let mut output = BufReader::new(consumer.stdout.take().expect("piped")).lines();
-    let mut read = vec![output.next().expect("a line").expect("text")];
-    // Two session timeouts.
-    std::thread::sleep(Duration::from_secs(3));
-    let members =
-        run(&["kafka-consumer-groups", "--bootstrap-server", &server, "--describe", "--group", "g"]);
-    let members = String::from_utf8_lossy(&members.stdout).into_owned();
-    assert!(members.contains("console-consumer-"), "the group has no member: {members}");
-    read.extend(output.map(|line| line.expect("text")));
-    assert!(consumer.wait().expect("our child").success());
-    assert_eq!(read.len(), LINES);
-    assert_eq!(read.iter().collect::<BTreeSet<_>>().len(), LINES, "each record once");
+    with_growing_limit(Duration::from_millis(1500), |limit| {
+        const LINES: usize = 50_000;
+        let dir = TempDir::new().expect("a folder");
+        let mut command = klamm();
+        command.args(["dev", "--port", "0", "--override", "group.min.session.timeout.ms=500", "--dir"]);
+        let node = Node::start(command.arg(dir.path()));
+        let server = format!("127.0.0.1:{}", node.port);
+        let mut producer = klamm();
+        producer.args(["kafka-console-producer", "--bootstrap-server", &server, "--topic", "t"]);
+        let mut producer = producer.stdin(Stdio::piped()).spawn().expect("the program runs");
+        // More than the pipe and the consumer's buffers hold.
+        let lines: String = (0..LINES).map(|number| format!("line number {number:08}\n")).collect();
+        producer.stdin.take().expect("piped").write_all(lines.as_bytes()).expect("the producer reads");
+        assert!(producer.wait().expect("our child").success());
+        let mut consumer = klamm();
+        consumer.args([
+            "kafka-console-consumer",
+            "--bootstrap-server",
+            &server,
+            "--topic",
+            "t",
+            "--group",
+            "g",
+        ]);
+        consumer.args(["--from-beginning", "--max-messages", &LINES.to_string()]);
+        for property in [&format!("session.timeout.ms={}", limit.as_millis()), "heartbeat.interval.ms=300"] {
+            consumer.args(["--command-property", property]);
+        }
+        let mut consumer = consumer.stdout(Stdio::piped()).spawn().expect("the program runs");
+        let mut output = BufReader::new(consumer.stdout.take().expect("piped")).lines();
+        let mut read = vec![output.next().expect("a line").expect("text")];
+        // Two session timeouts.
+        std::thread::sleep(2 * limit);
+        let members =
+            run(&["kafka-consumer-groups", "--bootstrap-server", &server, "--describe", "--group", "g"]);
+        let members = String::from_utf8_lossy(&members.stdout).into_owned();
+        assert!(members.contains("console-consumer-"), "the group has no member: {members}");
+        read.extend(output.map(|line| line.expect("text")));
+        assert!(consumer.wait().expect("our child").success());
+        assert_eq!(read.len(), LINES);
+        assert_eq!(read.iter().collect::<BTreeSet<_>>().len(), LINES, "each record once");
+    });
 }
 
 #[test]

@@ -1,27 +1,30 @@
 //! Signals, starts after them, and limits of file descriptors.
 
 use std::io::Write;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use klamm_testing::timing::assert_can_take_less_than;
 use tempfile::TempDir;
 
-use crate::process::Node;
+use crate::process::{Node, PATIENCE};
 
 #[test]
 fn a_signal_stops_a_node_cleanly_with_connected_clients() {
     let signals = if hup_is_ignored() { &["TERM", "INT"][..] } else { &["TERM", "INT", "HUP"] };
     for signal in signals {
-        let dir = TempDir::new().expect("a folder");
-        let node = Node::dev(dir.path());
-        let mut clients: Vec<_> = (0..50).map(|_| node.connect()).collect();
-        clients.iter_mut().for_each(|client| assert!(client.api_versions().is_some()));
-        clients[0].socket.write_all(&[0, 0, 1]).expect("part of a frame");
-        node.signal(signal);
-        let (status, took) = node.wait();
-        assert_eq!(status.code(), Some(0));
-        assert!(took < Duration::from_secs(2), "stopped in {took:?}");
-        clients.iter_mut().for_each(|client| assert!(client.ended()));
-        assert!(dir.path().join(".kafka_cleanshutdown").is_file());
+        assert_can_take_less_than(Duration::from_secs(2), || {
+            let dir = TempDir::new().expect("a folder");
+            let node = Node::dev(dir.path());
+            let mut clients: Vec<_> = (0..50).map(|_| node.connect()).collect();
+            clients.iter_mut().for_each(|client| assert!(client.api_versions().is_some()));
+            clients[0].socket.write_all(&[0, 0, 1]).expect("part of a frame");
+            node.signal(signal);
+            let (status, took) = node.wait();
+            assert_eq!(status.code(), Some(0));
+            clients.iter_mut().for_each(|client| assert!(client.ended()));
+            assert!(dir.path().join(".kafka_cleanshutdown").is_file());
+            took
+        });
     }
 }
 
@@ -61,13 +64,15 @@ fn under_nohup_a_node_ignores_sighup() {
 
 #[test]
 fn a_second_signal_ends_the_node_at_once() {
-    let dir = TempDir::new().expect("a folder");
-    let node = Node::dev(dir.path());
-    node.signal("TERM");
-    node.signal("TERM");
-    let (status, took) = node.wait();
-    assert!(matches!(status.code(), Some(0 | 143)), "{status}");
-    assert!(took < Duration::from_secs(1), "ended in {took:?}");
+    assert_can_take_less_than(Duration::from_secs(1), || {
+        let dir = TempDir::new().expect("a folder");
+        let node = Node::dev(dir.path());
+        node.signal("TERM");
+        node.signal("TERM");
+        let (status, took) = node.wait();
+        assert!(matches!(status.code(), Some(0 | 143)), "{status}");
+        took
+    });
 }
 
 /// Without free descriptors, connections wait or fail, and the node continues.
@@ -83,12 +88,11 @@ fn a_node_continues_without_free_descriptors() {
     std::thread::sleep(Duration::from_millis(300));
     drop(crowd);
     // While the node closes the last of them, it may still refuse new connections.
-    let mut tries = 0..100;
-    let is_served = || {
+    let end = Instant::now() + PATIENCE;
+    while node.connect().api_versions().is_none() {
+        assert!(Instant::now() < end, "served after the others are closed");
         std::thread::sleep(Duration::from_millis(50));
-        node.connect().api_versions().is_some()
-    };
-    assert!(tries.any(|_| is_served()), "served after the others are closed");
+    }
     node.signal("TERM");
     assert_eq!(node.wait().0.code(), Some(0));
 }

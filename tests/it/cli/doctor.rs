@@ -2,9 +2,10 @@
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use klamm_assembly::{Issued, Profile};
+use klamm_testing::timing::with_growing_limit;
 use serde_json::Value;
 
 use crate::cli::harness::{Dev, Shell};
@@ -55,7 +56,10 @@ fn unknown_host() -> String {
 #[test]
 fn other_servers_are_recognized() {
     let shell = Shell::new();
-    assert_finds(&shell, &format!("-b {} --timeout 1s", mock(b"")), "protocol", "no broker responds");
+    with_growing_limit(Duration::from_secs(1), |limit| {
+        let options = format!("-b {} --timeout {}s", mock(b""), limit.as_secs());
+        assert_finds(&shell, &options, "protocol", "no broker responds");
+    });
     let closed = tokio::net::TcpSocket::new_v4().unwrap();
     closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     for (address, name, text) in [
@@ -178,7 +182,10 @@ fn wrong_advertised_addresses_and_a_missing_controller_are_found() {
     }
 
     drop(nodes.controller);
-    assert_finds(shell, &format!("{options} --timeout 3s"), "controller", "no active controller");
+    with_growing_limit(Duration::from_secs(3), |limit| {
+        let options = format!("{options} --timeout {}s", limit.as_secs());
+        assert_finds(shell, &options, "controller", "no active controller");
+    });
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use klamm_client::{BoxError, ErrorKind, Member, Offset, RebalanceListener, TopicPartition};
+use klamm_testing::timing::with_growing_limit;
 
 use super::{Broker, MOMENT, Numbers, PROTOCOLS, Patience, next, patiently, take, values};
 
@@ -115,24 +116,29 @@ impl RebalanceListener for Calls {
     }
 }
 
-#[tokio::test]
-async fn a_member_that_does_not_poll_loses_its_partitions_and_joins_again() {
-    let broker = Broker::start();
-    broker.fill("t", 1, 5).await;
-    for protocol in PROTOCOLS {
-        let config = broker.member(protocol.1, protocol).set("max.poll.interval.ms", 1000);
-        let (mut consumer, calls) = (Numbers::new(&config).unwrap(), Calls::default());
-        consumer.set_rebalance_listener(calls.clone());
-        consumer.subscribe(["t"]).unwrap();
-        assert_eq!(take(&mut consumer, 2).await, [0, 1]);
-        let error =
-            patiently(async || consumer.commit_offsets([(super::partition("t", 0), 1)]).await.err()).await;
-        assert_eq!((error.kind(), error.is_fatal()), (ErrorKind::Rebalance, false), "{error}");
-        assert_eq!(take(&mut consumer, 1).await, [1]);
-        consumer.close().await.unwrap();
-        let calls = calls.0.lock().unwrap();
-        assert_eq!((calls.first(), calls.last()), (Some(&"lost"), Some(&"revoked")), "{calls:?}");
+#[test]
+fn a_member_that_does_not_poll_loses_its_partitions_and_joins_again() {
+    #[tokio::main(flavor = "current_thread")]
+    async fn attempt(limit: std::time::Duration) {
+        let broker = Broker::start();
+        broker.fill("t", 1, 5).await;
+        for protocol in PROTOCOLS {
+            let config = broker.member(protocol.1, protocol).set("max.poll.interval.ms", limit.as_millis());
+            let (mut consumer, calls) = (Numbers::new(&config).unwrap(), Calls::default());
+            consumer.set_rebalance_listener(calls.clone());
+            consumer.subscribe(["t"]).unwrap();
+            assert_eq!(take(&mut consumer, 2).await, [0, 1]);
+            let error =
+                patiently(async || consumer.commit_offsets([(super::partition("t", 0), 1)]).await.err())
+                    .await;
+            assert_eq!((error.kind(), error.is_fatal()), (ErrorKind::Rebalance, false), "{error}");
+            assert_eq!(take(&mut consumer, 1).await, [1]);
+            consumer.close().await.unwrap();
+            let calls = calls.0.lock().unwrap();
+            assert_eq!((calls.first(), calls.last()), (Some(&"lost"), Some(&"revoked")), "{calls:?}");
+        }
     }
+    with_growing_limit(std::time::Duration::from_secs(1), attempt);
 }
 
 #[tokio::test]

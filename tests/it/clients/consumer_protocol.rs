@@ -19,8 +19,6 @@ pub fn quick() -> (tempfile::TempDir, Node) {
     for setting in [
         "group.consumer.min.heartbeat.interval.ms=100",
         "group.consumer.heartbeat.interval.ms=100",
-        "group.consumer.min.session.timeout.ms=1000",
-        "group.consumer.session.timeout.ms=1000",
         "group.consumer.assignment.interval.ms=0",
     ] {
         command.args(["--override", setting]);

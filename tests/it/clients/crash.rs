@@ -1,8 +1,7 @@
 //! A consumer that is killed in the middle, by counts.
 //!
-//! The consumer is a process of its own: this test program, told by a variable to be one. It takes records in tens.
-//! Who commits before it processes them loses what it had not done when it died; who commits after it repeats what it
-//! had done.
+//! The consumer is a process of its own: this test program, started with a variable. It takes records in tens. If it
+//! commits before it processes them, the rest of the ten is lost; if it commits afterwards, their beginning is repeated.
 
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
@@ -37,7 +36,7 @@ enum Commit {
 fn consumer_process() {
     let told = std::env::var(VARIABLE).expect("started by another test");
     let told: Vec<&str> = told.split('|').collect();
-    let [port, when, instance, done] = told[..] else { panic!("{told:?}") };
+    let [port, when, instance, done, count] = told[..] else { panic!("{told:?}") };
     let commit = if when == "before" { Commit::Before } else { Commit::After };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let options = GroupOptions {
@@ -46,12 +45,12 @@ fn consumer_process() {
         session_timeout: Duration::from_secs(6),
         ..GroupOptions::new("g")
     };
-    let port = port.parse().expect("a port");
-    runtime.block_on(consume(member_of(cluster(port), options, "crash"), commit, Path::new(done)));
+    let (port, count) = (port.parse().expect("a port"), count.parse().expect("a number"));
+    runtime.block_on(consume(member_of(cluster(port), options, "crash"), commit, Path::new(done), count));
 }
 
-/// Processes all there is, in tens: each record takes a while, and is a line in the end.
-async fn consume(mut member: GroupConsumer, commit: Commit, done: &Path) {
+/// Processes records in tens and writes a line for each. After `left` records, it waits to be killed.
+async fn consume(mut member: GroupConsumer, commit: Commit, done: &Path, mut left: usize) {
     let mut waiting = Vec::new();
     loop {
         waiting.extend(member.poll(Duration::from_millis(100)).await.expect("a member"));
@@ -64,9 +63,12 @@ async fn consume(mut member: GroupConsumer, commit: Commit, done: &Path) {
                 member.commit_offsets(behind.clone()).await.expect("a member");
             }
             for record in &ten {
-                tokio::time::sleep(Duration::from_millis(10)).await;
                 let mut file = OpenOptions::new().append(true).create(true).open(done).expect("a file");
                 file.write_all(format!("{}\n", number(record)).as_bytes()).expect("a line");
+                left -= 1;
+                if left == 0 {
+                    std::future::pending::<()>().await;
+                }
             }
             if commit == Commit::After {
                 member.commit_offsets(behind).await.expect("a member");
@@ -82,9 +84,9 @@ struct Process {
 }
 
 impl Process {
-    fn start(node: &Node, commit: Commit, instance: &str, done: PathBuf) -> Process {
+    fn start(node: &Node, commit: Commit, instance: &str, done: PathBuf, count: usize) -> Process {
         let when = if commit == Commit::Before { "before" } else { "after" };
-        let told = format!("{}|{when}|{instance}|{}", node.port, done.display());
+        let told = format!("{}|{when}|{instance}|{}|{count}", node.port, done.display());
         let process = Command::new(std::env::current_exe().expect("this program"))
             .args(["--ignored", "--exact", "clients::crash::consumer_process", "--test-threads=1"])
             .env(VARIABLE, told)
@@ -135,13 +137,13 @@ async fn crash(commit: Commit) -> (Vec<i32>, i64, Vec<i32>) {
     create(&cluster(node.port), "crash", 1).await;
     write_numbers(&cluster(node.port), "crash", 1, RECORDS).await;
     // With the same instance id, the second consumer replaces the first: it need not wait for the end of its session.
-    let first = Process::start(&node, commit, "one", dir.path().join("first"));
+    let first = Process::start(&node, commit, "one", dir.path().join("first"), KILLED_AFTER);
     first.wait_for(KILLED_AFTER);
     let first = first.kill();
-    assert!((KILLED_AFTER..KILLED_AFTER + 6).contains(&first.len()), "in the middle: {}", first.len());
+    assert_eq!(first.len(), KILLED_AFTER);
     assert!(first.iter().copied().eq(0..first.len() as i32));
     let committed = committed(&node).await;
-    let second = Process::start(&node, commit, "one", dir.path().join("second"));
+    let second = Process::start(&node, commit, "one", dir.path().join("second"), usize::MAX);
     second.wait_for(RECORDS as usize - committed as usize);
     (first, committed, second.kill())
 }
@@ -171,7 +173,7 @@ async fn another_member_takes_over_when_the_session_is_over() {
     let (dir, node) = dev();
     create(&cluster(node.port), "crash", 1).await;
     write_numbers(&cluster(node.port), "crash", 1, RECORDS).await;
-    let first = Process::start(&node, Commit::After, "", dir.path().join("first"));
+    let first = Process::start(&node, Commit::After, "", dir.path().join("first"), KILLED_AFTER);
     first.wait_for(KILLED_AFTER);
     let options = GroupOptions { session_timeout: Duration::from_secs(6), ..GroupOptions::new("g") };
     let mut idle = member_of(cluster(node.port), options, "crash");

@@ -10,6 +10,7 @@ use klamm_client_core::admin::topics::{
 use klamm_client_core::consumer::OffsetSpec;
 use klamm_client_core::producer::{Acks, NewRecord, ProduceFault, Producer, ProducerOptions};
 use klamm_client_core::properties;
+use klamm_testing::timing::with_growing_limit;
 
 use super::{cluster, create, dev, read_all, write_numbers};
 
@@ -91,32 +92,34 @@ async fn many_small_batches_of_many_partitions_arrive_once_and_in_order() {
     }
 }
 
-#[tokio::test]
-async fn what_cannot_be_sent_is_told() {
-    let (_dir, node) = dev();
-    let cluster = cluster(node.port);
-    create(&cluster, "small", 1).await;
-    let options = ProducerOptions {
-        request_size_max: 2000,
-        block_timeout: std::time::Duration::from_millis(300),
-        ..ProducerOptions::default()
-    };
-    let producer = Producer::start(cluster.clone(), options);
-    let record = |partition, size: usize| NewRecord {
-        topic: "small".to_owned(),
-        partition: Some(partition),
-        value: Some("x".repeat(size).into()),
-        ..NewRecord::default()
-    };
-    let refused = producer.send(record(0, 2000)).await.err();
-    assert!(matches!(refused, Some(ProduceFault::TooLarge { max: 2000, .. })), "{refused:?}");
-    let refused = producer.send(record(3, 1)).await.err();
-    assert!(matches!(refused, Some(ProduceFault::NoSuchPartition { partition: 3, .. })), "{refused:?}");
-    let options = ProducerOptions { acks: Acks::Leader, create_topics: false, ..ProducerOptions::default() };
-    let options = ProducerOptions { block_timeout: std::time::Duration::from_millis(300), ..options };
-    let strict = Producer::start(cluster, options);
-    let refused = strict.send(NewRecord { topic: "none".to_owned(), ..NewRecord::default() }).await.err();
-    assert!(matches!(refused, Some(ProduceFault::NoMetadata { .. })), "{refused:?}");
+#[test]
+fn what_cannot_be_sent_is_told() {
+    #[tokio::main(flavor = "current_thread")]
+    async fn attempt(limit: std::time::Duration) {
+        let (_dir, node) = dev();
+        let cluster = cluster(node.port);
+        create(&cluster, "small", 1).await;
+        let options =
+            ProducerOptions { request_size_max: 2000, block_timeout: limit, ..ProducerOptions::default() };
+        let producer = Producer::start(cluster.clone(), options);
+        let record = |partition, size: usize| NewRecord {
+            topic: "small".to_owned(),
+            partition: Some(partition),
+            value: Some("x".repeat(size).into()),
+            ..NewRecord::default()
+        };
+        let refused = producer.send(record(0, 2000)).await.err();
+        assert!(matches!(refused, Some(ProduceFault::TooLarge { max: 2000, .. })), "{refused:?}");
+        let refused = producer.send(record(3, 1)).await.err();
+        assert!(matches!(refused, Some(ProduceFault::NoSuchPartition { partition: 3, .. })), "{refused:?}");
+        let options =
+            ProducerOptions { acks: Acks::Leader, create_topics: false, ..ProducerOptions::default() };
+        let options = ProducerOptions { block_timeout: limit, ..options };
+        let strict = Producer::start(cluster, options);
+        let refused = strict.send(NewRecord { topic: "none".to_owned(), ..NewRecord::default() }).await.err();
+        assert!(matches!(refused, Some(ProduceFault::NoMetadata { .. })), "{refused:?}");
+    }
+    with_growing_limit(std::time::Duration::from_millis(300), attempt);
 }
 
 #[tokio::test]

@@ -10,6 +10,7 @@ use klamm_client::{
     BoxError, Bytes, Config, ConsumerRecord, ErrorKind, Interceptor, KafkaConsumer, KafkaProducer,
     ProducerRecord, Serializer, Standard, TopicPartition,
 };
+use klamm_testing::timing::with_growing_limit;
 
 use super::gate::{Gate, Mode};
 use super::{ORDER, Order, Site, assert_names, next, order};
@@ -94,27 +95,31 @@ impl Serializer<i32> for Counts {
     }
 }
 
-#[tokio::test]
-async fn a_producer_queues_nothing_until_it_has_the_id() {
-    let (site, gate, config) = gated(Mode::Closed).await;
-    let values = orders(&config);
-    let start = |config: &Config| {
-        KafkaProducer::<(), i32>::with_serializers(config, Standard, Counts(values.clone())).unwrap()
-    };
-    let (producer, impatient) = (start(&config), start(&config.set("max.block.ms", 10)));
-    let record = |count| ProducerRecord::new("orders").value(count);
-    let error = producer.send(record(&2)).await.unwrap_err();
-    assert_eq!((error.kind(), error.is_retriable()), (ErrorKind::Connection, true));
-    assert_names(error, &["topic orders", "subject orders-value", &gate.url]);
+#[test]
+fn a_producer_queues_nothing_until_it_has_the_id() {
+    #[tokio::main(flavor = "current_thread")]
+    async fn attempt(limit: Duration) {
+        let (site, gate, config) = gated(Mode::Closed).await;
+        let values = orders(&config);
+        let start = |config: &Config| {
+            KafkaProducer::<(), i32>::with_serializers(config, Standard, Counts(values.clone())).unwrap()
+        };
+        let (producer, impatient) = (start(&config), start(&config.set("max.block.ms", limit.as_millis())));
+        let record = |count| ProducerRecord::new("orders").value(count);
+        let error = producer.send(record(&2)).await.unwrap_err();
+        assert_eq!((error.kind(), error.is_retriable()), (ErrorKind::Connection, true));
+        assert_names(error, &["topic orders", "subject orders-value", &gate.url]);
 
-    gate.set(Mode::Holding);
-    let error = impatient.send(record(&3)).await.unwrap_err();
-    assert_eq!((error.kind(), error.is_retriable()), (ErrorKind::Timeout, true));
-    assert_names(error, &["Schema Registry", "max.block.ms"]);
-    assert!(tokio::time::timeout(MOMENT, producer.enqueue(record(&4))).await.is_err());
+        gate.set(Mode::Holding);
+        let error = impatient.send(record(&3)).await.unwrap_err();
+        assert_eq!((error.kind(), error.is_retriable()), (ErrorKind::Timeout, true));
+        assert_names(error, &["Schema Registry", "max.block.ms"]);
+        assert!(tokio::time::timeout(MOMENT, producer.enqueue(record(&4))).await.is_err());
 
-    gate.set(Mode::Open);
-    assert_eq!(producer.send(record(&5)).await.unwrap().offset, 1);
-    assert_eq!(gate.heads().len(), 2 + 1);
-    assert_eq!(site.registry().versions("orders-value").await.unwrap(), [1]);
+        gate.set(Mode::Open);
+        assert_eq!(producer.send(record(&5)).await.unwrap().offset, 1);
+        assert_eq!(gate.heads().len(), 2 + 1);
+        assert_eq!(site.registry().versions("orders-value").await.unwrap(), [1]);
+    }
+    with_growing_limit(Duration::from_millis(50), attempt);
 }

@@ -178,8 +178,10 @@ async fn without_acknowledgements_the_first_record_after_a_disconnect_arrives() 
     while !*has_closed.lock().expect("no panic") {
         tokio::task::yield_now().await;
     }
-    // The client must have seen that the connection is closed.
-    tokio::time::sleep(Duration::from_millis(20)).await;
+    // The runtime polls the sockets and runs the client's tasks during each pause, so the client sees the closed connection.
+    for _ in 0..5 {
+        tokio::time::sleep(Duration::from_millis(4)).await;
+    }
     for _ in 0..3 {
         send(&producer, Some(0)).await.expect("written");
     }

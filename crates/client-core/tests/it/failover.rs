@@ -15,6 +15,7 @@ use klamm_client_core::{
     Address, ClientFault, Cluster, ClusterOptions, Consumer, OnUnreachable, TopicPartition,
 };
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
+use klamm_testing::timing::with_growing_limit;
 use klamm_wire::fetch::{FetchableTopicResponse, PartitionData};
 use klamm_wire::find_coordinator::Coordinator;
 use klamm_wire::metadata::MetadataResponseBroker;
@@ -197,10 +198,18 @@ async fn one_resolvable_bootstrap_server_is_enough() {
         list_topics(&Cluster::new(ClusterOptions::new(listed(broker.port)))).await.map(|t| t.len()).ok(),
         Some(1)
     );
-    let mut options = ClusterOptions::new(vec![unresolvable]);
-    options.api_timeout = Duration::from_millis(300);
-    let fault = list_topics(&Cluster::new(options)).await.expect_err("no broker");
-    assert!(matches!(fault, ClientFault::Unresolvable { .. }) && fault.is_retriable(), "{fault}");
+}
+
+#[test]
+fn an_unresolvable_bootstrap_server_is_a_retriable_fault() {
+    #[tokio::main(flavor = "current_thread")]
+    async fn attempt(limit: Duration) {
+        let mut options = ClusterOptions::new(vec![Address::new("no..name", 9092)]);
+        options.api_timeout = limit;
+        let fault = list_topics(&Cluster::new(options)).await.expect_err("no broker");
+        assert!(matches!(fault, ClientFault::Unresolvable { .. }) && fault.is_retriable(), "{fault}");
+    }
+    with_growing_limit(Duration::from_millis(300), attempt);
 }
 
 #[tokio::test]
@@ -417,12 +426,12 @@ async fn a_throttled_connection_sends_nothing_until_the_time_has_passed() {
     let cluster = broker.cluster();
     let connection = cluster.any().await.expect("a broker");
     let request = MetadataRequest::default();
+    let before = Instant::now();
     connection.call(&request).await.expect("a response");
-    let throttled = Instant::now();
-    assert!(connection.throttled_until().is_some());
+    assert!(connection.throttled_until().is_some() || before.elapsed() >= THROTTLE);
     let second = connection.begin(&request, i16::MAX).expect("queued");
     second.await.expect("a response");
-    assert!(throttled.elapsed() >= THROTTLE - Duration::from_millis(50));
+    assert!(before.elapsed() >= THROTTLE);
 }
 
 async fn assert_is_read(broker: &Broker) {

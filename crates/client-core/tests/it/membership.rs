@@ -13,6 +13,7 @@ use klamm_client_core::group::{
     RebalancingMember, Subscription,
 };
 use klamm_client_core::{Consumer, TopicPartition};
+use klamm_testing::timing::with_growing_limit;
 use klamm_wire::join_group::JoinGroupResponseMember;
 use klamm_wire::offset_commit::{OffsetCommitResponsePartition, OffsetCommitResponseTopic};
 use klamm_wire::offset_fetch::{
@@ -509,8 +510,10 @@ async fn every_poll_returns_a_fatal_error() {
     let script = Coordinator { heartbeat: vec![ErrorCode::FencedInstanceId], ..Coordinator::default() };
     let (_broker, mut member) =
         start(script, GroupOptions { group_instance_id: Some("i".to_owned()), ..options() }).await;
-    poll_until(&mut member, |member| member.assignment().len() == 4).await;
-    tokio::time::sleep(Duration::from_millis(100)).await;
+    let end = Instant::now() + Duration::from_secs(20);
+    while member.poll(Duration::from_millis(10)).await.is_ok() {
+        assert!(Instant::now() < end, "the heartbeat is refused");
+    }
     for _ in 0..2 {
         let fault = member.poll(Duration::from_millis(10)).await.expect_err("fenced");
         assert_eq!(fault.error_code(), Some(ErrorCode::FencedInstanceId));
@@ -521,17 +524,21 @@ async fn every_poll_returns_a_fatal_error() {
     assert_eq!(fault.error_code(), Some(ErrorCode::InconsistentGroupProtocol));
 }
 
-#[tokio::test]
-async fn a_member_leaves_when_the_application_does_not_poll() {
-    let stuck = GroupOptions { rebalance_timeout: Duration::from_millis(200), ..options() };
-    let (broker, mut member) = start(Coordinator::default(), stuck).await;
-    poll_until(&mut member, |member| member.assignment().len() == 4).await;
-    tokio::time::sleep(Duration::from_millis(500)).await;
-    let leaves = broker.asked(&[ApiKey::LeaveGroup]);
-    assert_eq!(leaves.len(), 1);
-    // The next poll joins again, with a new member id.
-    poll_until(&mut member, |member| member.generation_id() == 2).await;
-    assert_eq!(joins(&broker)[1].member_id, "");
+#[test]
+fn a_member_leaves_when_the_application_does_not_poll() {
+    #[tokio::main(flavor = "current_thread")]
+    async fn attempt(limit: Duration) {
+        let stuck = GroupOptions { rebalance_timeout: limit, ..options() };
+        let (broker, mut member) = start(Coordinator::default(), stuck).await;
+        poll_until(&mut member, |member| member.assignment().len() == 4).await;
+        tokio::time::sleep(limit * 5 / 2).await;
+        let leaves = broker.asked(&[ApiKey::LeaveGroup]);
+        assert_eq!(leaves.len(), 1);
+        // The next poll joins again, with a new member id.
+        poll_until(&mut member, |member| member.generation_id() == 2).await;
+        assert_eq!(joins(&broker)[1].member_id, "");
+    }
+    with_growing_limit(Duration::from_millis(200), attempt);
 }
 
 #[tokio::test(start_paused = true)]

@@ -8,6 +8,7 @@ use klamm_base::ErrorCode;
 use klamm_base::codec::Records;
 use klamm_client_core::producer::{Delivered, NewRecord, ProduceFault, Producer, ProducerOptions};
 use klamm_records::BatchView;
+use klamm_testing::timing::with_growing_limit;
 use klamm_wire::produce::{
     BatchIndexAndErrorMessage, PartitionProduceData, PartitionProduceResponse, TopicProduceResponse,
 };
@@ -219,22 +220,25 @@ async fn producers_begin_with_different_partitions() {
     assert!(first.len() > 10, "{first:?}");
 }
 
-#[tokio::test]
-async fn the_delivery_timeout_ends_a_batch_without_a_response() {
-    let broker = leader(vec![Next::Silence, Next::Silence, Next::Silence]).await;
-    let cluster = {
-        let mut options = broker.cluster().options().clone();
-        options.connection.request_timeout = Duration::from_millis(100);
-        klamm_client_core::Cluster::new(options)
-    };
-    let options =
-        ProducerOptions { delivery_timeout: Duration::from_millis(350), ..ProducerOptions::default() };
-    let producer = Producer::start(cluster, options);
-    let expired = send(&producer, &["a"]).await.remove(0).expect_err("no answer");
-    assert!(matches!(expired, ProduceFault::Expired { .. }), "{expired}");
-    // The leader may have appended the expired batch, so that the next one begins a new epoch.
-    assert_eq!(offsets(send(&producer, &["b"]).await).len(), 1);
-    assert_eq!(numbers(&broker).last(), Some(&(1, 0, 1)));
+#[test]
+fn the_delivery_timeout_ends_a_batch_without_a_response() {
+    #[tokio::main(flavor = "current_thread")]
+    async fn attempt(limit: Duration) {
+        let broker = leader(vec![Next::Silence, Next::Silence, Next::Silence]).await;
+        let cluster = {
+            let mut options = broker.cluster().options().clone();
+            options.connection.request_timeout = limit;
+            klamm_client_core::Cluster::new(options)
+        };
+        let options = ProducerOptions { delivery_timeout: limit * 7 / 2, ..ProducerOptions::default() };
+        let producer = Producer::start(cluster, options);
+        let expired = send(&producer, &["a"]).await.remove(0).expect_err("no answer");
+        assert!(matches!(expired, ProduceFault::Expired { .. }), "{expired}");
+        // The leader may have appended the expired batch, so that the next one begins a new epoch.
+        assert_eq!(offsets(send(&producer, &["b"]).await).len(), 1);
+        assert_eq!(numbers(&broker).last(), Some(&(1, 0, 1)));
+    }
+    with_growing_limit(Duration::from_millis(100), attempt);
 }
 
 #[tokio::test]

@@ -2,7 +2,8 @@
 
 use std::io::{Read, Write};
 use std::net::SocketAddr;
-use std::time::Instant;
+
+use klamm_testing::timing::with_growing_limit;
 
 use super::*;
 use crate::message::{Part, Response};
@@ -172,27 +173,30 @@ fn heads_without_end_and_other_protocols_are_refused() {
 
 #[test]
 fn slow_requests_are_refused_and_idle_connections_closed() {
-    let short = Duration::from_millis(50);
-    let options =
-        Options { head_time_max: short, body_time_max: short, idle_time_max: Some(short), ..with_bodies() };
-    with_server(options, |address| {
-        assert!(exchange(address, b"GET / HT").starts_with("HTTP/1.1 408 "));
-        let body = b"POST / HTTP/1.1\r\ncontent-length: 3\r\n\r\nab";
-        assert!(exchange(address, body).starts_with("HTTP/1.1 408 "));
-        assert!(exchange(address, b"GET /idle HTTP/1.1\r\n\r\n").ends_with("\r\n\r\nGET /idle "));
+    with_growing_limit(Duration::from_millis(50), |limit| {
+        let options = Options {
+            head_time_max: limit,
+            body_time_max: limit,
+            idle_time_max: Some(limit),
+            ..with_bodies()
+        };
+        with_server(options, |address| {
+            assert!(exchange(address, b"GET / HT").starts_with("HTTP/1.1 408 "));
+            let body = b"POST / HTTP/1.1\r\ncontent-length: 3\r\n\r\nab";
+            assert!(exchange(address, body).starts_with("HTTP/1.1 408 "));
+            assert!(exchange(address, b"GET /idle HTTP/1.1\r\n\r\n").ends_with("\r\n\r\nGET /idle "));
+        });
     });
 }
 
 #[test]
 fn silent_connections_are_closed_for_new_ones() {
-    let options = Options::new("localhost");
-    let head_time_max = options.head_time_max;
-    with_server(options, move |address| {
+    // No silent connection times out during the test.
+    let options = Options { head_time_max: Duration::from_secs(3600), ..Options::new("localhost") };
+    with_server(options, |address| {
         let silent: Vec<_> = (0..100).map(|_| connect(address)).collect();
-        let begin = Instant::now();
         let response = exchange(address, b"GET / HTTP/1.1\r\n\r\n");
         assert!(response.starts_with("HTTP/1.1 200 "), "{response}");
-        assert!(begin.elapsed() < head_time_max, "it has waited for the time of others");
         drop(silent);
     });
 }

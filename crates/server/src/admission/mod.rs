@@ -383,8 +383,8 @@ mod tests {
         assert!(clients.wait(now).is_none() && few.wait(now).is_none());
     }
 
-    #[test]
-    fn connections_are_accepted_at_the_rate_after_a_burst() {
+    #[tokio::test(start_paused = true)]
+    async fn connections_are_accepted_at_the_rate_after_a_burst() {
         let (admission, _) = admission(1000, Bounds { per_second: 10, ..Bounds::NONE }, usize::MAX);
         let gate = admission.gate("B".into(), false);
         let start = Instant::now();
@@ -403,7 +403,11 @@ mod tests {
     fn waiting_ends_when_a_connection_closes_or_the_limit_is_raised() {
         let (admission, most) = admission(1, Bounds::NONE, usize::MAX);
         let gate = admission.gate("A".into(), false);
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().expect("a runtime");
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .start_paused(true)
+            .build()
+            .expect("a runtime");
         runtime.block_on(async {
             let full = std::cell::Cell::new(None);
             let room = || gate.room(|which| full.set(Some(which)));

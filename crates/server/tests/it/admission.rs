@@ -3,6 +3,8 @@
 use std::io::Write;
 use std::time::Duration;
 
+use klamm_testing::timing::with_growing_limit;
+
 use crate::harness::{ECHO, OpenTo, Server, WAITING, limits, request, until};
 
 #[test]
@@ -43,17 +45,19 @@ fn a_connection_above_the_limit_waits_until_another_ends() {
 
 #[test]
 fn idle_connections_are_closed_when_new_clients_wait() {
-    let server = Server::crowded(limits(), 3, Duration::from_millis(20));
-    let (mut idle, mut fetching) = (server.connect(), server.connect());
-    let (waiting, frame) = (request(WAITING, 0, b"long poll"), request(ECHO, 0, b"a new client"));
-    fetching.send(&waiting);
-    server.stage.until_begun(1);
-    let mut new_clients = [server.connect(), server.connect()];
-    for new_client in &mut new_clients {
-        new_client.send(&frame);
-        new_client.expect_echo(&frame);
-    }
-    idle.expect_close();
-    server.stage.open(0);
-    fetching.expect_echo(&waiting);
+    with_growing_limit(Duration::from_millis(20), |limit| {
+        let server = Server::crowded(limits(), 3, limit);
+        let (mut idle, mut fetching) = (server.connect(), server.connect());
+        let (waiting, frame) = (request(WAITING, 0, b"long poll"), request(ECHO, 0, b"a new client"));
+        fetching.send(&waiting);
+        server.stage.until_begun(1);
+        let mut new_clients = [server.connect(), server.connect()];
+        for new_client in &mut new_clients {
+            new_client.send(&frame);
+            new_client.expect_echo(&frame);
+        }
+        idle.expect_close();
+        server.stage.open(0);
+        fetching.expect_echo(&waiting);
+    });
 }

@@ -3,6 +3,8 @@
 use std::io::Write;
 use std::time::Duration;
 
+use klamm_testing::timing::with_growing_limit;
+
 use crate::harness::{Client, ECHO, LONG, PATIENCE, Server, WAITING, limits, request, until};
 
 const KIB: usize = 1024;
@@ -11,9 +13,11 @@ const MIB: usize = 1024 * KIB;
 /// Maximum memory that an idle network thread keeps.
 const SLACK: usize = MIB;
 
-/// A server that closes connections after 1 s without progress while request memory is short.
-fn server(request_bytes: usize) -> Server {
-    Server::with_pools(request_bytes, 64 * MIB, Duration::from_secs(1))
+/// Time without progress after which a server that is short of memory closes a connection.
+const STALL_MAX: Duration = Duration::from_secs(1);
+
+fn server(request_bytes: usize, stall_max: Duration) -> Server {
+    Server::with_pools(request_bytes, 64 * MIB, stall_max)
 }
 
 /// The size `announced` and the first `sent` bytes of a request.
@@ -48,7 +52,7 @@ fn expect_echoes(client: &mut Client, bytes: usize, count: usize) {
 
 #[test]
 fn announced_sizes_use_no_memory() {
-    let server = server(16 * MIB);
+    let server = server(16 * MIB, STALL_MAX);
     let _stalled: Vec<_> = (0..200).map(|_| stalled(&server, MIB, 10)).collect();
     server.until_connections(200);
     expect_echoes(&mut server.connect(), MIB, 5);
@@ -58,36 +62,40 @@ fn announced_sizes_use_no_memory() {
 
 #[test]
 fn small_unfinished_requests_are_closed_when_memory_is_full() {
-    let server = server(16 * MIB);
-    let _stalled: Vec<_> = (0..400).map(|_| stalled(&server, 60 * KIB, 59 * KIB)).collect();
-    until_short(&server);
-    let mut other = server.connect();
-    expect_echoes(&mut other, 1000, 20);
-    expect_echoes(&mut other, MIB, 3);
-    let metrics = server.pools.metrics();
-    assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
+    with_growing_limit(STALL_MAX, |limit| {
+        let server = server(16 * MIB, limit);
+        let _stalled: Vec<_> = (0..400).map(|_| stalled(&server, 60 * KIB, 59 * KIB)).collect();
+        until_short(&server);
+        let mut other = server.connect();
+        expect_echoes(&mut other, 1000, 20);
+        expect_echoes(&mut other, MIB, 3);
+        let metrics = server.pools.metrics();
+        assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
+    });
 }
 
 #[test]
 fn large_unfinished_requests_are_closed_when_memory_is_short() {
-    let server = server(16 * MIB);
-    let clients: Vec<_> = (0..20).map(|_| server.connect()).collect();
-    for client in &clients {
-        let mut socket = client.socket.try_clone().expect("a TCP socket");
-        // Blocks while the server does not read, and fails when the server closes the connection.
-        std::thread::spawn(move || socket.write_all(&unfinished(2 * MIB, 2 * MIB - 10)));
-    }
-    until_short(&server);
-    let mut other = server.connect();
-    expect_echoes(&mut other, 100, 20);
-    expect_echoes(&mut other, 2 * MIB, 3);
-    let metrics = server.pools.metrics();
-    assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
+    with_growing_limit(STALL_MAX, |limit| {
+        let server = server(16 * MIB, limit);
+        let clients: Vec<_> = (0..20).map(|_| server.connect()).collect();
+        for client in &clients {
+            let mut socket = client.socket.try_clone().expect("a TCP socket");
+            // Blocks while the server does not read, and fails when the server closes the connection.
+            std::thread::spawn(move || socket.write_all(&unfinished(2 * MIB, 2 * MIB - 10)));
+        }
+        until_short(&server);
+        let mut other = server.connect();
+        expect_echoes(&mut other, 100, 20);
+        expect_echoes(&mut other, 2 * MIB, 3);
+        let metrics = server.pools.metrics();
+        assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
+    });
 }
 
 #[test]
 fn a_single_request_may_be_larger_than_the_memory_limit() {
-    let server = server(4 * MIB);
+    let server = server(4 * MIB, STALL_MAX);
     expect_echoes(&mut server.connect(), limits().frame_bytes_max - 4, 2);
 }
 
@@ -117,11 +125,13 @@ fn take_turn(server: &Server, client: &mut Client, bytes: &[u8]) {
 
 #[test]
 fn a_stalled_connection_that_has_the_turn_is_closed_for_the_next() {
-    let server = server(16 * MIB);
-    let mut stalled = server.connect();
-    take_turn(&server, &mut stalled, &unfinished(8 * MIB, 4 * MIB));
-    expect_echoes(&mut server.connect(), 7 * MIB, 1);
-    stalled.expect_close();
+    with_growing_limit(STALL_MAX, |limit| {
+        let server = server(16 * MIB, limit);
+        let mut stalled = server.connect();
+        take_turn(&server, &mut stalled, &unfinished(8 * MIB, 4 * MIB));
+        expect_echoes(&mut server.connect(), 7 * MIB, 1);
+        stalled.expect_close();
+    });
 }
 
 #[test]
@@ -141,7 +151,7 @@ fn a_complete_request_that_waits_for_an_earlier_one_does_not_keep_the_turn() {
 
 #[test]
 fn requests_in_flight_count() {
-    let server = server(16 * MIB);
+    let server = server(16 * MIB, STALL_MAX);
     let mut client = server.connect();
     let frame = request(WAITING, 0, &vec![1; 3 * MIB]);
     client.send(&frame);
@@ -154,24 +164,26 @@ fn requests_in_flight_count() {
 
 #[test]
 fn unread_answers_do_not_block_other_clients() {
-    let server = Server::with_pools(64 * MIB, 8 * MIB, Duration::from_secs(1));
-    let frame = request(ECHO, 0, &vec![5; 700 * KIB]);
-    let mut unread: Vec<_> = (0..30).map(|_| server.connect()).collect();
-    for client in &mut unread {
-        client.socket.set_write_timeout(Some(Duration::from_millis(50))).expect("a TCP socket");
-        // Until the sockets are full and the server does not read.
-        while client.socket.write_all(&frame).is_ok() {}
-    }
-    expect_echoes(&mut server.connect(), MIB, 5);
-    let metrics = server.pools.metrics();
-    assert!(metrics.response_bytes <= 8 * MIB + 2 * SLACK, "{metrics:?}");
-    drop(unread);
-    until("the memory is released", || server.pools.metrics().response_bytes <= SLACK);
+    with_growing_limit(STALL_MAX, |limit| {
+        let server = Server::with_pools(64 * MIB, 8 * MIB, limit);
+        let frame = request(ECHO, 0, &vec![5; 700 * KIB]);
+        let mut unread: Vec<_> = (0..30).map(|_| server.connect()).collect();
+        for client in &mut unread {
+            client.socket.set_write_timeout(Some(Duration::from_millis(50))).expect("a TCP socket");
+            // Until the sockets are full and the server does not read.
+            while client.socket.write_all(&frame).is_ok() {}
+        }
+        expect_echoes(&mut server.connect(), MIB, 5);
+        let metrics = server.pools.metrics();
+        assert!(metrics.response_bytes <= 8 * MIB + 2 * SLACK, "{metrics:?}");
+        drop(unread);
+        until("the memory is released", || server.pools.metrics().response_bytes <= SLACK);
+    });
 }
 
 #[test]
 fn long_requests_wait_for_response_memory() {
-    let server = Server::with_pools(64 * MIB, 8 * MIB, Duration::from_secs(1));
+    let server = Server::with_pools(64 * MIB, 8 * MIB, STALL_MAX);
     // More than the sockets buffer.
     let frame = request(LONG | ECHO, 0, &vec![5; 7 * MIB]);
     let mut unread: Vec<_> = (0..8).map(|_| server.connect()).collect();
@@ -198,17 +210,19 @@ fn many_concurrent_clients_are_all_served() {
 
 #[test]
 fn requests_queued_behind_a_waiting_one_are_closed_when_memory_is_full() {
-    let server = server(16 * MIB);
-    let queued = request(ECHO, 0, &[1; 90 * KIB]);
-    // The server may read only the first queued request of each.
-    let mut clients: Vec<_> = (0..200).map(|_| server.connect()).collect();
-    for client in &mut clients {
-        client.send(&[request(WAITING, 0, b"never answered"), queued.clone(), queued.clone()].concat());
-    }
-    until_short(&server);
-    let mut other = server.connect();
-    expect_echoes(&mut other, 100, 20);
-    expect_echoes(&mut other, MIB, 3);
-    let metrics = server.pools.metrics();
-    assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
+    with_growing_limit(STALL_MAX, |limit| {
+        let server = server(16 * MIB, limit);
+        let queued = request(ECHO, 0, &[1; 90 * KIB]);
+        // The server may read only the first queued request of each.
+        let mut clients: Vec<_> = (0..200).map(|_| server.connect()).collect();
+        for client in &mut clients {
+            client.send(&[request(WAITING, 0, b"never answered"), queued.clone(), queued.clone()].concat());
+        }
+        until_short(&server);
+        let mut other = server.connect();
+        expect_echoes(&mut other, 100, 20);
+        expect_echoes(&mut other, MIB, 3);
+        let metrics = server.pools.metrics();
+        assert!(metrics.closed > 0 && metrics.request_bytes <= 16 * MIB + SLACK, "{metrics:?}");
+    });
 }

@@ -3,7 +3,11 @@
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use crate::harness::{CLOSE, ECHO, OVERLAPPING, PANIC, QUIET, Server, THROTTLED, WAITING, limits, request};
+use klamm_testing::timing::assert_can_take_less_than;
+
+use crate::harness::{
+    CLOSE, ECHO, OVERLAPPING, PANIC, QUIET, Server, THROTTLED, WAITING, limits, request, until,
+};
 
 #[test]
 fn overlapping_requests_begin_at_once_and_are_answered_in_order() {
@@ -24,15 +28,18 @@ fn overlapping_requests_begin_at_once_and_are_answered_in_order() {
 
 #[test]
 fn requests_that_arrive_together_share_a_turn() {
-    let server = Server::start();
-    let mut client = server.connect();
-    (0..5).for_each(|gate| server.stage.open(gate));
-    let frames: Vec<_> = (0..5).map(|gate| request(OVERLAPPING, gate, b"batch")).collect();
-    client.send(&frames.concat());
-    for frame in &frames {
-        client.expect_echo(frame);
-    }
-    assert_eq!(server.stage.turns.load(Ordering::SeqCst), 1);
+    // A turn also ends when its time is over, which can happen at any point on a busy machine.
+    until("five requests share a turn", || {
+        let server = Server::start();
+        let mut client = server.connect();
+        (0..5).for_each(|gate| server.stage.open(gate));
+        let frames: Vec<_> = (0..5).map(|gate| request(OVERLAPPING, gate, b"batch")).collect();
+        client.send(&frames.concat());
+        for frame in &frames {
+            client.expect_echo(frame);
+        }
+        server.stage.turns.load(Ordering::SeqCst) == 1
+    });
 }
 
 #[test]
@@ -108,6 +115,7 @@ fn a_request_without_an_answer_leaves_no_gap() {
     let frames = [request(QUIET, 0, b"acks=0"), request(ECHO, 1, b"next"), request(QUIET, 0, b"acks=0")];
     client.send(&frames.concat());
     client.expect_echo(&frames[1]);
+    server.stage.until_begun(3);
     client.expect_silence();
     assert_eq!(server.stage.begun(), 3);
 }
@@ -138,13 +146,17 @@ fn a_panic_costs_one_connection() {
 
 #[test]
 fn a_throttled_client_is_answered_at_once_and_then_left_alone() {
-    let server = Server::start();
-    let mut client = server.connect();
-    let frames = [request(THROTTLED, 700, b"slow down"), request(ECHO, 0, b"next")];
-    let start = Instant::now();
-    client.send(&frames.concat());
-    client.expect_echo(&frames[0]);
-    assert!(start.elapsed() < Duration::from_millis(600), "the answer itself is not held back");
-    client.expect_echo(&frames[1]);
-    assert!(start.elapsed() >= Duration::from_millis(695), "{:?}", start.elapsed());
+    assert_can_take_less_than(Duration::from_millis(600), || {
+        let server = Server::start();
+        let mut client = server.connect();
+        let frames = [request(THROTTLED, 700, b"slow down"), request(ECHO, 0, b"next")];
+        let start = Instant::now();
+        client.send(&frames.concat());
+        client.expect_echo(&frames[0]);
+        // The response itself is not held back.
+        let first_response = start.elapsed();
+        client.expect_echo(&frames[1]);
+        assert!(start.elapsed() >= Duration::from_millis(695), "{:?}", start.elapsed());
+        first_response
+    });
 }

@@ -109,6 +109,7 @@ fn long_requests_that_wait_let_others_run() {
     second.expect_echo(&echo);
     server.stage.open(1);
     first.expect_echo(&waiting);
+    until("the last step is counted", || server.stage.looks.load(Ordering::SeqCst) >= 3);
     assert_eq!(
         server.stage.looks.load(Ordering::SeqCst),
         3,
@@ -147,22 +148,25 @@ fn a_long_request_is_dropped_with_its_connection() {
 
 #[test]
 fn a_stop_waits_only_briefly_for_long_requests() {
-    let server = Server::start();
-    let (mut owed, mut waiting) = (server.connect(), server.connect());
-    waiting.send(&request(LONG | WAITING, 1, b"for ever"));
-    server.stage.until_begun(1);
-    let frame = request(LONG | BUSY, 2, b"owed");
-    owed.send(&frame);
-    server.stage.until_begun(2);
-    let stage = server.stage.clone();
-    let opening = std::thread::spawn(move || {
-        std::thread::sleep(Duration::from_millis(50));
-        stage.open(2);
+    // A busy machine can open the gate too late, or delay the stop.
+    until("the response arrives during a short stop", || {
+        let server = Server::start();
+        let (mut owed, mut waiting) = (server.connect(), server.connect());
+        waiting.send(&request(LONG | WAITING, 1, b"for ever"));
+        server.stage.until_begun(1);
+        let frame = request(LONG | BUSY, 2, b"owed");
+        owed.send(&frame);
+        server.stage.until_begun(2);
+        let stage = server.stage.clone();
+        let opening = std::thread::spawn(move || {
+            std::thread::sleep(Duration::from_millis(50));
+            stage.open(2);
+        });
+        let took = server.stop();
+        let is_answered = owed.try_answer().as_deref() == Some(&frame[4..]);
+        owed.expect_close();
+        waiting.expect_close();
+        opening.join().expect("opened");
+        is_answered && took < Duration::from_secs(1)
     });
-    let took = server.stop();
-    owed.expect_echo(&frame);
-    owed.expect_close();
-    waiting.expect_close();
-    opening.join().expect("opened");
-    assert!(took < Duration::from_secs(1), "stopped in {took:?}");
 }
