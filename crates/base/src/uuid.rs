@@ -17,7 +17,7 @@ const RESERVED: u128 = 100;
 pub struct Uuid(pub [u8; 16]);
 
 impl Uuid {
-    /// "No id".
+    /// The value that means "no id".
     pub const ZERO: Uuid = Uuid([0; 16]);
     /// Reserved; also the id of the metadata topic.
     pub const ONE: Uuid = Uuid(1u128.to_be_bytes());
@@ -86,7 +86,7 @@ impl fmt::Debug for Uuid {
 /// Why a text is no id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UuidParseError {
-    /// Not 22 characters (two `=` of padding are ignored); holds the length.
+    /// The text does not have 22 characters (two `=` of padding are ignored); holds its length.
     Length(usize),
     /// A character outside the URL-safe base64 alphabet; holds its place.
     Character(usize),

@@ -61,7 +61,7 @@ pub(crate) fn is_host_char(c: char) -> bool {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpListener {
     pub is_https: bool,
-    /// Empty = all interfaces.
+    /// The host; empty for all interfaces.
     pub host: String,
     /// 0 = any free port.
     pub port: u16,

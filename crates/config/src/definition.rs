@@ -12,7 +12,7 @@ pub struct Definition {
     pub kind: Kind,
     pub default: Default,
     pub bounds: Bounds,
-    /// Of a broker property; other resources' properties can always be changed.
+    /// Where a broker property can be changed at run time; properties of other resources always can.
     pub dynamic: Dynamic,
     /// Left out of descriptions unless set.
     pub internal: bool,
@@ -63,10 +63,10 @@ pub enum Default {
     /// The property must be set.
     Required,
     Boolean(bool),
-    /// Of an int, short or long.
+    /// Default of an int, short or long.
     Number(i64),
     Double(f64),
-    /// Of a string, class or list (comma-separated).
+    /// Default of a string, class or list (comma-separated).
     Text(&'static str),
 }
 

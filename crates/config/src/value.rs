@@ -11,10 +11,10 @@ use std::collections::BTreeSet;
 pub enum Value {
     Null,
     Boolean(bool),
-    /// Of an int, short or long.
+    /// Value of an int, short or long.
     Number(i64),
     Double(f64),
-    /// Of a string, class or password.
+    /// Value of a string, class or password.
     Text(String),
     List(Vec<String>),
 }
@@ -38,7 +38,7 @@ impl Value {
         check(definition, value)
     }
 
-    /// As DescribeConfigs prints it; None = null.
+    /// The text that DescribeConfigs returns; `None` for null.
     pub fn to_text(&self) -> Option<String> {
         match self {
             Value::Null => None,

@@ -23,9 +23,9 @@ pub trait Held {
 
 #[derive(Clone, Debug)]
 pub struct Overwritten<K, V> {
-    /// By key, with the offsets of the records; the oldest first.
+    /// The overwritten values of each key, with the offsets of the records; the oldest first.
     values: SortedMap<Arc<K>, VecDeque<(i64, Option<V>)>>,
-    /// The same keys in the order of the offsets.
+    /// The keys of `values`, in the order of the offsets.
     tail: VecDeque<(Arc<K>, i64)>,
     bytes: usize,
 }
@@ -49,7 +49,7 @@ impl<K: Ord + Held, V: Held> Overwritten<K, V> {
         self.values.get(key)?.front().map(|(_, before)| before.as_ref())
     }
 
-    /// The same for all changed keys from this one on.
+    /// The committed values of all changed keys from this one on.
     pub fn committed_from<'a, Q: Ord + ?Sized>(
         &'a self,
         key: &Q,

@@ -31,9 +31,9 @@ impl Method {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Head {
     pub method: Method,
-    /// As sent, without the query. [`decode`] decodes a segment of it.
+    /// The path as sent, without the query. [`decode`] decodes a segment of it.
     pub path: String,
-    /// As sent, without `?`.
+    /// The query as sent, without `?`.
     pub query: String,
     /// Value of the field `host`.
     pub host: Option<String>,

@@ -40,7 +40,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// For pages without input: GET and HEAD, no bodies, one request per connection.
+    /// Options for pages without input: GET and HEAD, no bodies, one request per connection.
     pub fn new(host: impl Into<String>) -> Options {
         Options {
             host: host.into(),

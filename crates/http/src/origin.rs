@@ -11,7 +11,7 @@ pub fn is_cross_site(head: &Head) -> bool {
     !origin.is_empty() && origin.split_once("://").is_none_or(|(_, host)| Some(host) != head.host.as_deref())
 }
 
-/// As [`is_cross_site`], but never for GET and HEAD.
+/// Like [`is_cross_site`], but false for GET and HEAD.
 pub fn is_cross_site_change(head: &Head) -> bool {
     !matches!(head.method, Method::Get | Method::Head) && is_cross_site(head)
 }

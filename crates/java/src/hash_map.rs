@@ -163,7 +163,7 @@ pub fn hash_order<T: AsRef<str>>(keys: &mut [T]) {
     hash_order_from(keys, CAPACITY);
 }
 
-/// As [`hash_order`], for a map that was made for `capacity` keys.
+/// Like [`hash_order`], for a map that was made for `capacity` keys.
 pub fn hash_order_from<T: AsRef<str>>(keys: &mut [T], capacity: usize) {
     let mut map = JavaHashMap::with_capacity(capacity);
     for key in &*keys {

@@ -181,7 +181,7 @@ impl Scan {
 mod tests {
     use super::is_java_pattern;
 
-    /// As Java 17 accepts or refuses them.
+    /// Java 17 accepts and refuses the same patterns.
     #[test]
     fn patterns_are_those_that_java_accepts() {
         for text in [

@@ -158,7 +158,7 @@ mod tests {
         assert_eq!(PrintableBytes(b"a ~\\\x00\xff").to_string(), "a ~\\x5C\\x00\\xFF");
     }
 
-    /// As Java 17 printed them.
+    /// The expected texts were printed by Java 17.
     #[test]
     fn sets_are_printed_in_the_order_of_their_buckets() {
         assert_eq!(java_list(["b", "a"]), "[b, a]");

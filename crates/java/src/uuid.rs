@@ -3,7 +3,7 @@
 use klamm_base::Uuid;
 
 const BYTES: usize = 16;
-/// Of 16 bytes with their padding.
+/// Length of 16 bytes in base64, with padding.
 const CHARACTERS_MAX: usize = 24;
 
 /// An id in base64, unpadded or padded; bits beyond the 128 do not count (Kafka: `Uuid.fromString`).

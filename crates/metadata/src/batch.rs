@@ -35,7 +35,7 @@ pub enum Content {
 #[derive(Clone, Debug, PartialEq)]
 pub struct MetadataBatch {
     pub stamp: Stamp,
-    /// Inclusive.
+    /// Offset of the last record.
     pub last_offset: i64,
     pub content: Content,
 }
@@ -49,7 +49,7 @@ pub enum MetadataBatchFault {
         base_offset: i64,
         source: klamm_records::reader::RecordFault,
     },
-    /// Not one offset for each record: this log is never compacted.
+    /// The batch does not have one offset for each record, although this log is never compacted.
     Offsets {
         base_offset: i64,
         last_offset: i64,

@@ -4,9 +4,9 @@ use klamm_base::Uuid;
 
 /// Assigned before metadata.version 3.7-IV2, when records had no directories.
 pub const MIGRATING: Uuid = Uuid::ZERO;
-/// Not placed yet: the broker picks a directory and reports it.
+/// The replica is not placed yet: the broker picks a directory and reports it.
 pub const UNASSIGNED: Uuid = Uuid::ONE;
-/// On a directory that is offline, not known which.
+/// The replica is in an offline directory whose id is not known.
 pub const LOST: Uuid = Uuid::from_halves(0, 2);
 
 /// True if a replica in `directory` can be used when `online` are the broker's directories. A broker

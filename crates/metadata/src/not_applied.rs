@@ -23,15 +23,15 @@ pub struct Counted {
 pub enum NotApplied {
     /// Host names with connection quotas.
     ClientQuotas(Counted),
-    /// On a node without an authorizer.
+    /// The metadata has ACLs, but the node has no authorizer.
     Acls {
         count: usize,
     },
-    /// On a broker without SASL.
+    /// The metadata has SCRAM credentials, but the broker has no SASL.
     ScramCredentials {
         count: usize,
     },
-    /// On a node without their key.
+    /// The metadata has delegation tokens, but the node does not have their key.
     DelegationTokens {
         count: usize,
     },

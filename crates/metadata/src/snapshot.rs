@@ -27,7 +27,7 @@ pub struct Head<'a> {
     pub epoch: i32,
     pub last_contained_log_time_ms: i64,
     pub kraft_version: i16,
-    /// In force at the end of the snapshot; empty below kraft.version 1.
+    /// The voters at the end of the snapshot; empty below kraft.version 1.
     pub voters: &'a VoterSet,
     /// Now, for the batches themselves.
     pub now_ms: i64,
@@ -79,7 +79,7 @@ pub fn records_of(image: &MetadataImage) -> Vec<VersionedRecord> {
 /// The content of a snapshot.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SnapshotContent {
-    /// Of the quorum: header, kraft.version, voters.
+    /// The control records of the quorum: header, kraft.version, voters.
     pub control: Vec<ControlRecord>,
     pub records: Vec<VersionedRecord>,
 }

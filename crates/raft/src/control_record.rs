@@ -36,7 +36,7 @@ pub enum ControlRecordFault {
     Key {
         length: usize,
     },
-    /// Not a control record of the metadata log.
+    /// The type is not that of a control record of the metadata log.
     UnknownType {
         record_type: i16,
     },

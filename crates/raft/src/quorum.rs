@@ -121,7 +121,7 @@ pub struct Quorum {
     voted: Option<ReplicaKey>,
     /// When the role ends without an event.
     deadline: Mono,
-    /// Of a nominee.
+    /// The votes that this node has collected, while it is a nominee.
     votes: Votes,
     /// Leader of the current epoch that a nominee has lost contact to.
     lost_leader: Option<i32>,
@@ -134,7 +134,7 @@ pub struct Quorum {
     has_reported: bool,
     /// When this follower compares its own entry in the voter set next.
     report_at: Mono,
-    /// Of a leader.
+    /// The state of the followers, while this node leads.
     followers: Followers,
     /// The static voters with the directories and versions that they have sent to this leader.
     reported: VoterSet,

@@ -30,7 +30,7 @@ impl ReplicaKey {
     }
 }
 
-/// As in Kafka's messages.
+/// Prints the key as Kafka's messages do.
 impl fmt::Display for ReplicaKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ReplicaKey(id={}, directoryId=", self.id)?;

@@ -17,7 +17,7 @@ pub struct VoterEndpoint {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoterNode {
     pub key: ReplicaKey,
-    /// By listener name.
+    /// Endpoints by listener name.
     pub listeners: SortedMap<String, VoterEndpoint>,
     /// Inclusive range of kraft.version levels the node understands.
     pub supported_kraft_versions: (i16, i16),

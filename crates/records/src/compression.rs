@@ -70,7 +70,7 @@ impl CompressionType {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Compression {
     pub codec: CompressionType,
-    /// In the codec's own scale; without effect for `None` and `Snappy`.
+    /// The level in the codec's own scale; without effect for `None` and `Snappy`.
     pub level: i32,
 }
 

@@ -220,7 +220,7 @@ impl RecordCursor {
     }
 }
 
-/// When a record was, and where it lies.
+/// The timestamp of a record, and its position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordTime {
     pub offset: i64,

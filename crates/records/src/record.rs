@@ -171,7 +171,7 @@ pub(crate) struct RecordShape {
 }
 
 impl RecordShape {
-    /// As [`RecordBody::parse`], but passes over key, value and headers: the same records are sound.
+    /// Like [`RecordBody::parse`], but skips key, value and headers. Both accept the same records.
     #[inline(always)]
     pub fn parse(bytes: &[u8]) -> Option<RecordShape> {
         let mut fields = Fields::new(bytes);

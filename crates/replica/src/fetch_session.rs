@@ -72,7 +72,7 @@ pub struct SessionRequest {
 pub enum FetchContext {
     /// Everything asked is answered, nothing remembered.
     Sessionless,
-    /// As sessionless, and a session is made from the response.
+    /// All partitions are answered, and a session is created from the response.
     Full { uses_topic_ids: bool, is_follower: bool },
     /// Only what changed is answered. `epoch` is the one the session must still expect then.
     Incremental { session_id: i32, epoch: i32 },

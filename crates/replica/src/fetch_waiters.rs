@@ -22,7 +22,7 @@ pub enum ReadBound {
 pub enum NewBytes {
     /// Number of additional bytes since the last notification.
     Counted(u32),
-    /// Not countable, or the partition has changed: the request must read again.
+    /// The new bytes cannot be counted, or the partition has changed: the request must read again.
     ReadAgain,
 }
 

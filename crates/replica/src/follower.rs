@@ -80,9 +80,9 @@ pub enum LeaderResponse {
     },
     /// The follower's last epoch ends elsewhere on the leader (KIP-595).
     Diverging { epoch: i32, end_offset: i64 },
-    /// To `LatestOffset` and `EarliestOffset`.
+    /// The response to `LatestOffset` and `EarliestOffset`.
     Offset(i64),
-    /// Also for a lost connection, and for records that cannot be appended.
+    /// The leader's error. Also used for a lost connection, and for records that cannot be appended.
     Failed(ErrorCode),
 }
 
@@ -100,7 +100,7 @@ pub enum FollowerAction {
     },
     /// Remove everything from this offset on; epochs that begin there, too.
     TruncateTo(i64),
-    /// Empty the log and begin it at this offset.
+    /// Empties the log and begins it at this offset.
     TruncateFullyAndStartAt(i64),
 }
 

@@ -19,9 +19,9 @@ use crate::replica_state::{FollowerFetch, ReplicaState};
 /// Which end of the local log counts as acknowledged by this replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Acknowledge {
-    /// In the page cache, as Kafka does.
+    /// Records are acknowledged when they are in the page cache, as in Kafka.
     Written,
-    /// On the disk (`klamm.durability=commit`).
+    /// Records are acknowledged when they are on the disk (`klamm.durability=commit`).
     Durable,
 }
 
@@ -41,7 +41,7 @@ pub struct LeaderTerm {
 pub struct LeaderChange {
     /// The high watermark or the low watermark has moved: [`crate::PartitionState::tell_readers`] is due.
     pub has_moved: bool,
-    /// To be sent to the controller. The response goes to [`crate::PartitionState::isr_answered`].
+    /// A new ISR to send to the controller. The response goes to [`crate::PartitionState::isr_answered`].
     pub proposal: Option<IsrProposal>,
 }
 

@@ -69,7 +69,7 @@ pub struct VisibleEnds {
 #[derive(Clone, Debug)]
 pub struct PartitionState<T> {
     role: Role,
-    /// Of a replica that does not lead; a leadership starts with it.
+    /// The high watermark while the replica does not lead; a leadership starts with it.
     high_watermark: LogOffsetMetadata,
     log_start: i64,
     /// Acknowledged end of the local log, see [`crate::Acknowledge`].

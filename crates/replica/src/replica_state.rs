@@ -33,7 +33,7 @@ pub struct ReplicaState {
     fetched_at: Option<Mono>,
     /// The latest time at which the follower had everything that the leader had then.
     caught_up_at: Option<Mono>,
-    /// Of the last fetch; -1 when that did not give one.
+    /// Broker epoch of the last fetch; -1 if that did not give one.
     pub(crate) broker_epoch: Option<i64>,
     /// At the last decision, the follower's broker was not fenced.
     pub(crate) is_alive: bool,

@@ -105,7 +105,7 @@ impl fmt::Display for Type {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct StructSchema {
     pub name: &'static str,
-    /// In the order in which they are written; tagged ones stand among them.
+    /// The fields in the order in which they are written, with the tagged ones among them.
     pub fields: &'static [FieldSchema],
 }
 

@@ -19,7 +19,7 @@ pub struct Form {
 }
 
 impl Form {
-    /// For the one field that stays in the old form inside a flexible message.
+    /// The form of a field that keeps the old encoding inside a flexible message.
     pub const fn inflexible(self) -> Form {
         Form { flexible: false, ..self }
     }
@@ -27,7 +27,7 @@ impl Form {
 
 /// A value of a field.
 pub trait Value: Sized + JsonValue {
-    /// Its name in the schema language.
+    /// The name of the type in the schema language.
     const TYPE: &'static Type;
 
     /// The least number of bytes it takes.

@@ -53,7 +53,7 @@ pub enum ListenerRule {
 /// What is wrong with a list of listeners.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ListWhy {
-    /// Not `name://host:port`.
+    /// An entry does not have the form `name://host:port`.
     NotAnEndpoint {
         entry: String,
     },

@@ -35,7 +35,7 @@ pub struct ConsoleSettings {
     pub is_read_only: bool,
     /// The broker's listener whose users log in; may be empty.
     pub sasl_listener: String,
-    /// Without scheme and port.
+    /// Host names of the console, without scheme and port.
     pub host_names: Vec<String>,
     pub session_lifetime: Duration,
     /// Set by `klamm dev`, and by no property.
@@ -109,7 +109,7 @@ fn listener(text: &str) -> Result<Option<HttpListener>, ConfigFault> {
     }
 }
 
-/// Also accepts a name with scheme and port, as a browser shows it.
+/// Parses a host name. Also accepts one with scheme and port, as a browser shows it.
 fn host_name(text: &str) -> Option<String> {
     let address = text.split_once("://").map_or(text, |(_, rest)| rest).trim_end_matches('/');
     let host = host_and_port(address).map_or_else(|| address.to_owned(), |(host, _)| host);

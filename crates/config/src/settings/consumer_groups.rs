@@ -51,9 +51,9 @@ pub enum ServerAssignor {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MigrationPolicy {
     Disabled,
-    /// From classic to consumer groups.
+    /// Classic groups may become consumer groups.
     Upgrade,
-    /// From consumer to classic groups.
+    /// Consumer groups may become classic groups.
     Downgrade,
     Bidirectional,
 }
@@ -128,7 +128,7 @@ impl ConsumerGroupSettings {
 }
 
 impl ConsumerGroupOverrides {
-    /// From the configs of a group. Invalid values, which another version may have written, are left out.
+    /// Reads the configs of a group. Invalid values, which another version may have written, are left out.
     pub fn from_properties(properties: &Properties) -> ConsumerGroupOverrides {
         let number = |name: &str| properties.get(name)?.trim().parse().ok();
         ConsumerGroupOverrides {

@@ -105,7 +105,7 @@ impl Settings {
         self.after_change(proposed, level).map(drop)
     }
 
-    /// As [`Settings::check_dynamic`], with the settings that the change would lead to.
+    /// Like [`Settings::check_dynamic`], but returns the settings that the change would lead to.
     pub fn after_change(&self, proposed: &Properties, level: DynamicLevel) -> Result<Settings, ConfigFault> {
         check_names(proposed, level)?;
         let mut layers = self.layers.clone();

@@ -11,7 +11,7 @@ use crate::zookeeper::Replacement;
 pub struct SettingsFindings {
     /// Why the node does not start; empty if [`Settings::from_properties`] accepts the properties.
     pub refused: Vec<ConfigFault>,
-    /// As in [`Settings`].
+    /// Names of unknown properties, as in [`Settings`].
     pub unknown: Vec<String>,
     pub without_effect: Vec<String>,
 }

@@ -30,7 +30,7 @@ pub(crate) struct Layers {
     pub own: Properties,
 }
 
-/// Without the values, which may be passwords.
+/// Omits the values, which may be passwords.
 impl std::fmt::Debug for Layers {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_map()
@@ -40,7 +40,7 @@ impl std::fmt::Debug for Layers {
 }
 
 impl Layers {
-    /// Strongest first.
+    /// The layers with their sources, in order of precedence.
     pub fn levels(&self) -> [(ConfigSource, &Properties); 3] {
         [
             (ConfigSource::DynamicBroker, &self.own),

@@ -38,7 +38,7 @@ impl SecurityProtocol {
         matches!(self, SecurityProtocol::SaslPlaintext | SecurityProtocol::SaslSsl)
     }
 
-    /// Ignores case.
+    /// The protocol with this name, ignoring case.
     pub fn from_name(name: &str) -> Option<SecurityProtocol> {
         use SecurityProtocol::{Plaintext, SaslPlaintext, SaslSsl, Ssl};
         [Plaintext, Ssl, SaslPlaintext, SaslSsl].into_iter().find(|p| p.name().eq_ignore_ascii_case(name))

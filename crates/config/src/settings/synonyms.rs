@@ -4,7 +4,7 @@
 use crate::definition::{Definition, Kind};
 use crate::table;
 
-/// Strongest first.
+/// Synonyms are listed in order of precedence.
 const LOG_ROLL: &[&str] = &["log.roll.ms", "log.roll.hours"];
 const LOG_ROLL_JITTER: &[&str] = &["log.roll.jitter.ms", "log.roll.jitter.hours"];
 const LOG_RETENTION: &[&str] = &["log.retention.ms", "log.retention.minutes", "log.retention.hours"];
@@ -62,7 +62,7 @@ pub(crate) fn is_sensitive(row: Option<&Definition>) -> bool {
     row.is_none_or(|row| row.kind == Kind::Password)
 }
 
-/// The same for a broker's property by its name.
+/// Whether the value of the broker property with this name is secret.
 pub fn is_secret(name: &str) -> bool {
     is_sensitive(row_of(name))
 }

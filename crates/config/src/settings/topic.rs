@@ -23,9 +23,9 @@ pub enum CompressionType {
 /// `klamm.durability`: where a record has to be before it is acknowledged and consumers see it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {
-    /// In the page cache, as in Kafka.
+    /// Records are acknowledged when they are in the page cache, as in Kafka.
     Os,
-    /// On the disk.
+    /// Records are acknowledged when they are on the disk.
     Commit,
 }
 

@@ -21,7 +21,7 @@ pub(crate) struct Values {
     originals: Properties,
 }
 
-/// Without the values, which may be passwords.
+/// Omits the values, which may be passwords.
 impl std::fmt::Debug for Values {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_set().entries(self.originals.keys()).finish()
@@ -35,7 +35,7 @@ impl Values {
         faults.into_iter().next().map_or(Ok(values), Err)
     }
 
-    /// As [`Values::resolve`], with the default in place of each rejected value, and all faults.
+    /// Like [`Values::resolve`], but uses the default in place of each rejected value, and returns all faults.
     pub fn read(originals: Properties, defaults: &Properties) -> (Values, Vec<ConfigFault>) {
         let mut faults = Vec::new();
         for name in REQUIRED {
@@ -119,7 +119,7 @@ impl Values {
         }
     }
 
-    /// Empty when null.
+    /// The value of a list; empty if it is null.
     pub fn list(&self, name: &str) -> &[String] {
         match self.get(name) {
             Value::List(elements) => elements,

@@ -11,7 +11,7 @@ const STRATEGIES: &[&str] = &[
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy",
 ];
 
-/// In the order of Kafka's definition: where the hash map of a Java client has several settings in one bucket, the client
+/// The rows have Kafka's order: where the hash map of a Java client has several settings in one bucket, the client
 /// prints them in the order of the response.
 pub(super) const ROWS: &[Definition] = &[
     int("segment.bytes", 1_073_741_824)

@@ -13,7 +13,7 @@ fn doubles_are_read_as_java_reads_them() {
     }
 }
 
-/// As Kafka 4.4.0 accepts or refuses them after `by_duration:`.
+/// Kafka 4.4.0 accepts and refuses the same durations after `by_duration:`.
 #[test]
 fn durations_are_javas() {
     let taken = ["P1D", "p1d", "PT1S", "PT1.5S", "PT1.S", "PT0S", "PT1H2M3S", "P1DT1H", "PT+1H", "+P1D"];

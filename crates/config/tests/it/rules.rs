@@ -76,7 +76,7 @@ fn every_configuration_is_accepted_or_refused_as_by_kafka() {
     assert_eq!(deliberate, DELIBERATE.len(), "a deliberate difference is no longer among the cases");
 }
 
-/// Of each configuration, the findings contain the reason why a start fails, and none if it succeeds.
+/// The findings of a configuration contain the reason why a start fails, and none if it succeeds.
 #[test]
 fn the_findings_agree_with_a_start() {
     for (case, _) in CASES.lines().filter_map(|line| line.split_once('\t')) {

@@ -21,9 +21,9 @@ pub type GroupResult = CoordinatorResult<GroupShard>;
 /// The client that sent a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
-    /// Empty when the client has none.
+    /// The client id; empty if the client has none.
     pub client_id: String,
-    /// As Java prints an address: `/127.0.0.1`.
+    /// The client's address as Java prints it: `/127.0.0.1`.
     pub client_host: String,
     /// Version of the request.
     pub version: i16,

@@ -28,7 +28,7 @@ impl OffsetKey {
     }
 }
 
-/// The same with borrowed names.
+/// The key of an offset, with borrowed names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OffsetKeyRef<'a> {
     pub group_id: &'a str,

@@ -37,7 +37,7 @@ impl GroupKind for StreamsGroup {
         if member_id.is_some() || member_epoch >= 0 { Err(ErrorCode::UnknownMemberId) } else { Ok(()) }
     }
 
-    /// In Kafka's order.
+    /// The records that delete the group, in Kafka's order.
     fn tombstones(&self) -> Result<Vec<GroupRecord>, &'static str> {
         let group_id = || self.0.group_id().to_owned();
         let part =

@@ -24,7 +24,7 @@ pub struct TransactionSettings {
     pub memory_max: usize,
 }
 
-/// InitProducerId
+/// An InitProducerId request.
 #[derive(Clone, Debug, PartialEq)]
 pub struct InitProducer {
     pub transactional_id: String,
@@ -45,21 +45,21 @@ pub struct AddPartitions {
     pub client_version: i16,
 }
 
-/// EndTxn
+/// An EndTxn request.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EndTransaction {
     pub transactional_id: String,
     pub producer: Producer,
     pub is_commit: bool,
-    /// As in [`AddPartitions`].
+    /// The client's transaction version, as in [`AddPartitions`].
     pub client_version: i16,
-    /// As in [`InitProducer`].
+    /// An unused producer id, as in [`InitProducer`].
     pub new_id: Option<i64>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum TransactionResponse {
-    /// With this id and epoch the producer continues.
+    /// The id and epoch with which the producer continues.
     Done(Producer),
     /// These partitions are not in the transaction. Empty if all are.
     Verified(Vec<PartitionsSchema>),

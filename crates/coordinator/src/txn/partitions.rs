@@ -4,7 +4,7 @@ use klamm_base::SortedMap;
 
 use super::records::PartitionsSchema;
 
-/// Both lists as one.
+/// Merges two lists of partitions.
 pub fn union(of: &[PartitionsSchema], added: &[PartitionsSchema]) -> Vec<PartitionsSchema> {
     sorted(of.iter().chain(added).cloned())
 }

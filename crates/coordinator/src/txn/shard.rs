@@ -44,7 +44,7 @@ const FIRST_RETRY_MS: i64 = 100;
 
 /// Memory of a transactional id besides its strings and lists, rounded up.
 const TRANSACTION_BYTES: usize = 600;
-/// The same for a topic.
+/// Estimated memory of a topic in a transaction.
 const TOPIC_BYTES: usize = 48;
 
 /// All transactional ids of one partition of `__transaction_state`.

@@ -13,11 +13,11 @@ pub mod status {
     pub const COMPLETE_COMMIT: i8 = 4;
     pub const COMPLETE_ABORT: i8 = 5;
 
-    /// By value.
+    /// Names of the states, indexed by their values.
     pub const NAMES: [&str; 6] =
         ["Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"];
 
-    /// Empty for a value that Kafka 4.4 does not know.
+    /// The name of a state; empty for a value that Kafka 4.4 does not know.
     pub fn name(status: i8) -> &'static str {
         usize::try_from(status).ok().and_then(|at| NAMES.get(at)).copied().unwrap_or_default()
     }
@@ -157,7 +157,7 @@ impl TransactionLogValue {
         }
     }
 
-    /// With which id and epoch the producer continues when the transaction is complete.
+    /// The id and epoch with which the producer continues when the transaction is complete.
     pub fn producer_after_end(&self) -> Producer {
         let changes_id = self.client_transaction_version >= WITH_EPOCH_BUMP && self.next_producer_id != -1;
         if changes_id { Producer { id: self.next_producer_id, epoch: 0 } } else { self.producer() }

@@ -78,7 +78,7 @@ pub struct Conversation {
     log_is_behind: SortedSet<String>,
     /// Groups of which a record is held.
     on_its_way: SortedSet<String>,
-    /// Of each group when it was last looked at; another life begins at what is stored.
+    /// Generation of each group at the last check; after a restart, it begins at the stored one.
     generations: SortedMap<String, i32>,
     /// The same for consumer groups, by group id, and member id or nothing.
     epochs: SortedMap<(String, String), i32>,

@@ -11,7 +11,7 @@ pub struct Url {
     is_https: bool,
     /// Host and port as they were written.
     authority: String,
-    /// Without the brackets of an IPv6 address.
+    /// The host, without the brackets of an IPv6 address.
     host: String,
     port: u16,
     /// Path and query.

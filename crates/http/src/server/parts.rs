@@ -14,7 +14,7 @@ use crate::message::{Part, Response};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Framing {
     Chunks,
-    /// For HTTP/1.0, which some proxies use.
+    /// The body ends with the connection. Used for HTTP/1.0, which some proxies speak.
     Close,
     /// The response to HEAD.
     HeadOnly,

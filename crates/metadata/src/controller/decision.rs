@@ -81,7 +81,7 @@ pub struct Decision<R> {
 }
 
 impl<R> Decision<R> {
-    /// Nothing changes.
+    /// A response without records.
     pub fn answer(response: R) -> Decision<R> {
         Decision { records: Vec::new(), atomic: true, response }
     }

@@ -48,7 +48,7 @@ pub(super) fn update(
     }
 }
 
-/// The same for the named partitions.
+/// Like [`update`], for the named partitions.
 pub(super) fn update_named(
     view: &View<'_>,
     change: BrokerChange,

@@ -253,7 +253,7 @@ impl Builder<'_> {
         }
     }
 
-    /// After the election, which marks an unclean leader as recovering: the state that a leader reports wins.
+    /// Runs after the election, which marks an unclean leader as recovering: the state that a leader reports wins.
     fn set_recovery_state(&mut self) {
         let target = self.input.target_recovery_state;
         if target != self.input.partition.leader_recovery_state {

@@ -12,7 +12,7 @@ use crate::{MetadataVersion, RecordOptions, directory_id};
 #[derive(Clone, Copy)]
 pub(crate) struct View<'a> {
     pub image: &'a MetadataImage,
-    /// With the dynamic layers of `image` on top.
+    /// The node's settings, with the dynamic layers of `image` on top.
     pub settings: &'a Settings,
 }
 

@@ -16,7 +16,7 @@ use crate::replay_fault::ReplayFault;
 #[derive(Clone, Copy, Debug)]
 pub struct LogBatch<'a> {
     pub base_offset: i64,
-    /// Inclusive.
+    /// Offset of the last record.
     pub last_offset: i64,
     pub epoch: i32,
     pub append_time_ms: i64,

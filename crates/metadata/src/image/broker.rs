@@ -22,7 +22,7 @@ pub struct BrokerRegistration {
     /// Offset of the record that registered this incarnation.
     pub epoch: i64,
     pub incarnation_id: Uuid,
-    /// By listener name.
+    /// Endpoints by listener name.
     pub listeners: SortedMap<String, Endpoint>,
     /// Inclusive range of levels by feature name.
     pub supported_features: SortedMap<String, (i16, i16)>,
@@ -166,7 +166,7 @@ impl BrokerRegistration {
     }
 }
 
-/// In Kafka's order of ids, which compares their halves as signed numbers.
+/// Sorts directories in Kafka's order of ids, which compares their halves as signed numbers.
 fn sorted(directories: &[Uuid]) -> Vec<Uuid> {
     let mut directories = directories.to_vec();
     directories.sort_unstable_by_key(|id| {

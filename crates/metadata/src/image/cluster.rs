@@ -25,7 +25,7 @@ impl ClusterImage {
         self.brokers.get(&id)
     }
 
-    /// In order of their ids.
+    /// The registered brokers, in order of their ids.
     pub fn brokers(&self) -> impl Iterator<Item = &Arc<BrokerRegistration>> {
         self.brokers.values()
     }
@@ -44,7 +44,7 @@ impl ClusterImage {
         self.controllers.get(&id)
     }
 
-    /// In order of their ids.
+    /// The registered controllers, in order of their ids.
     pub fn controllers(&self) -> impl Iterator<Item = &Arc<ControllerRegistration>> {
         self.controllers.values()
     }

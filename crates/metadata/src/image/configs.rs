@@ -135,7 +135,7 @@ impl ConfigsImage {
         self.bytes
     }
 
-    /// In order of type and name.
+    /// The resources with their settings, in order of type and name.
     pub fn iter(&self) -> impl Iterator<Item = (&ConfigResource, &Arc<ConfigMap>)> {
         self.resources.iter()
     }

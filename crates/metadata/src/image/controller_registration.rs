@@ -11,7 +11,7 @@ pub struct ControllerRegistration {
     pub id: i32,
     pub incarnation_id: Uuid,
     pub zk_migration_ready: bool,
-    /// By listener name.
+    /// Endpoints by listener name.
     pub listeners: SortedMap<String, Endpoint>,
     /// Inclusive range of levels by feature name.
     pub supported_features: SortedMap<String, (i16, i16)>,

@@ -43,7 +43,7 @@ impl LeaderRecoveryState {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionRegistration {
-    /// In order of preference; the first is the preferred leader.
+    /// The replicas in order of preference; the first is the preferred leader.
     pub replicas: Vec<i32>,
     /// The log directory of each replica, in the order of `replicas`.
     pub directories: Vec<Uuid>,
@@ -52,7 +52,7 @@ pub struct PartitionRegistration {
     pub adding_replicas: Vec<i32>,
     /// Out of sync, but complete up to the high watermark (KIP-966).
     pub elr: Vec<i32>,
-    /// With an empty ISR and ELR: the last leader, to be elected first when it comes back.
+    /// The last leader of a partition that has none. It is elected if ISR and ELR are empty.
     pub last_known_elr: Vec<i32>,
     /// [`NO_LEADER`] when there is none.
     pub leader: i32,

@@ -26,7 +26,7 @@ impl ScramImage {
         self.by_user.get(&(mechanism, user.to_owned()))
     }
 
-    /// Of the users with this mechanism, the one whose name comes first.
+    /// The credential of the first user, by name, that has this mechanism.
     pub fn first(&self, mechanism: i8) -> Option<&Arc<UserScramCredentialRecord>> {
         let (_, user) = self.by_user.range((mechanism, String::new())..).next()?;
         Some(user).filter(|user| user.mechanism == mechanism)

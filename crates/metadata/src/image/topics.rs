@@ -26,7 +26,7 @@ impl TopicImage {
         self.partitions.get(partition)
     }
 
-    /// In order of their numbers.
+    /// The partitions, in order of their numbers.
     pub fn partitions(&self) -> impl Iterator<Item = (i32, &Arc<PartitionRegistration>)> {
         self.partitions.from(i32::MIN)
     }
@@ -77,7 +77,7 @@ pub struct TopicsImage {
     /// Names with a '.' or '_', by their form with '_' only, because their metrics have the same names. More than one
     /// name per form is left from versions without this check (KAFKA-13743).
     colliding: SharedMap<Arc<str>, Vec<Arc<str>>>,
-    /// Of all topics.
+    /// Number of partitions of all topics.
     partitions: usize,
 }
 
@@ -102,7 +102,7 @@ impl TopicsImage {
         self.by_id(topic_id).and_then(|topic| topic.partition(partition))
     }
 
-    /// In order of their names.
+    /// The topics, in order of their names.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<TopicImage>> {
         self.id_by_name.values().filter_map(|id| self.by_id.get(id))
     }

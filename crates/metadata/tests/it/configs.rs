@@ -205,7 +205,7 @@ fn what_does_not_fit_into_one_batch_is_refused_as_a_whole() {
     assert_eq!(refused.error, ErrorCode::PolicyViolation);
 }
 
-/// As `kafka-reassign-partitions --verify` does.
+/// `kafka-reassign-partitions --verify` sends such a request.
 #[test]
 fn throttles_of_all_topics_are_deleted_at_once_however_many_there_are() {
     let mut cluster = with_topic();

@@ -165,7 +165,7 @@ fn replicas_where_the_client_wants_them() {
     assert_eq!(partitions, [(2, vec![2, 1]), (1, vec![1, 2])]);
 }
 
-/// As a broker creates it when the first group asks for its coordinator.
+/// A broker creates this topic when the first group asks for its coordinator.
 #[test]
 fn an_internal_topic_is_spread_over_three_brokers() {
     let mut cluster = Cluster::working(&[]);

@@ -11,7 +11,7 @@ use crate::cluster::replay;
 const PARTITION: u32 = 3;
 
 const LOG: &[u8] = include_bytes!("../data/jvm-4.4.0-kept.log");
-/// By end offset.
+/// Snapshot files with their end offsets.
 const CHECKPOINTS: [(i64, &[u8]); 2] = [
     (36, include_bytes!("../data/jvm-4.4.0-kept-36.checkpoint")),
     (64, include_bytes!("../data/jvm-4.4.0-kept-64.checkpoint")),

@@ -77,7 +77,7 @@ impl Default for Limits {
 /// Why a stream does not decompress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CodecFault {
-    /// Not a stream of this codec, a damaged one, or a form that Kafka refuses too.
+    /// The bytes are not a stream of this codec, are damaged, or have a form that Kafka refuses too.
     Corrupt(CompressionType),
     /// More output than [`Limits::decompressed_bytes_max`].
     TooLarge { limit: u64 },

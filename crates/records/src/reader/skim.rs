@@ -22,7 +22,7 @@ pub(crate) fn next_shape(window: &mut Window<'_, '_>, index: i32) -> Result<Reco
     RecordShape::parse(body).ok_or(RecordFault::Malformed { index })
 }
 
-/// As [`next_shape`], for the first bytes of key and value.
+/// Like [`next_shape`], for the first bytes of key and value.
 pub(super) fn next_starts(window: &mut Window<'_, '_>, index: i32) -> Result<FieldStarts, RecordFault> {
     let lengths = peek_length(window, index)?;
     if lengths.0 > HELD_RECORD_BYTES_MAX {

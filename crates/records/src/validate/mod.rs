@@ -57,7 +57,7 @@ pub struct Validated {
     /// cut-off rest behind it, which Kafka drops: append only the batch.
     pub header: BatchHeader,
     pub codec: CompressionType,
-    /// At least 1.
+    /// Number of records, at least 1.
     pub record_count: i32,
     /// The largest timestamp of the records, [`crate::NO_TIMESTAMP`] when none has one.
     pub max_timestamp: i64,

@@ -36,7 +36,7 @@ pub enum Refusal {
 /// The records at fault.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecordErrors {
-    /// In order of index; at most [`RecordErrors::KEPT_MAX`] of them.
+    /// The errors in order of index; at most [`RecordErrors::KEPT_MAX`] of them.
     pub errors: Vec<RecordError>,
     /// All that were found.
     pub total: u32,

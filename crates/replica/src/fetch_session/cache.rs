@@ -48,7 +48,7 @@ impl Session {
 pub struct FetchSessionCache {
     max_slots: usize,
     max_partitions: usize,
-    /// In all sessions.
+    /// Number of partitions in all sessions.
     partitions: usize,
     sessions: SortedMap<i32, Session>,
     last_used: SortedSet<(u64, i32)>,

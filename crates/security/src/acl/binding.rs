@@ -29,7 +29,7 @@ pub struct Acl<'a> {
     pub permission: Permission,
 }
 
-/// As in Kafka's authorizer log.
+/// Prints the ACL as Kafka's authorizer log does.
 impl fmt::Display for Acl<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Acl { pattern, principal, host, operation, permission } = self;

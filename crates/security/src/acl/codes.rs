@@ -38,7 +38,7 @@ coded! {
     Operation {
         /// An operation of a later release. It allows and denies nothing.
         Unknown = 0 "UNKNOWN",
-        /// Only in ACLs: every operation.
+        /// Every operation; allowed only in ACLs.
         All = 2 "ALL",
         Read = 3 "READ",
         Write = 4 "WRITE",

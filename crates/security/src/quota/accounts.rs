@@ -49,7 +49,7 @@ impl<K: Eq + Hash, V: Default> Accounts<K, V> {
         *self = Accounts::new(self.bytes_max);
     }
 
-    /// In no particular order.
+    /// All accounts, in no particular order.
     pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
         self.young.iter().chain(&self.old)
     }

@@ -16,7 +16,7 @@ const THROTTLES_PERIOD_MS: i64 = 30_000;
 #[derive(Debug, Default)]
 struct Account {
     rate: Rate,
-    /// Only for controller mutations.
+    /// The token bucket, which only the quota of controller mutations uses.
     bucket: TokenBucket,
     /// The current period, and the one with throttle times before it.
     throttles: [Throttles; 2],
@@ -54,7 +54,7 @@ impl Account {
 /// Outcome of a request that may be refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Admitted {
-    /// If not, nothing was counted.
+    /// Whether the request was admitted. If not, nothing was counted.
     pub is_admitted: bool,
     pub throttle_ms: i32,
 }
@@ -76,7 +76,7 @@ pub struct FetchCharge {
 pub struct UsageMetrics {
     pub kind: QuotaKind,
     pub sharing: Sharing,
-    /// In the unit of the quota.
+    /// The measured rate, in the unit of the quota.
     pub rate: f64,
     /// Mean of the throttle times above 0 in the last 30 to 60 seconds; 0 without any.
     pub throttle_ms: f64,

@@ -19,7 +19,7 @@ use std::collections::HashMap;
 pub struct Client<'a> {
     /// Name of the principal, without its type.
     pub user: &'a str,
-    /// Empty if the request has none.
+    /// The client id; empty if the request has none.
     pub client_id: &'a str,
 }
 

@@ -27,7 +27,7 @@ pub struct Rate {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Used {
     pub sum: f64,
-    /// At least 1.
+    /// Duration of the measurement, at least 1 ms.
     pub in_ms: i64,
 }
 

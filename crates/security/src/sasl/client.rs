@@ -18,7 +18,7 @@ pub enum ClientStep {
     Done,
 }
 
-/// Without the token, which may contain a password.
+/// Omits the token, which may contain a password.
 impl fmt::Debug for ClientStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 use super::login::Login;
 use super::mechanism::Mechanism;
 
-/// Not `Debug`: it contains a secret.
+/// What a client authenticates itself with. Not `Debug`, because it contains a secret.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub enum Credentials {
     Basic { user: String, password: String },

@@ -144,7 +144,7 @@ impl SaslListener {
         names
     }
 
-    /// For the log line at the start.
+    /// Describes the listener for the log line at the start.
     pub fn describe(&self) -> String {
         let name = |enabled: &Enabled| match enabled.is_unsecured {
             true => format!("{} without signatures", enabled.mechanism),

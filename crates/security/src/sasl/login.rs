@@ -33,7 +33,7 @@ enum Credentials {
 pub struct Beginning<'a> {
     /// Host of the server, which is a part of its name in Kerberos.
     pub host: &'a str,
-    /// From [`Login::token_source`], if there is one.
+    /// The token from [`Login::token_source`], if there is one.
     pub token: Option<&'a BearerToken>,
     /// Must not be predictable.
     pub rng: &'a mut dyn Rng,
@@ -48,7 +48,7 @@ impl Login {
         Login::with_kerberos(settings, file, None)
     }
 
-    /// As [`Login::new`], also for GSSAPI if there is a library.
+    /// Like [`Login::new`], and also supports GSSAPI if there is a library.
     ///
     /// # Errors
     /// The settings cannot be honoured.

@@ -14,7 +14,7 @@ use super::server::{Acceptor, Identity, QuotedText, Rejection, SaslContext, Serv
 pub struct PlainUsers(HashMap<String, [u8; 32]>);
 
 impl PlainUsers {
-    /// Of several passwords of one user, the first counts.
+    /// If a user has several passwords, the first counts.
     pub fn new<'a>(users: impl Iterator<Item = (&'a str, &'a Secret)>) -> PlainUsers {
         let mut hashes = HashMap::new();
         for (name, password) in users {

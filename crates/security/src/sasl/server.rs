@@ -76,7 +76,7 @@ pub enum ServerStep {
     Done { last_token: Option<Vec<u8>>, identity: Identity },
 }
 
-/// Who a client is.
+/// The identity of an authenticated client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// Name of the principal, whose type is `User`.
@@ -99,7 +99,7 @@ impl Identity {
 pub struct Rejection {
     /// Kafka's message for the client; `None` for the general one about invalid credentials.
     pub message: Option<String>,
-    /// For the log, which may tell more than the client learns. Without secrets and control characters.
+    /// The reason for the log, which may tell more than the client learns. It has no secrets or control characters.
     pub cause: String,
 }
 

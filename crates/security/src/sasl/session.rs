@@ -23,7 +23,7 @@ const REAUTHENTICATION_INTERVAL_MS: i64 = 1_000;
 pub struct Session {
     listener: Arc<SaslListener>,
     state: State,
-    /// Of the last handshake that was accepted.
+    /// Mechanism of the last accepted handshake.
     mechanism: Option<Mechanism>,
     /// Tokens are frames of their own, not SaslAuthenticate requests: the handshake had version 0.
     is_raw: bool,
@@ -90,7 +90,7 @@ pub enum Progress {
 pub struct AuthenticationFailure {
     /// Kafka's message for the client.
     pub message: String,
-    /// For the log.
+    /// The reason, for the server's log.
     cause: String,
     mechanism: Option<Mechanism>,
     stage: Stage,

@@ -49,7 +49,7 @@ fn the_right_password_authenticates_with_each_mechanism() {
     }
 }
 
-/// With CVE-2017-12610 (authorization id) and CVE-2016-9877 (empty password).
+/// Covers CVE-2017-12610 (authorization id) and CVE-2016-9877 (empty password).
 #[test]
 fn plain_has_kafkas_messages() {
     let other = "Authentication failed: Client requested an authorization id that is different from username";
@@ -89,7 +89,7 @@ fn only_the_log_tells_unknown_users_from_wrong_passwords() {
     }
 }
 
-/// With CVE-2024-56128 (nonce).
+/// Covers CVE-2024-56128 (nonce).
 #[test]
 fn scram_refuses_changed_messages() {
     let login = Login::scram(Hash::Sha256, "alice", "alice-secret");
@@ -190,7 +190,7 @@ fn entries_come_from_the_setting_then_the_listeners_section_then_the_general_one
     assert!(authenticate(&mut session("0"), &login).is_ok());
 }
 
-/// With CVE-2023-25194 (login modules).
+/// Covers CVE-2023-25194 (login modules).
 #[test]
 fn listeners_that_cannot_be_honoured_are_refused() {
     let plain = ("sasl.enabled.mechanisms", "PLAIN");

@@ -24,7 +24,7 @@ pub enum Derived {
 
 #[derive(Clone, Copy)]
 enum Cipher {
-    /// With the length of the key in bytes.
+    /// AES, with the length of the key in bytes.
     Aes(usize),
     TripleDes,
     Rc2(usize),

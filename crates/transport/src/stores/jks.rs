@@ -9,7 +9,7 @@ use super::fault::StoreFault;
 
 pub const MAGIC: &[u8] = &[0xfe, 0xed, 0xfe, 0xed];
 
-/// Of the variant JCEKS, which contains serialized Java objects.
+/// First bytes of the variant JCEKS, which contains serialized Java objects.
 pub const JCEKS_MAGIC: &[u8] = &[0xce; 4];
 
 const MALFORMED: StoreFault = StoreFault::Malformed("JKS");

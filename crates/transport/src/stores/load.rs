@@ -26,7 +26,7 @@ const SYSTEM_FILES: [&str; 4] = [
     "/etc/ssl/cert.pem",
 ];
 
-/// At least one key.
+/// Loads the keys of a store, which must have at least one.
 pub fn keys(store: &KeyStore) -> Result<Vec<Arc<CertifiedKey>>, StoreFault> {
     let keys = contents(&store.source)?.keys;
     let (is_pem, store_password) = match &store.source {

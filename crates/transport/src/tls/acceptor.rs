@@ -53,7 +53,7 @@ impl TlsAcceptor {
         self.accept_in_turn(stream, &HandshakeQueue::default()).await
     }
 
-    /// As [`TlsAcceptor::accept`], within the limits that all handshakes of `queue` share.
+    /// Like [`TlsAcceptor::accept`], within the limits that all handshakes of `queue` share.
     ///
     /// # Errors
     /// The same.

@@ -53,7 +53,7 @@ impl TlsConnector {
         handshake::perform(stream, self.begin(host)?, None).await
     }
 
-    /// As [`TlsConnector::connect`], on any stream.
+    /// Like [`TlsConnector::connect`], on any stream.
     ///
     /// # Errors
     /// [`HandshakeFault`]

@@ -32,7 +32,7 @@ pub struct Profile {
 }
 
 impl Profile {
-    /// For a server or a client. Valid for ten years, and from a day earlier, because clocks differ.
+    /// The profile of a server or a client. Valid for ten years, and from a day earlier, because clocks differ.
     pub fn new(common_name: &str, hosts: &[&str], now_ms: i64) -> Profile {
         Profile {
             common_name: common_name.to_owned(),
@@ -76,7 +76,7 @@ impl Issued {
         pem::encode("CERTIFICATE", &self.certificate)
     }
 
-    /// Not encrypted.
+    /// The private key as PEM, not encrypted.
     pub fn key_pem(&self) -> String {
         pem::encode("PRIVATE KEY", &self.pkcs8)
     }
@@ -120,7 +120,7 @@ impl Issued {
         ])
     }
 
-    /// With the key identifiers and the key usage that strict checks, such as Python's, require.
+    /// The extensions, including the key identifiers and the key usage that strict checks, such as Python's, require.
     fn extensions(&self, profile: &Profile, issuer: &Issued) -> Vec<u8> {
         let extension = |number: u8, critical: &[u8], value: &[u8]| {
             sequence(&[&encode(der::OID, &[&[0x55, 29, number]]), critical, &encode(der::OCTETS, &[value])])

@@ -12,7 +12,7 @@ use crate::x509::signature::provider;
 #[derive(Clone)]
 pub struct Suites {
     pub provider: Arc<CryptoProvider>,
-    /// Those for which a suite is left.
+    /// The versions that have at least one enabled cipher suite.
     pub versions: Vec<&'static SupportedProtocolVersion>,
 }
 
@@ -49,7 +49,7 @@ impl Suites {
         )))
     }
 
-    /// As in `ssl.enabled.protocols`.
+    /// Names of the versions, as in `ssl.enabled.protocols`.
     pub fn version_names(&self) -> Vec<&'static str> {
         let all = [TlsVersion::Tls12, TlsVersion::Tls13].into_iter();
         all.filter(|version| self.versions.contains(&protocol(*version))).map(TlsVersion::name).collect()

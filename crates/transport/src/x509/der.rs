@@ -25,7 +25,7 @@ pub const fn implicit(number: u8) -> u8 {
 pub struct Element<'a> {
     pub tag: u8,
     pub body: &'a [u8],
-    /// With tag and length.
+    /// The bytes of the element, including tag and length.
     pub whole: &'a [u8],
 }
 

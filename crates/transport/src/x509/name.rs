@@ -62,7 +62,7 @@ impl<'a> Name<'a> {
         text(self.parts()?.into_iter().flatten().find(|(kind, _)| kind == COMMON_NAME)?.1)
     }
 
-    /// For messages.
+    /// The name as text for messages.
     pub fn shown(self) -> String {
         shown(&self.rfc_2253().unwrap_or_default())
     }

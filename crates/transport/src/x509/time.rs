@@ -23,7 +23,7 @@ pub fn read(der: &mut Der<'_>) -> Option<i64> {
     Some((first_day(year, month) + day - 1) * DAY + hour * 3600 + minute * 60 + second)
 }
 
-/// For the years from 1970 to 9999; other times become the nearest of these.
+/// Encodes a time in the years from 1970 to 9999; other times become the nearest of these.
 pub fn encode(seconds: i64) -> Vec<u8> {
     let seconds = seconds.clamp(0, first_day(10_000, 1) * DAY - 1);
     let (days, time) = (seconds / DAY, seconds % DAY);

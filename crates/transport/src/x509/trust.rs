@@ -131,7 +131,7 @@ fn is_legacy(certificate: &Certificate<'_>, purpose: Purpose) -> bool {
     certificate.version < 3 || certificate.extensions.is_authority || is_named_by_subject
 }
 
-/// For a chain whose `last` certificate names a trusted authority as its issuer.
+/// Explains why a chain is refused whose `last` certificate names a trusted authority as its issuer.
 fn why_not_issued(last: &Certificate<'_>, anchor: &TrustAnchor<'_>, error: &webpki::Error) -> String {
     let issuer = last.issuer.shown();
     let algorithms = signature::algorithms_of(last.signature_algorithm);

@@ -22,7 +22,7 @@ pub struct ConfigEntry {
     pub source: ConfigSource,
     pub read_only: bool,
     pub sensitive: bool,
-    /// Strongest first.
+    /// The synonyms, in order of precedence.
     pub synonyms: Vec<ConfigSynonym>,
     /// None = a name that the table does not have.
     pub kind: Option<Kind>,

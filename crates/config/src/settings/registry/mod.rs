@@ -40,7 +40,7 @@ const NO_TOPIC: Refusal = Refusal {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistrySettings {
-    /// Empty if there is no registry.
+    /// The listeners of the registry; empty if there is none.
     pub listeners: Vec<HttpListener>,
     /// The name at which other nodes reach this one; may be empty.
     pub host_name: String,
@@ -52,7 +52,7 @@ pub struct RegistrySettings {
     pub session_timeout: Duration,
     /// Maximum time for which a request waits for the topic or a writer.
     pub timeout: Duration,
-    /// In lower case.
+    /// The default compatibility level, in lower case.
     pub compatibility_level: String,
     pub modes_are_mutable: bool,
     pub schema_bytes_max: usize,

@@ -18,9 +18,9 @@ pub struct QuotaSettings {
 /// The time over which a rate is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct QuotaWindow {
-    /// At least 1.
+    /// Number of samples, at least 1.
     pub samples: u32,
-    /// At least 1,000.
+    /// Duration of one sample, at least 1,000 ms.
     pub sample_ms: i64,
 }
 

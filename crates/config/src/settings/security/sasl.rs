@@ -74,7 +74,7 @@ impl SaslSettings {
     }
 }
 
-/// Without values, because some are passwords.
+/// Omits the values, because some are passwords.
 impl fmt::Debug for SaslSettings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SaslSettings").field("names", &self.texts.keys()).finish_non_exhaustive()

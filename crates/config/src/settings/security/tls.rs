@@ -22,7 +22,7 @@ const TRUST_STORES: [&str; 2] = ["ssl.truststore.location", "ssl.truststore.cert
 /// The `ssl.*` properties of a node. They are interpreted only for listeners that use TLS, as by Kafka.
 #[derive(Clone, PartialEq)]
 pub struct TlsSettings {
-    /// With and without the prefix of a listener.
+    /// The TLS properties, with and without the prefix of a listener.
     properties: Properties,
 }
 

@@ -12,10 +12,10 @@ use crate::shard::RequestId;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Member {
     pub member_id: String,
-    /// Set for static members (KIP-345).
+    /// The instance id of a static member (KIP-345).
     pub group_instance_id: Option<String>,
     pub client_id: String,
-    /// As Java prints an address: `/127.0.0.1`.
+    /// The client's address as Java prints it: `/127.0.0.1`.
     pub client_host: String,
     pub rebalance_timeout_ms: i32,
     pub session_timeout_ms: i32,

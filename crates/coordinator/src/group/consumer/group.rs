@@ -72,7 +72,7 @@ pub enum ConsumerGroupState {
 }
 
 impl ConsumerGroupState {
-    /// As in ListGroups and ConsumerGroupDescribe.
+    /// The name in ListGroups and ConsumerGroupDescribe.
     pub fn name(self) -> &'static str {
         match self {
             ConsumerGroupState::Empty => "Empty",

@@ -56,7 +56,7 @@ pub struct Accepted {
 pub struct Heartbeat<'a> {
     pub group: &'a ConsumerGroup,
     pub request: &'a ConsumerGroupHeartbeatRequest,
-    /// That of the request, or a new one.
+    /// The member id of the request, or a new one.
     pub member_id: &'a str,
     pub caller: &'a Caller,
     pub limits: &'a GroupLimits,

@@ -20,7 +20,7 @@ pub type Owned = SortedMap<Uuid, SortedMap<i32, i32>>;
 /// How far a member is on its way to the target assignment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum MemberState {
-    /// It has the target assignment of its epoch.
+    /// The member has the target assignment of its epoch.
     #[default]
     Stable,
     /// It must revoke partitions before it gets the next epoch.

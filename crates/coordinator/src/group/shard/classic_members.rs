@@ -258,7 +258,7 @@ fn supports(group: &ConsumerGroup, join: &JoinGroupRequest) -> bool {
         && join.protocols.iter().any(|protocol| all_know(&protocol.name))
 }
 
-/// The same as ConsumerGroupHeartbeat.
+/// Converts the request of a classic member to a ConsumerGroupHeartbeat.
 fn as_heartbeat(
     join: &JoinGroupRequest,
     member_id: &str,

@@ -17,7 +17,7 @@ use crate::shard::{Producer, RequestId};
 
 /// The first version that has GROUP_ID_NOT_FOUND.
 const FIRST_COMMIT_WITH_GROUP_ID_NOT_FOUND: i16 = 9;
-/// The same for TxnOffsetCommit.
+/// First version of TxnOffsetCommit whose response can have GROUP_ID_NOT_FOUND.
 const FIRST_TRANSACTIONAL_WITH_GROUP_ID_NOT_FOUND: i16 = 6;
 /// Minimum bytes of the key and value of an offset besides strings.
 const OFFSET_RECORD: usize = 34;

@@ -167,7 +167,7 @@ impl Change {
         Err(ApiError::new(ErrorCode::PolicyViolation, message))
     }
 
-    /// By how much more the settings of the resource would cost, if they do.
+    /// Number of bytes by which the settings of the resource would grow; 0 if they do not.
     fn more_bytes(&self, view: &View<'_>) -> usize {
         let existing = view.image.configs.get(&self.resource);
         let set = self.altered.iter().filter_map(|(name, value)| Some((name, value.as_ref()?)));

@@ -162,7 +162,7 @@ fn check_exists(view: &View<'_>, resource: &ConfigResource) -> Check {
     }
 }
 
-/// As a broker, or as a controller.
+/// Whether the node is registered as a broker or as a controller.
 fn is_registered(view: &View<'_>, id: i32) -> bool {
     let cluster = &view.image.cluster;
     let voters = &view.settings.quorum.voters;

@@ -22,13 +22,13 @@ pub struct Link {
 }
 
 pub struct Process {
-    /// Also its incarnation id.
+    /// Number of the process, which is also its incarnation id.
     pub number: u64,
     pub epoch: Option<i64>,
     pub link: Option<Link>,
     /// The listeners open some time after the broker is unfenced for the first time.
     pub listens_from: Mono,
-    /// With the controller role.
+    /// The watch of a process that has the controller role.
     pub watch: Option<BrokerWatch>,
 }
 

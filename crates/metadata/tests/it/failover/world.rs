@@ -22,7 +22,7 @@ pub type Counts = SortedMap<&'static str, u64>;
 pub struct Template {
     pub options: ControllerOptions,
     images: ImageHistory,
-    /// Of each controller.
+    /// One watch for each controller.
     pub watches: Vec<BrokerWatch>,
     pub registration: BrokerRegistrationRequest,
 }

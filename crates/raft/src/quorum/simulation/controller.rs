@@ -27,7 +27,7 @@ pub struct Controller {
     /// End of the records that are known to equal the committed ones.
     pub checked: usize,
     pub election: Option<ElectionState>,
-    /// Until then the process is dead.
+    /// Time at which the dead process starts again.
     pub dead_until: Option<Mono>,
     pub crash_at: Mono,
     pub fetch_at: Mono,

@@ -20,7 +20,7 @@ pub fn digest(before: u64, record: Record) -> u64 {
 /// A snapshot's content.
 #[derive(Debug)]
 pub struct Snapshot {
-    /// Of the records that the snapshot replaces.
+    /// Digest of the records that the snapshot replaces.
     pub digest: u64,
     pub control: Vec<ControlRecord>,
 }
@@ -32,7 +32,7 @@ pub struct Log {
     first: usize,
     start: usize,
     records: Vec<Record>,
-    /// Of the records before `first`.
+    /// Digest of the records before `first`.
     digest_before: u64,
     /// End of the records that a crash leaves.
     durable: usize,

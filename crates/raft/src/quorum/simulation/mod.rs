@@ -59,9 +59,9 @@ struct Marks {
 struct World {
     rng: SeededRng,
     now: Mono,
-    /// By their ids, from 1 on.
+    /// The controllers in order of their ids, which begin at 1.
     controllers: Vec<Controller>,
-    /// By time of arrival and number: sender, recipient.
+    /// Messages in flight with sender and recipient, by time of arrival and number.
     network: SortedMap<(Mono, u64), (i32, i32, Message)>,
     sent: u64,
     /// Controllers on one side of a split network, and the end of the split.

@@ -5,7 +5,7 @@ use std::fmt;
 /// Where and why JAAS text is invalid. It quotes nothing, because any word may be a part of a password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SyntaxFault {
-    /// Counted from 1.
+    /// Number of the line, counted from 1.
     pub line: usize,
     pub column: usize,
     pub what: &'static str,

@@ -29,7 +29,7 @@ pub struct Valid {
 }
 
 pub struct Invalid {
-    /// For the log.
+    /// The reason, for the server's log.
     pub cause: String,
     /// The required scopes, if the token lacks one of them.
     pub required_scopes: Option<String>,

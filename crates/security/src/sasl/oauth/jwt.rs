@@ -74,7 +74,7 @@ pub fn decode(text: &str) -> Option<Vec<u8>> {
     base64::decode(&text)
 }
 
-/// Until when a token may be used. One that has expired less than the clock skew ago lasts for the rest of the skew.
+/// The time until which a token may be used. One that expired less than the clock skew ago lasts for the rest of the skew.
 pub fn end_of_session(expires_ms: i64, clock_skew_ms: i64, now_ms: i64) -> Result<i64, String> {
     let ends = [expires_ms, expires_ms.saturating_add(clock_skew_ms)];
     let expired = || format!("it expired {} seconds ago", now_ms.saturating_sub(expires_ms) / 1_000);

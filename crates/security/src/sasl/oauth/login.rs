@@ -18,7 +18,7 @@ const URL: &str = "sasl.oauthbearer.token.endpoint.url";
 /// Where a client gets its tokens.
 #[derive(Clone, Debug)]
 pub enum TokenSource {
-    /// It makes them itself, without a signature.
+    /// The client creates its tokens itself, without a signature.
     Unsecured(UnsecuredLogin),
     /// Another program keeps a token in this file.
     File(PathBuf),

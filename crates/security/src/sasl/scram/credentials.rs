@@ -21,13 +21,13 @@ const TOKEN_KEYS_MAX: usize = 10_000;
 /// The credential against which a proof is checked.
 pub struct Found {
     pub credential: ScramCredential,
-    /// Who the client is if its proof is right, or why it is rejected in any case.
+    /// The client's identity if its proof is right, or why it is rejected in any case.
     pub identity: Result<Identity, String>,
 }
 
 pub struct Credentials {
     hash: Hash,
-    /// By the hash of the token's password. Deriving them takes milliseconds.
+    /// Keys of tokens, by the hash of the token's password. Deriving them takes milliseconds.
     token_keys: Mutex<HashMap<Vec<u8>, ScramCredential>>,
 }
 

@@ -104,7 +104,7 @@ fn are_extensions<'a>(mut attributes: impl Iterator<Item = &'a str>) -> bool {
     attributes.all(|attribute| extension(attribute).is_some())
 }
 
-/// Only letters and digits, as Kafka's nonces have.
+/// A nonce of letters and digits only, like Kafka's.
 pub fn new_nonce(rng: &mut dyn Rng) -> String {
     (0..NONCE_WORDS).map(|_| format!("{:016x}", rng.next_u64())).collect()
 }

@@ -50,7 +50,7 @@ struct Challenge {
     name: String,
     is_token: bool,
     header: String,
-    /// Both nonces.
+    /// The client's nonce, followed by the server's.
     nonce: String,
     /// The beginning of the signed text.
     signed: String,

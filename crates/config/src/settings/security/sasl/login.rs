@@ -13,7 +13,7 @@ const URL_ENCODE: &str = "sasl.oauthbearer.header.urlencode";
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct LoginSettings {
-    /// As it is set; it may be unknown.
+    /// Name of the mechanism as it is set; it may be unknown.
     pub mechanism: String,
     /// The listener of a node, in lower case; `None` for a client.
     pub listener: Option<String>,

@@ -39,7 +39,7 @@ pub(super) fn check_all(texts: &Properties) -> Result<(), ConfigFault> {
 /// The settings as one listener, one of its mechanisms, or a client sees them.
 pub(super) struct Scope<'a> {
     texts: &'a Properties,
-    /// In lower case; `None` for a client.
+    /// Name of the listener in lower case; `None` for a client.
     pub listener: Option<String>,
     /// The most specific one first.
     prefixes: Vec<String>,

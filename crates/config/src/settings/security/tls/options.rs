@@ -12,7 +12,7 @@ pub enum TlsVersion {
 }
 
 impl TlsVersion {
-    /// As in `ssl.enabled.protocols`.
+    /// The name in `ssl.enabled.protocols`.
     pub fn name(self) -> &'static str {
         match self {
             TlsVersion::Tls12 => "TLSv1.2",
@@ -41,13 +41,13 @@ pub struct TlsOptions {
     pub key_store: Option<KeyStore>,
     /// `None` stands for the certificates that the operating system trusts.
     pub trust_store: Option<TrustStore>,
-    /// Not empty.
+    /// The enabled versions, at least one.
     pub versions: Vec<TlsVersion>,
     /// Java's names in the order of preference; empty allows all.
     pub cipher_suites: Vec<String>,
     /// Whether a server's certificate must be for the host that the client has connected to.
     pub verifies_host: bool,
-    /// Only for listeners.
+    /// Whether clients need a certificate; applies only to listeners.
     pub client_auth: ClientAuth,
 }
 

@@ -20,7 +20,7 @@ impl<'a> Source<'a> {
         self.own(name).or_else(|| self.properties.get(name).map(|text| trim(text)))
     }
 
-    /// As [`Source::text`], but an empty value counts as none: it is how a listener removes an inherited one.
+    /// Like [`Source::text`], but an empty value counts as none: it is how a listener removes an inherited one.
     pub fn filled(self, name: &str) -> Option<&'a str> {
         self.text(name).filter(|text| !text.is_empty())
     }
