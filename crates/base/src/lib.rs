@@ -4,6 +4,7 @@
 
 mod address_queue;
 pub mod base64;
+pub mod calendar;
 pub mod codec;
 mod error_code;
 pub mod lock;

@@ -94,32 +94,15 @@ pub fn java_date(now_ms: i64) -> String {
         ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
     let seconds = now_ms.div_euclid(1000);
     let (days, second) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
-    let (year, month, day) = civil_date(days);
+    let (year, month, day) = klamm_base::calendar::date_of_days(days);
     format!(
         "{} {} {day:02} {:02}:{:02}:{:02} UTC {year}",
         WEEKDAYS[days.rem_euclid(7) as usize],
-        MONTHS[month as usize],
+        MONTHS[month as usize - 1],
         second / 3600,
         second / 60 % 60,
         second % 60,
     )
-}
-
-/// Year, month (0-11) and day (1-31) of a day counted from 1970-01-01, by counting in 400-year cycles that begin
-/// on the first of March.
-fn civil_date(days: i64) -> (i64, i64, i64) {
-    const CYCLE_DAYS: i64 = 146_097;
-    let since_march_0000 = days + 719_468;
-    let cycle = since_march_0000.div_euclid(CYCLE_DAYS);
-    let day_of_cycle = since_march_0000.rem_euclid(CYCLE_DAYS);
-    let year_of_cycle =
-        (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36_524 - day_of_cycle / 146_096) / 365;
-    let day_of_year = day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
-    let months_from_march = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * months_from_march + 2) / 5 + 1;
-    let month = (months_from_march + 2) % 12;
-    let year = cycle * 400 + year_of_cycle + i64::from(month < 2);
-    (year, month, day)
 }
 
 #[cfg(test)]

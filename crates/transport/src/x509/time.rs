@@ -1,5 +1,7 @@
 //! The dates of certificates, as seconds since 1970 (RFC 5280, 4.1.2.5).
 
+use klamm_base::calendar::{date_of_days, days_of_date};
+
 use super::der::{self, Der};
 
 const UTC_TIME: u8 = 0x17;
@@ -20,27 +22,19 @@ pub fn read(der: &mut Der<'_>) -> Option<i64> {
     let &[month @ 1..=12, day @ 1..=31, hour @ ..24, minute @ ..60, second @ ..=60] = rest else {
         return None;
     };
-    Some((first_day(year, month) + day - 1) * DAY + hour * 3600 + minute * 60 + second)
+    Some(days_of_date(year, month, day) * DAY + hour * 3600 + minute * 60 + second)
 }
 
 /// Encodes a time in the years from 1970 to 9999; other times become the nearest of these.
 pub fn encode(seconds: i64) -> Vec<u8> {
-    let seconds = seconds.clamp(0, first_day(10_000, 1) * DAY - 1);
+    let seconds = seconds.clamp(0, days_of_date(10_000, 1, 1) * DAY - 1);
     let (days, time) = (seconds / DAY, seconds % DAY);
-    let year = (1970 + days / 366..).find(|year| first_day(year + 1, 1) > days).unwrap_or(1970);
-    let month = (1..=12).rfind(|month| first_day(year, *month) <= days).unwrap_or(1);
-    let day = days - first_day(year, month) + 1;
+    let (year, month, day) = date_of_days(days);
     let text = format!("{year}{month:02}{day:02}{:02}{:02}{:02}Z", time / 3600, time / 60 % 60, time % 60);
     match year < 2050 {
         true => der::encode(UTC_TIME, &[&text.as_bytes()[2..]]),
         false => der::encode(GENERALIZED_TIME, &[text.as_bytes()]),
     }
-}
-
-/// The first day of a month, counted from 1970-01-01. Years begin in March here, so that leap days come last.
-fn first_day(year: i64, month: i64) -> i64 {
-    let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    year * 365 + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 - 719_468
 }
 
 #[cfg(test)]

@@ -4,6 +4,8 @@
 
 use std::fmt;
 
+use klamm_base::calendar::{date_of_days, days_of_date};
+
 /// Java's error for an invalid time. It is printed like a `java.text.ParseException`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoDateTime {
@@ -114,25 +116,16 @@ fn epoch_day(year: i64, month: i64, day: i64) -> Option<i64> {
     if !is_gregorian && date > (1582, 10, 4) {
         return None;
     }
-    let is_leap = year % 4 == 0 && (!is_gregorian || year % 100 != 0 || year % 400 == 0);
-    let month_days = match month {
-        2 => 28 + i64::from(is_leap),
-        4 | 6 | 9 | 11 => 30,
-        1 | 3 | 5 | 7 | 8 | 10 | 12 => 31,
-        _ => return None,
-    };
-    if year < 1 || !(1..=month_days).contains(&day) {
+    if year < 1 || !(1..=12).contains(&month) {
         return None;
     }
-    // Years begin in March, so that the leap day comes last.
-    let march_year = year - i64::from(month <= 2);
-    let march_month = (month + 9) % 12;
-    let of_year = (153 * march_month + 2) / 5 + day - 1;
-    let leap_days = match is_gregorian {
-        true => march_year / 4 - march_year / 100 + march_year / 400,
-        false => march_year / 4 - 2,
+    // Both calendars agree in the third century, and the Julian one repeats itself every four years.
+    let (year, later_days) = match is_gregorian {
+        true => (year, 0),
+        false => (204 + year % 4, (year / 4 - 51) * (4 * 365 + 1)),
     };
-    Some(march_year * 365 + leap_days + of_year - 719_468)
+    let days = days_of_date(year, month, day);
+    (date_of_days(days) == (year, month, day)).then_some(days + later_days)
 }
 
 /// Why a text is not a duration, or the time is out of range. It prints as Java's messages do.
