@@ -16,7 +16,6 @@
 pub mod access;
 pub mod brokers;
 pub mod change;
-mod clock;
 pub mod cluster;
 pub mod command_line;
 pub mod configs;
@@ -31,9 +30,9 @@ pub mod units;
 pub mod words;
 
 pub use change::{Change, Changed, Mode};
-pub use clock::now_ms;
 pub use command_line::CommandLine;
 pub use fault::{Fault, FaultKind, Result};
+pub use klamm_client_core::runtime::now_ms;
 
 /// The result of an asynchronous function that is compiled only in its own crate. An `async fn` is compiled again in each
 /// crate that awaits it if it is a method, or if that crate is optimised.

@@ -1,8 +1,9 @@
 //! The clock that the node is given.
 
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use klamm_base::{Mono, Now};
+use klamm_client_core::runtime::now_ms;
 use klamm_node::WallClock;
 
 /// The monotonic and the wall clock of the machine. Monotonic time begins at [`Clock::start`].
@@ -17,7 +18,7 @@ impl Clock {
     }
 
     pub fn now(&self) -> Now {
-        Now { mono: self.mono(), wall_ms: wall_ms() }
+        Now { mono: self.mono(), wall_ms: now_ms() }
     }
 
     pub fn mono(&self) -> Mono {
@@ -33,14 +34,10 @@ impl Clock {
 
 impl WallClock for Clock {
     fn wall_ms(&self) -> i64 {
-        wall_ms()
+        now_ms()
     }
 
     fn mono(&self) -> Mono {
         Clock::mono(self)
     }
-}
-
-fn wall_ms() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_millis() as i64)
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 /// 136 years. Longer durations mean the same, and cannot be added to every time.
 const FOREVER: Duration = Duration::from_secs(u32::MAX as u64);
 
-/// Ms since 1970.
+/// Milliseconds since 1970. All crates above this one read the wall clock here.
 pub fn now_ms() -> i64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO);
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)

@@ -10,6 +10,8 @@ pub mod concurrent;
 
 use std::pin::Pin;
 
+pub use clock::now_ms;
+
 /// The result of an asynchronous function that is compiled once, in this crate. An `async fn` is compiled again in each crate
 /// that awaits it, together with everything that it awaits, and with the optimisation level of that crate. Each type of future
 /// that is spawned also compiles its own copy of tokio's task.

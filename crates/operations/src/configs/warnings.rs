@@ -8,7 +8,7 @@ use super::outcome::ChangedSetting;
 use super::resource::ConfigKind;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets;
-use crate::clock::now_ms;
+use crate::now_ms;
 
 const SMALLER: &str = "The oldest records of partitions above the new size will be deleted.";
 const SHORTER: &str = "Records that are older than the new retention will be deleted.";

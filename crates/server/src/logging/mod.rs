@@ -20,7 +20,6 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_base::lock::Mutex;
 use klamm_config::settings::ObservingSettings;
@@ -125,7 +124,7 @@ pub fn print(text: &str) {
 }
 
 fn now_ms() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_millis() as u64)
+    klamm_client_core::runtime::now_ms().unsigned_abs()
 }
 
 /// Limits the number of similar lines per second, for when clients can connect.

@@ -1,7 +1,6 @@
 //! Limits log lines that clients can cause.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 /// Allows `lines_per_second` lines per second; the next line reports how many were dropped.
 pub struct RateLimit {
@@ -23,7 +22,7 @@ impl RateLimit {
 
     /// `Some` if a line may be written, with the number of lines that were dropped since the last one.
     pub fn admit(&self) -> Option<u64> {
-        self.admit_at(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_secs()))
+        self.admit_at(super::now_ms() / 1000)
     }
 
     fn admit_at(&self, second: u64) -> Option<u64> {

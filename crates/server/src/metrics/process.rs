@@ -2,9 +2,9 @@
 //! `LinuxIoMetricsCollector`). From /proc; elsewhere there are no such metrics.
 
 use std::fs;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_base::{Mono, SortedMap};
+use klamm_client_core::runtime::now_ms;
 
 use super::text::Text;
 
@@ -104,8 +104,7 @@ fn network_threads_ran() -> SortedMap<usize, u64> {
 fn boot_seconds() -> Option<f64> {
     let uptime = fs::read_to_string("/proc/uptime").ok()?;
     let up: f64 = uptime.split(' ').next()?.parse().ok()?;
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?;
-    Some(now.as_secs_f64() - up)
+    Some(now_ms() as f64 / 1000.0 - up)
 }
 
 fn field(text: &str, name: &str) -> Option<u64> {
@@ -165,7 +164,7 @@ mod tests {
         let look = process.look(Mono(5_000_000));
         assert!(look.resident_bytes.is_some_and(|bytes| bytes > 100_000), "{look:?}");
         assert!(look.cpu_seconds.is_some() && look.open_fds.is_some_and(|fds| fds >= 3), "{look:?}");
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs_f64();
+        let now = now_ms() as f64 / 1000.0;
         assert!(
             look.start_seconds.is_some_and(|start| start <= now + 1.0 && start > now - 3_600.0),
             "{look:?}"

@@ -2,9 +2,10 @@
 
 use std::io::{self, BufRead, Write};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_base::rng::Rng;
+/// The current time in ms since 1970. `Environment::now_ms` is when the command began.
+pub use klamm_client_core::runtime::now_ms as wall_clock_ms;
 use klamm_log::disk::Disk;
 
 use crate::command_line::print_stream::ChecksErrors;
@@ -51,10 +52,4 @@ impl<'a> Environment<'a> {
     pub fn take_input(&mut self) -> Box<dyn BufRead + Send> {
         std::mem::replace(&mut self.input, Box::new(io::empty()))
     }
-}
-
-/// The time now in ms since 1970. `Environment::now_ms` is when the command began.
-pub fn wall_clock_ms() -> i64 {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(since_epoch.as_millis()).unwrap_or(i64::MAX)
 }
