@@ -1,4 +1,4 @@
-//! Serves a node: sockets, threads, clock and random numbers. The node itself uses none of them.
+//! Serves a node: sockets, threads and the clock. The node itself uses none of them.
 //!
 //! This crate handles frames and their order. The node decides what a request means, and `klamm-assembly` starts and stops
 //! both.
@@ -14,7 +14,7 @@
 //! * [`logging`] – log lines in Kafka's format or JSON; [`panics`] – whether a panic closes a connection or ends the
 //!   process
 //! * [`observing`] – counters and requests in progress; [`metrics`] – metrics with the names that dashboards use
-//! * [`clock`], [`random`] – time and random numbers
+//! * [`clock`] – the time
 
 pub mod admission;
 pub mod clock;
@@ -27,10 +27,9 @@ pub mod metrics;
 pub mod network_thread;
 pub mod observing;
 pub mod panics;
-pub mod random;
 pub mod scheduling;
 mod service;
 pub mod serving;
 
 pub use clock::Clock;
-pub use random::OsRng;
+pub use klamm_client_core::security::OsRng;

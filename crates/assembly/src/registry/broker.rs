@@ -7,8 +7,8 @@ use klamm_node::{Connection, ListenerRole, Node, Operation, Principal, Resource,
 use klamm_registry::Broker;
 use klamm_security::sasl::{Beginning, ClientStep, Identity, Login, Progress, SaslListener, Session};
 
+use klamm_server::OsRng;
 use klamm_server::clock::Clock;
-use klamm_server::random::OsRng;
 
 pub struct LocalBroker {
     pub node: Arc<Node>,

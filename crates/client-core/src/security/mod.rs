@@ -33,6 +33,8 @@ pub(crate) mod tokens;
 use std::fmt;
 use std::sync::Arc;
 
+#[cfg(feature = "sasl")]
+pub use self::random::OsRng;
 pub use crate::fault::authentication::AuthenticationFault;
 #[cfg(not(feature = "sasl"))]
 pub(crate) use absent::*;

@@ -1,8 +1,9 @@
-//! Random numbers of the operating system, for nonces.
+//! Random numbers of the operating system.
 
 use klamm_base::rng::Rng;
 use rustix::rand::{GetRandomFlags, getrandom};
 
+/// The operating system's source, for nonces and salts of clients and for all random numbers of a node.
 pub struct OsRng;
 
 impl Rng for OsRng {
