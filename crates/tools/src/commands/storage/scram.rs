@@ -10,7 +10,6 @@ use std::fmt;
 use klamm_base::rng::Rng;
 use klamm_metadata::records::UserScramCredentialRecord;
 use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MAX, ITERATIONS_MIN};
-use sha2::{Sha256, Sha512};
 
 /// Number of bytes of a random salt.
 const SALT_BYTES: usize = 24;
@@ -76,11 +75,7 @@ pub(super) fn user(argument: &str, rng: &mut dyn Rng) -> Result<UserScramCredent
 
 /// The mechanism with this name, as in `--add-scram` and in the settings of a user.
 pub(crate) fn mechanism(name: &str) -> Option<Mechanism> {
-    match name {
-        "SCRAM-SHA-256" => Some(Mechanism::Sha256),
-        "SCRAM-SHA-512" => Some(Mechanism::Sha512),
-        _ => None,
-    }
+    Mechanism::from_name(name)
 }
 
 /// The mechanism, and the text in the brackets.
@@ -149,7 +144,7 @@ pub(crate) fn base64(text: &str) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// `Hi` of the RFC, which is PBKDF2 with one block.
+/// The salted password. Java refuses an empty password as a key.
 pub(crate) fn salted(
     mechanism: Mechanism,
     password: &[u8],
@@ -159,11 +154,7 @@ pub(crate) fn salted(
     if password.is_empty() {
         return Err(ScramFault::EmptyPassword);
     }
-    let iterations = iterations.unsigned_abs();
-    Ok(match mechanism {
-        Mechanism::Sha256 => pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password, salt, iterations).to_vec(),
-        Mechanism::Sha512 => pbkdf2::pbkdf2_hmac_array::<Sha512, 64>(password, salt, iterations).to_vec(),
-    })
+    Ok(mechanism.salted_password(password, salt, iterations))
 }
 
 impl fmt::Display for ScramFault {
