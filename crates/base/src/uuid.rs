@@ -6,7 +6,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+use crate::base64::{URL_ALPHABET, url_digit};
+
 /// Characters of the text form.
 const TEXT_LEN: usize = 22;
 /// Ids below this number are kept for fixed meanings (log directories use three of them).
@@ -71,7 +72,7 @@ impl fmt::Display for Uuid {
         for (index, character) in text.iter_mut().enumerate() {
             let shift = 122i32 - 6 * index as i32;
             let six = if shift >= 0 { bits >> shift } else { bits << -shift };
-            *character = ALPHABET[(six & 63) as usize];
+            *character = URL_ALPHABET[(six & 63) as usize];
         }
         f.write_str(std::str::from_utf8(&text).expect("the alphabet is ASCII"))
     }
@@ -116,7 +117,7 @@ impl FromStr for Uuid {
         }
         let mut bits: u128 = 0;
         for (at, character) in text.iter().enumerate() {
-            let six = six_bits(*character).ok_or(UuidParseError::Character(at))?;
+            let six = url_digit(*character).ok_or(UuidParseError::Character(at))?;
             if at < TEXT_LEN - 1 {
                 bits = (bits << 6) | u128::from(six);
             } else if six & 0b1111 != 0 {
@@ -126,17 +127,6 @@ impl FromStr for Uuid {
             }
         }
         Ok(Uuid(bits.to_be_bytes()))
-    }
-}
-
-fn six_bits(character: u8) -> Option<u8> {
-    match character {
-        b'A'..=b'Z' => Some(character - b'A'),
-        b'a'..=b'z' => Some(character - b'a' + 26),
-        b'0'..=b'9' => Some(character - b'0' + 52),
-        b'-' => Some(62),
-        b'_' => Some(63),
-        _ => None,
     }
 }
 

@@ -39,14 +39,8 @@ fn digits(text: &str) -> Result<Vec<u8>, String> {
     let end = text.find('=').unwrap_or(text.len());
     let mut digits = Vec::with_capacity(end);
     for character in text[..end].chars() {
-        digits.push(match character {
-            'A'..='Z' => character as u8 - b'A',
-            'a'..='z' => character as u8 - b'a' + 26,
-            '0'..='9' => character as u8 - b'0' + 52,
-            '-' => 62,
-            '_' => 63,
-            _ => return Err(format!("Illegal base64 character {:x}", u32::from(character))),
-        });
+        let digit = u8::try_from(character).ok().and_then(klamm_base::base64::url_digit);
+        digits.push(digit.ok_or_else(|| format!("Illegal base64 character {:x}", u32::from(character)))?);
     }
     let padding = &text[end..];
     let used = match (digits.len() % 4, padding.len()) {

@@ -1,7 +1,6 @@
 //! Logins and sessions.
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use klamm_base::base64;
 use serde_json::json;
 
 use crate::console::harness::{Api, Dev, eventually};
@@ -99,7 +98,7 @@ fn tokens_and_plain_passwords_log_in() {
     assert!(is_logged_in(&dev.log_in("bob", "b")));
     let token = |expires: u64| {
         let parts = [json!({"alg": "none"}), json!({"sub": "ann", "exp": expires})];
-        parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string()) + ".").concat()
+        parts.map(|part| base64::encode_url(part.to_string().as_bytes()) + ".").concat()
     };
     assert_eq!(api.post("/session", json!({"token": token(1 << 33)})).ok()["user"], "ann");
     assert!(is_logged_in(&api.with("authorization", &format!("Bearer {}", token(1 << 33)))));

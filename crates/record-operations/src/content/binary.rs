@@ -1,8 +1,6 @@
 //! Bytes as text, and back.
 
-use base64::Engine;
-use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
-
+use klamm_base::base64;
 use klamm_operations::{Fault, Result};
 
 /// The bytes, if they are UTF-8 with no other control characters than those of log lines.
@@ -22,7 +20,7 @@ pub fn to_hex(bytes: &[u8]) -> String {
 }
 
 pub fn to_base64(bytes: &[u8]) -> String {
-    STANDARD.encode(bytes)
+    base64::encode(bytes)
 }
 
 /// Accepts `0x` in front, and spaces, colons or the hyphens of a UUID between the digits.
@@ -46,15 +44,9 @@ pub fn from_hex(text: &str) -> Result<Vec<u8>> {
 /// # Errors
 /// The text is not base64.
 pub fn from_base64(text: &str) -> Result<Vec<u8>> {
-    let symbols = text.bytes().filter(|byte| !byte.is_ascii_whitespace() && *byte != b'=');
-    let standard = symbols.map(|byte| match byte {
-        b'-' => b'+',
-        b'_' => b'/',
-        byte => byte,
-    });
-    STANDARD_NO_PAD
-        .decode(standard.collect::<Vec<u8>>())
-        .map_err(|_| Fault::invalid("the text is not base64"))
+    let mut digits = text.replace('+', "-").replace('/', "_");
+    digits.retain(|digit| !digit.is_ascii_whitespace() && digit != '=');
+    base64::decode_url(&digits).ok_or_else(|| Fault::invalid("the text is not base64"))
 }
 
 #[cfg(test)]

@@ -1,9 +1,8 @@
 //! A position in all partitions of a topic, and the direction from there. Clients hold it as a text of at most about 12
 //! characters per partition, so the console keeps nothing between requests.
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::BytesMut;
+use klamm_base::base64;
 use klamm_records::varint::put_varlong;
 
 use crate::selection::Order;
@@ -55,12 +54,12 @@ impl Cursor {
             put_varlong(&mut bytes, mark.time.wrapping_sub(last.time));
             last = mark;
         }
-        URL_SAFE_NO_PAD.encode(bytes)
+        base64::encode_url(&bytes)
     }
 
     pub fn parse(text: &str) -> Result<Cursor> {
         let invalid = || Fault::invalid("the cursor is invalid").with_remedy("Begin again without a cursor.");
-        let bytes = URL_SAFE_NO_PAD.decode(text).map_err(|_| invalid())?;
+        let bytes = base64::decode_url(text).ok_or_else(invalid)?;
         let numbers: Vec<i64> = bytes.split_inclusive(|byte| *byte < 0x80).map(varlong).collect();
         let ([[is_newest, topic], differences @ ..], []) = numbers.as_chunks::<2>() else {
             return Err(invalid());

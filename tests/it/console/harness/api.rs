@@ -5,8 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream, ToSocketAddrs};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use klamm_base::base64;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde_json::Value;
@@ -56,7 +55,10 @@ impl Api {
     }
 
     pub fn with_password(&self, user: &str, password: &str) -> Api {
-        self.with("authorization", &format!("Basic {}", STANDARD.encode(format!("{user}:{password}"))))
+        self.with(
+            "authorization",
+            &format!("Basic {}", base64::encode(format!("{user}:{password}").as_bytes())),
+        )
     }
 
     /// `target` is below `/api/v1`.

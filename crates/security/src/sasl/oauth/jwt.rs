@@ -1,6 +1,7 @@
 //! JSON Web Tokens (RFC 7519): header, claims and signature in base64, separated by dots.
 
-use klamm_base::base64;
+// Kafka accepts both alphabets in a token, with and without padding.
+pub use klamm_base::base64::{decode_any as decode, encode_url as encode};
 use serde_json::{Map, Value};
 
 pub type Object = Map<String, Value>;
@@ -60,18 +61,6 @@ impl Jwt<'_> {
 
 pub fn text<'a>(object: &'a Object, name: &str) -> Option<&'a str> {
     object.get(name)?.as_str()
-}
-
-/// Base64 with the alphabet for URLs, without padding.
-pub fn encode(bytes: &[u8]) -> String {
-    base64::encode(bytes).trim_end_matches('=').replace('+', "-").replace('/', "_")
-}
-
-/// Accepts both alphabets, with and without padding, as Kafka does.
-pub fn decode(text: &str) -> Option<Vec<u8>> {
-    let mut text = text.trim_end_matches('=').replace('-', "+").replace('_', "/");
-    text.extend(std::iter::repeat_n('=', text.len().next_multiple_of(4) - text.len()));
-    base64::decode(&text)
 }
 
 /// The time until which a token may be used. One that expired less than the clock skew ago lasts for the rest of the skew.

@@ -11,7 +11,6 @@ use klamm_client_core::admin::delegation_tokens::{
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::java_list;
 
-use crate::commands::storage::scram;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::{connect, settings};
 use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
@@ -128,7 +127,7 @@ async fn change_expiry(cluster: &Cluster, options: &Options, env: &mut Environme
     let (verb, option) = if renews { ("renew", &RENEW_PERIOD) } else { ("expire", &EXPIRY_PERIOD) };
     let (text, ms) = (options.value(&HMAC)?.ok_or_else(|| no_value(&HMAC))?, millis(options, option)?);
     writeln!(env.out, "Calling {verb} token operation with hmac :{text} , {verb}-time-period :{ms}")?;
-    let hmac = scram::base64(text)
+    let hmac = base64::decode_as_java(text)
         .ok_or_else(|| Exception::illegal_argument("The value of --hmac is not base64"))?;
     let expiry_ms = match renews {
         true => renew_token(cluster, &hmac, period(ms)).await.map_err(thrown("renewDelegationToken"))?,

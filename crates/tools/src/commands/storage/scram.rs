@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use klamm_base::base64;
 use klamm_base::rng::Rng;
 use klamm_metadata::records::UserScramCredentialRecord;
 use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MAX, ITERATIONS_MIN};
@@ -47,7 +48,9 @@ pub(super) fn user(argument: &str, rng: &mut dyn Rng) -> Result<UserScramCredent
     }
     let name = values.remove("name").ok_or(ScramFault::NoName)?;
     let salt = match values.remove("salt") {
-        Some(text) => Some(base64(text).ok_or_else(|| ScramFault::Salt { text: text.to_owned() })?),
+        Some(text) => {
+            Some(base64::decode_as_java(text).ok_or_else(|| ScramFault::Salt { text: text.to_owned() })?)
+        }
         None => None,
     };
     let iterations = match values.remove("iterations") {
@@ -104,7 +107,7 @@ fn password<'a>(values: &mut BTreeMap<&str, &'a str>, is_salted: bool) -> Result
         (Some(password), _) => Ok(Password::Plain(password)),
         (None, None) => Err(ScramFault::NoPassword),
         (None, Some(_)) if !is_salted => Err(ScramFault::NoSalt),
-        (None, Some(text)) => match base64(text) {
+        (None, Some(text)) => match base64::decode_as_java(text) {
             Some(bytes) => Ok(Password::Salted(bytes)),
             None => Err(ScramFault::SaltedPassword { text: text.to_owned() }),
         },
@@ -113,35 +116,6 @@ fn password<'a>(values: &mut BTreeMap<&str, &'a str>, is_salted: bool) -> Result
 
 pub(crate) fn random_salt(rng: &mut dyn Rng) -> Vec<u8> {
     std::iter::repeat_with(|| rng.next_u64().to_le_bytes()).flatten().take(SALT_BYTES).collect()
-}
-
-/// The standard alphabet, as Java reads it: the padding may be left out, and is whole where it stands.
-pub(crate) fn base64(text: &str) -> Option<Vec<u8>> {
-    let digits = text.trim_end_matches('=');
-    let padding = text.len() - digits.len();
-    let is_whole = padding == 0 || (padding <= 2 && text.len().is_multiple_of(4));
-    if !is_whole || digits.len() % 4 == 1 {
-        return None;
-    }
-    let mut bytes = Vec::with_capacity(digits.len() * 3 / 4);
-    let (mut bits, mut count) = (0u32, 0u32);
-    for digit in digits.bytes() {
-        let six = match digit {
-            b'A'..=b'Z' => digit - b'A',
-            b'a'..=b'z' => digit - b'a' + 26,
-            b'0'..=b'9' => digit - b'0' + 52,
-            b'+' => 62,
-            b'/' => 63,
-            _ => return None,
-        };
-        bits = bits << 6 | u32::from(six);
-        count += 6;
-        if count >= 8 {
-            count -= 8;
-            bytes.push((bits >> count) as u8);
-        }
-    }
-    Some(bytes)
 }
 
 /// The salted password. Java refuses an empty password as a key.
@@ -241,11 +215,11 @@ mod tests {
         let pencil = parsed("SCRAM-SHA-256=[name=user,password=pencil,salt=W22ZaJ0SNY7soEsUEjb6gQ==]");
         assert_eq!(
             Some(&pencil.stored_key[..]),
-            base64("WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=").as_deref()
+            base64::decode_as_java("WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=").as_deref()
         );
         assert_eq!(
             Some(&pencil.server_key[..]),
-            base64("wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=").as_deref()
+            base64::decode_as_java("wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=").as_deref()
         );
     }
 
