@@ -218,7 +218,7 @@ pub fn decrement_sequence(sequence: i32, decrement: i32) -> i32 {
 }
 
 fn field<const N: usize>(head: &[u8; BatchHeader::SIZE], at: usize) -> [u8; N] {
-    std::array::from_fn(|i| head[at + i])
+    *head[at..].first_chunk().expect("every field is inside the header")
 }
 
 fn put<const N: usize>(head: &mut [u8; BatchHeader::SIZE], at: usize, value: [u8; N]) {

@@ -23,5 +23,5 @@ pub mod write_ahead;
 
 /// Reads a big-endian field; the caller has checked the length.
 fn field<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
-    std::array::from_fn(|i| bytes[at + i])
+    *bytes[at..].first_chunk().expect("the caller has checked the length")
 }

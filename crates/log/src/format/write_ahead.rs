@@ -89,10 +89,15 @@ pub fn decode(salt: u64, file: &[u8]) -> Result<Vec<Entry<'_>>, Malformed> {
         }
         position = next;
     }
-    match (position + 1..file.len()).any(|later| group_at(salt, &file[later..]).is_some()) {
-        true => Err(Malformed::BadGroup { position: position as u32 }),
-        false => Ok(entries),
+    // Comparing one byte first rules out nearly all positions cheaply.
+    let (first_byte, mut later) = (salt.to_be_bytes()[0], position + 1);
+    while later < file.len() {
+        if file[later] == first_byte && group_at(salt, &file[later..]).is_some() {
+            return Err(Malformed::BadGroup { position: position as u32 });
+        }
+        later += 1;
     }
+    Ok(entries)
 }
 
 /// The entries of the group that `bytes` begin with, if it is complete.

@@ -336,7 +336,11 @@ impl<'a> Window<'a> {
             return Ok(());
         }
         let left = (self.len - self.position) as usize;
-        self.buffer.resize(wanted.max(CHUNK).min(left), 0);
+        let len = wanted.max(CHUNK).min(left);
+        if self.buffer.len() < len {
+            self.buffer = vec![0; len];
+        }
+        self.buffer.truncate(len);
         self.file.read_exact_at(&mut self.buffer, u64::from(self.position))?;
         self.buffer_start = self.position;
         Ok(())

@@ -154,6 +154,11 @@ impl Node {
         }
     }
 
+    /// The quorum as this node sees it. Cheap.
+    pub fn quorum(&self) -> QuorumView {
+        self.broker.metadata.raft.quorum()
+    }
+
     /// The newest published metadata image.
     pub fn image(&self) -> Arc<MetadataImage> {
         self.broker.common.image.get().into_inner()

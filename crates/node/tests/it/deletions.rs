@@ -27,7 +27,7 @@ enum Phase {
 }
 
 fn start_on(disk: SimDisk, like: &SimNode) -> (SimNode, Client) {
-    let mut sim = SimNode::new(9, &[THREE]);
+    let mut sim = SimNode::new(9, &[THREE, ("metadata.max.idle.interval.ms", "20000")]);
     sim.machine.disk = disk;
     sim.now = like.now;
     sim.start().expect("starts after a power cut");

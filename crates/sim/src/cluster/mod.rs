@@ -368,7 +368,7 @@ impl Cluster {
         }
         let machine = &self.machines[&id];
         if machine.is_controller() {
-            let quorum = node.metrics(0).quorum;
+            let quorum = node.quorum();
             self.elections.check(machine.as_voter().key, &quorum, machine.is_cut_planned);
             self.check_voters(&quorum);
         }

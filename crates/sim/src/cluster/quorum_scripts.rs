@@ -104,7 +104,7 @@ fn the_leader_shows_the_new_disk_of_a_voter_randomized() {
         cluster.process_ended(replaced);
         cluster.recover();
         assert_eq!(cluster.elections.last(), (epoch, leader));
-        let quorum = cluster.machines[&leader].node().expect("it runs").metrics(0).quorum;
+        let quorum = cluster.machines[&leader].node().expect("it runs").quorum();
         let shown = quorum.followers.iter().filter(|(key, _)| key.id == replaced);
         let shown: Vec<_> = shown.map(|(key, _)| key.directory_id_or_zero()).collect();
         assert_eq!((shown, quorum.followers.len()), (vec![directory_id], 2), "seed {seed}: {quorum:?}");

@@ -286,7 +286,7 @@ fn a_controller_with_a_new_disk_finds_the_leader_after_it_has_asked_itself() {
     // It knows the leader, but has no voters with addresses yet.
     cluster.run_until(|cluster| {
         let node = cluster.machines[&lost].node();
-        node.is_some_and(|node| node.metrics(0).quorum.leader_id == leader)
+        node.is_some_and(|node| node.quorum().leader_id == leader)
     });
     let until = cluster.now.mono.plus_ms(20_000);
     cluster.network.cut(End::Node(lost), End::Node(leader), until);
@@ -321,7 +321,7 @@ fn a_controller_with_a_new_disk_finds_the_voters_in_a_snapshot() {
     cluster.lose_disk(lost);
     cluster.recover();
     assert!(cluster.outcome.snapshots > snapshots, "the controller has fetched records, no snapshot");
-    let voters = cluster.machines[&lost].node().expect("it runs").metrics(0).quorum.voters;
+    let voters = cluster.machines[&lost].node().expect("it runs").quorum().voters;
     assert_eq!(voters.len(), 3);
 }
 

@@ -232,7 +232,7 @@ impl Cluster {
         let Some(administrator) = &self.administrator else { return true };
         let is_settled = |machine: &Machine| {
             let Some(node) = machine.node() else { return false };
-            let QuorumView { voters, leader_id, .. } = node.metrics(0).quorum;
+            let QuorumView { voters, leader_id, .. } = node.quorum();
             let is_right = |voter: &VoterNode| {
                 voter.key.id == leader_id || *voter == self.machines[&voter.key.id].as_voter()
             };

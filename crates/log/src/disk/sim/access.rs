@@ -256,7 +256,8 @@ impl DiskFile for SimFile {
     }
 
     fn write_vectored_at(&self, bufs: &[IoSlice<'_>], position: u64) -> io::Result<()> {
-        let bytes = bufs.iter().flat_map(|buf| buf.iter().copied()).collect::<Vec<u8>>();
+        let mut bytes = Vec::new();
+        bufs.iter().for_each(|buf| bytes.extend_from_slice(buf));
         self.with(Access::Change, |state| state.take_space(&self.path, bytes.len()))?;
         self.change(FileOp::Write { position: position as usize, bytes })
     }

@@ -267,15 +267,21 @@ pub(super) fn apply_dir(entries: &mut Entries, op: &DirOp) {
 
 pub(super) fn apply_file(content: &mut Vec<u8>, op: &FileOp) {
     match op {
-        FileOp::SetLen { len } => content.resize(*len, 0),
+        FileOp::SetLen { len } => set_len(content, *len),
         FileOp::Write { position, bytes } => {
             let end = position + bytes.len();
             if content.len() < end {
-                content.resize(end, 0);
+                set_len(content, end);
             }
             content[*position..end].copy_from_slice(bytes);
         }
     }
+}
+
+/// Like `Vec::resize` with zeros, which takes long in unoptimised builds because it writes each byte separately.
+pub(super) fn set_len(content: &mut Vec<u8>, len: usize) {
+    content.truncate(len);
+    content.extend_from_slice(&vec![0; len - content.len()]);
 }
 
 impl Inode {

@@ -124,7 +124,7 @@ fn apply_torn(content: &mut Vec<u8>, op: &FileOp, block: usize, chance: &mut See
     };
     let has_length = chance.below(4) == 0;
     if has_length && content.len() < position + bytes.len() {
-        content.resize(position + bytes.len(), 0);
+        super::state::set_len(content, position + bytes.len());
     }
     let mut start = 0;
     while start < bytes.len() {
