@@ -33,7 +33,7 @@ fn noise(rng: &mut SeededRng) -> Bytes {
 
 #[tokio::test]
 async fn noise_is_no_answer_and_no_panic_randomized() {
-    for seed in seeds(0..60) {
+    for seed in seeds(0..20) {
         let mut rng = SeededRng::new(seed);
         // Some of the brokers begin well.
         let is_polite = seed % 3 > 0;

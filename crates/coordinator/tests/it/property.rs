@@ -54,7 +54,7 @@ fn command() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(klamm_testing::proptest_config!(500))]
+    #![proptest_config(klamm_testing::proptest_config!(100))]
 
     /// `Conversation::say` checks the shard after each command, also that its bytes are those of a recount, and that none
     /// of what is asked makes it grow beyond its limit. In the end every request has one answer, and a

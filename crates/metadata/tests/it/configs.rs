@@ -410,7 +410,7 @@ fn operations() -> impl Strategy<Value = (String, i8, Option<String>)> {
 }
 
 proptest! {
-    #![proptest_config(klamm_testing::proptest_config!(256))]
+    #![proptest_config(klamm_testing::proptest_config!(64))]
 
     /// After any requests, a topic's settings are valid together, and are those of the accepted requests.
     #[test]

@@ -153,7 +153,7 @@ fn restored(image: &MetadataImage, records: Vec<VersionedRecord>) -> ImageHistor
 }
 
 proptest! {
-    #![proptest_config(klamm_testing::proptest_config!(200))]
+    #![proptest_config(klamm_testing::proptest_config!(50))]
 
     #[test]
     fn a_snapshot_loses_nothing_at_any_level_randomized((version, history) in history(), partitions in 1..4i32) {

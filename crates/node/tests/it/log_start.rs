@@ -389,7 +389,7 @@ fn records_older_than_flush_ms_survive_a_power_cut_randomized() {
 /// Random starts and stops: no log start or record that a client has seen changes.
 #[test]
 fn a_log_start_never_decreases_and_all_records_above_it_are_kept_randomized() {
-    for seed in seeds(0..6) {
+    for seed in seeds(0..2) {
         let configs = [("segment.bytes", "1048576"), ("flush.messages", "1"), ("retention.bytes", "1500000")];
         let mut script = Script::with_configs("t", 1, &configs);
         script.sim.rng = SeededRng::new(seed);

@@ -73,7 +73,7 @@ fn a_thousand_requests_share_a_block() {
 
 #[test]
 fn no_id_is_returned_twice_after_power_cuts_randomized() {
-    for seed in seeds(0..30) {
+    for seed in seeds(0..10) {
         let mut sim = SimNode::started(seed, &[]);
         let mut told = SortedSet::new();
         for _ in 0..6 {

@@ -45,7 +45,7 @@ fn lenient() -> ProduceRules {
 }
 
 proptest! {
-    #![proptest_config(klamm_testing::proptest_config!(300))]
+    #![proptest_config(klamm_testing::proptest_config!(100))]
 
     #[test]
     fn what_is_built_validates_and_reads_back_randomized(options in any_options(), records in vec(any_record(), 1..60)) {

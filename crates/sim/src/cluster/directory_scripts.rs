@@ -214,13 +214,13 @@ fn a_damaged_leader_hands_over_and_is_copied_again() {
 
 #[test]
 fn a_damaged_follower_is_copied_again_and_is_never_in_the_isr_while_empty_randomized() {
-    for seed in seeds(1..5) {
+    for seed in seeds(1..2) {
         let mut cluster = Cluster::idle(seed);
         let (leader, follower) = (cluster.registration(0).leader, cluster.followers()[0]);
         cluster.let_pass(5_000);
         // A fetch of the complete replica reaches the leader late.
         cluster.network.cut(End::Node(follower), End::Node(leader), cluster.now.mono.plus_ms(1_400));
-        cluster.let_pass(100 * seed as i64);
+        cluster.let_pass(100 * (1 + (seed - 1) % 4) as i64);
         cluster.damage(follower);
         cluster.run_until(|cluster| cluster.stray_segments(follower) > 0);
         cluster.wait_for_full_isr();

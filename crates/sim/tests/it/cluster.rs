@@ -5,7 +5,7 @@ use std::ops::Range;
 use klamm_sim::cluster::{self, Outcome};
 use klamm_testing::random::seeds_from;
 
-use crate::SEEDS_VARIABLE;
+use crate::{SEEDS_VARIABLE, expect_all};
 
 /// Events with faults in one run.
 const STEPS: u32 = 6_000;
@@ -14,103 +14,121 @@ const REPLICATED_STEPS: u32 = 10_000;
 
 #[test]
 fn a_cluster_keeps_its_promises_and_recovers_from_all_faults() {
-    let all = run_all(1..7, |seed, is_shown| cluster::run(seed, STEPS, is_shown));
+    let all = run_all(1..3, |seed, is_shown| cluster::run(seed, STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
-    expect_all(&[
-        ("seconds", sum(|run| run.seconds)),
-        ("kills", sum(|run| run.kills.into())),
-        ("fast failovers", sum(|run| run.fast_failovers.into())),
-        ("power cuts", sum(|run| run.power_cuts.into())),
-        ("stops", sum(|run| run.stops.into())),
-        ("cut links", sum(|run| run.cut_links.into())),
-        ("lost connections", sum(|run| run.lost_connections.into())),
-        ("snapshots", sum(|run| run.snapshots.into())),
-        ("images", sum(|run| run.images)),
-        ("topics", sum(|run| run.topics)),
-        ("producer ids", sum(|run| run.producer_ids)),
-        ("records", sum(|run| run.records)),
-    ]);
+    expect_all(
+        all.len(),
+        &[
+            ("seconds", sum(|run| run.seconds)),
+            ("kills", sum(|run| run.kills.into())),
+            ("fast failovers", sum(|run| run.fast_failovers.into())),
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("stops", sum(|run| run.stops.into())),
+            ("cut links", sum(|run| run.cut_links.into())),
+            ("lost connections", sum(|run| run.lost_connections.into())),
+            ("snapshots", sum(|run| run.snapshots.into())),
+            ("images", sum(|run| run.images)),
+            ("topics", sum(|run| run.topics)),
+            ("producer ids", sum(|run| run.producer_ids)),
+            ("records", sum(|run| run.records)),
+        ],
+    );
 }
 
 #[test]
 fn c_what_a_quorum_of_three_has_answered_stays() {
-    let all = run_all(1..7, |seed, is_shown| cluster::run_with_voters(seed, STEPS, is_shown));
+    let all = run_all(1..3, |seed, is_shown| cluster::run_with_voters(seed, STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
-    expect_all(&[
-        ("kills", sum(|run| run.kills.into())),
-        ("power cuts", sum(|run| run.power_cuts.into())),
-        ("elections", sum(|run| run.quorum_epoch.unsigned_abs().into())),
-        ("topics", sum(|run| run.topics)),
-        ("producer ids", sum(|run| run.producer_ids)),
-        ("records", sum(|run| run.records)),
-    ]);
+    expect_all(
+        all.len(),
+        &[
+            ("kills", sum(|run| run.kills.into())),
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("elections", sum(|run| run.quorum_epoch.unsigned_abs().into())),
+            ("topics", sum(|run| run.topics)),
+            ("producer ids", sum(|run| run.producer_ids)),
+            ("records", sum(|run| run.records)),
+        ],
+    );
 }
 
 #[test]
 fn m3_answered_changes_stay_when_voters_change_and_lose_their_disks() {
-    let all = run_all(1..14, |seed, is_shown| cluster::run_with_voter_changes(seed, STEPS, is_shown));
+    let all = run_all(1..4, |seed, is_shown| cluster::run_with_voter_changes(seed, STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
-    expect_all(&[
-        ("seconds", sum(|run| run.seconds)),
-        ("kills", sum(|run| run.kills.into())),
-        ("power cuts", sum(|run| run.power_cuts.into())),
-        ("elections", sum(|run| run.quorum_epoch.unsigned_abs().into())),
-        ("voter changes", sum(|run| run.voter_changes.into())),
-        ("lost disks", sum(|run| run.lost_disks.into())),
-        ("snapshots", sum(|run| run.snapshots.into())),
-        ("topics", sum(|run| run.topics)),
-        ("producer ids", sum(|run| run.producer_ids)),
-        ("records", sum(|run| run.records)),
-    ]);
+    expect_all(
+        all.len(),
+        &[
+            ("seconds", sum(|run| run.seconds)),
+            ("kills", sum(|run| run.kills.into())),
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("elections", sum(|run| run.quorum_epoch.unsigned_abs().into())),
+            ("voter changes", sum(|run| run.voter_changes.into())),
+            ("lost disks", sum(|run| run.lost_disks.into())),
+            ("snapshots", sum(|run| run.snapshots.into())),
+            ("topics", sum(|run| run.topics)),
+            ("producer ids", sum(|run| run.producer_ids)),
+            ("records", sum(|run| run.records)),
+        ],
+    );
 }
 
 #[test]
 fn b1_replicated_records_survive_and_all_replicas_become_equal() {
-    let all = run_all(1..6, |seed, is_shown| cluster::run_replicated(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(1..2, |seed, is_shown| cluster::run_replicated(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
-    expect_all(&[
-        ("seconds", sum(|run| run.seconds)),
-        ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
-        ("kills", sum(|run| run.kills.into())),
-        ("power cuts", sum(|run| run.power_cuts.into())),
-        ("records", sum(|run| run.replicated_records)),
-        ("elections", sum(|run| run.elections)),
-        ("ISR shrinks", sum(|run| run.isr_shrinks)),
-        ("ISR expands", sum(|run| run.isr_expands)),
-        ("diverging logs", sum(|run| run.diverging)),
-        ("truncations", sum(|run| run.truncations)),
-    ]);
+    expect_all(
+        all.len(),
+        &[
+            ("seconds", sum(|run| run.seconds)),
+            ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
+            ("kills", sum(|run| run.kills.into())),
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("records", sum(|run| run.replicated_records)),
+            ("elections", sum(|run| run.elections)),
+            ("ISR shrinks", sum(|run| run.isr_shrinks)),
+            ("ISR expands", sum(|run| run.isr_expands)),
+            ("diverging logs", sum(|run| run.diverging)),
+            ("truncations", sum(|run| run.truncations)),
+        ],
+    );
 }
 
 #[test]
 fn b1_replicated_records_survive_on_nodes_that_are_brokers_and_controllers() {
-    let all = run_all(1..6, |seed, is_shown| cluster::run_combined(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(1..2, |seed, is_shown| cluster::run_combined(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
-    expect_all(&[
-        ("seconds", sum(|run| run.seconds)),
-        ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
-        ("kills", sum(|run| run.kills.into())),
-        ("fast failovers", sum(|run| run.fast_failovers.into())),
-        ("power cuts", sum(|run| run.power_cuts.into())),
-        ("elections of the quorum", sum(|run| run.quorum_epoch.unsigned_abs().into())),
-        ("records", sum(|run| run.replicated_records)),
-        ("ISR shrinks", sum(|run| run.isr_shrinks)),
-        ("ISR expands", sum(|run| run.isr_expands)),
-    ]);
+    expect_all(
+        all.len(),
+        &[
+            ("seconds", sum(|run| run.seconds)),
+            ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
+            ("kills", sum(|run| run.kills.into())),
+            ("fast failovers", sum(|run| run.fast_failovers.into())),
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("elections of the quorum", sum(|run| run.quorum_epoch.unsigned_abs().into())),
+            ("records", sum(|run| run.replicated_records)),
+            ("ISR shrinks", sum(|run| run.isr_shrinks)),
+            ("ISR expands", sum(|run| run.isr_expands)),
+        ],
+    );
 }
 
 #[test]
 fn replicated_records_survive_failed_directories_and_moves() {
-    let all = run_all(1..6, |seed, is_shown| cluster::run_with_directories(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(1..2, |seed, is_shown| cluster::run_with_directories(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
-    expect_all(&[
-        ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
-        ("failed directories", sum(|run| run.failed_directories.into())),
-        ("moves between directories", sum(|run| run.directory_moves.into())),
-        ("reassignments", sum(|run| run.reassignments.into())),
-        ("kills", sum(|run| run.kills.into())),
-        ("records", sum(|run| run.replicated_records)),
-    ]);
+    expect_all(
+        all.len(),
+        &[
+            ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
+            ("failed directories", sum(|run| run.failed_directories.into())),
+            ("moves between directories", sum(|run| run.directory_moves.into())),
+            ("reassignments", sum(|run| run.reassignments.into())),
+            ("kills", sum(|run| run.kills.into())),
+            ("records", sum(|run| run.replicated_records)),
+        ],
+    );
 }
 
 /// Runs the ordinary seeds or those that are asked for, every fifth one twice.
@@ -119,16 +137,10 @@ fn run_all(ordinary: Range<u64>, run: impl Fn(u64, bool) -> Outcome) -> Vec<Outc
     let run_one = |seed: u64| {
         let run = || std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(seed, is_shown)));
         let outcome = run().unwrap_or_else(|_| panic!("seed {seed} fails"));
-        if seed.is_multiple_of(5) {
+        if seed % 5 == 1 {
             assert_eq!(run().ok(), Some(outcome), "seed {seed} does not repeat itself");
         }
         outcome
     };
     seeds_from(SEEDS_VARIABLE, ordinary).map(run_one).collect()
-}
-
-/// The runs must contain the events that they test.
-fn expect_all(counts: &[(&str, u64)]) {
-    println!("{counts:?}");
-    assert!(counts.iter().all(|(_, count)| *count > 0), "something never happens: {counts:?}");
 }

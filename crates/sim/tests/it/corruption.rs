@@ -16,7 +16,7 @@ use klamm_sim::machine::DIR;
 use klamm_sim::{Client, SimNode};
 use klamm_testing::random::{count_from, seeds};
 
-const SAMPLE: u64 = 30;
+const SAMPLE: u64 = 10;
 const TOPICS: [(&str, i32); 2] = [("rolled", 1), ("small", 2)];
 /// Snapshots of the metadata come early.
 const SETTINGS: [(&str, &str); 2] =

@@ -155,6 +155,8 @@ fn cargo(copy: &Copy, test: Test) -> Command {
     command.env("CARGO_PROFILE_DEV_DEBUG", "0").env("RUST_BACKTRACE", "0");
     // Each bug changes one file of a crate that is compiled already.
     command.env("CARGO_INCREMENTAL", "1");
+    // The samples of `cargo test` are too small to find some of the bugs.
+    command.env("KLAMM_PROPERTY_SEED", "0").env("KLAMM_PROPERTY_FACTOR", "5");
     command
 }
 

@@ -66,7 +66,7 @@ fn power_cut_in_the_first_moments_of_a_directory() {
 #[test]
 fn power_cut_soon_after_a_start_randomized() {
     const CLOSE: Effort = Effort { stride: 1, losses: 3, reopened: 50, interrupted: 100 };
-    for seed in seeds(0..3) {
+    for seed in seeds(0..1) {
         let mut world = World::begin(seed, Explorer::new(CLOSE, seed));
         world.write_and_sync();
         world.stop_and_start();

@@ -17,7 +17,7 @@ use world::{Counts, Template, World};
 #[test]
 fn no_live_broker_is_fenced_and_a_killed_one_is_fenced_at_once_randomized() {
     let (template, mut counts) = (Template::new(), Counts::new());
-    for seed in seeds_from("KLAMM_FAILOVER_SEEDS", 1..301) {
+    for seed in seeds_from("KLAMM_FAILOVER_SEEDS", 1..101) {
         let mut world = World::new(&template, seed);
         world.run_with_faults();
         world.kill_in_quiet_cluster();

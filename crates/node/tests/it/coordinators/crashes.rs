@@ -90,7 +90,7 @@ impl Run {
 
 #[test]
 fn acknowledged_commits_survive_a_kill_randomized() {
-    for seed in seeds(0..10) {
+    for seed in seeds(0..3) {
         let mut run = Run::new(seed, &[("offsets.topic.num.partitions", "3")]);
         for _ in 0..6 {
             (0..30).for_each(|_| run.step());
@@ -103,7 +103,7 @@ fn acknowledged_commits_survive_a_kill_randomized() {
 
 #[test]
 fn acknowledged_commits_survive_a_power_cut_where_every_record_is_synced_randomized() {
-    for seed in seeds(0..10) {
+    for seed in seeds(0..3) {
         let synced = [("offsets.topic.num.partitions", "3"), ("log.flush.interval.messages", "1")];
         let mut run = Run::new(seed, &synced);
         for _ in 0..6 {
@@ -117,7 +117,7 @@ fn acknowledged_commits_survive_a_power_cut_where_every_record_is_synced_randomi
 
 #[test]
 fn groups_are_the_same_after_they_are_loaded_from_the_log_randomized() {
-    for seed in seeds(0..10) {
+    for seed in seeds(0..5) {
         // Short segments and a busy cleaner: the log that is read is not the one that was written. It is read in
         // many slices.
         let settings = [

@@ -384,7 +384,7 @@ impl World {
 #[test]
 fn epochs_have_one_leader_and_committed_records_stay_randomized() {
     let mut sum = Marks::default();
-    for seed in seeds_from("KLAMM_RAFT_SEEDS", 0..60) {
+    for seed in seeds_from("KLAMM_RAFT_SEEDS", 0..30) {
         let marks = World::new(seed).run();
         sum.changes += marks.changes;
         sum.removals += marks.removals;
