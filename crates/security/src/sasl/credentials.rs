@@ -1,8 +1,8 @@
 //! The credentials of HTTP, in the header field `Authorization`: Basic (RFC 7617) or Bearer (RFC 6750).
 
 use klamm_base::base64;
-use sha2::{Digest, Sha256};
 
+use super::hash::sha256;
 use super::login::Login;
 use super::mechanism::Mechanism;
 
@@ -40,8 +40,8 @@ impl Credentials {
     /// A key for tables: the time for comparing digests says nothing about a secret.
     pub fn digest(&self) -> [u8; 32] {
         match self {
-            Credentials::Basic { user, password } => Sha256::digest(format!("{user}\0{password}")).into(),
-            Credentials::Bearer(token) => Sha256::digest(token).into(),
+            Credentials::Basic { user, password } => sha256(format!("{user}\0{password}").as_bytes()),
+            Credentials::Bearer(token) => sha256(token.as_bytes()),
         }
     }
 

@@ -1,10 +1,10 @@
 //! Hashes and keys of SCRAM (RFC 5802). Kafka: `ScramMechanism`, `ScramFormatter`.
 
 use std::fmt;
+use std::num::NonZeroU32;
 
 use bytes::Bytes;
-use hmac::{Hmac, Mac};
-use sha2::{Digest, Sha256, Sha512};
+use ring::{digest, hmac, pbkdf2};
 
 /// Minimum number of iterations of the hash over a password.
 pub const ITERATIONS_MIN: i32 = 4_096;
@@ -40,11 +40,14 @@ impl Hash {
 
     /// `Hi` of the RFC, which is PBKDF2 with one block. As in Kafka, the password is not normalised.
     pub fn salted_password(self, password: &[u8], salt: &[u8], iterations: i32) -> Vec<u8> {
-        let rounds = iterations.unsigned_abs();
-        match self {
-            Hash::Sha256 => pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password, salt, rounds).to_vec(),
-            Hash::Sha512 => pbkdf2::pbkdf2_hmac_array::<Sha512, 64>(password, salt, rounds).to_vec(),
-        }
+        let rounds = NonZeroU32::new(iterations.unsigned_abs()).unwrap_or(NonZeroU32::MIN);
+        let algorithm = match self {
+            Hash::Sha256 => pbkdf2::PBKDF2_HMAC_SHA256,
+            Hash::Sha512 => pbkdf2::PBKDF2_HMAC_SHA512,
+        };
+        let mut salted = vec![0; self.algorithm().digest_algorithm().output_len()];
+        pbkdf2::derive(algorithm, rounds, salt, password, &mut salted);
+        salted
     }
 
     /// `StoredKey` and `ServerKey` of a salted password; `None` for an empty one, which Java refuses as a key.
@@ -65,25 +68,23 @@ impl Hash {
     }
 
     pub(super) fn digest(self, bytes: &[u8]) -> Vec<u8> {
-        match self {
-            Hash::Sha256 => Sha256::digest(bytes).to_vec(),
-            Hash::Sha512 => Sha512::digest(bytes).to_vec(),
-        }
+        digest::digest(self.algorithm().digest_algorithm(), bytes).as_ref().to_vec()
     }
 
     pub(super) fn hmac(self, key: &[u8], text: &[u8]) -> Vec<u8> {
-        const ANY: &str = "HMAC takes keys of any length";
+        hmac::sign(&hmac::Key::new(self.algorithm(), key), text).as_ref().to_vec()
+    }
+
+    fn algorithm(self) -> hmac::Algorithm {
         match self {
-            Hash::Sha256 => {
-                let mac = Hmac::<Sha256>::new_from_slice(key).expect(ANY);
-                mac.chain_update(text).finalize().into_bytes().to_vec()
-            }
-            Hash::Sha512 => {
-                let mac = Hmac::<Sha512>::new_from_slice(key).expect(ANY);
-                mac.chain_update(text).finalize().into_bytes().to_vec()
-            }
+            Hash::Sha256 => hmac::HMAC_SHA256,
+            Hash::Sha512 => hmac::HMAC_SHA512,
         }
     }
+}
+
+pub(super) fn sha256(bytes: &[u8]) -> [u8; 32] {
+    digest::digest(&digest::SHA256, bytes).as_ref().try_into().expect("SHA-256 has 32 bytes")
 }
 
 /// The name of the constant in Kafka.

@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use klamm_config::settings::security::sasl::Secret;
-use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
 use super::client::{ClientExchange, ClientFault, ClientStep};
+use super::hash::sha256;
 use super::server::{Acceptor, Identity, QuotedText, Rejection, SaslContext, ServerExchange, ServerStep};
 
 /// The users of a listener. Hashes of the passwords are compared, so that the time does not depend on their lengths.
@@ -18,7 +18,7 @@ impl PlainUsers {
     pub fn new<'a>(users: impl Iterator<Item = (&'a str, &'a Secret)>) -> PlainUsers {
         let mut hashes = HashMap::new();
         for (name, password) in users {
-            hashes.entry(name.to_owned()).or_insert_with(|| Sha256::digest(password.expose()).into());
+            hashes.entry(name.to_owned()).or_insert_with(|| sha256(password.expose().as_bytes()));
         }
         PlainUsers(hashes)
     }
@@ -29,7 +29,7 @@ impl PlainUsers {
 
     fn check(&self, user: &str, password: &[u8]) -> Result<(), Rejection> {
         let expected = self.0.get(user);
-        let is_equal = Sha256::digest(password).ct_eq(expected.unwrap_or(&[0; 32]));
+        let is_equal = sha256(password).ct_eq(expected.unwrap_or(&[0; 32]));
         let cause = match expected {
             Some(_) if is_equal.into() => return Ok(()),
             Some(_) => "wrong password of",

@@ -5,9 +5,8 @@
 
 use std::fmt;
 
-use hmac::{Hmac, Mac};
 use klamm_config::settings::security::tokens::TokenSettings;
-use sha2::Sha512;
+use ring::hmac;
 use subtle::ConstantTimeEq;
 
 /// Number of bytes of the HMAC of a token.
@@ -15,7 +14,7 @@ pub const HMAC_BYTES: usize = 64;
 
 /// The key of the cluster.
 #[derive(Clone)]
-pub struct TokenKey(Hmac<Sha512>);
+pub struct TokenKey(hmac::Key);
 
 impl TokenKey {
     /// `None` if tokens are turned off.
@@ -25,11 +24,11 @@ impl TokenKey {
 
     /// `None` for an empty secret.
     pub fn new(secret: &str) -> Option<TokenKey> {
-        Hmac::<Sha512>::new_from_slice(secret.as_bytes()).ok().filter(|_| !secret.is_empty()).map(TokenKey)
+        (!secret.is_empty()).then(|| TokenKey(hmac::Key::new(hmac::HMAC_SHA512, secret.as_bytes())))
     }
 
     pub fn hmac(&self, token_id: &str) -> [u8; HMAC_BYTES] {
-        self.0.clone().chain_update(token_id).finalize().into_bytes().into()
+        hmac::sign(&self.0, token_id.as_bytes()).as_ref().try_into().expect("SHA-512 has 64 bytes")
     }
 
     /// Whether `hmac` is the secret of the token. The time does not depend on where they differ.
