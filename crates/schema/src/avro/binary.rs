@@ -1,5 +1,7 @@
 //! Numbers, lengths and blocks in Avro's binary encoding, and what can be wrong with data.
 
+use std::fmt;
+
 use crate::budget::{Budget, Exhausted};
 use crate::document::MAX_DEPTH;
 use crate::fault::SchemaFault;
@@ -36,6 +38,14 @@ impl DataFault {
         self
     }
 }
+
+impl fmt::Display for DataFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.cause)
+    }
+}
+
+impl std::error::Error for DataFault {}
 
 impl From<Exhausted> for DataFault {
     fn from(limit: Exhausted) -> DataFault {

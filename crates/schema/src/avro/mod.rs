@@ -1,5 +1,5 @@
-//! Avro. Schemas and their JSON are read here, because the stored text and the verdicts must be those of Java's Avro, which
-//! differ from those of `apache-avro`. That crate converts between Rust's types and the binary encoding.
+//! Avro, without a library: the stored text and the verdicts must be those of Java's Avro, which differ from those of the
+//! crate `apache-avro`.
 
 mod attributes;
 mod binary;

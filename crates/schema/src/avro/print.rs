@@ -11,7 +11,6 @@ pub(super) enum Style {
     Java,
     /// Aliases, properties and the keys in defaults are sorted.
     Sorted,
-    WithoutDefaults,
 }
 
 /// The types in `known` are only named.
@@ -87,8 +86,7 @@ impl Printer<'_> {
         members.add("name", field.name.as_str());
         members.add("type", self.type_of(field.type_id, space, depth)?);
         members.add_some("doc", field.doc.as_deref());
-        let default = field.default.as_ref().filter(|_| self.style != Style::WithoutDefaults);
-        members.add_some("default", default.map(|default| self.value(default)));
+        members.add_some("default", field.default.as_ref().map(|default| self.value(default)));
         members.add_some("order", field.order);
         members.add_some("aliases", self.aliases(field.aliases.iter().map(String::as_str).collect()));
         members.0.extend(self.properties(&field.properties));

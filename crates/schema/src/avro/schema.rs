@@ -1,7 +1,6 @@
 //! A parsed Avro schema.
 
 use std::any::Any;
-use std::sync::OnceLock;
 
 use super::binary::{Input, budget_for, put_bytes};
 use super::from_json::{Encoder, Source};
@@ -24,8 +23,6 @@ pub(crate) struct AvroSchema {
     /// The types before this one belong to dependencies.
     first_own: Id,
     canonical: String,
-    /// The same schema for `apache-avro`, made when it is first needed.
-    pub(super) library: OnceLock<Result<apache_avro::Schema, SchemaFault>>,
 }
 
 impl AvroSchema {
@@ -41,7 +38,7 @@ impl AvroSchema {
         let root = add(&mut parser, text).map_err(SchemaFault)?;
         let types = parser.finish().map_err(SchemaFault)?;
         let canonical = print(&types, root, &referenced, Style::Java)?.to_string();
-        Ok(AvroSchema { types, root, referenced, first_own, canonical, library: OnceLock::new() })
+        Ok(AvroSchema { types, root, referenced, first_own, canonical })
     }
 
     /// The binary encoding for `reader` of a payload that was written with this schema.

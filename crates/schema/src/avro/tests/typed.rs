@@ -1,5 +1,9 @@
 //! Rust values through serde.
 
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::{avro, json, record};
@@ -85,4 +89,95 @@ fn data_of_a_stored_schema_with_an_invalid_default_is_read() {
 fn plain_bytes_have_no_length() {
     assert_eq!(avro("'bytes'").deserialize_avro(Some(&avro("'string'")), b"ab"), Ok(String::from("ab")));
     assert_eq!(avro("'string'").resolve_avro(&avro("'bytes'"), b"\x04ab").unwrap(), b"ab");
+}
+
+/// Checks that `value` is written as the data with the JSON encoding `expected`, and is read again.
+#[track_caller]
+fn round_trip<T: Debug + PartialEq + Serialize + DeserializeOwned>(schema: &str, value: T, expected: &str) {
+    let (schema, mut out) = (avro(schema), Vec::new());
+    schema.serialize_avro(&value, &mut out).unwrap();
+    assert_eq!(out, schema.encode(&json(expected)).unwrap(), "{value:?}");
+    assert_eq!(schema.deserialize_avro(None, &out), Ok(value));
+}
+
+#[test]
+fn the_rust_type_selects_the_branch_of_a_union() {
+    let numbers = "['double','float','long','int']";
+    round_trip(numbers, 1u8, "{'int':1}");
+    round_trip(numbers, 1u32, "{'long':1}");
+    round_trip(numbers, f32::INFINITY, "{'float':'Infinity'}");
+    round_trip(numbers, 1f64, "{'double':1}");
+    round_trip("['null','boolean','string']", 'é', "{'string':'é'}");
+    round_trip("['null','boolean','string']", Some(true), "{'boolean':true}");
+    let wide = "{'type':'fixed','name':'org.apache.avro.rust.u64','size':8}";
+    round_trip(wide, u64::MAX, "'ÿÿÿÿÿÿÿÿ'");
+}
+
+#[test]
+fn the_variants_of_an_enum_are_the_branches_of_a_union() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum Event {
+        Nothing,
+        Speed(i32),
+        Stop { minutes: i32 },
+        Move(i32, i32),
+    }
+    let stop = "{'type':'record','name':'Stop','fields':[{'name':'minutes','type':'int'}]}";
+    let moved =
+        "{'type':'record','name':'Move','fields':[{'name':'x','type':'int'},{'name':'y','type':'int'}]}";
+    let schema = format!("['null','int',{stop},{moved}]");
+    round_trip(&schema, Event::Nothing, "null");
+    round_trip(&schema, Event::Speed(5), "{'int':5}");
+    round_trip(&schema, Event::Stop { minutes: 2 }, "{'Stop':{'minutes':2}}");
+    round_trip(&schema, Event::Move(1, 2), "{'Move':{'x':1,'y':2}}");
+}
+
+#[test]
+fn collections_tuples_and_wrappers_are_written_and_read() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct R(i32);
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Flat {
+        b: i32,
+        #[serde(flatten)]
+        rest: BTreeMap<String, i32>,
+    }
+    let (a, b) = ("{'name':'a','type':'int'}", "{'name':'b','type':'int'}");
+    let (one, list) = (BTreeMap::from([("a".to_owned(), 1)]), "{'type':'array','items':'int'}");
+    round_trip(list, Vec::from_iter(0..100), &format!("{:?}", Vec::from_iter(0..100)));
+    round_trip(list, Vec::<i32>::new(), "[]");
+    round_trip(list, [4], "[4]");
+    round_trip("{'type':'map','values':'int'}", one.clone(), "{'a':1}");
+    round_trip(&record(a), R(3), "{'a':3}");
+    round_trip("'int'", R(3), "3");
+    round_trip(&record(&format!("{a},{b}")), (1, 2), "{'a':1,'b':2}");
+    round_trip(&record(&format!("{a},{b}")), Flat { b: 2, rest: one }, "{'a':1,'b':2}");
+}
+
+#[test]
+fn uuids_and_big_decimals_are_read_as_text() {
+    let uuid = avro("{'type':'fixed','name':'Id','size':16,'logicalType':'uuid'}");
+    let text = String::from("00010203-0405-0607-0809-0a0b0c0d0e0f");
+    assert_eq!(uuid.deserialize_avro(None, &Vec::from_iter(0..16)), Ok(text));
+    let decimal = avro("{'type':'bytes','logicalType':'big-decimal'}");
+    for (payload, text) in [(&[4, 0xfb, 0x1e, 4][..], "-12.50"), (&[2, 5, 6], "0.005"), (&[2, 5, 3], "500")] {
+        assert_eq!(decimal.deserialize_avro(None, payload), Ok(serde_json::Value::from(text)));
+    }
+}
+
+#[test]
+fn a_value_that_the_rust_type_refuses_is_named() {
+    let schema = avro(&record(&FIELDS.replace("'int'", "'long'")));
+    let payload = schema.encode(&json("{'load':'Full','driver':null,'id':5000000000}")).unwrap();
+    let fault = schema.deserialize_avro::<Truck>(None, &payload).unwrap_err();
+    assert_eq!(fault.0, "field 'id': invalid value: integer `5000000000`, expected i32");
+}
+
+#[test]
+fn the_deepest_value_fits_into_the_stack() {
+    let schema = avro(&record("{'name':'next','type':['null','R']}"));
+    let read =
+        |levels| schema.deserialize_avro::<serde_json::Value>(None, &[vec![2; levels], vec![0]].concat());
+    assert!(read(98).is_ok());
+    assert!(read(100).unwrap_err().0.contains("more than 200 levels"));
 }
