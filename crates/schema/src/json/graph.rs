@@ -4,18 +4,16 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::Index;
 use std::sync::Arc;
 
-use jsonschema::{Draft, ReferencingError, Registry, Uri};
+use referencing::{Draft, Error as ReferencingError, Registry, Uri};
 use serde_json::Value;
 
 use super::keywords::Keywords;
 use super::node::{CONJUNCTIONS, IN_PLACE, Id, Node, TypeSet};
-use super::sources::Sources;
-use crate::fault::{SchemaFault, shortened};
+use super::sources::{BASE, Sources, unresolved};
+use crate::fault::SchemaFault;
 
 /// Maximum number of nested subschemas for one value. Validation needs stack for each.
 const MAX_CHAIN: usize = 100;
-/// The same as in `jsonschema`.
-const BASE: &str = "json-schema:///";
 
 /// The schema `true`.
 pub(super) const ANY: Id = 0;
@@ -38,10 +36,10 @@ impl Index<Id> for Graph {
 }
 
 impl Graph {
-    pub fn new(sources: &Sources) -> Result<Graph, SchemaFault> {
+    pub fn new(sources: &Sources, registry: &Registry<'_>) -> Result<Graph, SchemaFault> {
         let mut graph =
             Graph { nodes: vec![Node::default()], with_default: HashSet::new(), longest_chain: 0 };
-        graph.read(sources).map_err(unresolved)?;
+        graph.read(sources, registry).map_err(unresolved)?;
         let mut lengths = vec![None; graph.nodes.len()];
         for id in 0..graph.nodes.len() {
             graph.longest_chain = graph.longest_chain.max(graph.chain(id, 0, &mut lengths)?);
@@ -49,11 +47,9 @@ impl Graph {
         Ok(graph)
     }
 
-    fn read(&mut self, sources: &Sources) -> Result<(), ReferencingError> {
-        let registry = Registry::new().add(BASE, sources.draft.create_resource_ref(&sources.root))?;
-        let registry = registry.retriever(sources.retriever()).draft(sources.draft).prepare()?;
-        let mut reader = Reader { registry: &registry, ids: HashMap::new(), places: Vec::new() };
-        let base = Arc::new(jsonschema::uri::from_str(BASE)?);
+    fn read(&mut self, sources: &Sources, registry: &Registry<'_>) -> Result<(), ReferencingError> {
+        let mut reader = Reader { registry, ids: HashMap::new(), places: Vec::new() };
+        let base = Arc::new(referencing::uri::from_str(BASE)?);
         reader.inner(
             &Place { keywords: Keywords { schema: &sources.root, draft: sources.draft }, base },
             &sources.root,
@@ -120,7 +116,7 @@ struct Place<'a> {
 struct Reader<'a> {
     registry: &'a Registry<'a>,
     ids: HashMap<*const Value, Id>,
-    /// Of all nodes from `ROOT` on, also those that are not read yet.
+    /// The places of all nodes from `ROOT` on, including those that are not read yet.
     places: Vec<Place<'a>>,
 }
 
@@ -157,20 +153,4 @@ impl<'a> Reader<'a> {
         }
         Ok(node)
     }
-}
-
-fn unresolved(error: ReferencingError) -> SchemaFault {
-    let cause = match &error {
-        ReferencingError::Unretrievable { source, .. }
-            if let Some(fault) = source.downcast_ref::<SchemaFault>() =>
-        {
-            fault.0.clone()
-        }
-        ReferencingError::Unretrievable { uri, .. } => format!(
-            "the $ref '{}' is not the name of one of the schema's references",
-            uri.trim_start_matches(BASE)
-        ),
-        _ => format!("a $ref cannot be resolved: {error}"),
-    };
-    SchemaFault(shortened(&cause, 500))
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jsonschema::Draft;
+use referencing::Draft;
 use serde_json::Value;
 
 use super::node::{Assertions, TypeSet};

@@ -1,4 +1,4 @@
-//! JSON Schema, drafts 4 to 2020-12. `jsonschema` validates schemas and documents; the rules of compatibility are here.
+//! JSON Schema, drafts 4 to 2020-12: the validation of schemas and documents, and the rules of compatibility.
 
 mod compatibility;
 mod graph;

@@ -1,27 +1,98 @@
-//! Regular expressions, with limits on their memory and on backtracking.
+//! Regular expressions of ECMA-262, with limits on their memory and on backtracking.
 
 use std::collections::HashMap;
 
-use jsonschema::error::ValidationErrorKind;
-use jsonschema::{FancyRegex, PatternOptions, Validator};
-use serde_json::{Value, json};
+use fancy_regex::RegexBuilder;
+use jsonschema_regex::{PatternAnalysis, RepeatedClass, Search};
+use regex_automata::meta;
 
 use crate::budget::{Budget, Exhausted};
 
-/// Maximum memory of all compiled expressions of a schema, and of one.
-const MAX_BYTES: usize = 128 << 20;
-const MAX_BYTES_OF_ONE: usize = 16 << 20;
-/// Only expressions with look-around or back references backtrack.
-const MAX_BACKTRACKS: usize = 100_000;
+/// Maximum memory of all compiled expressions of a schema.
+const SCHEMA_BYTES_MAX: usize = 128 << 20;
+/// Maximum memory of one compiled expression.
+const PATTERN_BYTES_MAX: usize = 16 << 20;
+/// Maximum number of backtracking steps in one match. Only look-around and back references need any.
+const BACKTRACKS_MAX: usize = 100_000;
 
-pub(super) fn options(expressions: usize) -> PatternOptions<FancyRegex> {
-    let bytes = (MAX_BYTES / expressions.max(1)).min(MAX_BYTES_OF_ONE);
-    PatternOptions::fancy_regex().size_limit(bytes).backtrack_limit(MAX_BACKTRACKS)
+#[derive(Debug)]
+pub(super) struct Pattern {
+    pub source: String,
+    /// A text must match all of them. There are several if the expression begins with look-aheads.
+    parts: Vec<Engine>,
 }
 
-/// Compiles each expression once.
+#[derive(Debug)]
+enum Engine {
+    Prefix(String),
+    OneOf(Vec<String>),
+    /// For example `^[a-z]{1,100000}$`, whose automaton would be very large.
+    Repetition(RepeatedClass),
+    Linear(meta::Regex),
+    Backtracking(fancy_regex::Regex),
+}
+
+impl Pattern {
+    /// Returns `None` if the expression is invalid, or too large for one of the `count` expressions of a schema.
+    pub fn new(source: &str, count: usize) -> Option<Pattern> {
+        let bytes = (SCHEMA_BYTES_MAX / count.max(1)).min(PATTERN_BYTES_MAX);
+        let parts = match jsonschema_regex::analyze_pattern(source) {
+            Some(PatternAnalysis::Prefix(prefix)) => vec![Engine::Prefix(prefix.into())],
+            Some(PatternAnalysis::Exact(text)) => vec![Engine::OneOf(vec![text.into()])],
+            Some(PatternAnalysis::Alternation(texts)) => vec![Engine::OneOf(texts)],
+            _ => without_look_aheads(source).or_else(|| Some(vec![Engine::new(source, Some(bytes))?]))?,
+        };
+        Some(Pattern { source: source.into(), parts })
+    }
+
+    /// Returns `None` if the match needs too much backtracking.
+    pub fn matches(&self, text: &str) -> Option<bool> {
+        for part in &self.parts {
+            let matches = match part {
+                Engine::Prefix(prefix) => text.starts_with(prefix.as_str()),
+                Engine::OneOf(texts) => texts.iter().any(|allowed| allowed == text),
+                Engine::Repetition(class) => class.is_match(text),
+                Engine::Linear(regex) => regex.is_match(text),
+                Engine::Backtracking(regex) => regex.is_match(text).ok()?,
+            };
+            if !matches {
+                return Some(false);
+            }
+        }
+        Some(true)
+    }
+}
+
+/// Splits an expression such as `^(?=.*[0-9])(?=.*[a-z]).{8,}$` into parts that all match in linear time.
+fn without_look_aheads(source: &str) -> Option<Vec<Engine>> {
+    jsonschema_regex::split_leading_lookaheads(source)?.iter().map(|part| Engine::new(part, None)).collect()
+}
+
+impl Engine {
+    /// With `backtracking_bytes`, the engine may backtrack and use that much memory.
+    fn new(source: &str, backtracking_bytes: Option<usize>) -> Option<Engine> {
+        let translated = jsonschema_regex::to_rust_regex(source).ok()?;
+        let expression = match jsonschema_regex::search_form(source, &translated) {
+            Some(Search::RepeatedClass(class)) => return Some(Engine::Repetition(class)),
+            Some(Search::Collapsed(shorter)) => shorter.into(),
+            None => translated,
+        };
+        let Some(bytes) = backtracking_bytes else {
+            return meta::Regex::new(&expression).ok().map(Engine::Linear);
+        };
+        let mut builder = RegexBuilder::new(&expression);
+        builder
+            .delegate_size_limit(bytes)
+            .backtrack_limit(BACKTRACKS_MAX)
+            .build()
+            .ok()
+            .map(Engine::Backtracking)
+    }
+}
+
+/// Matches expressions during a comparison of schemas, and compiles each of them once.
 #[derive(Default)]
-pub(super) struct Matcher<'a>(HashMap<&'a str, Option<Validator>>);
+pub(super) struct Matcher<'a>(HashMap<&'a str, Option<Pattern>>);
 
 impl<'a> Matcher<'a> {
     pub fn matches(&mut self, pattern: &'a str, text: &str, budget: &mut Budget) -> Result<bool, Exhausted> {
@@ -29,14 +100,7 @@ impl<'a> Matcher<'a> {
             ["(?=", "(?!", "(?<", "(?>", "\\k", "\\1", "\\2"].iter().any(|mark| pattern.contains(mark));
         let compiling = if self.0.contains_key(pattern) { 0 } else { 1000 };
         budget.spend(compiling + if may_backtrack { 500 } else { 1 } + (pattern.len() + text.len()) / 16)?;
-        let compile = || {
-            jsonschema::options().with_pattern_options(options(1)).build(&json!({"pattern": pattern})).ok()
-        };
-        let validator = self.0.entry(pattern).or_insert_with(compile).as_ref().ok_or(Exhausted::Steps)?;
-        match validator.validate(&Value::from(text)) {
-            Ok(()) => Ok(true),
-            Err(error) if matches!(error.kind(), ValidationErrorKind::Pattern { .. }) => Ok(false),
-            Err(_) => Err(Exhausted::Steps),
-        }
+        let compiled = self.0.entry(pattern).or_insert_with(|| Pattern::new(pattern, 1));
+        compiled.as_ref().and_then(|compiled| compiled.matches(text)).ok_or(Exhausted::Steps)
     }
 }

@@ -2,13 +2,11 @@
 
 use std::any::Any;
 
-use jsonschema::Validator;
-
 use super::compatibility::{Outermost, incompatibilities};
 use super::graph::Graph;
 use super::sources::{Sources, value_of};
-use super::validation::{described, validate};
-use super::{patterns, unevaluated};
+use super::unevaluated;
+use super::validation::Validator;
 use crate::document::Document;
 use crate::fault::{Incompatibility, SchemaFault};
 use crate::parsed::{Dependency, Parsed};
@@ -25,11 +23,10 @@ impl JsonSchema {
     pub fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<JsonSchema, SchemaFault> {
         let json = Document::parse_relaxed(text)?;
         let sources = Sources::new(&json, dependencies)?;
-        let mut graph = Graph::new(&sources)?;
+        let registry = sources.registry()?;
+        let mut graph = Graph::new(&sources, &registry)?;
         unevaluated::replace(&mut graph);
-        let options = jsonschema::options().with_draft(sources.draft).with_retriever(sources.retriever());
-        let options = options.with_pattern_options(patterns::options(graph.patterns().len()));
-        let validator = options.build(&sources.root).map_err(|error| described(&error))?;
+        let validator = Validator::new(&sources, &registry, graph.patterns().len())?;
         let title = json.get("title").and_then(Document::as_str).map(String::from);
         Ok(JsonSchema { canonical: json.to_string(), title, graph, validator })
     }
@@ -41,7 +38,7 @@ impl JsonSchema {
     /// The compact text of a valid document.
     fn validated(&self, json: &Document) -> Result<String, SchemaFault> {
         let text = json.to_string();
-        validate(&self.graph, &self.validator, &value_of(&text)?, text.len())?;
+        self.validator.validate(&value_of(&text)?, text.len(), self.graph.longest_chain)?;
         Ok(text)
     }
 }

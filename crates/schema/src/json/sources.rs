@@ -3,13 +3,15 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use jsonschema::{Draft, Retrieve, Uri};
+use referencing::{Draft, Error as ReferencingError, Registry, Retrieve, Uri};
 use serde_json::Value;
 
 use crate::document::Document;
-use crate::fault::SchemaFault;
+use crate::fault::{SchemaFault, shortened};
 use crate::parsed::Dependency;
 
+/// The URI of a schema without an `$id`.
+pub(super) const BASE: &str = "json-schema:///";
 /// Maximum number of URIs for one dependency. Each has a copy, and relative names could produce ever new URIs.
 const MAX_URIS: usize = 8;
 
@@ -30,10 +32,29 @@ impl Sources {
         Ok(Sources { draft: Draft::Draft7.detect(&root), root, dependencies })
     }
 
-    pub fn retriever(&self) -> Retriever {
+    /// The schema under the URI `BASE`, and all documents to which it refers.
+    pub fn registry(&self) -> Result<Registry<'_>, SchemaFault> {
         let uses = self.dependencies.iter().map(|_| AtomicUsize::new(0)).collect();
-        Retriever { dependencies: self.dependencies.clone(), uses }
+        let retriever = Retriever { dependencies: self.dependencies.clone(), uses };
+        let builder = Registry::new().add(BASE, self.draft.create_resource_ref(&self.root));
+        builder.and_then(|it| it.retriever(retriever).draft(self.draft).prepare()).map_err(unresolved)
     }
+}
+
+pub(super) fn unresolved(error: ReferencingError) -> SchemaFault {
+    let cause = match &error {
+        ReferencingError::Unretrievable { source, .. }
+            if let Some(fault) = source.downcast_ref::<SchemaFault>() =>
+        {
+            fault.0.clone()
+        }
+        ReferencingError::Unretrievable { uri, .. } => format!(
+            "the $ref '{}' is not the name of one of the schema's references",
+            uri.trim_start_matches(BASE)
+        ),
+        _ => format!("a $ref cannot be resolved: {error}"),
+    };
+    SchemaFault(shortened(&cause, 500))
 }
 
 /// An unknown `$schema` means the default.
@@ -78,7 +99,7 @@ pub(super) fn value_of(text: &str) -> Result<Value, SchemaFault> {
     })
 }
 
-pub(super) struct Retriever {
+struct Retriever {
     dependencies: Arc<[(String, Value)]>,
     uses: Vec<AtomicUsize>,
 }

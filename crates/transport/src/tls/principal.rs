@@ -126,7 +126,7 @@ impl Replace {
 }
 
 /// Appends `replacement` with its groups. A reference to a group that does not exist stays as it is.
-fn expand(replacement: &str, groups: &Captures<'_>, out: &mut String) {
+fn expand(replacement: &str, groups: &Captures<'_, str>, out: &mut String) {
     let mut chars = replacement.chars();
     while let Some(c) = chars.next() {
         match (c, reference(chars.as_str(), groups)) {
@@ -141,7 +141,7 @@ fn expand(replacement: &str, groups: &Captures<'_>, out: &mut String) {
 }
 
 /// The text of the group that `text` begins with, and the rest: a name in braces, or as many digits as form a group's number.
-fn reference<'a, 'g>(text: &'a str, groups: &Captures<'g>) -> Option<(&'g str, &'a str)> {
+fn reference<'a, 'g>(text: &'a str, groups: &Captures<'g, str>) -> Option<(&'g str, &'a str)> {
     if let Some((name, rest)) = text.strip_prefix('{').and_then(|rest| rest.split_once('}')) {
         return Some((groups.name(name).map_or("", |group| group.as_str()), rest));
     }

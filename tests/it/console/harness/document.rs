@@ -1,5 +1,6 @@
 //! The OpenAPI document, against which every JSON response of the tests is checked.
 
+use klamm_schema::{Format, Schema};
 use serde_json::{Value, json};
 
 pub struct Document(pub Value);
@@ -60,15 +61,19 @@ impl Document {
         let operation = operation.unwrap_or_else(|| panic!("the document lacks {method} {target}"));
         let schema = &operation.description["responses"]["200"]["content"][content_type]["schema"];
         // A download may have any content.
-        if let Some(Err(error)) = (!schema.is_null()).then(|| self.validator(schema).validate(value)) {
-            panic!("{method} {target} differs from the document at {}: {error}", error.instance_path());
+        if let Some(Err(fault)) =
+            (!schema.is_null()).then(|| self.validator(schema).encode(&value.to_string()))
+        {
+            panic!("{method} {target} differs from the document: {fault}");
         }
     }
 
     /// Panics if the schema is invalid or refers to one that the document lacks.
-    pub fn validator(&self, schema: &Value) -> jsonschema::Validator {
-        let whole = json!({"allOf": [schema], "components": self.0["components"]});
-        jsonschema::draft202012::new(&whole).unwrap_or_else(|error| panic!("{schema}: {error}"))
+    pub fn validator(&self, schema: &Value) -> Schema {
+        let draft = "https://json-schema.org/draft/2020-12/schema";
+        let whole = json!({"$schema": draft, "allOf": [schema], "components": self.0["components"]});
+        Schema::parse(Format::Json, &whole.to_string(), &[])
+            .unwrap_or_else(|fault| panic!("{schema}: {fault}"))
     }
 }
 

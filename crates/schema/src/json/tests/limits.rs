@@ -74,3 +74,32 @@ fn a_reference_that_makes_ever_new_uris_is_refused() {
         Schema::parse(Format::Json, &root, &[Dependency { name: "a/b.json", text: &text }]).unwrap_err();
     assert_eq!(fault.0, "the reference 'a/b.json' is used with more than 8 URIs");
 }
+
+#[test]
+fn an_undecided_match_counts_only_if_the_verdict_depends_on_it() {
+    let (slow, text) = (r"{'pattern':'^(?=a)(a+)+\\1$'}", format!("\"{}b\"", "a".repeat(50)));
+    assert!(parse(&format!("{{'anyOf':[{slow},{{'type':'string'}}]}}")).unwrap().encode(&text).is_ok());
+    let negated = parse(&format!("{{'not':{slow}}}")).unwrap();
+    assert!(negated.encode(&text).unwrap_err().0.contains("backtracking"));
+}
+
+#[test]
+fn evaluated_parts_of_shared_subschemas_are_not_unfolded() {
+    let link = "{'allOf':[NEXT,NEXT]}";
+    let text = chain(45, link, "{'properties':{'a':true},'propertyNames':true}");
+    let schema = parse(&text.replacen('{', "{'unevaluatedProperties':false,", 1)).unwrap();
+    assert!(schema.encode(r#"{"a":1}"#).is_ok());
+    assert!(schema.encode(r#"{"a":1,"b":1}"#).unwrap_err().0.contains("'b' was unexpected"));
+}
+
+#[test]
+fn the_deepest_evaluations_fit_into_the_stack() {
+    let schema = parse(&chain(45, "{'if':NEXT,'else':false}", "{'contains':{'$ref':'#'}}")).unwrap();
+    assert!(schema.encode(&nested(9)).is_ok());
+    parse(&format!("{{{NEWEST},{}'title':'x'{}}}", "'items':{".repeat(125), "}".repeat(125))).unwrap();
+
+    // Only the dynamic target of the reference closes the cycle.
+    let inner = "{'$id':'inner','if':{'$dynamicRef':'#a'},'else':false,'$defs':{'a':{'$dynamicAnchor':'a'}}}";
+    let cycle = parse(&format!("{{{NEWEST},'$dynamicAnchor':'a','if':{inner},'else':false}}")).unwrap();
+    assert!(cycle.encode("1").unwrap_err().0.contains("nested too deeply"));
+}

@@ -1,6 +1,7 @@
 //! Tests of JSON Schema. interop/schemas/rules checks verdicts with Python's validator.
 
 mod compatibility;
+mod keywords;
 mod limits;
 mod random;
 mod text;

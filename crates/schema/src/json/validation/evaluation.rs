@@ -1,0 +1,443 @@
+//! Applies the rules of a validator to one document.
+
+use std::collections::HashMap;
+use std::{mem, ptr};
+
+use serde_json::{Map, Value};
+
+use super::Validator;
+use super::message::{Cause, Failure};
+use super::rule::{Properties, Rule, Subschema};
+use crate::json::node::Id;
+use crate::json::patterns::Pattern;
+
+/// Maximum number of subschemas under way. Only dynamic references can exceed what the caller has checked.
+const DEPTH_MAX: usize = 1100;
+/// Minimum number of steps for which a verdict is remembered. Without that, shared subschemas could take exponential time.
+const REMEMBERED_STEPS_MIN: usize = 64;
+/// Maximum number of different selections of dynamic anchors in one document.
+const SCOPES_MAX: usize = 1000;
+/// Maximum number of matches that may reach the limit of backtracking. All combinations of their outcomes are tried.
+const UNDECIDED_MAX: usize = 6;
+
+/// The limit that has ended an evaluation.
+#[derive(Clone, Copy)]
+enum Limit {
+    Depth,
+    Scopes,
+    Steps,
+    Backtracking,
+}
+
+type Verdict = Result<bool, Limit>;
+
+/// A subschema, a scope, the address of a value, and whether evaluated parts are collected.
+type Application = (Id, usize, *const Value, bool);
+
+pub(super) struct Evaluation<'a> {
+    validator: &'a Validator,
+    depth: usize,
+    steps: usize,
+    steps_max: usize,
+    /// For valid values, the positions of the evaluated parts, and `None` for invalid ones.
+    remembered: HashMap<Application, Option<Vec<usize>>>,
+    /// A stack with the positions of the properties or items that rules have evaluated, while `is_collecting` is set.
+    evaluated: Vec<usize>,
+    is_collecting: bool,
+    /// Whether a rule that is not satisfied sets `failure`.
+    is_explaining: bool,
+    failure: Option<Failure<'a>>,
+    scopes: Scopes,
+    backtracking: Backtracking<'a>,
+}
+
+/// A scope selects, for each name, the dynamic anchor of the outermost resource under way.
+struct Scopes {
+    current: usize,
+    targets: Vec<Vec<Option<Id>>>,
+    /// For a scope and a resource, the scope within that resource.
+    inner: HashMap<(usize, usize), usize>,
+}
+
+#[derive(Default)]
+struct Backtracking<'a> {
+    /// The matches that have reached the limit.
+    undecided: Vec<(&'a Pattern, String)>,
+    /// One bit for each of them: whether it is assumed to match.
+    assumptions: usize,
+    /// The address of the value in which the first of them was found.
+    place: Option<*const Value>,
+}
+
+impl<'a> Evaluation<'a> {
+    pub fn new(validator: &'a Validator) -> Evaluation<'a> {
+        let targets = vec![vec![None; validator.anchor_names]];
+        Evaluation {
+            validator,
+            depth: 0,
+            steps: 0,
+            steps_max: usize::MAX,
+            remembered: HashMap::new(),
+            evaluated: Vec::new(),
+            is_collecting: false,
+            is_explaining: false,
+            failure: None,
+            scopes: Scopes { current: 0, targets, inner: HashMap::new() },
+            backtracking: Backtracking::default(),
+        }
+    }
+
+    /// With undecided matches, a document is valid only if it is for all of their outcomes.
+    pub fn verdict(&mut self, document: &Value) -> Result<bool, Cause> {
+        while self.backtracking.assumptions < 1 << self.backtracking.undecided.len() {
+            self.remembered.clear();
+            match self.visit(0, document) {
+                Ok(true) => self.backtracking.assumptions += 1,
+                Ok(false) if self.backtracking.undecided.is_empty() => return Ok(false),
+                Ok(false) => return Err(self.exceeded(Limit::Backtracking)),
+                Err(limit) => return Err(self.exceeded(limit)),
+            }
+        }
+        Ok(true)
+    }
+
+    /// Explains the verdict `false`. Unlike the verdict, this follows every path to a shared subschema.
+    pub fn cause(mut self, document: &Value, steps: usize) -> Cause {
+        (self.is_explaining, self.steps, self.steps_max) = (true, 0, steps);
+        match (self.visit(0, document), &self.failure) {
+            (Ok(_), Some(failure)) => failure.cause(document),
+            (outcome, _) => self.exceeded(outcome.err().unwrap_or(Limit::Steps)),
+        }
+    }
+
+    fn exceeded(&self, limit: Limit) -> Cause {
+        Cause::general(match limit {
+            Limit::Depth => "the references of the schema are nested too deeply for this document",
+            Limit::Scopes => "the dynamic references of the schema have too many combinations of targets",
+            Limit::Steps => "the document is invalid; the schema has too many alternatives to name the cause",
+            Limit::Backtracking => "a regular expression needs too much backtracking",
+        })
+        .at(self.backtracking.place.unwrap_or(ptr::null()))
+    }
+
+    /// Applies a subschema to the value that is being evaluated. Only a valid value has evaluated parts.
+    fn visit(&mut self, id: Id, value: &Value) -> Verdict {
+        let subschema = &self.validator.subschemas[id];
+        let application = (id, self.scopes.current, ptr::from_ref(value), self.is_collecting);
+        self.steps += 1;
+        if self.depth == DEPTH_MAX || self.steps > self.steps_max {
+            return Err(if self.depth == DEPTH_MAX { Limit::Depth } else { Limit::Steps });
+        }
+        if subschema.is_shared
+            && let Some(is_valid) = self.recall(&application)
+        {
+            return Ok(is_valid);
+        }
+        let (steps, start) = (self.steps, self.evaluated.len());
+        self.enter(subschema)?;
+        let mut is_valid = true;
+        for rule in &subschema.rules {
+            is_valid = self.apply(rule, value, start)?;
+            if !is_valid {
+                break;
+            }
+        }
+        self.depth -= 1;
+        (_, self.scopes.current, _, self.is_collecting) = application;
+        if !is_valid || !self.is_collecting {
+            self.evaluated.truncate(start);
+        }
+        if subschema.is_shared && self.steps - steps >= REMEMBERED_STEPS_MIN {
+            self.remember(application, is_valid, start);
+        }
+        Ok(is_valid)
+    }
+
+    fn enter(&mut self, subschema: &Subschema) -> Result<(), Limit> {
+        self.depth += 1;
+        self.is_collecting |= subschema.has_unevaluated();
+        let anchors = &self.validator.anchors[subschema.resource];
+        let Scopes { current, targets, inner } = &mut self.scopes;
+        if anchors.iter().all(|anchor| targets[*current][anchor.name].is_some()) {
+            return Ok(());
+        }
+        let outer = *current;
+        *current = *inner.entry((outer, subschema.resource)).or_insert(targets.len());
+        if *current == targets.len() {
+            let mut selected = targets[outer].clone();
+            for anchor in anchors {
+                selected[anchor.name].get_or_insert(anchor.target);
+            }
+            targets.push(selected);
+        }
+        if targets.len() > SCOPES_MAX { Err(Limit::Scopes) } else { Ok(()) }
+    }
+
+    fn recall(&mut self, application: &Application) -> Option<bool> {
+        match self.remembered.get(application)? {
+            Some(positions) => {
+                self.steps += positions.len();
+                self.evaluated.extend_from_slice(positions);
+                Some(true)
+            }
+            None => (!self.is_explaining).then_some(false),
+        }
+    }
+
+    /// Also removes repeated positions, which would otherwise double with each level of shared subschemas.
+    fn remember(&mut self, application: Application, is_valid: bool, start: usize) {
+        let marks = self.marks(start);
+        let positions: Vec<usize> = (0..marks.len()).filter(|&position| marks[position]).collect();
+        self.evaluated.truncate(start);
+        self.evaluated.extend_from_slice(&positions);
+        self.remembered.insert(application, is_valid.then_some(positions));
+    }
+
+    /// For each position up to the greatest, whether it is among the evaluated ones from `start` on.
+    fn marks(&self, start: usize) -> Vec<bool> {
+        let positions = &self.evaluated[start..];
+        let mut marks = vec![false; positions.iter().max().map_or(0, |greatest| greatest + 1)];
+        positions.iter().for_each(|&position| marks[position] = true);
+        marks
+    }
+
+    /// The evaluated parts of the rule's subschema begin at `start`.
+    fn apply(&mut self, rule: &'a Rule, value: &Value, start: usize) -> Verdict {
+        match (rule, value) {
+            (Rule::Assertion(assertion), _) => Ok(assertion.holds(value) || self.fail(rule, value, &[])),
+            (Rule::Also(id), _) => self.visit(*id, value),
+            (Rule::Properties(all), Value::Object(members)) => self.properties(rule, all, value, members),
+            (Rule::Items { prefix, rest }, Value::Array(items)) => self.items(prefix, *rest, items),
+            (Rule::AnyOf(ids) | Rule::OneOf(ids), _) => self.branches(rule, ids, value),
+            _ => self.apply_rare(rule, value, start),
+        }
+    }
+
+    /// A function of its own keeps the stack frames for the frequent rules small.
+    fn apply_rare(&mut self, rule: &'a Rule, value: &Value, start: usize) -> Verdict {
+        match (rule, value) {
+            (Rule::Pattern(pattern), Value::String(text)) => {
+                self.matches(pattern, text, value).map(|matches| matches || self.fail(rule, value, &[]))
+            }
+            (Rule::PropertyNames(id), Value::Object(members)) => self.names(*id, value, members),
+            (Rule::Contains { subschema, min, max, .. }, Value::Array(items)) => {
+                let allowed = (min.unwrap_or(1), max.unwrap_or(u64::MAX));
+                self.contains(rule, *subschema, allowed, (value, items))
+            }
+            (Rule::Dependent { property, subschema, evaluates }, Value::Object(members))
+                if members.contains_key(property) =>
+            {
+                if *evaluates {
+                    self.visit(*subschema, value)
+                } else {
+                    self.visit_apart(*subschema, value)
+                }
+            }
+            (Rule::Dynamic(anchor), _) => self
+                .visit(self.scopes.targets[self.scopes.current][anchor.name].unwrap_or(anchor.target), value),
+            (Rule::Not(id, _), _) => self
+                .test(*id, value, Self::visit_apart)
+                .map(|is_valid| !is_valid || self.fail(rule, value, &[])),
+            (Rule::If { condition, then, otherwise }, _) => {
+                let is_needed = then.is_some() || otherwise.is_some() || self.is_collecting;
+                let holds = is_needed && self.test(*condition, value, Self::visit)?;
+                if holds { then } else { otherwise }.map_or(Ok(true), |id| self.visit(id, value))
+            }
+            (Rule::UnevaluatedProperties(id), Value::Object(members)) => {
+                self.unevaluated(rule, *id, (value, &mut members.values()), start)
+            }
+            (Rule::UnevaluatedItems(id), Value::Array(items)) => {
+                self.unevaluated(rule, *id, (value, &mut items.iter()), start)
+            }
+            _ => Ok(true),
+        }
+    }
+
+    /// Returns the verdict `false`.
+    fn fail(&mut self, rule: &'a Rule, value: &Value, positions: &[usize]) -> bool {
+        if self.is_explaining {
+            self.failure =
+                Some(Failure { rule, place: value, depth: 0, positions: positions.into(), name: None });
+        }
+        false
+    }
+
+    /// Applies a subschema whose evaluated parts do not count for the current value.
+    fn visit_apart(&mut self, id: Id, value: &Value) -> Verdict {
+        let was_collecting = mem::replace(&mut self.is_collecting, false);
+        let verdict = self.visit(id, value);
+        self.is_collecting = was_collecting;
+        verdict
+    }
+
+    /// Applies a subschema to a property or an item of the current value, which is then evaluated.
+    fn visit_part(&mut self, id: Id, part: &Value, position: usize) -> Verdict {
+        let is_valid = self.visit_apart(id, part)?;
+        if is_valid {
+            self.evaluated.extend(self.is_collecting.then_some(position));
+        } else if let Some(failure) = self.failure.as_mut().filter(|_| self.is_explaining) {
+            failure.depth += 1;
+        }
+        Ok(is_valid)
+    }
+
+    /// Applies a subschema whose failure is not a cause.
+    fn test(&mut self, id: Id, value: &Value, visit: fn(&mut Self, Id, &Value) -> Verdict) -> Verdict {
+        let was_explaining = mem::replace(&mut self.is_explaining, false);
+        let verdict = visit(self, id, value);
+        self.is_explaining = was_explaining;
+        verdict
+    }
+
+    fn matches(&mut self, pattern: &'a Pattern, text: &str, place: &Value) -> Verdict {
+        let Backtracking { undecided, assumptions, .. } = &mut self.backtracking;
+        let known = undecided.iter().position(|(other, same)| ptr::eq(*other, pattern) && same == text);
+        if let Some(position) = known {
+            return Ok(*assumptions >> position & 1 == 1);
+        }
+        if let Some(matches) = pattern.matches(text) {
+            return Ok(matches);
+        }
+        undecided.push((pattern, text.into()));
+        self.backtracking.place.get_or_insert(place);
+        if self.backtracking.undecided.len() > UNDECIDED_MAX { Err(Limit::Backtracking) } else { Ok(false) }
+    }
+
+    fn properties(
+        &mut self,
+        rule: &'a Rule,
+        all: &'a Properties,
+        object: &Value,
+        members: &Map<String, Value>,
+    ) -> Verdict {
+        let mut unexpected = Vec::new();
+        for (position, (name, member)) in members.iter().enumerate() {
+            let named = all.named.get(name);
+            if let Some(&id) = named
+                && !self.visit_part(id, member, position)?
+            {
+                return Ok(false);
+            }
+            let mut is_declared = named.is_some();
+            for (pattern, id) in &all.patterns {
+                let matches = self.matches(pattern, name, object)?;
+                if matches && !self.visit_part(*id, member, position)? {
+                    return Ok(false);
+                }
+                is_declared |= matches;
+            }
+            match all.additional.filter(|_| !is_declared) {
+                Some(id) if self.lists_unexpected(id) => unexpected.push(position),
+                Some(id) if !self.visit_part(id, member, position)? => return Ok(false),
+                _ => {}
+            }
+        }
+        // Many members make a verdict worth remembering, even if no subschema applies to them.
+        self.steps += if self.is_explaining { 0 } else { members.len() };
+        Ok(unexpected.is_empty() || self.fail(rule, object, &unexpected))
+    }
+
+    /// Whether the failure names all parts that the subschema `false` refuses, instead of the first one.
+    fn lists_unexpected(&self, id: Id) -> bool {
+        self.is_explaining && self.validator.subschemas[id].is_false()
+    }
+
+    fn names(&mut self, id: Id, object: &Value, members: &Map<String, Value>) -> Verdict {
+        for (position, name) in members.keys().enumerate() {
+            // All names have the same address, so their verdicts are kept apart.
+            let outer = mem::take(&mut self.remembered);
+            let verdict = self.visit_apart(id, &Value::from(name.as_str()));
+            self.remembered = outer;
+            if !verdict? {
+                if let Some(failure) = self.failure.as_mut().filter(|_| self.is_explaining) {
+                    (failure.place, failure.name) = (object, Some(position));
+                }
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn items(&mut self, prefix: &[Id], rest: Option<Id>, items: &[Value]) -> Verdict {
+        for (position, item) in items.iter().enumerate() {
+            let Some(id) = prefix.get(position).copied().or(rest) else { break };
+            if !self.visit_part(id, item, position)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn contains(
+        &mut self,
+        rule: &'a Rule,
+        id: Id,
+        (min, max): (u64, u64),
+        array: (&Value, &[Value]),
+    ) -> Verdict {
+        let is_marking = self.is_collecting && matches!(rule, Rule::Contains { evaluates: true, .. });
+        let mut matching = Vec::new();
+        for (position, item) in array.1.iter().enumerate() {
+            if matching.len() as u64 >= min && max == u64::MAX && !is_marking {
+                break;
+            }
+            if self.test(id, item, Self::visit_apart)? {
+                matching.push(position);
+                self.evaluated.extend(is_marking.then_some(position));
+            }
+        }
+        Ok((min..=max).contains(&(matching.len() as u64)) || self.fail(rule, array.0, &matching))
+    }
+
+    /// If no branch is valid, the cause is the failure that lies deepest in the value.
+    fn branches(&mut self, rule: &'a Rule, ids: &[Id], value: &Value) -> Verdict {
+        let is_exclusive = matches!(rule, Rule::OneOf(_));
+        let (mut valid, mut deepest) = (None, None::<Failure<'a>>);
+        for (position, &id) in ids.iter().enumerate() {
+            if !self.visit(id, value)? {
+                self.keep_deeper(&mut deepest);
+            } else if let Some(first) = valid.replace(position).filter(|_| is_exclusive) {
+                return Ok(self.fail(rule, value, &[first, position]));
+            } else if !is_exclusive && !self.is_collecting {
+                break;
+            }
+        }
+        if valid.is_none() && deepest.is_some() {
+            self.failure = deepest;
+            return Ok(false);
+        }
+        Ok(valid.is_some() || self.fail(rule, value, &[]))
+    }
+
+    fn keep_deeper(&mut self, deepest: &mut Option<Failure<'a>>) {
+        let is_deeper = |failure: &mut Failure<'a>| {
+            failure.is_telling() && deepest.as_ref().is_none_or(|other| failure.depth > other.depth)
+        };
+        if self.is_explaining
+            && let Some(failure) = self.failure.take_if(is_deeper)
+        {
+            *deepest = Some(failure);
+        }
+    }
+
+    fn unevaluated(
+        &mut self,
+        rule: &'a Rule,
+        id: Id,
+        (whole, parts): (&Value, &mut dyn Iterator<Item = &Value>),
+        start: usize,
+    ) -> Verdict {
+        let (marks, mut unexpected) = (self.marks(start), Vec::new());
+        for (position, part) in parts.enumerate() {
+            if marks.get(position) == Some(&true) {
+                continue;
+            }
+            if self.lists_unexpected(id) {
+                unexpected.push(position);
+            } else if !self.visit_part(id, part, position)? {
+                return Ok(false);
+            }
+        }
+        Ok(unexpected.is_empty() || self.fail(rule, whole, &unexpected))
+    }
+}
