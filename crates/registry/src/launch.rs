@@ -12,8 +12,8 @@ use tracing::error;
 
 use crate::handle::{Handle, Question};
 use crate::options::Options;
+use crate::repeated_fault_log::RepeatedFaultLog;
 use crate::thread::{self, Job};
-use crate::trouble::Trouble;
 
 /// Pause after the system has given no thread or descriptor.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -72,11 +72,11 @@ async fn launch(mut job: Job, sockets: Sockets) {
             Err(error) => error!("cannot serve {listener}: {error}"),
         }
     }
-    let mut trouble = Trouble::default();
+    let mut fault_log = RepeatedFaultLog::default();
     loop {
         match thread::spawn() {
             Ok(thread) => return drop(thread.send(job)),
-            Err(error) => trouble.report(format!("cannot start the Schema Registry: {error}"), true),
+            Err(error) => fault_log.report(format!("cannot start the Schema Registry: {error}"), true),
         }
         if tokio::time::timeout(PAUSE, &mut job.stopped).await.is_ok() {
             return;

@@ -11,7 +11,7 @@
 //! * `options` – what it needs; `handle` – asks it from other threads
 //! * `node` – starts and stops the parts below; `service` – answers a request with them
 //! * `store` – reads and writes the topic; `election` – which node writes; `access` – users and their rights
-//! * `clock` – the time; `trouble` – log lines about lasting faults
+//! * `clock` – the time; `repeated_fault_log` – log lines about lasting faults
 
 mod access;
 pub mod api;
@@ -21,11 +21,11 @@ mod handle;
 mod launch;
 mod node;
 mod options;
+mod repeated_fault_log;
 mod service;
 mod store;
 pub mod subjects;
 mod thread;
-mod trouble;
 
 pub use access::{AccessOptions, Authority, Broker, UserOfCertificate};
 pub use handle::Handle;

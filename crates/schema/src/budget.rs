@@ -1,6 +1,6 @@
 //! Limits for walks through schemas and data, which references and counts could make arbitrarily long or deep.
 
-use crate::document::MAX_DEPTH;
+use crate::document::DEPTH_MAX;
 
 /// The limit that a walk has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +28,7 @@ impl Budget {
     /// Takes one step to the next level. If it succeeds, `leave` must follow.
     pub fn enter(&mut self) -> Result<(), Exhausted> {
         self.spend(1)?;
-        if self.depth == MAX_DEPTH {
+        if self.depth == DEPTH_MAX {
             return Err(Exhausted::Depth);
         }
         self.depth += 1;

@@ -4,13 +4,13 @@ use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 
 use crate::budget::{Budget, Exhausted};
-use crate::document::MAX_DEPTH;
+use crate::document::DEPTH_MAX;
 use crate::fault::{Incompatibility, shortened};
 
-const MAX_STEPS: usize = 1_000_000;
-const MAX_REASONS: usize = 100;
+const STEPS_MAX: usize = 1_000_000;
+const REASONS_MAX: usize = 100;
 /// Maximum length of a path and of a description.
-const MAX_CHARACTERS: usize = 1000;
+const CHARACTERS_MAX: usize = 1000;
 
 /// `Pair` identifies a part of the reader's schema and a part of the writer's.
 pub(crate) struct Comparison<Pair> {
@@ -31,7 +31,7 @@ impl<Pair: Clone + Eq + Hash> Comparison<Pair> {
     /// Paths begin with `root`.
     pub fn new(root: &'static str) -> Self {
         Comparison {
-            budget: Budget::new(MAX_STEPS),
+            budget: Budget::new(STEPS_MAX),
             path: Vec::new(),
             trials: 0,
             root,
@@ -43,7 +43,7 @@ impl<Pair: Clone + Eq + Hash> Comparison<Pair> {
     }
 
     pub fn is_reporting(&self) -> bool {
-        self.trials == 0 && self.reasons.len() < MAX_REASONS
+        self.trials == 0 && self.reasons.len() < REASONS_MAX
     }
 
     /// Returns the verdict if it is known. Otherwise the pair counts as compatible until `end`, which ends recursion.
@@ -76,11 +76,11 @@ impl<Pair: Clone + Eq + Hash> Comparison<Pair> {
     /// Returns the verdict `false`.
     pub fn report(&mut self, kind: &'static str, description: impl FnOnce() -> String) -> bool {
         if self.is_reporting() {
-            let path = shortened(&format!("{}/{}", self.root, self.path.join("/")), MAX_CHARACTERS);
+            let path = shortened(&format!("{}/{}", self.root, self.path.join("/")), CHARACTERS_MAX);
             self.reasons.push(Incompatibility {
                 kind,
                 path,
-                description: shortened(&description(), MAX_CHARACTERS),
+                description: shortened(&description(), CHARACTERS_MAX),
             });
         }
         false
@@ -93,8 +93,8 @@ impl<Pair: Clone + Eq + Hash> Comparison<Pair> {
                 debug_assert_eq!(verdict, self.reasons.is_empty(), "{:?}", self.reasons);
                 return self.reasons;
             }
-            Err(Exhausted::Depth) => format!("goes more than {MAX_DEPTH} levels deep"),
-            Err(Exhausted::Steps) => format!("takes more than {MAX_STEPS} steps"),
+            Err(Exhausted::Depth) => format!("goes more than {DEPTH_MAX} levels deep"),
+            Err(Exhausted::Steps) => format!("takes more than {STEPS_MAX} steps"),
         };
         let description = format!("the comparison of the reader's schema with the writer's schema {limit}");
         self.reasons.push(Incompatibility {

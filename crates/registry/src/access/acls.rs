@@ -10,7 +10,7 @@ use klamm_client_core::{ClientFault, Cluster};
 use klamm_security::acl::{Acl, AclFilter, AclIndex, ResourcePattern, ResourceType};
 use tokio::sync::watch;
 
-use crate::trouble::Trouble;
+use crate::repeated_fault_log::RepeatedFaultLog;
 
 /// Time between two requests for the ACLs.
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -24,21 +24,21 @@ pub struct Acls(watch::Sender<Option<Copied>>);
 
 impl Acls {
     pub async fn follow(&self, cluster: &Cluster) -> Infallible {
-        let mut trouble = Trouble::default();
+        let mut fault_log = RepeatedFaultLog::default();
         loop {
             match read(cluster).await {
                 Ok(acls) => {
-                    trouble.end();
+                    fault_log.end();
                     self.0.send_replace(Some(Ok(acls)));
                 }
                 Err(fault) if fault.is_retriable() => {
-                    trouble.report(format!("cannot read the ACLs: {fault}"), false)
+                    fault_log.report(format!("cannot read the ACLs: {fault}"), false)
                 }
                 Err(fault) => {
                     let line =
                         format!("cannot read the ACLs: {fault}; allow the registry Describe on the cluster");
                     self.0.send_replace(Some(Err(line.clone())));
-                    trouble.report(line, true);
+                    fault_log.report(line, true);
                 }
             }
             tokio::time::sleep(INTERVAL).await;

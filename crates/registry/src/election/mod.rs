@@ -18,8 +18,8 @@ use tokio::time::sleep;
 use tracing::info;
 
 use crate::clock;
-use crate::trouble::Trouble;
 use member::Elector;
+use crate::repeated_fault_log::RepeatedFaultLog;
 pub use member::Writer;
 pub use protocol::Identity;
 
@@ -63,7 +63,7 @@ impl Election {
 
     /// Keeps this node in the group.
     pub async fn take_part(&self, cluster: Cluster) -> Infallible {
-        let (mut trouble, mut is_first) = (Trouble::default(), true);
+        let (mut fault_log, mut is_first) = (RepeatedFaultLog::default(), true);
         loop {
             let result = match is_first {
                 true => remove_predecessors(&cluster, &self.settings.group_id)
@@ -76,12 +76,12 @@ impl Election {
             let is_stable = self.elector.borrow().member().is_stable();
             match result {
                 Ok(()) if is_stable => {
-                    trouble.end();
+                    fault_log.end();
                     sleep(HEARTBEAT_INTERVAL.min(self.settings.session_timeout / 3)).await;
                 }
                 Ok(()) => {}
                 Err(fault) => {
-                    trouble.report(self.why_none(), !fault.is_retriable());
+                    fault_log.report(self.why_none(), !fault.is_retriable());
                     sleep(if fault.is_retriable() { PAUSE } else { LONG_PAUSE }).await;
                 }
             }

@@ -12,7 +12,7 @@ use super::copy::{LocalCopy, Position};
 use super::fault::StoreFault;
 use super::partition::{Leader, START};
 use super::topic;
-use crate::trouble::Trouble;
+use crate::repeated_fault_log::RepeatedFaultLog;
 
 /// Maximum time for which a broker waits for new records.
 const FETCH_WAIT_MS: i32 = 2_000;
@@ -22,13 +22,13 @@ const LONG_PAUSE: Duration = Duration::from_millis(500);
 
 /// `cluster` needs connections of its own, since a request for records occupies one.
 pub async fn follow(cluster: Cluster, settings: &RegistrySettings, copy: &LocalCopy) -> Infallible {
-    let (mut trouble, mut is_checked) = (Trouble::default(), false);
+    let (mut fault_log, mut is_checked) = (RepeatedFaultLog::default(), false);
     loop {
         let Err(fault) = read(&cluster, settings, copy, &mut is_checked).await else {
-            trouble.end();
+            fault_log.end();
             continue;
         };
-        trouble.report(format!("cannot read topic {}: {fault}", settings.topic), fault.is_permanent());
+        fault_log.report(format!("cannot read topic {}: {fault}", settings.topic), fault.is_permanent());
         let pause = if fault.is_permanent() { LONG_PAUSE } else { PAUSE };
         copy.progress.send_modify(|progress| progress.fault = Some(fault));
         tokio::time::sleep(pause).await;

@@ -6,7 +6,7 @@ use super::types::{Enum, Kind, Name, Naming, Properties};
 use crate::document::Document;
 
 /// Maximum length of a namespace. Every name in it has a copy.
-const MAX_NAMESPACE_BYTES: usize = 1000;
+const NAMESPACE_BYTES_MAX: usize = 1000;
 
 const OF_TYPES: [&str; 10] =
     ["type", "name", "namespace", "doc", "aliases", "fields", "symbols", "items", "values", "size"];
@@ -50,9 +50,9 @@ pub(super) fn naming(json: &Document, space: &str) -> Result<Naming, String> {
     if name.simple().is_empty() {
         return Err(format!("the name is empty in {}", json.excerpt()));
     }
-    if name.space().len() > MAX_NAMESPACE_BYTES {
+    if name.space().len() > NAMESPACE_BYTES_MAX {
         return Err(format!(
-            "the namespace of '{}' is longer than {MAX_NAMESPACE_BYTES} bytes",
+            "the namespace of '{}' is longer than {NAMESPACE_BYTES_MAX} bytes",
             name.simple()
         ));
     }

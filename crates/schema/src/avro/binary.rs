@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::budget::{Budget, Exhausted};
-use crate::document::MAX_DEPTH;
+use crate::document::DEPTH_MAX;
 use crate::fault::SchemaFault;
 
 /// The steps that a value costs in addition to the bytes of its names.
@@ -50,7 +50,7 @@ impl std::error::Error for DataFault {}
 impl From<Exhausted> for DataFault {
     fn from(limit: Exhausted) -> DataFault {
         let cause = match limit {
-            Exhausted::Depth => format!("the value is nested more than {MAX_DEPTH} levels deep"),
+            Exhausted::Depth => format!("the value is nested more than {DEPTH_MAX} levels deep"),
             Exhausted::Steps => "the value expands to more than 4 MiB plus 256 times its size".into(),
         };
         DataFault { is_final: true, ..DataFault::new(cause) }

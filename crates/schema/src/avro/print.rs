@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use super::types::{Field, Id, Kind, Naming, Properties, Type, Types};
-use crate::document::{Document, MAX_DEPTH};
+use crate::document::{DEPTH_MAX, Document};
 use crate::fault::SchemaFault;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -46,8 +46,8 @@ impl Printer<'_> {
             (kind, None) if this.properties.is_empty() && Kind::primitive(kind.keyword()).is_some() => {
                 Ok(kind.keyword().into())
             }
-            _ if depth >= MAX_DEPTH => {
-                Err(SchemaFault(format!("the types are nested more than {MAX_DEPTH} levels deep")))
+            _ if depth >= DEPTH_MAX => {
+                Err(SchemaFault(format!("the types are nested more than {DEPTH_MAX} levels deep")))
             }
             (Kind::Union(branches), _) => {
                 let branches = branches.iter().map(|&branch| self.type_of(branch, space, depth + 1));

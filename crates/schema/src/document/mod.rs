@@ -6,7 +6,7 @@ mod tests;
 mod value;
 
 #[cfg(any(feature = "avro", feature = "json-schema"))]
-pub(crate) use read::MAX_DEPTH;
+pub(crate) use read::DEPTH_MAX;
 pub use value::Document;
 #[cfg(feature = "avro")]
 pub(crate) use value::Quoted;

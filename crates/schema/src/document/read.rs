@@ -6,7 +6,7 @@ use super::value::Document;
 use crate::fault::SchemaFault;
 
 /// Maximum depth of JSON texts, of Avro values and of comparisons. It fits into a stack of 2 MiB.
-pub(crate) const MAX_DEPTH: usize = 200;
+pub(crate) const DEPTH_MAX: usize = 200;
 
 impl Document {
     /// Of repeated keys, the first position and the last value count.
@@ -64,8 +64,8 @@ impl<'a> Reader<'a> {
     fn value(&mut self, depth: usize) -> Result<Document, SchemaFault> {
         self.skip_space();
         match self.rest().bytes().next() {
-            Some(b'[' | b'{') if depth == MAX_DEPTH => {
-                Err(self.fault(&format!("it is nested more than {MAX_DEPTH} levels deep")))
+            Some(b'[' | b'{') if depth == DEPTH_MAX => {
+                Err(self.fault(&format!("it is nested more than {DEPTH_MAX} levels deep")))
             }
             Some(b'[') => self.list("]", |reader| reader.value(depth + 1)).map(Document::Array),
             Some(b'{') => self.list("}", |reader| reader.member(depth + 1)).map(unique),

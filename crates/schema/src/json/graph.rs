@@ -13,7 +13,7 @@ use super::sources::{BASE, Sources, unresolved};
 use crate::fault::SchemaFault;
 
 /// Maximum number of nested subschemas for one value. Validation needs stack for each.
-const MAX_CHAIN: usize = 100;
+const CHAIN_MAX: usize = 100;
 
 /// The schema `true`.
 pub(super) const ANY: Id = 0;
@@ -69,8 +69,8 @@ impl Graph {
                 "a $ref leads back to itself without passing a property or an item".into(),
             ));
         }
-        if depth + length > MAX_CHAIN {
-            return Err(SchemaFault(format!("more than {MAX_CHAIN} nested subschemas apply to one value")));
+        if depth + length > CHAIN_MAX {
+            return Err(SchemaFault(format!("more than {CHAIN_MAX} nested subschemas apply to one value")));
         }
         if lengths[id].is_none() {
             lengths[id] = Some(0);

@@ -13,7 +13,7 @@ use crate::parsed::Dependency;
 /// The URI of a schema without an `$id`.
 pub(super) const BASE: &str = "json-schema:///";
 /// Maximum number of URIs for one dependency. Each has a copy, and relative names could produce ever new URIs.
-const MAX_URIS: usize = 8;
+const URIS_MAX: usize = 8;
 
 pub(super) struct Sources {
     pub root: Value,
@@ -114,9 +114,9 @@ impl Retrieve for Retriever {
         let ((name, value), uses) = found
             .max_by_key(|((name, _), _)| name.len())
             .ok_or("no reference of the schema has this name")?;
-        if uses.fetch_add(1, Ordering::Relaxed) >= MAX_URIS {
+        if uses.fetch_add(1, Ordering::Relaxed) >= URIS_MAX {
             return Err(SchemaFault(format!(
-                "the reference '{name}' is used with more than {MAX_URIS} URIs"
+                "the reference '{name}' is used with more than {URIS_MAX} URIs"
             ))
             .into());
         }

@@ -6,7 +6,7 @@ use super::graph::{ANY, Graph};
 use super::node::{CONJUNCTIONS, IN_PLACE, Id};
 
 /// Maximum number of subschemas and names to look at. Further keywords stay, and then compare only as equal or not.
-const MAX_STEPS: usize = 200_000;
+const STEPS_MAX: usize = 200_000;
 
 pub(super) fn replace(graph: &mut Graph) {
     let mut steps = 0;
@@ -15,7 +15,7 @@ pub(super) fn replace(graph: &mut Graph) {
         for (keyword, plain) in
             [("unevaluatedProperties", "additionalProperties"), ("unevaluatedItems", "items")]
         {
-            if graph[id].child(keyword).is_some() && steps < MAX_STEPS {
+            if graph[id].child(keyword).is_some() && steps < STEPS_MAX {
                 let scope = graph.closure([id]);
                 steps += scope
                     .iter()

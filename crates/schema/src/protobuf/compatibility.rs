@@ -6,7 +6,7 @@ use prost_reflect::{Cardinality, FieldDescriptor, FileDescriptor, Kind, MessageD
 
 use crate::fault::Incompatibility;
 
-const MAX_REASONS: usize = 100;
+const REASONS_MAX: usize = 100;
 
 pub(super) fn check(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Incompatibility> {
     let mut check = Check { reader, writer, waiting: Vec::new(), seen: HashSet::new(), found: Vec::new() };
@@ -21,7 +21,7 @@ pub(super) fn check(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Inc
     while let Some((reader, writer)) = check.waiting.pop() {
         check.message(&reader, &writer);
     }
-    check.found.truncate(MAX_REASONS);
+    check.found.truncate(REASONS_MAX);
     check.found
 }
 

@@ -9,9 +9,9 @@ use super::maps;
 use crate::document::Document;
 
 /// Maximum depth of objects in the output. The decoder's own limit begins again in each `Any`.
-const MAX_DEPTH: usize = 100;
+const DEPTH_MAX: usize = 100;
 /// Maximum size of the output. An empty message has two bytes, and its JSON has all its fields.
-const MAX_BYTES: usize = 256 << 20;
+const BYTES_MAX: usize = 256 << 20;
 /// About the memory for a field in a `DynamicMessage`.
 const FIELD_BYTES: usize = 64;
 
@@ -32,7 +32,7 @@ pub(super) fn decode(descriptor: &MessageDescriptor, bytes: &[u8]) -> Result<Str
         check_required(message)?;
         has_maps |= maps::has_entries_to_sort(message);
         added += set_defaults(message);
-        if added > MAX_BYTES { Err(too_large()) } else { Ok(()) }
+        if added > BYTES_MAX { Err(too_large()) } else { Ok(()) }
     })?;
     let json = print(&message)?;
     let Some(mut document) = has_maps.then(|| Document::parse(&json).ok()).flatten() else { return Ok(json) };
@@ -90,14 +90,14 @@ fn set_defaults(message: &mut DynamicMessage) -> usize {
 }
 
 fn too_large() -> String {
-    format!("its JSON has more than {MAX_BYTES} bytes")
+    format!("its JSON has more than {BYTES_MAX} bytes")
 }
 
 struct Output(Vec<u8>);
 
 impl io::Write for Output {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.0.len() + bytes.len() > MAX_BYTES {
+        if self.0.len() + bytes.len() > BYTES_MAX {
             Err(io::Error::other(too_large()))
         } else {
             self.0.write(bytes)
@@ -115,8 +115,8 @@ struct Depth(usize);
 impl Formatter for Depth {
     fn begin_object<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
         self.0 += 1;
-        if self.0 > MAX_DEPTH {
-            return Err(io::Error::other(format!("messages are nested more than {MAX_DEPTH} levels deep")));
+        if self.0 > DEPTH_MAX {
+            return Err(io::Error::other(format!("messages are nested more than {DEPTH_MAX} levels deep")));
         }
         writer.write_all(b"{")
     }

@@ -7,7 +7,7 @@ use prost_reflect::{FileDescriptor, MessageDescriptor};
 use crate::fault::SchemaFault;
 
 /// More than the deepest nesting of messages.
-const MAX_INDEXES: usize = 100;
+const INDEXES_MAX: usize = 100;
 
 pub(super) fn of(message: &MessageDescriptor) -> Vec<u8> {
     // The path alternates between the number of a field in descriptor.proto and a position.
@@ -23,7 +23,7 @@ pub(super) fn of(message: &MessageDescriptor) -> Vec<u8> {
 pub(super) fn split(mut payload: &[u8]) -> Result<(Vec<usize>, &[u8]), SchemaFault> {
     let indexes = match next(&mut payload) {
         Some(0) => Some(vec![0]),
-        Some(count @ ..=MAX_INDEXES) => (0..count).map(|_| next(&mut payload)).collect(),
+        Some(count @ ..=INDEXES_MAX) => (0..count).map(|_| next(&mut payload)).collect(),
         _ => None,
     };
     let fault = || SchemaFault("the schema id is not followed by valid message indexes".into());

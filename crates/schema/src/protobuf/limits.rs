@@ -1,13 +1,13 @@
 //! Limits that are checked before the parser sees a text. The parser is recursive, and it copies names and options.
 
 /// Maximum depth of brackets. protoc allows 31 levels of messages.
-const MAX_DEPTH: usize = 48;
+const DEPTH_MAX: usize = 48;
 /// Maximum number of names, numbers and signs in a schema and its references. The parser needs about 200 bytes for each.
-const MAX_TOKENS: usize = 500_000;
-pub(super) const MAX_NAME_BYTES: usize = 1024;
-const MAX_NAME_DOTS: usize = 48;
+const TOKENS_MAX: usize = 500_000;
+pub(super) const NAME_BYTES_MAX: usize = 1024;
+const NAME_DOTS_MAX: usize = 48;
 /// Maximum number of ranges in an `extensions` statement with options. The parser copies the options for each range.
-const MAX_RANGES_WITH_OPTIONS: usize = 16;
+const RANGES_WITH_OPTIONS_MAX: usize = 16;
 
 /// Checks `text`, which follows other files with `tokens` tokens. Returns the number of tokens in all of them.
 pub(super) fn check(text: &str, tokens: usize) -> Result<usize, String> {
@@ -61,15 +61,15 @@ impl Scan {
         self.after_dot = is_dot;
         self.name_bytes += length;
         self.name_dots += usize::from(is_dot);
-        if self.name_bytes > MAX_NAME_BYTES || self.name_dots > MAX_NAME_DOTS {
-            return Err(format!("a name has more than {MAX_NAME_BYTES} characters or {MAX_NAME_DOTS} dots"));
+        if self.name_bytes > NAME_BYTES_MAX || self.name_dots > NAME_DOTS_MAX {
+            return Err(format!("a name has more than {NAME_BYTES_MAX} characters or {NAME_DOTS_MAX} dots"));
         }
         Ok(length)
     }
 
     fn sign(&mut self, sign: u8) -> Result<(), String> {
-        if sign == b'[' && self.commas >= MAX_RANGES_WITH_OPTIONS {
-            return Err(format!("a statement with options has more than {MAX_RANGES_WITH_OPTIONS} ranges"));
+        if sign == b'[' && self.commas >= RANGES_WITH_OPTIONS_MAX {
+            return Err(format!("a statement with options has more than {RANGES_WITH_OPTIONS_MAX} ranges"));
         }
         self.commas = if sign == b',' { self.commas + 1 } else { 0 };
         (self.name_bytes, self.name_dots, self.after_dot) = (0, 0, false);
@@ -80,8 +80,8 @@ impl Scan {
             b'}' | b']' | b'>' => self.close(sign)?,
             _ => {}
         }
-        if self.closing.len() > MAX_DEPTH {
-            return Err(format!("brackets are nested more than {MAX_DEPTH} levels deep"));
+        if self.closing.len() > DEPTH_MAX {
+            return Err(format!("brackets are nested more than {DEPTH_MAX} levels deep"));
         }
         self.count()
     }
@@ -96,8 +96,8 @@ impl Scan {
 
     fn count(&mut self) -> Result<(), String> {
         self.tokens += 1;
-        if self.tokens > MAX_TOKENS {
-            return Err(format!("the schema and its references have more than {MAX_TOKENS} tokens"));
+        if self.tokens > TOKENS_MAX {
+            return Err(format!("the schema and its references have more than {TOKENS_MAX} tokens"));
         }
         Ok(())
     }

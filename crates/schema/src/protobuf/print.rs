@@ -13,7 +13,7 @@ use super::literal::{float, quoted, unescaped};
 use super::names::{is_generated_entry, last_part, type_name};
 use super::options::{in_brackets, indented, options_of, statements};
 
-const MAX_FIELD_NUMBER: i32 = (1 << 29) - 1;
+const FIELD_NUMBER_MAX: i32 = (1 << 29) - 1;
 
 pub(super) fn file(file: &FileDescriptorProto) -> String {
     let mut scope = Scope::new(&file.message_type, file.syntax() == "proto3");
@@ -132,7 +132,7 @@ fn body(message: &DescriptorProto, is_proto3: bool) -> [String; 7] {
     let mut scope = Scope::new(&message.nested_type, is_proto3);
     let (fields, oneofs) = scope.fields(message);
     let extensions = scope.extensions(&message.extension);
-    let numbers = |start: i32, end: i32| range(start, end.saturating_sub(1), MAX_FIELD_NUMBER);
+    let numbers = |start: i32, end: i32| range(start, end.saturating_sub(1), FIELD_NUMBER_MAX);
     let extension_ranges = message.extension_range.iter().map(|range| {
         let options = in_brackets(options_of!(range), Vec::new());
         format!("extensions {}{options};\n", numbers(range.start(), range.end()))

@@ -7,7 +7,7 @@ use prost_reflect::DescriptorPool;
 use prost_reflect::prost_types::FileDescriptorProto;
 
 /// Allows a chain of 10 files, or 999 public imports in one.
-const MAX_PATHS: usize = 1000;
+const PATHS_MAX: usize = 1000;
 
 /// For each file, the number of paths of public imports that begin there.
 #[derive(Clone, Default)]
@@ -27,8 +27,8 @@ impl PublicImports {
                     paths += self.0.get(&name).unwrap_or(&1);
                     public.push(name);
                 }
-                if paths > MAX_PATHS {
-                    return Err(format!("public imports form more than {MAX_PATHS} paths"));
+                if paths > PATHS_MAX {
+                    return Err(format!("public imports form more than {PATHS_MAX} paths"));
                 }
             }
         }

@@ -8,12 +8,12 @@ use prost_reflect::prost_types::{
     DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorProto,
 };
 
-use super::limits::MAX_NAME_BYTES;
+use super::limits::NAME_BYTES_MAX;
 use super::names::{full_name, last_part};
 use super::options::{is_true, options_of};
 
 /// Maximum number of reserved ranges and extension ranges in a type. The compiler compares each with each field.
-const MAX_RANGES: usize = 2000;
+const RANGES_MAX: usize = 2000;
 
 // Numbers of fields in descriptor.proto, of which the paths of declarations consist.
 const FILE_MESSAGES: i32 = 4;
@@ -72,7 +72,7 @@ impl Rules<'_> {
 
     fn message(&mut self, message: &DescriptorProto, scope: &str) -> Checked {
         let name = full_name(scope, message.name());
-        require(name.len() <= MAX_NAME_BYTES, message.name(), "has a full name that is too long")?;
+        require(name.len() <= NAME_BYTES_MAX, message.name(), "has a full name that is too long")?;
         let is_google = scope == "google.protobuf" && name.ends_with("Options");
         require(!is_google, &name, "is a name of google/protobuf/descriptor.proto")?;
         let is_entry = is_true(options_of!(message), "map_entry");
@@ -139,7 +139,7 @@ pub(super) fn has_aliases(enumeration: &EnumDescriptorProto) -> bool {
 }
 
 fn few_ranges(name: &str, count: usize) -> Checked {
-    require(count <= MAX_RANGES, name, &format!("has more than {MAX_RANGES} ranges of numbers"))
+    require(count <= RANGES_MAX, name, &format!("has more than {RANGES_MAX} ranges of numbers"))
 }
 
 fn disjoint(name: &str, mut ranges: Vec<RangeInclusive<i32>>) -> Checked {

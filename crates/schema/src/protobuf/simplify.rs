@@ -7,7 +7,7 @@ use prost_reflect::prost_types::{
     DescriptorProto, FieldDescriptorProto, FileDescriptorProto, MessageOptions,
 };
 
-use super::limits::MAX_NAME_BYTES;
+use super::limits::NAME_BYTES_MAX;
 use super::names::{entry_name, full_name, json_name};
 use super::options::{is_true, options_of};
 
@@ -62,7 +62,7 @@ impl Uses {
 fn message(declared: &mut DescriptorProto, scope: &str, maps: Maps, shared: &HashSet<String>) {
     let name = format!("{scope}.{}", declared.name());
     declared.field.iter_mut().chain(&mut declared.extension).for_each(remove_derived_json_name);
-    if name.len() <= MAX_NAME_BYTES {
+    if name.len() <= NAME_BYTES_MAX {
         declared.nested_type.iter_mut().for_each(|nested| message(nested, &name, maps, shared));
         restore_maps(declared, &name, maps, shared);
     }

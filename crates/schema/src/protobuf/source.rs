@@ -5,15 +5,15 @@ use base64::engine::general_purpose::STANDARD_NO_PAD;
 use prost_reflect::DescriptorError;
 use prost_reflect::prost_types::{FileDescriptorProto, SourceCodeInfo};
 
-const MAX_DESCRIPTOR_BYTES: usize = 2 << 20;
+const DESCRIPTOR_BYTES_MAX: usize = 2 << 20;
 /// The number of the field `syntax` in a `FileDescriptorProto`.
 const SYNTAX: i32 = 12;
 
 /// The bytes of a schema in base64. A text with a declaration is no base64, because it has `;` or `{`.
 pub(super) fn descriptor_bytes(text: &str) -> Result<Option<Vec<u8>>, String> {
     match STANDARD_NO_PAD.decode(text.trim().trim_end_matches('=')) {
-        Ok(bytes) if bytes.len() > MAX_DESCRIPTOR_BYTES => {
-            Err(format!("the descriptor has more than {MAX_DESCRIPTOR_BYTES} bytes"))
+        Ok(bytes) if bytes.len() > DESCRIPTOR_BYTES_MAX => {
+            Err(format!("the descriptor has more than {DESCRIPTOR_BYTES_MAX} bytes"))
         }
         decoded => Ok(decoded.ok().filter(|bytes| !bytes.is_empty())),
     }

@@ -10,12 +10,12 @@ const QUIET: Duration = Duration::from_secs(3);
 const INTERVAL: Duration = Duration::from_secs(30);
 
 #[derive(Default)]
-pub struct Trouble {
+pub struct RepeatedFaultLog {
     since: Option<Instant>,
     logged: Option<(Instant, String)>,
 }
 
-impl Trouble {
+impl RepeatedFaultLog {
     pub fn report(&mut self, line: String, is_permanent: bool) {
         let lasts = self.since.get_or_insert_with(Instant::now).elapsed() >= QUIET;
         if (lasts || is_permanent) && self.logged.as_ref().is_none_or(|(at, _)| at.elapsed() >= INTERVAL) {
