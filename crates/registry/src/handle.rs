@@ -12,7 +12,7 @@ pub(crate) enum Question {
     Loaded(std::time::Duration, Reply<()>),
 }
 
-/// Its futures run on any thread.
+/// Sends questions to the registry's thread. Its futures run on any thread.
 #[derive(Clone)]
 pub struct Handle(mpsc::Sender<Question>);
 
@@ -34,7 +34,7 @@ impl Handle {
     /// Waits until the topic has been read to its end.
     ///
     /// # Errors
-    /// That has taken longer than `limit`, or will not succeed with these settings.
+    /// Reading has taken longer than `limit`, or will not succeed with these settings.
     pub async fn loaded(&self, limit: std::time::Duration) -> Result<(), String> {
         self.ask(|reply| Question::Loaded(limit, reply)).await
     }

@@ -15,7 +15,7 @@ use crate::options::Options;
 use crate::repeated_fault_log::RepeatedFaultLog;
 use crate::thread::{self, Job};
 
-/// Pause after the system has given no thread or descriptor.
+/// Pause before the next start after a thread or a file descriptor could not be created.
 const PAUSE: Duration = Duration::from_secs(1);
 
 type Sockets = Vec<(HttpListener, LazyListener)>;
@@ -24,7 +24,7 @@ type Sockets = Vec<(HttpListener, LazyListener)>;
 pub struct Registry {
     handle: Handle,
     stop: oneshot::Sender<()>,
-    /// Closed when the registry has ended.
+    /// This channel is closed when the registry has ended.
     alive: mpsc::Sender<()>,
 }
 

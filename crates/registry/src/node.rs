@@ -53,7 +53,7 @@ impl Node {
         self.service.respond(&request).await
     }
 
-    /// An asker that has given up gets no reply.
+    /// Answers a question of another thread. The reply is dropped if that thread no longer waits.
     pub async fn answer(&self, question: Question) {
         match question {
             Question::SubjectsOfId(id, reply) => drop(reply.send(self.service.subjects_of_id(id).await)),

@@ -16,7 +16,7 @@ pub struct Options {
     pub connections_max: usize,
     /// The name under which other nodes reach this one.
     pub host_name: String,
-    /// For listeners with `https`, and for requests to the writer.
+    /// The TLS settings for listeners with `https`, and for requests to the writer.
     pub tls: Option<(TlsAcceptor, TlsConnector)>,
     pub access: AccessOptions,
     pub cluster: ClusterAccess,

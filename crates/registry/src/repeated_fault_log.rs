@@ -9,6 +9,7 @@ const QUIET: Duration = Duration::from_secs(3);
 /// Minimum time between two lines.
 const INTERVAL: Duration = Duration::from_secs(30);
 
+/// Logs the faults of one repeated step: not before they have lasted a while, and then at intervals.
 #[derive(Default)]
 pub struct RepeatedFaultLog {
     since: Option<Instant>,
@@ -24,7 +25,7 @@ impl RepeatedFaultLog {
         }
     }
 
-    /// The step has succeeded.
+    /// Notes that the step has succeeded, and logs that if a fault was logged.
     pub fn end(&mut self) {
         if let Some((_, line)) = std::mem::take(self).logged {
             info!("recovered from: {line}");

@@ -20,7 +20,7 @@ use crate::node::Node;
 use crate::options::Options;
 use crate::service::Forwarder;
 
-/// Schemas are parsed and compared recursively.
+/// Stack size of the threads, which parse and compare schemas recursively.
 const STACK_BYTES: usize = 32 << 20;
 /// Maximum total size of the large requests and responses of a socket.
 const MEMORY_BYTES_MAX: usize = 128 << 20;
@@ -34,7 +34,7 @@ pub struct Job {
     pub first: Option<Question>,
     pub questions: mpsc::Receiver<Question>,
     pub stopped: oneshot::Receiver<()>,
-    /// Dropped when the thread ends.
+    /// This receiver is dropped when the thread ends.
     pub end: mpsc::Receiver<()>,
 }
 

@@ -73,7 +73,7 @@ impl<Pair: Clone + Eq + Hash> Comparison<Pair> {
         verdict
     }
 
-    /// Returns the verdict `false`.
+    /// Records a reason and returns the verdict `false`.
     pub fn report(&mut self, kind: &'static str, description: impl FnOnce() -> String) -> bool {
         if self.is_reporting() {
             let path = shortened(&format!("{}/{}", self.root, self.path.join("/")), CHARACTERS_MAX);

@@ -13,7 +13,7 @@ pub struct Dependency<'a> {
     pub text: &'a str,
 }
 
-/// The methods are described at `Schema`.
+/// A parsed schema of one format. `Schema` has the same methods and describes them.
 pub(crate) trait Parsed: Any + Debug + Send + Sync {
     fn canonical(&self) -> &str;
     fn normalized(&self) -> String;

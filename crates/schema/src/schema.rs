@@ -51,7 +51,7 @@ impl Schema {
         self.parsed.check_as_new()
     }
 
-    /// The same, except for Avro's defaults.
+    /// Checks what `check_as_new` checks, except for Avro's defaults.
     pub fn check_without_defaults(&self) -> Result<(), SchemaFault> {
         self.parsed.check_without_defaults()
     }

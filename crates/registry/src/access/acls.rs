@@ -15,10 +15,10 @@ use crate::repeated_fault_log::RepeatedFaultLog;
 /// Time between two requests for the ACLs.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// `None` if the cluster has no authorizer.
+/// The ACLs as they were last read; `None` if the cluster has no authorizer.
 type Copied = Result<Option<Arc<AclIndex>>, String>;
 
-/// Empty until the first response. While the cluster cannot be reached, the last ACLs apply.
+/// The copy of the ACLs, which is empty until the first response. While the cluster cannot be reached, the last ACLs apply.
 #[derive(Default)]
 pub struct Acls(watch::Sender<Option<Copied>>);
 

@@ -21,14 +21,14 @@ const CHECKS_MAX: usize = 4;
 const FAILURE_DELAY: Duration = Duration::from_millis(100);
 
 pub enum LoginFault {
-    /// With the cause, for the log.
+    /// The credentials are wrong. The text is the cause, for the log.
     Refused(String),
     /// The cluster cannot be asked.
     Unavailable(String),
 }
 
 pub struct Logins {
-    /// The user, and the start and end of the validity in milliseconds since 1970.
+    /// For valid credentials, the user and the start and end of the validity in milliseconds since 1970.
     remembered: RefCell<HashMap<Credentials, (String, std::ops::Range<i64>)>>,
     checks: Semaphore,
 }
@@ -38,7 +38,7 @@ impl Logins {
         Logins { remembered: RefCell::default(), checks: Semaphore::new(CHECKS_MAX) }
     }
 
-    /// The name of the user.
+    /// Checks the credentials and returns the name of their user.
     pub async fn user(
         &self,
         credentials: Credentials,
@@ -115,7 +115,7 @@ async fn connect(login: &Login, cluster: &Cluster) -> Result<(), LoginFault> {
     })
 }
 
-/// Of a token that the cluster has accepted.
+/// The identity in a token that the cluster has accepted.
 fn identity_of(token: &str, subject_claim: &str) -> Result<Identity, String> {
     let token = BearerToken::parse(token.as_bytes()).map_err(|fault| fault.to_string())?;
     Ok(Identity { expires_ms: Some(token.expires_ms), ..Identity::user(token.subject(subject_claim)?) })

@@ -17,7 +17,7 @@ pub struct AccessOptions {
     pub authority: Authority,
 }
 
-/// From the distinguished name in a certificate to the name of its user; `None` refuses the client.
+/// Maps the distinguished name in a certificate to the name of its user; `None` refuses the client.
 pub type UserOfCertificate = Box<dyn Fn(&str) -> Option<String> + Send>;
 
 pub enum Authority {
@@ -36,7 +36,7 @@ pub trait Broker: Send + Sync {
     /// Authenticates a client as a listener would. May take long.
     ///
     /// # Errors
-    /// The cause, for the log.
+    /// The credentials are refused. The text is the cause, for the log.
     fn log_in(&self, login: &Login) -> Result<Identity, String>;
 
     fn allows(

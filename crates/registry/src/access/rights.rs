@@ -26,7 +26,7 @@ pub struct Rights {
 
 #[derive(Clone)]
 pub enum Source {
-    /// Everything is allowed.
+    /// There are no ACLs, so everything is allowed.
     None,
     Broker(Arc<dyn Broker>),
     Copy(Policy, Arc<AclIndex>),

@@ -10,7 +10,7 @@ pub enum Action {
     Root,
     ClusterId,
     ServerVersion,
-    /// Karapace's nodes ask the writer, and its tests wait for this. Only the writer answers.
+    /// Asks whether there is a writer; only the writer answers. Karapace's nodes and tests use it.
     WriterIsAvailable,
     Types,
     Contexts,

@@ -5,7 +5,7 @@ use klamm_http::{Head, Response, Status};
 use crate::subjects::fault::Fault;
 use crate::subjects::json::{Object, ToJson};
 
-/// In the order of preference.
+/// The content types of responses, in the order of preference.
 const TYPES: [&str; 3] =
     ["application/vnd.schemaregistry.v1+json", "application/vnd.schemaregistry+json", "application/json"];
 
@@ -30,7 +30,7 @@ fn offer(element: &str) -> Option<(f32, usize)> {
     Some((parts.find_map(|part| part.strip_prefix("q=")?.parse().ok()).unwrap_or(1.0), at))
 }
 
-/// The types that a web page can send to another site without asking are among those refused.
+/// Among others, this refuses the content types that a web page can send to another site without a preflight request.
 pub fn check_content_type(head: &Head) -> Result<(), Fault> {
     let field = head.field("content-type").to_ascii_lowercase();
     let sent = field.split([';', ',']).next().unwrap_or_default().trim();
@@ -41,7 +41,7 @@ pub fn check_content_type(head: &Head) -> Result<(), Fault> {
 }
 
 impl Fault {
-    /// With the body `{"error_code":…,"message":…}`.
+    /// An error response with the body `{"error_code":…,"message":…}`.
     pub fn response(&self) -> Response {
         self.response_as(TYPES[0])
     }

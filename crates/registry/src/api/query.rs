@@ -38,7 +38,7 @@ impl Query {
         self.flag("deletedOnly") || self.flag("deleted_only")
     }
 
-    /// Whether something is listed, according to `deleted` and `deletedOnly`.
+    /// Whether an entry is listed, according to `deleted` and `deletedOnly`.
     pub fn lists(&self, is_deleted: bool) -> bool {
         if self.wants_only_deleted() { is_deleted } else { !is_deleted || self.flag("deleted") }
     }

@@ -73,7 +73,7 @@ struct Router<'a> {
 }
 
 impl Router<'_> {
-    /// Below `/subjects/{subject}`.
+    /// The resources below `/subjects/{subject}`.
     fn subject(&self, path: &[&str]) -> Result<Action, Fault> {
         Ok(match (self.method, path) {
             (Method::Post, []) => Action::Lookup(body::submission(self.request, self.query)?),
@@ -92,7 +92,7 @@ impl Router<'_> {
         })
     }
 
-    /// Below `/compatibility/subjects/{subject}/versions`.
+    /// The resources below `/compatibility/subjects/{subject}/versions`.
     fn check(&self, path: &[&str]) -> Result<Action, Fault> {
         let version = match path {
             [] => None,

@@ -51,7 +51,7 @@ pub fn list(inputs: Inputs<'_>) -> Result<String, Fault> {
     }))
 }
 
-/// Becomes JSON only if it is on the page.
+/// An entry of the list of schemas. It is converted to JSON only if it is on the requested page.
 struct Listed<'a> {
     inputs: Inputs<'a>,
     entry: &'a Entry,

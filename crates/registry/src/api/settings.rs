@@ -9,7 +9,7 @@ use crate::subjects::mode::Mode;
 use crate::subjects::record::Record;
 use crate::subjects::settings;
 
-/// Whether the response is what applies to the scope, not what was set for it.
+/// Whether the response includes inherited settings, and not only those of the scope itself.
 fn is_inherited(inputs: Inputs<'_>) -> bool {
     inputs.call.subject().is_none() || inputs.flag("defaultToGlobal")
 }

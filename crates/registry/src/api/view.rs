@@ -22,7 +22,7 @@ pub fn text<'a>(inputs: Inputs<'_>, entry: &'a Entry) -> Result<Cow<'a, str>, Fa
     Ok(schema.protobuf().map_or(Cow::Borrowed(content.text.as_str()), |file| file.serialized().into()))
 }
 
-/// Subject and version.
+/// The subject and the version of an entry, as JSON.
 pub fn place(entry: &Entry) -> Object {
     Object::default().with("subject", &*entry.subject).with("version", entry.version)
 }

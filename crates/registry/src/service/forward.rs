@@ -19,7 +19,7 @@ const FIELDS: [&str; 3] = ["Accept", "Authorization", "Confluent-Accept-Unknown-
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(2);
 
 pub struct Forwarder {
-    /// If this node has a listener with TLS.
+    /// The TLS settings for requests to the writer, if this node has a listener with TLS.
     pub tls: Option<TlsConnector>,
     pub body_bytes_max: usize,
     pub timeout: Duration,
@@ -39,7 +39,7 @@ impl Failure {
 }
 
 impl Forwarder {
-    /// Gives the request up when `replaced` completes.
+    /// Sends the request to the writer, and gives up when `replaced` completes.
     pub async fn send(
         &self,
         request: &Request,
@@ -77,7 +77,7 @@ impl Forwarder {
     }
 }
 
-/// Encodes what clients may send as it is, but a URL cannot contain.
+/// Percent-encodes the characters that clients may send unencoded but a URL cannot contain.
 fn escaped(target: &str) -> String {
     let escape = |byte: u8| match byte.is_ascii_graphic() && byte != b'#' {
         true => char::from(byte).to_string(),

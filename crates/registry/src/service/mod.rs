@@ -49,7 +49,7 @@ pub struct Service {
 /// The result of one attempt to have a change made.
 enum Attempt {
     Done(Response),
-    /// With the response if there is no time left.
+    /// The attempt should be repeated. The value is the response if no time is left.
     Again(Option<Fault>),
 }
 

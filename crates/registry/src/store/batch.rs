@@ -14,15 +14,15 @@ use super::fence::{PRODUCER_ID, Seen, Stamp};
 /// Maximum size of a batch after decompression.
 const DECOMPRESSED_BYTES_MAX: u64 = 256 << 20;
 
-/// Key and value.
+/// The key and the value of a record.
 pub type Record = (Bytes, Option<Bytes>);
 
 /// One batch of the log.
 pub struct Batch {
-    /// With their offsets. Transaction markers and records without a key are left out.
+    /// The records with their offsets. Transaction markers and records without a key are left out.
     pub records: Vec<(i64, Record)>,
     pub next_offset: i64,
-    /// If one of Klamm's writers has sent it.
+    /// What the fence needs to know about the batch, if one of Klamm's writers has sent it.
     pub seen: Option<Seen>,
 }
 

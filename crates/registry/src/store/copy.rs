@@ -23,11 +23,11 @@ pub struct Position {
 
 #[derive(Clone, Debug, Default)]
 pub struct Progress {
-    /// Of the next record.
+    /// The position of the next record to read.
     pub position: Position,
-    /// The topic has been read to its end once.
+    /// Whether the topic has been read to its end once.
     pub is_loaded: bool,
-    /// Of the last attempt to read.
+    /// The fault of the last attempt to read, if it failed.
     pub fault: Option<StoreFault>,
 }
 

@@ -16,12 +16,12 @@ pub enum StoreFault {
     Behind(Option<Box<StoreFault>>),
     /// The records may or may not be in the topic, with the last fault of sending them.
     InDoubt(Option<ClientFault>),
-    /// Other changes have come first for too long. Nothing has been written.
+    /// The change timed out because of concurrent changes. Nothing has been written.
     Busy,
 }
 
 impl StoreFault {
-    /// Whether it lasts until an operator changes settings or rights.
+    /// Whether the fault lasts until an operator changes settings or rights.
     pub fn is_permanent(&self) -> bool {
         match self {
             StoreFault::Cluster(fault) => !fault.is_retriable(),
@@ -56,7 +56,7 @@ impl fmt::Display for StoreFault {
                 f.write_str("the cluster has not confirmed the change in time, but may still store it")?;
                 cause.iter().try_for_each(|cause| write!(f, ": {cause}"))
             }
-            StoreFault::Busy => f.write_str("other changes have come first for too long"),
+            StoreFault::Busy => f.write_str("timed out because of concurrent changes; retry"),
         }
     }
 }

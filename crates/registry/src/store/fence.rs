@@ -43,7 +43,7 @@ pub struct Seen {
 #[derive(Debug)]
 pub struct Turn {
     pub stamp: Stamp,
-    /// The batch must be a NOOP.
+    /// Whether the batch must be a NOOP.
     pub needs_noop: bool,
     began: Mono,
     /// An attempt has had no response, so the batch may still appear.

@@ -40,7 +40,7 @@ pub struct Store {
     cluster: Cluster,
     settings: Rc<RegistrySettings>,
     copy: LocalCopy,
-    /// Locked from a decision until its records have been read back.
+    /// This lock is held from a decision until its records have been read back.
     writing: Mutex<()>,
 }
 
@@ -161,7 +161,7 @@ impl Store {
         leader.offset(END).await.map(|end| (leader, end))
     }
 
-    /// Waits for a progress, unless the reader has a fault that will last.
+    /// Waits until the reader has made the given progress, unless the reader has a fault that will last.
     async fn reach(&self, is_reached: impl Fn(&Progress) -> bool) -> Result<(), StoreFault> {
         let permanent = |progress: &Progress| progress.fault.clone().filter(StoreFault::is_permanent);
         let mut receiver = self.copy.progress.subscribe();

@@ -11,7 +11,7 @@ use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
 use klamm_wire::{FetchRequest, ListOffsetsRequest, ProduceRequest};
 
-/// Timestamps of ListOffsets.
+/// The timestamps with which ListOffsets asks for the start and the end of a log.
 pub const END: i64 = -1;
 pub const START: i64 = -2;
 
@@ -41,7 +41,7 @@ impl Leader {
         found.await.inspect_err(|_| cluster.forget_topic(name))
     }
 
-    /// Zero in clusters without topic ids.
+    /// The id of the topic; zero in clusters without topic ids.
     pub fn topic_id(&self) -> Uuid {
         self.topic.id
     }

@@ -64,7 +64,7 @@ async fn create_with(
     create_topics(cluster, vec![topic], false).await?.into_values().try_for_each(|result| result.map(drop))
 }
 
-/// `None` if the registry may not read it.
+/// Returns `None` if the registry may not read the config of the topic.
 async fn cleanup_policy(cluster: &Cluster, name: &str) -> Result<Option<String>, ClientFault> {
     let resource = Resource { kind: ResourceType::Topic, name: name.to_owned() };
     let configs = describe_configs(cluster, &[resource]).await?.into_values().next().transpose();

@@ -9,10 +9,10 @@ use super::guid::Guid;
 
 /// Maximum size of the texts from which the schemas of one generation were parsed.
 const GENERATION_BYTES_MAX: usize = 2 << 20;
-/// What a schema counts at least, which also limits the number of schemas.
+/// Minimum size with which a schema is counted. It also limits the number of schemas.
 const SCHEMA_BYTES_MIN: usize = 2 << 10;
 
-/// Two generations: when the young one is full, it replaces the old one.
+/// A cache with two generations: when the young one is full, it replaces the old one.
 #[derive(Debug, Default)]
 pub struct Cache {
     young: HashMap<Guid, Schema>,

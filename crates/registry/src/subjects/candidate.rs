@@ -32,9 +32,9 @@ pub struct Defaults {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Search {
-    /// Before a registration. The order of the keys of a JSON Schema counts.
+    /// The search precedes a registration. The order of the keys of a JSON Schema counts.
     Strict,
-    /// A lookup, which cannot create anything.
+    /// The search is a lookup, which cannot create anything.
     Tolerant,
 }
 
@@ -43,9 +43,9 @@ pub struct Candidate<'a> {
     pub subject: &'a str,
     pub config: Config,
     pub schema: Schema,
-    /// With the text that would be stored, and the metadata and rules of the request.
+    /// The content with the text that would be stored, and the metadata and rules of the request.
     pub sent: Content,
-    /// With the metadata and rules that are inherited and configured.
+    /// The content with the metadata and rules that are inherited and configured.
     pub complete: Content,
     original_text: String,
     is_normalized: bool,

@@ -7,7 +7,7 @@ use super::rule_set::RuleSet;
 
 /// The name of the level in records and in responses to GET.
 pub const LEVEL: &str = "compatibilityLevel";
-/// Its name in a PUT and in the response.
+/// The name of the level in a PUT request and in its response.
 pub const LEVEL_IN_UPDATES: &str = "compatibility";
 
 type Reader = fn(Fields<'_>, &str) -> Read<Option<Setting>>;

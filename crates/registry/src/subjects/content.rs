@@ -12,7 +12,7 @@ use super::rule_set::RuleSet;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Reference {
     pub name: String,
-    /// Without a prefix, it is in the context of the schema that refers to it.
+    /// A subject without a prefix is in the context of the schema that refers to it.
     pub subject: String,
     /// -1 in a request stands for the latest version.
     pub version: i32,
@@ -32,7 +32,7 @@ pub struct Content {
 #[derive(Clone, Copy, Debug)]
 pub struct Digests {
     pub canonical: Guid,
-    /// Of the canonical text with sorted keys, if it is JSON.
+    /// The digest of the canonical text with sorted keys, if it is JSON.
     pub sorted: Guid,
     pub normalized: Guid,
 }
@@ -42,7 +42,7 @@ pub struct Digests {
 pub struct Stored {
     pub content: Content,
     pub guid: Guid,
-    /// Computed when they are first needed, because that means parsing.
+    /// The digests are computed when they are first needed, because that means parsing.
     pub digests: OnceLock<Digests>,
 }
 
@@ -69,7 +69,7 @@ impl Stored {
 }
 
 impl Content {
-    /// From a record or a request. A missing text is empty.
+    /// Reads the content from a record or a request. A missing text is empty.
     pub fn read(fields: Fields<'_>) -> Read<Content> {
         let kind = fields.text("schemaType")?.filter(|kind| !kind.is_empty());
         Ok(Content {
@@ -89,7 +89,7 @@ impl Content {
         self.metadata.as_ref()?.properties.get(name).map(String::as_str)
     }
 
-    /// As Confluent's clients compute it.
+    /// The GUID of the content, as Confluent's clients compute it.
     pub fn guid(&self) -> Guid {
         let mut bytes = self.text.clone().into_bytes();
         for reference in &self.references {
@@ -107,7 +107,7 @@ impl Content {
         Guid::of(bytes)
     }
 
-    /// Adds what is between the type and the text in records and responses.
+    /// Adds the fields that are between the type and the text in records and responses.
     pub fn add_attachments(&self, object: Object) -> Object {
         object
             .with_if(!self.references.is_empty(), "references", &self.references)
@@ -115,7 +115,7 @@ impl Content {
             .with_some("ruleSet", self.rule_set.as_ref())
     }
 
-    /// The size that is limited.
+    /// The size of the content, to which the limit for schemas applies.
     pub fn bytes(&self) -> usize {
         self.text.len() + self.add_attachments(Object::default()).to_json().len() - "{}".len()
     }

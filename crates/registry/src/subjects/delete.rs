@@ -9,7 +9,7 @@ use super::name;
 use super::record::Record;
 use super::state::State;
 
-/// Returns the number of the version.
+/// Deletes one version and returns its number.
 pub fn version(
     state: &State,
     subject: &str,
@@ -37,7 +37,7 @@ pub fn version(
     Ok((entry.version, records))
 }
 
-/// Returns the numbers of the versions.
+/// Deletes a subject and returns the numbers of its versions.
 pub fn subject(state: &State, subject: &str, is_permanent: bool) -> Result<(Vec<i32>, Vec<Record>), Fault> {
     let highest = state.latest(subject, true)?.version;
     state.check_writable(subject)?;

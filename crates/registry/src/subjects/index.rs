@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Subject and version.
+/// The subject and the number of a version.
 pub type Place = (Arc<str>, i32);
 
 #[derive(Debug)]

@@ -133,7 +133,7 @@ impl ToJson for Object {
     }
 }
 
-/// The error is a sentence that names the field.
+/// The result of reading a field. The error is a sentence that names the field.
 pub type Read<T> = Result<T, String>;
 
 /// The fields of an object. `null` is the same as a missing field. As in Jackson, scalars may be in quotes or not.
@@ -145,7 +145,7 @@ impl<'a> Fields<'a> {
         value.as_object().map(Fields).ok_or_else(|| format!("{what} must be a JSON object"))
     }
 
-    /// Also true for `null`.
+    /// Whether the object has the field, even if its value is `null`.
     pub fn has(self, name: &str) -> bool {
         self.0.contains_key(name)
     }

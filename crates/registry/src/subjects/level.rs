@@ -35,7 +35,7 @@ impl Level {
         }
     }
 
-    /// Ignores case.
+    /// Finds a level by its name, ignoring case.
     pub fn from_name(name: &str) -> Option<Level> {
         Level::ALL.into_iter().find(|level| level.name().eq_ignore_ascii_case(name.trim()))
     }

@@ -16,7 +16,7 @@ pub enum Version {
 }
 
 impl State {
-    /// In ascending order.
+    /// The versions of a subject, in ascending order.
     pub(crate) fn versions<'a>(
         &'a self,
         subject: &str,
@@ -30,7 +30,7 @@ impl State {
         self.versions(subject, with_deleted).next_back().ok_or_else(|| fault::subject_not_found(subject))
     }
 
-    /// Also finds a deleted version.
+    /// Finds a version of a subject, even a deleted one.
     pub(crate) fn entry(&self, subject: &str, version: i32) -> Option<&Entry> {
         self.subjects.get(subject)?.get(&version)
     }

@@ -26,7 +26,7 @@ impl Mode {
         }
     }
 
-    /// Ignores case.
+    /// Finds a mode by its name, ignoring case.
     pub fn from_name(name: &str) -> Option<Mode> {
         Mode::ALL.into_iter().find(|mode| mode.name().eq_ignore_ascii_case(name.trim()))
     }

@@ -25,7 +25,7 @@ impl Digests {
 }
 
 impl State {
-    /// The error says why the schema is invalid.
+    /// Parses the content with its dependencies, or takes the schema from the cache.
     pub(crate) fn parse(&self, subject: &str, content: &Content) -> Result<Schema, String> {
         let format = content.format().ok_or_else(|| format!("the type {} is unknown", content.kind))?;
         let entries = self.dependencies(name::context_of(subject), &content.references)?;
@@ -47,7 +47,7 @@ impl State {
         entries.iter().map(|(_, entry)| entry.content().text.len()).sum()
     }
 
-    /// `None` if the schema cannot be parsed.
+    /// Returns `None` if the schema cannot be parsed.
     pub(super) fn digests(&self, entry: &Entry) -> Option<Digests> {
         if let Some(digests) = entry.stored.digests.get() {
             return Some(*digests);
@@ -56,7 +56,7 @@ impl State {
         Some(*entry.stored.digests.get_or_init(|| Digests::of(&schema)))
     }
 
-    /// Each comes after those to which it refers. A name is taken once, which also ends cycles.
+    /// Lists the dependencies, each after those to which it refers. A name is taken once, which also ends cycles.
     fn dependencies<'a>(
         &'a self,
         context: &'a str,
@@ -90,7 +90,7 @@ pub fn missing(reference: &Reference) -> String {
     )
 }
 
-/// Covers the dependencies, because a version can be deleted and registered again with another schema.
+/// The key covers the dependencies, because a version can be deleted and registered again with another schema.
 fn cache_key(format: Format, text: &str, dependencies: &[(&str, &Entry)]) -> Guid {
     let mut key = format!("{format} {}", Guid::of(text));
     for (name, entry) in dependencies {

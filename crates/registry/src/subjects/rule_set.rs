@@ -14,12 +14,12 @@ const LISTS: [(&str, [&str; 3]); 3] = [
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RuleSet {
-    /// In the order of [`LISTS`].
+    /// The lists of rules, in the order of [`LISTS`].
     lists: [Vec<Rule>; 3],
     enable_at: Option<String>,
 }
 
-/// Texts that are missing are empty.
+/// A rule of a data contract. Texts that are missing are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Rule {
     name: String,
@@ -98,7 +98,7 @@ impl Rule {
         })
     }
 
-    /// What the rule lacks.
+    /// Says what the rule lacks, if it is incomplete.
     fn fault(&self, modes: [&str; 3]) -> Option<String> {
         if self.name.is_empty() || self.executor.is_empty() {
             Some("a name and a type".into())

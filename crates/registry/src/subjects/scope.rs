@@ -7,7 +7,7 @@ use super::mode::Mode;
 use super::name;
 use super::state::State;
 
-/// From the narrowest to the widest.
+/// The scopes whose settings apply, from the narrowest to the widest.
 fn scopes(subject: &str) -> [String; 3] {
     [subject.to_owned(), name::join(name::context_of(subject), ""), name::GLOBAL.to_owned()]
 }

@@ -32,7 +32,7 @@ pub fn update_config(
     Ok(vec![Record::Config { subject: in_record(scope), config }])
 }
 
-/// Returns the previous config.
+/// Deletes the config of a scope and returns it.
 pub fn delete_config(state: &State, scope: &str, defaults: Defaults) -> Result<(Config, Vec<Record>), Fault> {
     let previous = match state.own_config(scope) {
         _ if scope.is_empty() => state.config(scope, defaults.level),
@@ -70,7 +70,7 @@ fn make_room(state: &State, scope: &str) -> Result<Vec<Record>, Fault> {
     Ok(records)
 }
 
-/// Returns the previous mode. With `is_recursive`, the subjects of a context lose their modes too.
+/// Deletes the mode of a scope and returns it. With `is_recursive`, the subjects of a context lose their modes too.
 pub fn delete_mode(state: &State, scope: &str, is_recursive: bool) -> Result<(Mode, Vec<Record>), Fault> {
     let is_recursive = is_recursive && name::is_context(scope);
     let previous = match state.own_mode(scope) {

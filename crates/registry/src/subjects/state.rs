@@ -25,19 +25,19 @@ pub(crate) type Versions = BTreeMap<i32, Entry>;
 
 #[derive(Default)]
 pub struct State {
-    /// Each has at least one version, which may be deleted.
+    /// Each subject has at least one version, which may be deleted.
     pub(super) subjects: BTreeMap<Arc<str>, Versions>,
-    /// By subject or `:.context:`. The name of the default context is empty.
+    /// The configs by subject or `:.context:`. The name of the default context is empty.
     pub(super) configs: BTreeMap<String, Config>,
     pub(super) modes: BTreeMap<String, Mode>,
-    /// Those that have a record.
+    /// The contexts that have a record.
     pub(super) contexts: BTreeSet<String>,
     /// For each context, the highest id that was ever assigned.
     pub(super) highest_ids: BTreeMap<String, i32>,
-    /// By context and id.
+    /// The versions by context and id.
     pub(super) by_id: Index<(String, i32)>,
     pub(super) by_guid: Index<Guid>,
-    /// By the version to which they refer.
+    /// The referring versions, by the version to which they refer.
     pub(super) referrers: Index<Place>,
     /// Keys that other registries have spelled differently, by our spelling. Each spelling needs its own tombstone;
     /// otherwise its record would take effect again when compaction has removed ours.

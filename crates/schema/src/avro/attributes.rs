@@ -35,7 +35,7 @@ fn texts<'a>(json: &'a Document, key: &str) -> Result<Vec<&'a str>, String> {
     required_list(json, key)?.iter().map(|item| item.as_str().ok_or_else(|| fault(item))).collect()
 }
 
-/// Without repetitions.
+/// The aliases of a type or a field, without repetitions.
 pub(super) fn aliases<T: Clone + Eq + std::hash::Hash>(
     json: &Document,
     convert: impl Fn(&str) -> T,

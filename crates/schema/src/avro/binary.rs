@@ -28,7 +28,7 @@ impl DataFault {
         DataFault { path: Vec::new(), cause: cause.into(), is_final: false }
     }
 
-    /// Whether it is in a part of the value.
+    /// Whether the fault is in a part of the value.
     pub fn is_inner(&self) -> bool {
         !self.path.is_empty()
     }

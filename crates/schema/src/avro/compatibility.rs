@@ -47,7 +47,7 @@ impl<'a> Check<'a> {
         result
     }
 
-    /// Returns the verdict `false`.
+    /// Records a reason and returns the verdict `false`.
     fn report(&mut self, kind: &'static str, cause: impl FnOnce() -> String) -> bool {
         let field = self.field;
         self.state.report(kind, || match field {

@@ -173,7 +173,7 @@ fn put_scalar(out: &mut Vec<u8>, kind: &Kind, json: &Document) -> Option<()> {
     Some(())
 }
 
-/// Also 5.0 and 5e3, as far as a double is exact.
+/// Reads an integer. It may be written as 5.0 or 5e3, as far as a double is exact.
 fn whole(json: &Document) -> Option<i64> {
     let is_exact = |number: &f64| number.fract() == 0.0 && number.abs() < 2f64.powi(53);
     json.as_i64().or_else(|| floating(json)?.parse().ok().filter(is_exact).map(|number| number as i64))
@@ -200,7 +200,7 @@ fn expectation(this: &Type) -> String {
     }
 }
 
-/// Takes no time for large arrays and objects, which may be tried with many branches.
+/// Describes a value in constant time, even large arrays and objects, which may be tried with many branches.
 fn outline(json: &Document) -> String {
     match json {
         Document::Array(_) => "an array".into(),

@@ -4,7 +4,7 @@ use std::fmt::{Display, LowerExp};
 
 use crate::document::Document;
 
-/// As `Double.toString` and `Float.toString`. What is not finite becomes a string.
+/// Writes a number as Java's `Double.toString` and `Float.toString` do. One that is not finite becomes a string.
 pub(super) fn floating<T: Copy + Display + LowerExp + Into<f64>>(number: T) -> Document {
     let wide: f64 = number.into();
     if wide.is_nan() {

@@ -10,7 +10,7 @@ use crate::document::Document;
 
 #[derive(Default)]
 pub(super) struct Parser {
-    /// `None` for a name that is used, but not defined yet.
+    /// The types by id; `None` for a name that is used, but not defined yet.
     slots: Vec<Option<Type>>,
     names: HashMap<Name, Id>,
     /// The names of the slots in `names`.

@@ -58,7 +58,7 @@ impl AvroSchema {
         Ok(out)
     }
 
-    /// What a record contains for a value in the binary encoding.
+    /// Converts a value in the binary encoding to the payload of a record.
     pub fn payload_of(&self, encoded: Vec<u8>) -> Result<Vec<u8>, SchemaFault> {
         Ok(if self.is_raw_bytes() { Input(&encoded).bytes()?.to_vec() } else { encoded })
     }

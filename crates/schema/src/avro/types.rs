@@ -25,7 +25,7 @@ impl Index<Id> for Types {
 #[derive(Debug)]
 pub(super) struct Type {
     pub kind: Kind,
-    /// Of records, enums and fixed types.
+    /// Only records, enums and fixed types have names.
     pub naming: Option<Naming>,
     pub properties: Properties,
 }
@@ -68,7 +68,7 @@ pub(super) struct Field {
     pub type_id: Id,
     pub doc: Option<String>,
     pub default: Option<Document>,
-    /// `None` for ascending.
+    /// The sort order; `None` for ascending.
     pub order: Option<&'static str>,
     pub aliases: Vec<String>,
     pub properties: Properties,

@@ -9,12 +9,12 @@ use crate::fault::SchemaFault;
 pub(crate) const DEPTH_MAX: usize = 200;
 
 impl Document {
-    /// Of repeated keys, the first position and the last value count.
+    /// Parses strict JSON. A repeated key keeps its first position and its last value.
     pub fn parse(text: &str) -> Result<Document, SchemaFault> {
         Reader { text, at: 0, relaxed: false }.whole()
     }
 
-    /// Also accepts a byte-order mark, comments as in Java, and trailing commas.
+    /// Parses JSON that may have a byte-order mark, comments as in Java, and trailing commas.
     pub fn parse_relaxed(text: &str) -> Result<Document, SchemaFault> {
         Reader { text: text.strip_prefix('\u{feff}').unwrap_or(text), at: 0, relaxed: true }.whole()
     }
@@ -22,7 +22,7 @@ impl Document {
 
 struct Reader<'a> {
     text: &'a str,
-    /// Always at the boundary of a character.
+    /// The position in `text`, always at the boundary of a character.
     at: usize,
     relaxed: bool,
 }

@@ -2,12 +2,12 @@
 
 use std::fmt::{self, Write};
 
-/// `Display` writes it without spaces.
+/// A JSON value. `Display` writes it without spaces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Document {
     Null,
     Bool(bool),
-    /// As it is written in JSON.
+    /// A number as it is written in JSON.
     Number(String),
     String(String),
     Array(Vec<Document>),
@@ -32,7 +32,7 @@ impl Document {
         if let Document::String(text) = self { Some(text) } else { None }
     }
 
-    /// `None` also for a number with a fraction or an exponent.
+    /// Returns `None` for other values, and for a number with a fraction or an exponent.
     pub fn as_i64(&self) -> Option<i64> {
         if let Document::Number(text) = self { text.parse().ok() } else { None }
     }

@@ -58,7 +58,7 @@ impl<'a> Keywords<'a> {
         ["$ref", "$dynamicRef", "$recursiveRef"].into_iter().filter_map(move |key| self.get(key)?.as_str())
     }
 
-    /// Each with its keyword and its name.
+    /// All subschemas, each with its keyword and its name.
     pub fn subschemas(self) -> Vec<(&'static str, String, &'a Value)> {
         let is_tuple = self.get("items").is_some_and(Value::is_array);
         let (prefix, rest) = if is_tuple { ("items", "additionalItems") } else { ("prefixItems", "items") };
@@ -120,7 +120,7 @@ impl<'a> Keywords<'a> {
     fn numbers(self) -> BTreeMap<&'static str, serde_json::Number> {
         let entry = |keyword| Some((keyword, self.get(keyword)?.as_number()?.clone()));
         let mut numbers: BTreeMap<_, _> = NUMBERS.into_iter().filter_map(entry).collect();
-        // Draft 4.
+        // In draft 4, a flag makes a limit exclusive.
         for (limit, flag) in [("maximum", "exclusiveMaximum"), ("minimum", "exclusiveMinimum")] {
             if self.get(flag) == Some(&Value::Bool(true))
                 && let Some(number) = numbers.remove(limit)
@@ -136,7 +136,7 @@ fn names(list: &Value) -> BTreeSet<String> {
     list.as_array().into_iter().flatten().filter_map(Value::as_str).map(String::from).collect()
 }
 
-/// With 1 for 1.0, and sorted keys even if a program enables `preserve_order` of `serde_json`.
+/// A copy with 1 for 1.0, and with sorted keys even if a program enables `preserve_order` of `serde_json`.
 fn plain(value: &Value) -> Value {
     match (value, value.as_f64()) {
         (_, Some(number)) if number.fract() == 0.0 && number.abs() < 2f64.powi(53) => (number as i64).into(),

@@ -18,7 +18,7 @@ pub(super) struct Node {
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Assertions {
     pub types: TypeSet,
-    /// Of `enum` and `const`, by a text that is the same for equal values.
+    /// The values that `enum` and `const` allow, by a text that is the same for equal values.
     pub values: Option<BTreeMap<String, Value>>,
     /// `maximum`, `minLength`, `multipleOf` and so on.
     pub numbers: BTreeMap<&'static str, Number>,
@@ -48,7 +48,7 @@ impl Node {
         self.entries(keyword).first().map(|(_, id)| *id)
     }
 
-    /// For keywords with names, which are sorted.
+    /// Finds a subschema of a keyword whose subschemas have names. These are sorted.
     pub fn named(&self, keyword: &str, name: &str) -> Option<Id> {
         let entries = self.entries(keyword);
         entries.binary_search_by(|(key, _)| key.as_str().cmp(name)).ok().map(|position| entries[position].1)
@@ -115,7 +115,7 @@ impl TypeSet {
         (0..7).map(|bit| TypeSet(1 << bit)).filter(move |one| self.meets(*one))
     }
 
-    /// For example "null or number".
+    /// The names of the types, for example "null or number".
     pub fn described(self) -> String {
         let is_named =
             |bit: &usize| self.0 & (1 << bit) != 0 && !(*bit == 5 && self.includes(TypeSet::NUMBER));

@@ -26,7 +26,7 @@ pub(super) struct Pattern {
 enum Engine {
     Prefix(String),
     OneOf(Vec<String>),
-    /// For example `^[a-z]{1,100000}$`, whose automaton would be very large.
+    /// A repeated class such as `^[a-z]{1,100000}$`, whose automaton would be very large.
     Repetition(RepeatedClass),
     Linear(meta::Regex),
     Backtracking(fancy_regex::Regex),

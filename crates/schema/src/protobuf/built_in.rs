@@ -5,7 +5,7 @@ use prost_reflect::prost_types::FileDescriptorProto;
 
 pub(super) const DESCRIPTOR_FILE: &str = "google/protobuf/descriptor.proto";
 
-/// Name without `.proto`, and declarations. The package is the folder.
+/// For each file, its name without `.proto` and its declarations. The package is the folder.
 const FILES: &[(&str, &str)] = &[
     (
         "confluent/meta",

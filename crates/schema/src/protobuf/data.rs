@@ -12,7 +12,7 @@ use crate::document::Document;
 const DEPTH_MAX: usize = 100;
 /// Maximum size of the output. An empty message has two bytes, and its JSON has all its fields.
 const BYTES_MAX: usize = 256 << 20;
-/// About the memory for a field in a `DynamicMessage`.
+/// Approximate memory for a field in a `DynamicMessage`.
 const FIELD_BYTES: usize = 64;
 
 pub(super) fn encode(descriptor: &MessageDescriptor, json: &str) -> Result<Vec<u8>, String> {

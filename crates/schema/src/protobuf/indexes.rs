@@ -6,7 +6,7 @@ use prost_reflect::{FileDescriptor, MessageDescriptor};
 
 use crate::fault::SchemaFault;
 
-/// More than the deepest nesting of messages.
+/// Maximum number of message indexes. Messages cannot be nested that deeply.
 const INDEXES_MAX: usize = 100;
 
 pub(super) fn of(message: &MessageDescriptor) -> Vec<u8> {

@@ -34,7 +34,7 @@ use self::source::Source;
 use crate::fault::{Incompatibility, SchemaFault};
 use crate::parsed::{Dependency, Parsed};
 
-/// What only a Protobuf schema has.
+/// A parsed Protobuf schema, with the operations that other formats lack.
 #[derive(Clone, Debug)]
 pub struct Protobuf {
     compiled: Compiled,

@@ -31,7 +31,7 @@ pub(super) fn file(file: &FileDescriptorProto) -> String {
     syntax.chain(package).chain([format!("\n{rest}")]).collect::<String>().trim_end().to_owned() + "\n"
 }
 
-/// Joins with empty lines.
+/// Joins parts of a text with empty lines.
 fn sections(sections: impl IntoIterator<Item = String>) -> String {
     sections.into_iter().filter(|section| !section.is_empty()).collect::<Vec<_>>().join("\n")
 }

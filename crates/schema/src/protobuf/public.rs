@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use prost_reflect::DescriptorPool;
 use prost_reflect::prost_types::FileDescriptorProto;
 
-/// Allows a chain of 10 files, or 999 public imports in one.
+/// Maximum number of paths of public imports. It allows a chain of 10 files, or 999 public imports in one.
 const PATHS_MAX: usize = 1000;
 
 /// For each file, the number of paths of public imports that begin there.

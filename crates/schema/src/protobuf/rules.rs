@@ -31,9 +31,9 @@ type Checked = Result<(), Violation>;
 /// The extensions in all files.
 #[derive(Clone, Default)]
 pub(super) struct Extensions {
-    /// Without their scopes.
+    /// The names of the extensions, without their scopes.
     pub names: HashSet<String>,
-    /// Each with the last part of the name of the extended message.
+    /// The numbers of the extensions, each with the last part of the name of the extended message.
     numbers: HashSet<(String, i32)>,
 }
 

@@ -21,7 +21,7 @@ pub(super) fn descriptor_bytes(text: &str) -> Result<Option<Vec<u8>>, String> {
 
 pub(super) struct Source {
     pub file: FileDescriptorProto,
-    /// Not part of `file`, because the compiler would search all locations for each option and each error.
+    /// The locations are not part of `file`, because the compiler would search all locations for each option and each error.
     locations: SourceCodeInfo,
 }
 
@@ -41,7 +41,7 @@ impl Source {
     pub fn error(&self, error: &DescriptorError) -> String {
         let cause = error.to_string();
         let name = cause.strip_prefix("name '").and_then(|rest| rest.strip_suffix("' is not defined"));
-        // The words of protoc and of other registries.
+        // Use the wording of protoc and of other registries.
         let undefined = name.map(|name| format!("\"{name}\" is not defined"));
         self.at(error.path().unwrap_or_default(), undefined.as_ref().unwrap_or(&cause))
     }
@@ -60,7 +60,7 @@ impl Source {
 fn syntax_error(error: &protox::Error, text: &str) -> String {
     let (debug, cause) = (format!("{error:?}"), error.to_string());
     let mut position = debug.strip_suffix(cause.as_str()).unwrap_or_default().rsplit(':').skip(1);
-    // The parser has the same words for both.
+    // The parser has the same message for both faults.
     let cause = cause.replace("invalid group name", "invalid name of a group, or invalid path in an import");
     match (position.next(), position.next()) {
         (Some(column), Some(line)) => format!("line {line}, column {column}: {cause}"),

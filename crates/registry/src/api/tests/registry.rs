@@ -29,7 +29,7 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// `line` is method and target.
+    /// Sends a request. `line` has its method and target.
     pub fn send(&mut self, line: &str, body: &[u8]) -> Response {
         let head = format!("{line} HTTP/1.1\r\n{}\r\n", self.fields);
         let methods = [Method::Get, Method::Head, Method::Post, Method::Put, Method::Delete];
@@ -91,13 +91,13 @@ impl Registry {
         self.ok(&format!("DELETE {target}"), &Value::Null)
     }
 
-    /// Returns the id.
+    /// Registers a schema and returns its id.
     #[track_caller]
     pub fn register(&mut self, subject: &str, body: &Value) -> Value {
         self.ok(&format!("POST /subjects/{subject}/versions"), body)["id"].take()
     }
 
-    /// Returns the message.
+    /// Expects a refusal and returns its message.
     #[track_caller]
     pub fn refuses(&mut self, line: &str, body: &Value, code: i32) -> String {
         let body = self.call(line, body);

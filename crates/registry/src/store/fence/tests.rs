@@ -10,7 +10,7 @@ const NOOP: u64 = 0;
 #[derive(Default)]
 struct Broker {
     log: Vec<Seen>,
-    /// What must follow; `None` while the producer is unknown.
+    /// The epoch and sequence number that must follow; `None` while the producer is unknown.
     next: Option<Stamp>,
 }
 

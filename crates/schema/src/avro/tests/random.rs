@@ -4,7 +4,7 @@ use klamm_base::rng::{Rng, SeededRng};
 
 use super::avro;
 
-/// Few choices, so that two schemas are often compatible.
+/// There are few choices, so that two schemas are often compatible.
 fn random_type(rng: &mut SeededRng, path: &str) -> String {
     let inner = |rng: &mut SeededRng, step: &str| random_type(rng, &format!("{path}{step}"));
     let optional = |rng: &mut SeededRng, text: &'static str| if rng.below(2) == 0 { text } else { "" };

@@ -71,7 +71,7 @@ impl<'a> Check<'a> {
         Ok(false)
     }
 
-    /// Divides what is written into the values of an `enum` or the branches of a union.
+    /// Divides the writer's values into the values of an `enum` or the branches of a union.
     fn cases(&mut self, reader: Id, written: &Written<'a>) -> Verdict {
         let (node, writers) = (&self.readers[reader], self.writers);
         if node.is_conjunction() {
@@ -124,7 +124,7 @@ impl<'a> Check<'a> {
             })
     }
 
-    /// Goes on after a failure only to find more reasons.
+    /// Continues after a failure only to find more reasons.
     pub fn all<T>(
         &mut self,
         items: impl IntoIterator<Item = T>,
@@ -141,7 +141,7 @@ impl<'a> Check<'a> {
         Ok(verdict)
     }
 
-    /// Records no reasons.
+    /// Only tries the comparison, and records no reasons.
     pub fn any<T>(
         &mut self,
         items: impl IntoIterator<Item = T>,
@@ -155,7 +155,7 @@ impl<'a> Check<'a> {
         Ok(false)
     }
 
-    /// Records no reasons.
+    /// Only tries the comparison, and records no reasons.
     pub fn trial(&mut self, rule: impl FnOnce(&mut Self) -> Verdict) -> Verdict {
         self.state.trials += 1;
         let verdict = rule(self);
@@ -185,7 +185,7 @@ impl<'a> Check<'a> {
         result
     }
 
-    /// Returns the verdict `false`.
+    /// Records a reason and returns the verdict `false`.
     pub fn report(&mut self, kind: &'static str, cause: impl FnOnce() -> String) -> bool {
         let properties = &self.properties;
         self.state.report(kind, || match properties.as_slice() {

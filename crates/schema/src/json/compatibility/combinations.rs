@@ -30,7 +30,7 @@ impl<'a> Check<'a> {
         Ok(unread == TypeSet::NONE)
     }
 
-    /// Versions mostly keep the order of their branches, so the search goes on where it ended.
+    /// Versions mostly keep the order of their branches, so the search continues where it ended.
     fn any_branch(&mut self, branches: &[(String, Id)], written: &Written<'a>) -> Verdict {
         let key = branches[0].1;
         let last = self.last_branches.get(&key).copied().unwrap_or(0);

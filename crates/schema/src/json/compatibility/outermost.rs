@@ -16,7 +16,7 @@ pub(in crate::json) struct Outermost<'a> {
 enum Form {
     True,
     False,
-    /// No keywords that validate.
+    /// The schema has no keywords that validate.
     Empty,
     /// An open object without properties or patterns.
     BareObject,

@@ -127,7 +127,7 @@ impl<'a> Check<'a> {
     }
 }
 
-/// What the limits for its type refer to.
+/// The measure of a value that the limits for its type apply to.
 fn measure(value: &Value) -> Option<Number> {
     match value {
         Value::String(text) => Some(text.chars().count().into()),

@@ -19,7 +19,7 @@ impl<'a> Written<'a> {
         Written { ids: Vec::new(), types: TypeSet::ALL, value: None }
     }
 
-    /// Those of the values that are also valid for `more`.
+    /// The subset of the values that is also valid for `more`.
     pub fn and(&self, graph: &Graph, more: impl IntoIterator<Item = Id>) -> Written<'a> {
         let ids = graph.closure(self.ids.iter().copied().chain(more));
         Written { types: self.types & graph.types(&ids), ids, value: self.value }
