@@ -16,6 +16,7 @@ mod parsed;
 #[cfg(feature = "protobuf")]
 mod protobuf;
 mod schema;
+mod sorting;
 
 pub use document::Document;
 pub use fault::{Incompatibility, SchemaFault};

@@ -6,6 +6,7 @@ use super::binary::{DataFault, VALUE_STEPS, put_bytes, put_count, put_long};
 use super::types::{Field, Id, Kind, Record, Type, Types};
 use crate::budget::Budget;
 use crate::document::Document;
+use crate::sorting::sort_by_number;
 
 type Encoding = Result<(), DataFault>;
 
@@ -133,9 +134,9 @@ impl Encoder<'_> {
         if self.source == Source::Serde {
             // The types that could round a number come last.
             let rounding = |kind: &Kind| {
-                u8::from(matches!(kind, Kind::Double)) + 2 * u8::from(matches!(kind, Kind::Float))
+                i32::from(matches!(kind, Kind::Double)) + 2 * i32::from(matches!(kind, Kind::Float))
             };
-            order.sort_by_key(|&position| rounding(&self.types[branches[position]].kind));
+            sort_by_number(&mut order, &|&position| rounding(&self.types[branches[position]].kind));
         }
         let mut inner = None;
         for position in order {

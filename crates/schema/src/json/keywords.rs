@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use referencing::Draft;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::node::{Assertions, TypeSet};
 
@@ -75,7 +75,8 @@ impl<'a> Keywords<'a> {
         for keyword in ["properties", "patternProperties", "dependentSchemas"] {
             let older =
                 self.members("dependencies").filter(|(_, v)| keyword == "dependentSchemas" && !v.is_array());
-            let sorted: BTreeMap<_, _> = older.chain(self.members(keyword)).collect();
+            let mut sorted: BTreeMap<&String, &Value> = BTreeMap::new();
+            sorted.extend(older.chain(self.members(keyword)));
             all.extend(sorted.into_iter().map(|(name, schema)| (keyword, name.clone(), schema)));
         }
         all
@@ -84,6 +85,8 @@ impl<'a> Keywords<'a> {
     pub fn assertions(self) -> Assertions {
         let dependencies = self.members("dependencies").chain(self.members("dependentRequired"));
         let lists = dependencies.filter(|(_, value)| value.is_array());
+        let mut dependent_required = BTreeMap::new();
+        dependent_required.extend(lists.map(|(name, list)| (name.clone(), names(list))));
         Assertions {
             types: self.types(),
             values: self.values(),
@@ -91,7 +94,7 @@ impl<'a> Keywords<'a> {
             pattern: self.get("pattern").and_then(Value::as_str).map(String::from),
             unique_items: self.get("uniqueItems") == Some(&Value::Bool(true)),
             required: self.get("required").map(names).unwrap_or_default(),
-            dependent_required: lists.map(|(name, list)| (name.clone(), names(list))).collect(),
+            dependent_required,
         }
     }
 
@@ -109,17 +112,23 @@ impl<'a> Keywords<'a> {
     }
 
     fn values(self) -> Option<BTreeMap<String, Value>> {
-        let entry = |value: &Value| (plain(value).to_string(), value.clone());
-        let listed =
-            self.get("enum").and_then(Value::as_array).map(|values| values.iter().map(entry).collect());
-        let Some(constant) = self.get("const").map(entry) else { return listed };
-        let is_listed = listed.is_none_or(|listed: BTreeMap<_, _>| listed.contains_key(&constant.0));
-        Some(is_listed.then_some(constant).into_iter().collect())
+        let (listed, constant) = (self.get("enum").and_then(Value::as_array), self.get("const"));
+        let mut values = BTreeMap::new();
+        for value in listed.into_iter().flatten() {
+            values.insert(plain(value).to_string(), value.clone());
+        }
+        let Some(constant) = constant else { return listed.map(|_| values) };
+        let text = plain(constant).to_string();
+        let is_listed = listed.is_none() || values.contains_key(&text);
+        values.clear();
+        values.extend(is_listed.then(|| (text, constant.clone())));
+        Some(values)
     }
 
     fn numbers(self) -> BTreeMap<&'static str, serde_json::Number> {
         let entry = |keyword| Some((keyword, self.get(keyword)?.as_number()?.clone()));
-        let mut numbers: BTreeMap<_, _> = NUMBERS.into_iter().filter_map(entry).collect();
+        let mut numbers = BTreeMap::new();
+        numbers.extend(NUMBERS.into_iter().filter_map(entry));
         // In draft 4, a flag makes a limit exclusive.
         for (limit, flag) in [("maximum", "exclusiveMaximum"), ("minimum", "exclusiveMinimum")] {
             if self.get(flag) == Some(&Value::Bool(true))
@@ -133,7 +142,9 @@ impl<'a> Keywords<'a> {
 }
 
 fn names(list: &Value) -> BTreeSet<String> {
-    list.as_array().into_iter().flatten().filter_map(Value::as_str).map(String::from).collect()
+    let mut names = BTreeSet::new();
+    names.extend(list.as_array().into_iter().flatten().filter_map(Value::as_str).map(String::from));
+    names
 }
 
 /// A copy with 1 for 1.0, and with sorted keys even if a program enables `preserve_order` of `serde_json`.
@@ -142,8 +153,11 @@ fn plain(value: &Value) -> Value {
         (_, Some(number)) if number.fract() == 0.0 && number.abs() < 2f64.powi(53) => (number as i64).into(),
         (Value::Array(items), _) => items.iter().map(plain).collect(),
         (Value::Object(members), _) => {
-            let sorted: BTreeMap<_, _> = members.iter().collect();
-            sorted.into_iter().map(|(key, value)| (key.clone(), plain(value))).collect()
+            let mut sorted: BTreeMap<&String, &Value> = BTreeMap::new();
+            sorted.extend(members);
+            let mut copy = Map::new();
+            copy.extend(sorted.into_iter().map(|(key, value)| (key.clone(), plain(value))));
+            Value::Object(copy)
         }
         _ => value.clone(),
     }

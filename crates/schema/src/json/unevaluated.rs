@@ -44,8 +44,8 @@ fn replace_one(graph: &mut Graph, id: Id, scope: &[Id], (keyword, plain): (&str,
         let inherited =
             scope.iter().flat_map(|&part| graph[part].entries(declaring)).map(|(name, _)| (name, ANY));
         let own = graph[id].entries(declaring).iter().map(|(name, child)| (name, *child));
-        let sorted: BTreeMap<_, _> =
-            inherited.chain(own).map(|(name, child)| ((order(name), name), child)).collect();
+        let mut sorted: BTreeMap<(usize, &String), Id> = BTreeMap::new();
+        sorted.extend(inherited.chain(own).map(|(name, child)| ((order(name), name), child)));
         let entries = sorted.into_iter().map(|((_, name), child)| (name.clone(), child)).collect();
         graph.nodes[id].children.insert(declaring, entries);
     }

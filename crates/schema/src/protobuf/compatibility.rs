@@ -147,7 +147,8 @@ impl Check<'_> {
         let origin = |field: &FieldDescriptor| {
             oneof_name(field).map_or((None, field.number()), |name| (Some(name), 0))
         };
-        let origins: BTreeMap<_, _> = written.map(|field| (origin(&field), field)).collect();
+        let mut origins: BTreeMap<_, FieldDescriptor> = BTreeMap::new();
+        origins.extend(written.map(|field| (origin(&field), field)));
         let Some(((other_oneof, _), other)) = origins.last_key_value() else { return };
         let kind = if other_oneof.is_some() {
             "FIELD_MOVED_TO_EXISTING_ONEOF"

@@ -10,6 +10,7 @@ use prost_reflect::{DescriptorPool, DynamicMessage, Kind, ReflectMessage, Value}
 use super::built_in::DESCRIPTOR_FILE;
 use super::literal::{float, quoted};
 use super::simplify::Maps;
+use crate::sorting::sort_by;
 
 /// Options that `pool` does not declare are left out.
 pub(super) fn decode(bytes: &[u8], pool: &DescriptorPool, maps: Maps) -> Result<FileDescriptorProto, String> {
@@ -115,7 +116,7 @@ fn entry_texts(map: &HashMap<prost_reflect::MapKey, Value>, kind: &Kind) -> Vec<
         format!("{{ key : {key} value : {} }}", texts(value, &value_kind).concat())
     };
     let mut entries: Vec<String> = map.iter().map(entry).collect();
-    entries.sort();
+    sort_by(&mut entries, &Ord::cmp);
     entries
 }
 

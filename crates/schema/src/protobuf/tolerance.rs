@@ -11,6 +11,7 @@ use prost_reflect::prost_types::{
 
 use super::names::last_part;
 use super::options::{self, name_of};
+use crate::sorting::sort_by_number;
 
 /// The fields of `FileOptions`, `FieldOptions` and the like.
 static STANDARD_OPTIONS: LazyLock<HashSet<String>> = LazyLock::new(|| {
@@ -81,9 +82,9 @@ pub(super) fn relax(messages: &mut [DescriptorProto], enums: &mut [EnumDescripto
 }
 
 fn begin_with_zero(enumeration: &mut EnumDescriptorProto) {
-    if enumeration.value.iter().all(|value| value.number() != 0) {
+    if enumeration.value.iter().all(|value| (value.number() != 0).into()) {
         let name = Some(format!("UNKNOWN_ENUM_VALUE_{}_0", enumeration.name()));
         enumeration.value.push(EnumValueDescriptorProto { name, number: Some(0), options: None });
     }
-    enumeration.value.sort_by_key(|value| value.number() != 0);
+    sort_by_number(&mut enumeration.value, &|value| (value.number() != 0).into());
 }

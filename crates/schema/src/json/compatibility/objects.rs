@@ -13,7 +13,8 @@ impl<'a> Check<'a> {
     pub fn objects(&mut self, node: &'a Node, written: &Written<'a>) -> Verdict {
         let writers: Vec<&Node> = written.nodes(self.writers).collect();
         let declared = writers.iter().chain([&node]).flat_map(|node| node.entries("properties"));
-        let names: BTreeSet<&str> = declared.map(|(name, _)| name.as_str()).collect();
+        let mut names: BTreeSet<&str> = BTreeSet::new();
+        names.extend(declared.map(|(name, _)| name.as_str()));
         self.state.budget.spend(names.len())?;
         Ok(self.all(names.iter().copied(), |check, name| {
             check.within(name, &["properties", name], |check| check.property(name, node, &writers))
