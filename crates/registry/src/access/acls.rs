@@ -1,6 +1,7 @@
 //! A copy of the cluster's ACLs, for a registry in a process of its own.
 
 use std::convert::Infallible;
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,7 +17,25 @@ use crate::repeated_fault_log::RepeatedFaultLog;
 const INTERVAL: Duration = Duration::from_secs(5);
 
 /// The ACLs as they were last read; `None` if the cluster has no authorizer.
-type Copied = Result<Option<Arc<AclIndex>>, String>;
+type Copied = Result<Option<Arc<AclIndex>>, AclFault>;
+
+/// Why there is no copy of the ACLs.
+#[derive(Clone)]
+pub enum AclFault {
+    Refused(ClientFault),
+    TimedOut,
+}
+
+impl fmt::Display for AclFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            AclFault::Refused(fault) => {
+                write!(f, "cannot read the ACLs: {fault}; allow the registry Describe on the cluster")
+            }
+            AclFault::TimedOut => f.write_str("the ACLs were not read in time"),
+        }
+    }
+}
 
 /// The copy of the ACLs, which is empty until the first response. While the cluster cannot be reached, the last ACLs apply.
 #[derive(Default)]
@@ -35,10 +54,9 @@ impl Acls {
                     fault_log.report(format!("cannot read the ACLs: {fault}"), false)
                 }
                 Err(fault) => {
-                    let line =
-                        format!("cannot read the ACLs: {fault}; allow the registry Describe on the cluster");
-                    self.0.send_replace(Some(Err(line.clone())));
-                    fault_log.report(line, true);
+                    let fault = AclFault::Refused(fault);
+                    fault_log.report(fault.to_string(), true);
+                    self.0.send_replace(Some(Err(fault)));
                 }
             }
             tokio::time::sleep(INTERVAL).await;
@@ -49,7 +67,7 @@ impl Acls {
         let mut receiver = self.0.subscribe();
         let copied = tokio::time::timeout(limit, receiver.wait_for(Option::is_some)).await;
         let copied = copied.ok().and_then(|copied| copied.ok()?.clone());
-        copied.unwrap_or_else(|| Err("the ACLs were not read in time".to_owned()))
+        copied.unwrap_or(Err(AclFault::TimedOut))
     }
 }
 

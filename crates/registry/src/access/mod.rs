@@ -53,7 +53,11 @@ impl Access {
             _ if !self.options.applies_acls => Source::None,
             Authority::Broker(broker) => Source::Broker(broker.clone()),
             Authority::Cluster { policy, .. } => {
-                let acls = self.acls.current(limit).await.map_err(|text| Fault::store(text).response())?;
+                let acls = self
+                    .acls
+                    .current(limit)
+                    .await
+                    .map_err(|fault| Fault::store(fault.to_string()).response())?;
                 acls.map_or(Source::None, |acls| Source::Copy(policy.clone(), acls))
             }
         };

@@ -1,8 +1,9 @@
 //! Parses a schema together with those to which it refers.
 
 use std::collections::HashSet;
+use std::fmt;
 
-use klamm_schema::{Dependency, Format, Schema};
+use klamm_schema::{Dependency, Format, Schema, SchemaFault};
 
 use super::content::{Content, Digests, Entry, Reference};
 use super::guid::Guid;
@@ -24,10 +25,27 @@ impl Digests {
     }
 }
 
+/// Why the content of a version or a request is not a schema.
+pub(crate) enum ParseFault {
+    UnknownType(String),
+    MissingReference(Reference),
+    Invalid(SchemaFault),
+}
+
+impl fmt::Display for ParseFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ParseFault::UnknownType(kind) => write!(f, "the type {kind} is unknown"),
+            ParseFault::MissingReference(reference) => f.write_str(&missing(reference)),
+            ParseFault::Invalid(fault) => fault.fmt(f),
+        }
+    }
+}
+
 impl State {
     /// Parses the content with its dependencies, or takes the schema from the cache.
-    pub(crate) fn parse(&self, subject: &str, content: &Content) -> Result<Schema, String> {
-        let format = content.format().ok_or_else(|| format!("the type {} is unknown", content.kind))?;
+    pub(crate) fn parse(&self, subject: &str, content: &Content) -> Result<Schema, ParseFault> {
+        let format = content.format().ok_or_else(|| ParseFault::UnknownType(content.kind.to_string()))?;
         let entries = self.dependencies(name::context_of(subject), &content.references)?;
         let key = cache_key(format, &content.text, &entries);
         let dependencies: Vec<Dependency<'_>> =
@@ -36,7 +54,7 @@ impl State {
         if let Some(schema) = self.cache.lock().get(key, bytes) {
             return Ok(schema);
         }
-        let schema = Schema::parse(format, &content.text, &dependencies).map_err(|fault| fault.0)?;
+        let schema = Schema::parse(format, &content.text, &dependencies).map_err(ParseFault::Invalid)?;
         self.cache.lock().insert(key, bytes, schema.clone());
         Ok(schema)
     }
@@ -61,7 +79,7 @@ impl State {
         &'a self,
         context: &'a str,
         references: &'a [Reference],
-    ) -> Result<Vec<(&'a str, &'a Entry)>, String> {
+    ) -> Result<Vec<(&'a str, &'a Entry)>, ParseFault> {
         let visits = |context, references: &'a [Reference]| {
             references.iter().rev().map(move |reference| Step::Visit(context, reference))
         };
@@ -72,7 +90,7 @@ impl State {
                 Step::Add(name, entry) => entries.push((name, entry)),
                 Step::Visit(context, reference) if names.insert(&reference.name) => {
                     let entry = self.entry(&name::qualify(context, &reference.subject), reference.version);
-                    let entry = entry.ok_or_else(|| missing(reference))?;
+                    let entry = entry.ok_or_else(|| ParseFault::MissingReference(reference.clone()))?;
                     steps.push(Step::Add(&reference.name, entry));
                     steps.extend(visits(name::context_of(&entry.subject), &entry.content().references));
                 }

@@ -2,11 +2,9 @@
 
 use std::collections::{HashMap, HashSet};
 
+use super::parse_fault::{NAMESPACE_BYTES_MAX, ParseFault};
 use super::types::{Enum, Kind, Name, Naming, Properties};
 use crate::document::Document;
-
-/// Maximum length of a namespace. Every name in it has a copy.
-const NAMESPACE_BYTES_MAX: usize = 1000;
 
 const OF_TYPES: [&str; 10] =
     ["type", "name", "namespace", "doc", "aliases", "fields", "symbols", "items", "values", "size"];
@@ -16,22 +14,22 @@ pub(super) fn text<'a>(json: &'a Document, key: &str) -> Option<&'a str> {
     json.get(key)?.as_str()
 }
 
-pub(super) fn required<'a>(json: &'a Document, key: &str) -> Result<&'a Document, String> {
-    json.get(key).ok_or_else(|| format!("\"{key}\" is missing in {}", json.excerpt()))
+pub(super) fn required<'a>(json: &'a Document, key: &'static str) -> Result<&'a Document, ParseFault> {
+    json.get(key).ok_or_else(|| ParseFault::MissingAttribute { key, object: json.excerpt() })
 }
 
-pub(super) fn required_text<'a>(json: &'a Document, key: &str) -> Result<&'a str, String> {
+pub(super) fn required_text<'a>(json: &'a Document, key: &'static str) -> Result<&'a str, ParseFault> {
     let value = required(json, key)?;
-    value.as_str().ok_or_else(|| format!("\"{key}\" must be a string, not {}", value.excerpt()))
+    value.as_str().ok_or_else(|| ParseFault::wrong(key, "be a string", value))
 }
 
-pub(super) fn required_list<'a>(json: &'a Document, key: &str) -> Result<&'a [Document], String> {
+pub(super) fn required_list<'a>(json: &'a Document, key: &'static str) -> Result<&'a [Document], ParseFault> {
     let value = required(json, key)?;
-    value.items().ok_or_else(|| format!("\"{key}\" must be an array, not {}", value.excerpt()))
+    value.items().ok_or_else(|| ParseFault::wrong(key, "be an array", value))
 }
 
-fn texts<'a>(json: &'a Document, key: &str) -> Result<Vec<&'a str>, String> {
-    let fault = |item: &Document| format!("\"{key}\" must contain strings, not {}", item.excerpt());
+fn texts<'a>(json: &'a Document, key: &'static str) -> Result<Vec<&'a str>, ParseFault> {
+    let fault = |item: &Document| ParseFault::wrong(key, "contain strings", item);
     required_list(json, key)?.iter().map(|item| item.as_str().ok_or_else(|| fault(item))).collect()
 }
 
@@ -39,25 +37,22 @@ fn texts<'a>(json: &'a Document, key: &str) -> Result<Vec<&'a str>, String> {
 pub(super) fn aliases<T: Clone + Eq + std::hash::Hash>(
     json: &Document,
     convert: impl Fn(&str) -> T,
-) -> Result<Vec<T>, String> {
+) -> Result<Vec<T>, ParseFault> {
     let all = if json.get("aliases").is_some() { texts(json, "aliases")? } else { Vec::new() };
     let mut seen = HashSet::new();
     Ok(all.into_iter().map(convert).filter(|alias| seen.insert(alias.clone())).collect())
 }
 
-pub(super) fn naming(json: &Document, space: &str) -> Result<Naming, String> {
+pub(super) fn naming(json: &Document, space: &str) -> Result<Naming, ParseFault> {
     let name = Name::new(required_text(json, "name")?, text(json, "namespace").unwrap_or(space));
     if name.simple().is_empty() {
-        return Err(format!("the name is empty in {}", json.excerpt()));
+        return Err(ParseFault::EmptyName { object: json.excerpt() });
     }
     if name.space().len() > NAMESPACE_BYTES_MAX {
-        return Err(format!(
-            "the namespace of '{}' is longer than {NAMESPACE_BYTES_MAX} bytes",
-            name.simple()
-        ));
+        return Err(ParseFault::LongNamespace(name.simple().into()));
     }
     if Kind::primitive(&name.0).is_some() {
-        return Err(format!("'{}' is the name of a primitive type", name.0));
+        return Err(ParseFault::PrimitiveName(name.0));
     }
     // In Java, ".Old" too is in the namespace of the type, and the stored text has no dot.
     let aliases = aliases(json, |alias| Name::new(alias.trim_start_matches('.'), name.space()))?;
@@ -75,35 +70,32 @@ pub(super) fn positions<'a>(names: impl Iterator<Item = &'a str>) -> Result<Hash
     Ok(positions)
 }
 
-pub(super) fn enumeration(json: &Document) -> Result<Kind, String> {
+pub(super) fn enumeration(json: &Document) -> Result<Kind, ParseFault> {
     let symbols = texts(json, "symbols")?;
-    let positions =
-        positions(symbols.iter().copied()).map_err(|symbol| format!("the symbol '{symbol}' occurs twice"))?;
+    let positions = positions(symbols.iter().copied())
+        .map_err(|symbol| ParseFault::Repeated { what: "symbol", name: symbol.into() })?;
     let position_of = |symbol: &str| {
-        positions
-            .get(symbol)
-            .copied()
-            .ok_or_else(|| format!("the default '{symbol}' is not one of the symbols"))
+        positions.get(symbol).copied().ok_or_else(|| ParseFault::UnknownDefaultSymbol(symbol.into()))
     };
     let default = text(json, "default").map(position_of).transpose()?;
     Ok(Kind::Enum(Enum { symbols: symbols.into_iter().map(String::from).collect(), positions, default }))
 }
 
-pub(super) fn fixed(json: &Document) -> Result<Kind, String> {
+pub(super) fn fixed(json: &Document) -> Result<Kind, ParseFault> {
     let size = required(json, "size")?;
     match size.as_i64() {
         Some(bytes @ 0..=0x7fff_fff7) => Ok(Kind::Fixed(bytes as usize)),
-        _ => Err(format!("\"size\" must be a number of bytes, not {}", size.excerpt())),
+        _ => Err(ParseFault::wrong("size", "be a number of bytes", size)),
     }
 }
 
-pub(super) fn order(field: &Document) -> Result<Option<&'static str>, String> {
+pub(super) fn order(field: &Document) -> Result<Option<&'static str>, ParseFault> {
     let Some(order) = field.get("order") else { return Ok(None) };
     match order.as_str().map(str::to_ascii_lowercase).as_deref() {
         Some("ascending") => Ok(None),
         Some("descending") => Ok(Some("descending")),
         Some("ignore") => Ok(Some("ignore")),
-        _ => Err(format!("\"order\" must be ascending, descending or ignore, not {}", order.excerpt())),
+        _ => Err(ParseFault::wrong("order", "be ascending, descending or ignore", order)),
     }
 }
 

@@ -7,6 +7,7 @@ mod compatibility;
 mod from_json;
 mod numbers;
 mod parse;
+mod parse_fault;
 mod print;
 mod resolve;
 mod schema;

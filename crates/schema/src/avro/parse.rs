@@ -5,6 +5,7 @@
 use std::collections::{HashMap, HashSet};
 
 use super::attributes::{self, required, required_list, required_text};
+use super::parse_fault::ParseFault;
 use super::types::{Field, Id, Kind, Name, Naming, Properties, Record, Type, Types};
 use crate::document::Document;
 
@@ -19,12 +20,12 @@ pub(super) struct Parser {
 
 impl Parser {
     /// The depth of the recursion is that of the JSON text.
-    pub fn parse(&mut self, json: &Document, space: &str) -> Result<Id, String> {
+    pub fn parse(&mut self, json: &Document, space: &str) -> Result<Id, ParseFault> {
         match json {
             Document::String(name) => Ok(self.find(name, space)),
             Document::Array(branches) => self.union(branches, space),
             Document::Object(_) => self.object(json, space),
-            _ => Err(format!("a type must be a name, an object or an array, not {}", json.excerpt())),
+            _ => Err(ParseFault::NotAType(json.excerpt())),
         }
     }
 
@@ -32,10 +33,10 @@ impl Parser {
         self.slots.len()
     }
 
-    pub fn finish(self) -> Result<Types, String> {
+    pub fn finish(self) -> Result<Types, ParseFault> {
         let undefined = |id| {
             let name = self.labels.get(&id).map_or("", |name| &name.0);
-            format!("the type '{name}' is defined neither in the schema nor in its references")
+            ParseFault::Undefined(name.into())
         };
         let types = self.slots.into_iter().enumerate().map(|(id, slot)| slot.ok_or_else(|| undefined(id)));
         types.collect::<Result<_, _>>().map(Types)
@@ -72,19 +73,19 @@ impl Parser {
         self.slots[id].as_ref().map(|defined| &defined.kind)
     }
 
-    fn union(&mut self, branches: &[Document], space: &str) -> Result<Id, String> {
+    fn union(&mut self, branches: &[Document], space: &str) -> Result<Id, ParseFault> {
         let ids = branches.iter().map(|branch| self.parse(branch, space)).collect::<Result<Vec<_>, _>>()?;
         if branches.iter().any(|branch| branch.items().is_some()) {
-            return Err("a union must not contain another union".into());
+            return Err(ParseFault::NestedUnion);
         }
         let mut seen = HashSet::new();
         if let Some(label) = ids.iter().map(|&id| self.label(id)).find(|label| !seen.insert(*label)) {
-            return Err(format!("a union contains '{label}' twice"));
+            return Err(ParseFault::RepeatedBranch(label.into()));
         }
         Ok(self.add(Kind::Union(ids), Vec::new()))
     }
 
-    fn object(&mut self, json: &Document, space: &str) -> Result<Id, String> {
+    fn object(&mut self, json: &Document, space: &str) -> Result<Id, ParseFault> {
         let kind = match required_text(json, "type")? {
             keyword @ ("record" | "error" | "enum" | "fixed") => return self.named(json, keyword, space),
             "array" => Kind::Array(self.parse(required(json, "items")?, space)?),
@@ -98,7 +99,7 @@ impl Parser {
         Ok(self.add(kind, properties))
     }
 
-    fn named(&mut self, json: &Document, keyword: &str, space: &str) -> Result<Id, String> {
+    fn named(&mut self, json: &Document, keyword: &str, space: &str) -> Result<Id, ParseFault> {
         let naming = attributes::naming(json, space)?;
         let id = self.slot_of(&naming.name);
         let kind = match keyword {
@@ -106,33 +107,33 @@ impl Parser {
             "fixed" => attributes::fixed(json),
             _ => self.record(json, keyword == "error", naming.name.space()),
         };
-        let kind = kind.map_err(|cause| format!("{keyword} '{}': {cause}", naming.name.0))?;
+        let kind = kind.map_err(|cause| cause.within(keyword, &naming.name.0))?;
         self.define(id, json, naming, kind)
     }
 
     /// A definition may be repeated, as happens when two references contain the same type.
-    fn define(&mut self, id: Id, json: &Document, naming: Naming, kind: Kind) -> Result<Id, String> {
+    fn define(&mut self, id: Id, json: &Document, naming: Naming, kind: Kind) -> Result<Id, ParseFault> {
         let new = Type { properties: attributes::type_properties(json, &kind), kind, naming: Some(naming) };
         match &self.slots[id] {
             None => self.slots[id] = Some(new),
             Some(old) if self.is_same(old, &new) => {}
-            Some(_) => return Err(format!("the type '{}' has two different definitions", new.label())),
+            Some(_) => return Err(ParseFault::Redefined(new.label().into())),
         }
         Ok(id)
     }
 
-    fn record(&mut self, json: &Document, is_error: bool, space: &str) -> Result<Kind, String> {
+    fn record(&mut self, json: &Document, is_error: bool, space: &str) -> Result<Kind, ParseFault> {
         let mut fields = Vec::new();
         for field in required_list(json, "fields")? {
             let name = required_text(field, "name")?;
-            fields.push(self.field(field, name, space).map_err(|cause| format!("field '{name}': {cause}"))?);
+            fields.push(self.field(field, name, space).map_err(|cause| cause.within("field", name))?);
         }
         let positions = attributes::positions(fields.iter().map(|field| field.name.as_str()))
-            .map_err(|name| format!("the field '{name}' occurs twice"))?;
+            .map_err(|name| ParseFault::Repeated { what: "field", name: name.into() })?;
         Ok(Kind::Record(Record { is_error, fields, positions }))
     }
 
-    fn field(&mut self, json: &Document, name: &str, space: &str) -> Result<Field, String> {
+    fn field(&mut self, json: &Document, name: &str, space: &str) -> Result<Field, ParseFault> {
         let type_id = self.parse(required(json, "type")?, space)?;
         Ok(Field {
             name: name.into(),

@@ -5,6 +5,7 @@ use std::any::Any;
 use super::binary::{Input, budget_for, put_bytes};
 use super::from_json::{Encoder, Source};
 use super::parse::Parser;
+use super::parse_fault::ParseFault;
 use super::print::{Style, print};
 use super::resolve::{Part, resolve};
 use super::to_json::{latin1, to_json};
@@ -35,8 +36,8 @@ impl AvroSchema {
             referenced.push(root);
         }
         let first_own = parser.next_id();
-        let root = add(&mut parser, text).map_err(SchemaFault)?;
-        let types = parser.finish().map_err(SchemaFault)?;
+        let root = add(&mut parser, text)?;
+        let types = parser.finish()?;
         let canonical = print(&types, root, &referenced, Style::Java)?.to_string();
         Ok(AvroSchema { types, root, referenced, first_own, canonical })
     }
@@ -69,8 +70,8 @@ impl AvroSchema {
     }
 }
 
-fn add(parser: &mut Parser, text: &str) -> Result<Id, String> {
-    parser.parse(&Document::parse_relaxed(text).map_err(|fault| fault.0)?, "")
+fn add(parser: &mut Parser, text: &str) -> Result<Id, ParseFault> {
+    parser.parse(&Document::parse_relaxed(text).map_err(ParseFault::Json)?, "")
 }
 
 impl Parsed for AvroSchema {

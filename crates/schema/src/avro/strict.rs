@@ -2,6 +2,7 @@
 
 use super::binary::budget_for;
 use super::from_json::{Encoder, Source};
+use super::parse_fault::ParseFault;
 use super::types::{Field, Kind, Type, Types};
 use crate::budget::Budget;
 use crate::fault::SchemaFault;
@@ -31,27 +32,27 @@ pub(super) fn check_defaults(types: &Types, own: &[Type], text_bytes: usize) -> 
     })
 }
 
-fn each(own: &[Type], mut check: impl FnMut(&Type) -> Result<(), String>) -> Result<(), SchemaFault> {
+fn each(own: &[Type], mut check: impl FnMut(&Type) -> Result<(), ParseFault>) -> Result<(), SchemaFault> {
     own.iter().try_for_each(|this| {
-        check(this)
-            .map_err(|cause| SchemaFault(format!("{} '{}': {cause}", this.kind.keyword(), this.label())))
+        check(this).map_err(|cause| cause.within(this.kind.keyword(), this.label()).into())
     })
 }
 
-fn check_name(name: &str) -> Result<(), String> {
+fn check_name(name: &str) -> Result<(), ParseFault> {
     if name.starts_with(|first: char| first.is_alphabetic() || first == '_')
         && name.chars().all(|character| character.is_alphanumeric() || character == '_')
     {
         return Ok(());
     }
-    Err(format!("'{name}' is not a valid name: use letters, digits and '_', and no digit at the beginning"))
+    Err(ParseFault::InvalidName(name.into()))
 }
 
-fn check_default(types: &Types, field: &Field, budget: &mut Budget) -> Result<(), String> {
+fn check_default(types: &Types, field: &Field, budget: &mut Budget) -> Result<(), ParseFault> {
     let Some(default) = &field.default else { return Ok(()) };
     let mut encoder = Encoder { types, budget, out: &mut Vec::new(), source: Source::Declaration };
-    encoder.value(field.type_id, default).map_err(|fault| {
-        let cause = SchemaFault::from(fault);
-        format!("the default {} of the field '{}' is invalid: {cause}", default.excerpt(), field.name)
+    encoder.value(field.type_id, default).map_err(|fault| ParseFault::InvalidDefault {
+        field: field.name.clone(),
+        default: default.excerpt(),
+        cause: fault.into(),
     })
 }

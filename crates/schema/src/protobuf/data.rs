@@ -1,8 +1,11 @@
 //! Converts messages between Protobuf's JSON mapping and the binary encoding.
 
+use std::fmt;
 use std::io;
 
-use prost_reflect::{DynamicMessage, MessageDescriptor, ReflectMessage, SerializeOptions, Value};
+use prost_reflect::{
+    DynamicMessage, FieldDescriptor, MessageDescriptor, ReflectMessage, SerializeOptions, Value,
+};
 use serde_json::ser::Formatter;
 
 use super::maps;
@@ -15,24 +18,45 @@ const BYTES_MAX: usize = 256 << 20;
 /// Approximate memory for a field in a `DynamicMessage`.
 const FIELD_BYTES: usize = 64;
 
-pub(super) fn encode(descriptor: &MessageDescriptor, json: &str) -> Result<Vec<u8>, String> {
+/// Why JSON or bytes are not a message of a given type.
+pub(super) enum MessageFault {
+    Json(serde_json::Error),
+    Binary(prost::DecodeError),
+    MissingField(FieldDescriptor),
+    TooLarge,
+}
+
+impl fmt::Display for MessageFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            MessageFault::Json(error) => error.fmt(f),
+            MessageFault::Binary(error) => error.fmt(f),
+            MessageFault::MissingField(field) => {
+                write!(f, "the required field '{}' is missing", field.full_name())
+            }
+            MessageFault::TooLarge => write!(f, "its JSON has more than {BYTES_MAX} bytes"),
+        }
+    }
+}
+
+pub(super) fn encode(descriptor: &MessageDescriptor, json: &str) -> Result<Vec<u8>, MessageFault> {
     let mut reader = serde_json::Deserializer::from_str(json);
     let message = DynamicMessage::deserialize(descriptor.clone(), &mut reader);
     let mut message =
-        message.and_then(|message| reader.end().map(|()| message)).map_err(|error| error.to_string())?;
+        message.and_then(|message| reader.end().map(|()| message)).map_err(MessageFault::Json)?;
     for_each_message(&mut message, &mut |message| check_required(message))?;
     Ok(maps::encode_sorted(message))
 }
 
 /// Like Java's console consumer, also prints fields that are not set, except messages and members of oneofs.
-pub(super) fn decode(descriptor: &MessageDescriptor, bytes: &[u8]) -> Result<String, String> {
-    let mut message = DynamicMessage::decode(descriptor.clone(), bytes).map_err(|error| error.to_string())?;
+pub(super) fn decode(descriptor: &MessageDescriptor, bytes: &[u8]) -> Result<String, MessageFault> {
+    let mut message = DynamicMessage::decode(descriptor.clone(), bytes).map_err(MessageFault::Binary)?;
     let (mut added, mut has_maps) = (0, false);
     for_each_message(&mut message, &mut |message| {
         check_required(message)?;
         has_maps |= maps::has_entries_to_sort(message);
         added += set_defaults(message);
-        if added > BYTES_MAX { Err(too_large()) } else { Ok(()) }
+        if added > BYTES_MAX { Err(MessageFault::TooLarge) } else { Ok(()) }
     })?;
     let json = print(&message)?;
     let Some(mut document) = has_maps.then(|| Document::parse(&json).ok()).flatten() else { return Ok(json) };
@@ -40,22 +64,23 @@ pub(super) fn decode(descriptor: &MessageDescriptor, bytes: &[u8]) -> Result<Str
     Ok(document.to_string())
 }
 
-fn print(message: &DynamicMessage) -> Result<String, String> {
+fn print(message: &DynamicMessage) -> Result<String, MessageFault> {
     let mut writer = serde_json::Serializer::with_formatter(Output(Vec::new()), Depth(0));
     let options = SerializeOptions::new().skip_default_fields(false);
-    message.serialize_with_options(&mut writer, &options).map_err(|error| error.to_string())?;
-    String::from_utf8(writer.into_inner().0).map_err(|error| error.to_string())
+    message.serialize_with_options(&mut writer, &options).map_err(MessageFault::Json)?;
+    String::from_utf8(writer.into_inner().0)
+        .map_err(|error| MessageFault::Json(serde_json::Error::io(io::Error::other(error))))
 }
 
-type Visitor<'a> = &'a mut dyn FnMut(&mut DynamicMessage) -> Result<(), String>;
+type Visitor<'a> = &'a mut dyn FnMut(&mut DynamicMessage) -> Result<(), MessageFault>;
 
-fn for_each_message(message: &mut DynamicMessage, visitor: Visitor<'_>) -> Result<(), String> {
+fn for_each_message(message: &mut DynamicMessage, visitor: Visitor<'_>) -> Result<(), MessageFault> {
     message.fields_mut().try_for_each(|(_, value)| visit_value(value, visitor))?;
     message.extensions_mut().try_for_each(|(_, value)| visit_value(value, visitor))?;
     visitor(message)
 }
 
-fn visit_value(value: &mut Value, visitor: Visitor<'_>) -> Result<(), String> {
+fn visit_value(value: &mut Value, visitor: Visitor<'_>) -> Result<(), MessageFault> {
     match value {
         Value::Message(message) => for_each_message(message, visitor),
         Value::List(list) => list.iter_mut().try_for_each(|value| visit_value(value, visitor)),
@@ -64,10 +89,10 @@ fn visit_value(value: &mut Value, visitor: Visitor<'_>) -> Result<(), String> {
     }
 }
 
-fn check_required(message: &DynamicMessage) -> Result<(), String> {
+fn check_required(message: &DynamicMessage) -> Result<(), MessageFault> {
     let missing =
         message.descriptor().fields().find(|field| field.is_required() && !message.has_field(field));
-    missing.map_or(Ok(()), |field| Err(format!("the required field '{}' is missing", field.full_name())))
+    missing.map_or(Ok(()), |field| Err(MessageFault::MissingField(field)))
 }
 
 /// Sets the optional fields of proto2, which the serializer would leave out. Returns the size of all defaults.
@@ -89,16 +114,12 @@ fn set_defaults(message: &mut DynamicMessage) -> usize {
     bytes
 }
 
-fn too_large() -> String {
-    format!("its JSON has more than {BYTES_MAX} bytes")
-}
-
 struct Output(Vec<u8>);
 
 impl io::Write for Output {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.0.len() + bytes.len() > BYTES_MAX {
-            Err(io::Error::other(too_large()))
+            Err(io::Error::other(MessageFault::TooLarge.to_string()))
         } else {
             self.0.write(bytes)
         }
