@@ -28,8 +28,7 @@ pub(super) struct Source {
 impl Source {
     /// `text` has passed the check of limits.
     pub fn parse(name: &str, text: &str) -> Result<Source, String> {
-        let mut file: FileDescriptorProto =
-            protox::file::File::from_source("", text).map_err(|error| syntax_error(&error, text))?.into();
+        let mut file = protox_parse::parse("", text).map_err(|error| syntax_error(&error, text))?;
         let locations = file.source_code_info.take().unwrap_or_default();
         file.name = Some(name.into());
         if locations.location.iter().any(|location| location.path == [SYNTAX]) {
@@ -57,7 +56,7 @@ impl Source {
 }
 
 /// Only the debug form of the error has the position, as `file:line:column: cause`. It has none at the end of `text`.
-fn syntax_error(error: &protox::Error, text: &str) -> String {
+fn syntax_error(error: &protox_parse::ParseError, text: &str) -> String {
     let (debug, cause) = (format!("{error:?}"), error.to_string());
     let mut position = debug.strip_suffix(cause.as_str()).unwrap_or_default().rsplit(':').skip(1);
     // The parser has the same message for both faults.
