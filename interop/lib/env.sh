@@ -98,19 +98,25 @@ install_python() {
   cp "$wanted" "$installed"
 }
 
-# jars POM FOLDER: the jars that a pom.xml names.
+# jars POM FOLDER: fills FOLDER with the jars that a pom.xml names, and replaces them when the pom.xml changes.
 jars() {
-  [[ -e $2/.done ]] && return
+  cmp -s "$1" "$2/pom.xml" && return
+  rm -rf "$2"
   fetch mvn -q -B -f "$1" dependency:copy-dependencies -DoutputDirectory="$2"
-  touch "$2/.done"
+  cp "$1" "$2/pom.xml"
+}
+
+# The same for a caller that holds no lock. No lock is needed if the jars are up to date.
+need_jars() {
+  cmp -s "$1" "$2/pom.xml" || alone jars "$@"
 }
 
 need_kafka_tools() {
-  [[ -e $INTEROP_TOOLS/.done ]] || alone jars "$interop/lib/kafka-tools/pom.xml" "$INTEROP_TOOLS"
+  need_jars "$interop/lib/kafka-tools/pom.xml" "$INTEROP_TOOLS"
 }
 
 need_kafka_broker() {
-  [[ -e $INTEROP_BROKER/.done ]] || alone jars "$interop/lib/kafka-broker/pom.xml" "$INTEROP_BROKER"
+  need_jars "$interop/lib/kafka-broker/pom.xml" "$INTEROP_BROKER"
 }
 
 # with_loop_devices SCRIPT ARGUMENT...: runs a script that uses loop_disk.py, in a mount namespace that ends with it.

@@ -41,7 +41,7 @@ def archive(home: pathlib.Path, program: Program) -> pathlib.Path:
         return root
     (root / "bin").mkdir(parents=True)
     for name, main in (("topics", "org.apache.kafka.tools.TopicCommand"), ("acls", "org.apache.kafka.tools.AclCommand"),
-                       ("configs", "kafka.admin.ConfigCommand")):
+                       ("configs", "org.apache.kafka.tools.ConfigCommand")):
         script = root / "bin" / f"kafka-{name}.sh"
         script.write_text("#!/bin/sh\nexec " + " ".join(f"'{word}'" for word in tool(main)) + ' "$@"\n')
         script.chmod(0o755)

@@ -7,5 +7,5 @@ export CONNECT=$INTEROP_WORK/connect
 need_python
 need_kafka_broker
 need_klamm
-[[ -e $CONNECT/.done ]] || alone jars "$interop/applications/connect/pom.xml" "$CONNECT"
+need_jars "$interop/applications/connect/pom.xml" "$CONNECT"
 python "$interop/applications/connect/connect.py" "$@"

@@ -38,7 +38,8 @@ def tool_line(owner: str, tool: str, settings: Settings, *arguments: str) -> lis
     if owner == OURS:
         return [os.environ["KLAMM_BIN"], tool, *words]
     # The first run archives its loaded classes, which halves the start time of the others.
-    kept = pathlib.Path(os.environ["INTEROP_WORK"]) / f"failover-{tool}.jsa"
+    # Next to the jars, so that it is removed when they change.
+    kept = pathlib.Path(os.environ["INTEROP_TOOLS"]) / f"failover-{tool}.jsa"
     archive = f"-XX:SharedArchiveFile={kept}" if kept.exists() else f"-XX:ArchiveClassesAtExit={kept}"
     return ["java", "-Xmx128M", *FRUGAL, archive, "-Xlog:disable", "-Dsun.net.inetaddr.ttl=0",
             "-Dsun.net.inetaddr.negative.ttl=0", f"-Dlog4j2.configurationFile={INTEROP}/lib/kafka-tools/log4j2.xml",

@@ -1,6 +1,5 @@
 """Runs, compares and records scenarios of Kafka's command line tools. run.sh describes the arguments."""
 import argparse
-import os
 import pathlib
 import shutil
 import subprocess
@@ -40,7 +39,6 @@ def parse():
     arguments = parser.parse_args()
     arguments.ways = list(WAYS) if arguments.ways == "all" else arguments.ways.split(",")
     assert {way.split("/")[0] for way in arguments.ways} <= set(WAYS), f"the ways are {', '.join(WAYS)}"
-    assert not arguments.record or "INTEROP_KAFKA" in os.environ, "data is recorded from a whole Kafka: INTEROP_KAFKA=..."
     return arguments
 
 
@@ -111,6 +109,9 @@ def run_scenario(way, name, scenario, arguments):
 
 def record(way, scenario):
     for step, ran in way.run(scenario):
+        if not way.is_comparable(step):
+            print(f"$ {step.command}\n    not recorded: set INTEROP_KAFKA for the output of the shell script")
+            continue
         step.stdout, step.stderr, step.code = ran.stdout, ran.stderr, ran.code
         print(f"$ {step.command}")
         for line in ran.lines():

@@ -258,22 +258,21 @@ class Way:
     def broker_is_gone(self):
         return self.server is not None and not self.server.nodes[1].is_running()
 
-    def says_the_same(self, step):
-        """Whether the tools are new enough for the recorded output."""
-        since = step.option("since")
-        return not since or self.tools.version >= tuple(map(int, since.split(".")))
+    def is_comparable(self, step):
+        """Whether the tools can print all of the recorded output."""
+        return self.tools.has_scripts or step.option("script") is None
 
     def can(self, scenario):
         """Whether these tools have all commands of the scenario and print at least one output that is compared."""
         steps = scenario.steps
-        return any(map(self.says_the_same, steps)) and all(self.tools.can(s.command.split()[0]) for s in steps)
+        return any(map(self.is_comparable, steps)) and all(self.tools.can(s.command.split()[0]) for s in steps)
 
     def differences(self, scenario):
         lines = []
         try:
             for step, ran in self.run(scenario):
                 wanted = expected(step, self.broker)
-                if wanted != ran.lines() and self.says_the_same(step):
+                if wanted != ran.lines() and self.is_comparable(step):
                     lines.append(f"$ {step.command}")
                     lines += difflib.unified_diff(wanted, ran.lines(), "Kafka", "here", lineterm="", n=3)
         except Exception:

@@ -27,7 +27,7 @@ OPTIONS = {
     "grep": "a regular expression: only what it finds is compared, or what its groups are, a line for each line",
     "keep": "a name and a regular expression: its groups in standard output become the placeholders {NAME1}, {NAME2}",
     "klamm-lacks": "APIs that Klamm does not serve yet; once it does the scenario fails",
-    "since": "the first version of Kafka's tools that prints this; of older ones it is not compared",
+    "script": "Kafka's shell script prints a part of the output, so it is not compared when only the Java class runs",
 }
 
 

@@ -1,4 +1,4 @@
-"""Whose tools, and how each is called."""
+"""The command lines of Klamm's tools and of Kafka's."""
 import os
 import pathlib
 import subprocess
@@ -35,11 +35,8 @@ CLASSES = {
     "kafka-verifiable-consumer": f"{TOOLS}.VerifiableConsumer",
     "kafka-e2e-latency": f"{TOOLS}.EndToEndLatency",
 }
-# Where the class was before 4.4.
-OLD_CLASSES = {"kafka-configs": "kafka.admin.ConfigCommand"}
 # Tools that are shell scripts, or start with one.
 SCRIPTS = ("kafka-server-start", "kafka-server-stop", "kafka-broker-api-versions")
-NEWEST = (4, 4)
 
 
 def environment(folder):
@@ -51,7 +48,7 @@ def environment(folder):
 
 class Ours:
     """Links to the program, by the names of Kafka's scripts."""
-    version = NEWEST
+    has_scripts = True
 
     def __init__(self, home):
         self.bin = home / "bin"
@@ -70,35 +67,31 @@ class Ours:
 
 
 class Jvm:
-    """Kafka's own. INTEROP_KAFKA names a whole Kafka 4.4: from it the data is recorded. Without it these are the tools
-    of 4.3.1 and kafka-storage of 4.4.0, without the shell scripts: all that Maven Central has."""
+    """Kafka's tools. They are the jars of Maven Central, which has no shell scripts, unless INTEROP_KAFKA names the folder
+    of a Kafka 4.4.0 distribution."""
 
     def __init__(self, home):
         kafka = os.environ.get("INTEROP_KAFKA")
         self.kafka = pathlib.Path(kafka) if kafka else None
-        self.version = NEWEST if kafka else (4, 3)
+        self.has_scripts = self.kafka is not None
         self.bin = self.kafka / "bin" if kafka else home / "bin"
         self.home = home
 
     def line(self, tool, words):
         if self.kafka and tool in SCRIPTS:
             return [str(self.bin / f"{tool}.sh"), *words]
-        name = CLASSES[tool]
-        if not self.kafka and tool in OLD_CLASSES:
-            name = OLD_CLASSES[tool]
         return ["java", "-Xmx256M", *jvm.FRUGAL, *self.archive(tool), "-Xlog:disable",
                 f"-Dlog4j2.configurationFile={jvm.INTEROP}/lib/kafka-tools/log4j2.xml",
-                "-cp", self.classpath(tool), name, *words]
+                "-cp", self.classpath(), CLASSES[tool], *words]
 
-    def classpath(self, tool):
-        if self.kafka:
-            return f"{self.kafka}/libs/*"
-        return f"{os.environ['INTEROP_BROKER' if tool == 'kafka-storage' else 'INTEROP_TOOLS']}/*"
+    def classpath(self):
+        return f"{self.kafka}/libs/*" if self.kafka else f"{os.environ['INTEROP_TOOLS']}/*"
 
     def archive(self, tool):
-        """Classes that one run loaded are kept for the next: starting costs half."""
-        kept = pathlib.Path(os.environ["INTEROP_WORK"]) / f"cli-{'.'.join(map(str, self.version))}-{tool}.jsa"
+        """Keeps the loaded classes for the next run, which halves the start time. The file is removed with the jars."""
+        kept = pathlib.Path(os.environ["INTEROP_TOOLS"]) / f"cli-{'distribution' if self.kafka else 'maven'}-{tool}.jsa"
         return [f"-XX:SharedArchiveFile={kept}"] if kept.exists() else [f"-XX:ArchiveClassesAtExit={kept}"]
 
     def can(self, tool):
-        return self.kafka is not None or tool in CLASSES
+        # Kafka's metadata shell hangs in about one of six starts on a busy machine, so its jar is not fetched.
+        return self.kafka is not None or (tool in CLASSES and tool != "kafka-metadata-shell")

@@ -7,6 +7,6 @@ export MIRROR_MAKER=$INTEROP_WORK/mirror-maker
 
 need_client_programs
 need_klamm
-[[ -e $MIRROR_MAKER/.done ]] || alone jars "$interop/security/logins/pom.xml" "$MIRROR_MAKER"
+need_jars "$interop/security/logins/pom.xml" "$MIRROR_MAKER"
 export PYTHONPATH=$PYTHONPATH:$interop/clients/matrix:$interop/clients/matrix/python
 python "$interop/security/logins/security.py" "$@"

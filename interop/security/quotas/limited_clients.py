@@ -22,7 +22,7 @@ Transfer = Callable[[str, str], float]
 
 
 def configs(bootstrap: str, *words: str) -> str:
-    line = tool("kafka.admin.ConfigCommand", "--bootstrap-server", bootstrap, *words)
+    line = tool("org.apache.kafka.tools.ConfigCommand", "--bootstrap-server", bootstrap, *words)
     return subprocess.run(line, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
