@@ -48,6 +48,15 @@ need_klamm() {
   [[ -x $KLAMM_BIN ]] || (cd "$repo" && cargo build --release)
 }
 
+# cargo_example PACKAGE NAME: builds an example of the workspace and prints its path. With RUST_PROFILE=dev it is not optimised, and
+# has the features of `cargo test --workspace`, which has therefore built it already.
+cargo_example() {
+  local profile=${RUST_PROFILE:-release} packages=(--package "$1")
+  [[ $profile != dev ]] || packages=(--workspace)
+  (cd "$repo" && cargo build --profile "$profile" "${packages[@]}" --example "$2" &&
+    realpath -e "${CARGO_TARGET_DIR:-target}/${profile/#dev/debug}/examples/$2")
+}
+
 need_kcat() {
   export PATH=$PATH:$INTEROP_WORK/kcat/bin
   command -v kcat >/dev/null && return

@@ -15,6 +15,6 @@ command -v openssl >/dev/null || cannot_run "openssl is not installed"
 ((EUID != 0)) || command -v setpriv >/dev/null || cannot_run "setpriv is not installed; OpenSearch does not run as root"
 need_python
 need_klamm
-[[ -n ${EXAMPLE:-} ]] || (cd "$repo" && cargo build --release --example wikimedia)
-export EXAMPLE=${EXAMPLE:-$repo/target/release/examples/wikimedia}
+EXAMPLE=${EXAMPLE:-$(cargo_example klamm wikimedia)}
+export EXAMPLE
 python "$interop/applications/course/course.py" "$@"

@@ -5,6 +5,6 @@ need_python
 need_kafka_tools
 need_kafka_broker
 need_klamm
-[[ -n ${EXAMPLE:-} ]] || (cd "$repo" && cargo build --release -p klamm-client --example exactly_once)
-export EXAMPLE=${EXAMPLE:-$repo/target/release/examples/exactly_once}
+EXAMPLE=${EXAMPLE:-$(cargo_example klamm-client exactly_once)}
+export EXAMPLE
 python "$interop/clients/exactlyonce/exactlyonce.py" "$@"

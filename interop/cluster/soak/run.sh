@@ -4,7 +4,7 @@ source "$(dirname "$0")/../../lib/env.sh"
 need_python
 need_klamm
 need_kcat
-# Klamm's own client is tested too: its example comes from the same build, if the sources are there.
-export GROUP_LOAD=${GROUP_LOAD:-$(dirname "$KLAMM_BIN")/examples/group_load}
-[[ -x $GROUP_LOAD ]] || (cd "$repo" && cargo build --release -p klamm-client-core --example group_load)
+# Klamm's own client is tested too, with its example group_load, which is built unless GROUP_LOAD names it.
+GROUP_LOAD=${GROUP_LOAD:-$(cargo_example klamm-client-core group_load)}
+export GROUP_LOAD
 python "$interop/cluster/soak/soak.py" "$@"

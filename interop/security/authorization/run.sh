@@ -24,7 +24,7 @@ random() {
   decisions=$(mktemp)
   trap 'rm -f "$decisions"' EXIT
   decide "${1:-20000}" "$decisions"
-  (cd "$repo" && KLAMM_ACL_DECISIONS=$decisions cargo test -q -p klamm-security --test standard_authorizer -- --nocapture)
+  (cd "$repo" && KLAMM_ACL_DECISIONS=$decisions cargo test -q --workspace --test standard_authorizer -- --nocapture)
 }
 
 case ${1:-} in

@@ -15,6 +15,9 @@ need_kafka_broker
 if [[ -z ${KLAMM_GSSAPI_BIN:-} ]]; then
   # A copy, because other builds replace the file.
   KLAMM_GSSAPI_BIN=$INTEROP_WORK/klamm-gssapi
-  (cd "$repo" && cargo build --features gssapi && cp "${CARGO_TARGET_DIR:-target}/debug/klamm" "$KLAMM_GSSAPI_BIN")
+  # With the whole workspace and an example, the features are those of `cargo test --workspace`. So after the tests only the
+  # crates that depend on klamm-gssapi are built again.
+  (cd "$repo" && cargo build --workspace --features gssapi --bin klamm --example group_load &&
+    cp "${CARGO_TARGET_DIR:-target}/debug/klamm" "$KLAMM_GSSAPI_BIN")
 fi
 KLAMM_BIN=$KLAMM_GSSAPI_BIN python "$interop/security/kerberos/kerberos.py" "$@"
