@@ -30,7 +30,8 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask COMMAND
 
-  ci                       run the basic checks, what the commit can affect, and some other steps, in 40 minutes
+  ci                       run the basic checks, what recent commits can affect, and other steps in turn, in 45 minutes
+  ci --plan                print the steps that this would run
   ci --all | --list | STEP ...
                            run all steps, print them, or run the steps named
   tidy                     rules about imports, I/O, words, file headers, unused files, generated pages
@@ -66,6 +67,7 @@ fn main() -> ExitCode {
         ["package", profile] if !profile.starts_with('-') => package::run(&repo, profile),
         ["ci"] => ci::run_chosen(&repo),
         ["ci", "--all"] => ci::run_all(&repo),
+        ["ci", "--plan"] => ci::print_chosen(&repo),
         ["ci", "--list"] => ci::list(),
         ["ci", ref steps @ ..] => ci::run_named(&repo, steps),
         ["--help" | "-h" | "help"] => {

@@ -1,42 +1,77 @@
-//! What `git` knows about a commit: the files that it changes and its place in the history.
+//! What `git` knows about a commit: the files that recent commits have changed, and its place in the history.
 
-use super::seeds::seed_of_tree;
-use crate::repo::Repo;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Names of the main branch. The first that exists counts.
 const MAIN: [&str; 3] = ["origin/HEAD", "origin/main", "main"];
+/// Minimum number of recent commits.
+const RECENT_COMMITS_MIN: usize = 8;
+/// A clone of the main branch does not show which commits were pushed together, so all commits count as recent that are at
+/// most this number of seconds older than the last one.
+const RECENT_SECONDS: u64 = 12 * 60 * 60;
 
-/// The files that differ from the main branch, or on the main branch from the parent of the last commit, with changes that are
-/// not committed. `None` in a clone that has neither, and in a folder without `git`.
-pub fn changed_files(root: &Path) -> Option<Vec<PathBuf>> {
+/// A changed file.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Change {
+    pub file: PathBuf,
+    /// Number of added and removed lines; 0 for a file that is binary or was only renamed.
+    pub lines: u32,
+}
+
+/// The changes of the recent commits, and those that are not committed. `None` in a clone with a single commit, and in a
+/// folder without `git`.
+pub fn recent(root: &Path) -> Option<Vec<Change>> {
     let base = base(root)?;
-    let changed = git(root, &["diff", "--name-only", "--no-renames", "-z", &base])?;
-    let new = git(root, &["ls-files", "--others", "--exclude-standard", "-z"])?;
-    let names = changed.split('\0').chain(new.split('\0'));
-    Some(names.filter(|name| !name.is_empty()).map(PathBuf::from).collect())
+    let mut changes = parse_numstat(&git(root, &["diff", "--numstat", "--find-renames", "-z", &base])?)?;
+    for name in git(root, &["ls-files", "--others", "--exclude-standard", "-z"])?.split_terminator('\0') {
+        let lines = std::fs::read_to_string(root.join(name)).map_or(0, |text| text.lines().count());
+        changes.push(Change { file: name.into(), lines: lines.try_into().unwrap_or(u32::MAX) });
+    }
+    Some(changes)
 }
 
-/// The last commit that is not tested here.
+/// The last commit that is not recent. On a branch, the commits that the main branch lacks are recent, whatever their age.
 fn base(root: &Path) -> Option<String> {
-    let head = git(root, &["rev-parse", "--verify", "HEAD"])?;
-    let fork = MAIN.iter().find_map(|main| git(root, &["merge-base", "HEAD", main]));
-    let parent = || git(root, &["rev-parse", "--verify", "HEAD^"]);
-    fork.filter(|fork| *fork != head).or_else(parent).map(|commit| commit.trim().to_owned())
+    let log = git(root, &["log", "--first-parent", "--format=%H %ct", "HEAD", "--"])?;
+    let mut commits: Vec<(&str, u64)> = Vec::new();
+    for line in log.lines() {
+        let (hash, time) = line.split_once(' ')?;
+        commits.push((hash, time.parse().ok()?));
+    }
+    let ahead = MAIN.iter().find_map(|main| count(root, &format!("{main}..HEAD"))).filter(|ahead| *ahead > 0);
+    let since = commits.first()?.1.saturating_sub(RECENT_SECONDS);
+    // A rebase can leave older commits between newer ones.
+    let recent =
+        ahead.unwrap_or_else(|| commits.iter().rposition(|(_, time)| *time >= since).unwrap_or(0) + 1);
+    let base = recent.max(RECENT_COMMITS_MIN).min(commits.len() - 1);
+    (base > 0).then(|| commits[base].0.to_owned())
 }
 
-/// A part of 2⁶⁴ for each commit, far from those of the last commits. Without them, it comes from the content.
-pub fn turn(repo: &Repo) -> u64 {
-    let is_whole = git(&repo.root, &["rev-parse", "--is-shallow-repository"])
-        .is_some_and(|answer| answer.trim() == "false");
-    let count = git(&repo.root, &["rev-list", "--count", "HEAD"]).filter(|_| is_whole);
-    count.and_then(|count| count.trim().parse().ok()).map_or_else(|| turn_of(seed_of_tree(repo)), turn_of)
+/// Reads the output of `git diff --numstat -z`. A renamed file has an empty name, followed by its old and its new name.
+fn parse_numstat(output: &str) -> Option<Vec<Change>> {
+    let mut changes = Vec::new();
+    let mut entries = output.split_terminator('\0');
+    while let Some(entry) = entries.next() {
+        let (added, rest) = entry.split_once('\t')?;
+        let (removed, name) = rest.split_once('\t')?;
+        let name = if name.is_empty() { entries.nth(1)? } else { name };
+        // A binary file has dashes instead of numbers.
+        let lines = added.parse().unwrap_or(0) + removed.parse().unwrap_or(0);
+        changes.push(Change { file: name.into(), lines });
+    }
+    Some(changes)
 }
 
-/// Multiples of the golden ratio, which spread evenly.
-pub fn turn_of(number: u64) -> u64 {
-    number.wrapping_mul(0x9E37_79B9_7F4A_7C15)
+/// The number of the last commit, which is one more than that of its first parent. `None` without the whole history.
+pub fn commit_number(root: &Path) -> Option<usize> {
+    git(root, &["rev-parse", "--is-shallow-repository"]).filter(|answer| answer.trim() == "false")?;
+    count(root, "HEAD")
+}
+
+/// Number of commits in a range, without those of merged branches.
+fn count(root: &Path, range: &str) -> Option<usize> {
+    git(root, &["rev-list", "--count", "--first-parent", range, "--"])?.trim().parse().ok()
 }
 
 /// What `git` prints, if it succeeds.
@@ -50,47 +85,85 @@ fn git(root: &Path, arguments: &[&str]) -> Option<String> {
 mod tests {
     use super::*;
     use std::fs;
+    use std::ops::Range;
 
-    /// A repository with two commits on `main`.
-    fn repository(folder: &Path) {
-        fs::create_dir_all(folder).expect("a new folder");
-        run(folder, &["init", "-q", "-b", "main"]);
-        commit(folder, "first");
-        commit(folder, "second");
+    const HOUR: u64 = 60 * 60;
+
+    fn run(folder: &Path, arguments: &[&str], time: u64) {
+        let mut git = Command::new("git");
+        git.args(["-c", "user.name=a", "-c", "user.email=a@b"]).args(arguments).current_dir(folder);
+        git.env("GIT_COMMITTER_DATE", format!("@{} +0000", 1_800_000_000 + time));
+        assert!(git.status().is_ok_and(|status| status.success()), "git {}", arguments.join(" "));
     }
 
-    fn commit(folder: &Path, name: &str) {
-        fs::write(folder.join(name), name).expect("a new file");
-        run(folder, &["add", "."]);
-        run(folder, &["-c", "user.name=a", "-c", "user.email=a@b", "commit", "-q", "-m", name]);
+    /// Commits one file for each number, which is its name and its content.
+    fn commit(folder: &Path, numbers: Range<u64>, time: impl Fn(u64) -> u64) {
+        for number in numbers {
+            fs::write(folder.join(number.to_string()), format!("{number}\n")).unwrap();
+            run(folder, &["add", "."], 0);
+            run(folder, &["commit", "-q", "-m", "a commit"], time(number));
+        }
     }
 
-    fn run(folder: &Path, arguments: &[&str]) {
-        assert!(git(folder, arguments).is_some(), "git {}", arguments.join(" "));
+    /// A repository in `home` with the commits 0 to 9 on `main`, one day after the other.
+    fn origin(home: &Path) -> PathBuf {
+        run(home, &["init", "-q", "-b", "main", "origin"], 0);
+        commit(&home.join("origin"), 0..10, |number| number * 24 * HOUR);
+        home.join("origin")
     }
 
-    fn names(folder: &Path) -> Option<Vec<String>> {
-        Some(changed_files(folder)?.iter().map(|file| file.display().to_string()).collect())
+    fn clone(home: &Path, name: &str, options: &[&str]) -> PathBuf {
+        let url = format!("file://{}", home.join("origin").display());
+        run(home, &[&["clone", "-q"], options, &[&url, name]].concat(), 0);
+        home.join(name)
+    }
+
+    fn assert_recent(folder: &Path, numbers: Range<u64>) {
+        let changes = recent(folder).unwrap();
+        let mut found: Vec<u64> =
+            changes.iter().map(|change| change.file.to_str().unwrap().parse().unwrap()).collect();
+        found.sort_unstable();
+        assert_eq!(found, numbers.collect::<Vec<_>>());
     }
 
     #[test]
-    fn changes_are_those_since_the_main_branch_or_the_parent() {
-        let home = tempfile::tempdir().expect("a temporary folder");
-        let origin = home.path().join("origin");
-        repository(&origin);
-        assert_eq!(names(&origin), Some(vec!["second".to_owned()]), "the last commit");
-        fs::write(origin.join("new"), "").expect("a new file");
-        assert_eq!(names(&origin), Some(vec!["second".to_owned(), "new".to_owned()]), "not committed");
+    fn a_fresh_clone_sees_all_commits_of_the_last_hours_and_at_least_eight() {
+        let home = tempfile::tempdir().unwrap();
+        let origin = origin(home.path());
+        assert_recent(&origin, 2..10);
+        commit(&origin, 10..22, |number| (1000 + number) * HOUR);
+        let fresh = clone(home.path(), "fresh", &[]);
+        assert_recent(&fresh, 10..22);
+        assert_eq!(commit_number(&fresh), Some(22));
+        fs::write(fresh.join("22"), "not committed").unwrap();
+        assert_recent(&fresh, 10..23);
+    }
 
-        let url = format!("file://{}", origin.display());
-        run(home.path(), &["clone", "-q", &url, "whole"]);
-        let whole = home.path().join("whole");
-        assert_eq!(names(&whole), Some(vec!["second".to_owned()]));
-        commit(&whole, "third");
-        commit(&whole, "fourth");
-        assert_eq!(names(&whole), Some(vec!["fourth".to_owned(), "third".to_owned()]), "since origin/main");
+    #[test]
+    fn a_branch_sees_all_commits_since_the_main_branch() {
+        let home = tempfile::tempdir().unwrap();
+        origin(home.path());
+        let branch = clone(home.path(), "branch", &[]);
+        commit(&branch, 10..20, |number| number * 24 * HOUR);
+        assert_recent(&branch, 10..20);
+    }
 
-        run(home.path(), &["clone", "-q", "--depth", "1", &url, "shallow"]);
-        assert_eq!(names(&home.path().join("shallow")), None);
+    #[test]
+    fn a_shallow_clone_sees_what_it_has() {
+        let home = tempfile::tempdir().unwrap();
+        origin(home.path());
+        assert_recent(&clone(home.path(), "three", &["--depth", "3"]), 8..10);
+        let one = clone(home.path(), "one", &["--depth", "1"]);
+        assert_eq!((recent(&one), commit_number(&one)), (None, None));
+    }
+
+    #[test]
+    fn renamed_and_binary_files_are_read() {
+        let output = ["3\t4\ta b", "-\t-\timage", "0\t1\t", "old", "new", ""].join("\0");
+        let change = |file: &str, lines| Change { file: file.into(), lines };
+        assert_eq!(
+            parse_numstat(&output),
+            Some(vec![change("a b", 7), change("image", 0), change("new", 1)])
+        );
     }
 }

@@ -2,35 +2,46 @@
 //!
 //! A failed step does not stop the following ones, so that one run shows every problem. With `CI=true` in the
 //! environment, a step that cannot run counts as failed; otherwise it is skipped with its reason. Steps that the machine
-//! forbids, for instance a mount in a container, are left out and listed at the end.
+//! forbids, for instance a mount in a container, are left out and listed at the end, and so are optional steps for which
+//! no time is left.
 //!
 //! Cargo's steps run one after the other. Suites wait more than they compute, so two of them run at a time; the output
 //! of a suite is shown when it ends.
 
 mod changes;
 mod choice;
+mod deadline;
 mod excerpt;
 mod needs;
+mod properties;
 mod queue;
 mod seeds;
 mod steps;
 mod suites;
 mod table;
+mod turns;
 
 use crate::Findings;
 use crate::repo::Repo;
-use choice::Reason;
+use deadline::{Deadline, RUN_SECONDS_MAX};
 use queue::{LANES, Queue};
 use std::fs::File;
 use std::io::{self, Read, Seek};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
-use steps::{Outcome, Output, Step};
+use steps::{Outcome, Output, Planned, Reason, Step};
+use turns::TURNS;
 
-/// Prints all steps in their order.
+/// Prints all steps in their order, and the turns.
 pub fn list() -> Findings {
-    for step in table::all() {
+    let steps = table::all();
+    for step in &steps {
         println!("{:<20}{:>4} s  {}", step.name, step.seconds, step.meaning);
+    }
+    println!();
+    for (number, turn) in TURNS.iter().enumerate() {
+        let seconds = choice::duration(steps.iter().filter(|step| turn.contains(&step.name)));
+        println!("turn {number:<15}{seconds:>4} s  {}", turn.join(" "));
     }
     Findings::new()
 }
@@ -46,48 +57,85 @@ pub fn run_named(repo: &Repo, names: &[&str]) -> Findings {
         return unknown;
     }
     steps.retain(|step| names.contains(&step.name));
-    run(repo, steps)
+    run(repo, without_limit(steps))
 }
 
 /// Runs every step.
 pub fn run_all(repo: &Repo) -> Findings {
-    run(repo, table::all())
+    run(repo, without_limit(table::all()))
+}
+
+fn without_limit(steps: Vec<Step>) -> Vec<Planned> {
+    steps.into_iter().map(|step| Planned { step, reason: Reason::Always }).collect()
 }
 
 /// Runs the steps that the commit chooses, see [`choice`].
 pub fn run_chosen(repo: &Repo) -> Findings {
+    run(repo, plan(repo))
+}
+
+/// Prints the steps that the commit chooses, and runs nothing.
+pub fn print_chosen(repo: &Repo) -> Findings {
+    plan(repo);
+    Findings::new()
+}
+
+/// Selects the steps for the commit and prints them.
+fn plan(repo: &Repo) -> Vec<Planned> {
     let steps = table::all();
-    let changed = changes::changed_files(&repo.root);
-    match &changed {
-        Some(files) => println!("== files changed: {}", files.len()),
+    let changes = changes::recent(&repo.root);
+    match &changes {
+        Some(changes) => println!("== files changed by recent commits: {}", changes.len()),
         None => println!("== git does not know which files have changed, so the steps take turns"),
     }
-    let reasons = choice::choose(&steps, &changed.unwrap_or_default(), changes::turn(repo));
+    let commit = changes::commit_number(&repo.root).unwrap_or_else(|| {
+        println!("   git does not have the whole history, so the content of the commit selects the turn");
+        (seeds::seed_of_tree(repo) % TURNS.len() as u64) as usize
+    });
+    let reasons = choice::choose(&steps, &changes.unwrap_or_default(), commit);
     for (reason, title) in [
-        (Some(Reason::Always), "run always, or have changed"),
-        (Some(Reason::Changed), "cover changed files"),
+        (Some(Reason::Always), "run always"),
         (Some(Reason::Turn), "have their turn"),
+        (Some(Reason::Changed), "cover changed files"),
+        (Some(Reason::Spare), "fill the remaining time"),
         (None, "do not run, unless named or with --all"),
     ] {
         let these = steps.iter().zip(&reasons).filter(|(_, its)| **its == reason);
         let names: Vec<&str> = these.map(|(step, _)| step.name).collect();
         println!("   {title}: {}", if names.is_empty() { "none".into() } else { names.join(" ") });
     }
-    let chosen = steps.into_iter().zip(reasons).filter(|(_, reason)| reason.is_some());
-    let chosen: Vec<Step> = chosen.map(|(step, _)| step).collect();
-    println!("   usual duration on two cores: {} minutes", choice::duration(chosen.iter()).div_ceil(60));
-    run(repo, chosen)
+    let planned =
+        steps.into_iter().zip(reasons).filter_map(|(step, reason)| Some(Planned { step, reason: reason? }));
+    let planned: Vec<Planned> = planned.collect();
+    let seconds = choice::duration(planned.iter().map(|planned| &planned.step));
+    println!("   usual duration on two cores: {} minutes", seconds.div_ceil(60));
+    planned
 }
 
-fn run(repo: &Repo, steps: Vec<Step>) -> Findings {
-    let (suites, alone): (Vec<_>, Vec<_>) = steps.into_iter().partition(|step| step.suite().is_some());
-    let start = Instant::now();
-    let mut results: Vec<_> = alone.iter().map(|step| run_step(repo, step)).collect();
+/// Runs the steps whose turn it is before the other optional ones, so that a slow machine leaves them out last.
+fn run(repo: &Repo, planned: Vec<Planned>) -> Findings {
+    let mut deadline = match Deadline::new() {
+        Ok(deadline) => deadline,
+        Err(fault) => return vec![fault],
+    };
+    let (suites, alone): (Vec<_>, Vec<_>) =
+        planned.into_iter().partition(|planned| planned.step.suite().is_some());
+    let with_reason = |reason| alone.iter().filter(move |planned| planned.reason == reason);
+    let run_alone = |reason, deadline: Deadline| {
+        with_reason(reason).map(move |planned| run_step(repo, planned, deadline))
+    };
+
+    let mut results: Vec<_> = run_alone(Reason::Always, deadline).collect();
+    let usual = choice::duration(with_reason(Reason::Always).map(|planned| &planned.step));
+    deadline.calibrate(usual, results.iter().map(|result| result.took).sum());
+    results.extend(run_alone(Reason::Turn, deadline));
     results.extend(match &suites[..] {
-        [one] => vec![run_step(repo, one)],
-        many => run_in_lanes(repo, many),
+        [one] => vec![run_step(repo, one, deadline)],
+        many => run_in_lanes(repo, many, deadline),
     });
-    summarize(&results, start.elapsed())
+    results.extend(run_alone(Reason::Changed, deadline));
+    results.extend(run_alone(Reason::Spare, deadline));
+    summarize(&results, deadline.elapsed())
 }
 
 struct StepResult {
@@ -98,43 +146,60 @@ struct StepResult {
     excerpt: String,
 }
 
+/// The result of an optional step that would end too late, or `None` if the step can begin.
+fn too_late(Planned { step, reason }: &Planned, deadline: Deadline) -> Option<StepResult> {
+    let can_begin = *reason == Reason::Always || deadline.allows(step.seconds, deadline.elapsed());
+    let result = StepResult {
+        name: step.name,
+        outcome: Outcome::NoTime,
+        took: Duration::ZERO,
+        excerpt: String::new(),
+    };
+    (!can_begin).then_some(result)
+}
+
 /// Runs a step and shows its output at once.
-fn run_step(repo: &Repo, step: &Step) -> StepResult {
-    println!("== {}: {}", step.name, step.meaning);
-    let start = Instant::now();
-    let missing = needs::satisfy(step.needs);
-    let outcome = outcome_of(repo, step, missing, &Output::Shown);
-    StepResult { name: step.name, outcome, took: start.elapsed(), excerpt: String::new() }
+fn run_step(repo: &Repo, planned: &Planned, deadline: Deadline) -> StepResult {
+    too_late(planned, deadline).unwrap_or_else(|| {
+        let step = &planned.step;
+        println!("== {}: {}", step.name, step.meaning);
+        let start = Instant::now();
+        let missing = needs::satisfy(step.needs);
+        let outcome = outcome_of(repo, step, missing, &Output::Shown);
+        StepResult { name: step.name, outcome, took: start.elapsed(), excerpt: String::new() }
+    })
 }
 
 /// Runs suites in parallel and returns the results in the order of the suites.
-fn run_in_lanes(repo: &Repo, suites: &[Step]) -> Vec<StepResult> {
+fn run_in_lanes(repo: &Repo, suites: &[Planned], deadline: Deadline) -> Vec<StepResult> {
     let queue = Mutex::new(Queue::new(suites));
     // Two installations at a time would disturb each other.
     let installer = Mutex::new(());
+    let run_suite = |step: &Step| {
+        let start = Instant::now();
+        let missing = {
+            let _guard = installer.lock().expect("no thread panics with this lock");
+            needs::satisfy(step.needs)
+        };
+        let (outcome, excerpt) = run_captured(repo, step, missing);
+        StepResult { name: step.name, outcome, took: start.elapsed(), excerpt }
+    };
     let done = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
         for _ in 0..LANES.min(suites.len()) {
             scope.spawn(|| {
                 let mut last = None;
                 loop {
-                    let next = queue.lock().expect("no thread panics with this lock").next(last);
-                    let Some(step) = next else { return };
-                    let start = Instant::now();
-                    let missing = {
-                        let _guard = installer.lock().expect("no thread panics with this lock");
-                        needs::satisfy(step.needs)
-                    };
-                    let (outcome, excerpt) = run_captured(repo, step, missing);
-                    let result = StepResult { name: step.name, outcome, took: start.elapsed(), excerpt };
+                    last = queue.lock().expect("no thread panics with this lock").next(last);
+                    let Some(suite) = last else { return };
+                    let result = too_late(suite, deadline).unwrap_or_else(|| run_suite(&suite.step));
                     done.lock().expect("no thread panics with this lock").push(result);
-                    last = Some(step);
                 }
             });
         }
     });
     let mut done = done.into_inner().expect("no thread panics with this lock");
-    done.sort_by_key(|result| suites.iter().position(|step| step.name == result.name));
+    done.sort_by_key(|result| suites.iter().position(|suite| suite.step.name == result.name));
     done
 }
 
@@ -203,13 +268,14 @@ fn summarize(results: &[StepResult], took: Duration) -> Findings {
             Outcome::Passed => "passed".to_owned(),
             Outcome::Skipped(reason) => format!("skipped: {reason}"),
             Outcome::Forbidden(reason) => format!("LEFT OUT: {reason}"),
+            Outcome::NoTime => format!("NOT RUN: it would not end within {} minutes", RUN_SECONDS_MAX / 60),
             Outcome::Failed(reason) => format!("FAILED: {reason}"),
         };
-        println!("{name:<15} {:>7.1} s  {word}", took.as_secs_f64());
+        println!("{name:<20} {:>7.1} s  {word}", took.as_secs_f64());
         if let Outcome::Failed(reason) = outcome {
             findings.push(format!("ci: {name}: {reason}"));
         }
     }
-    println!("{:<15} {:>7.1} s", "in all", took.as_secs_f64());
+    println!("{:<20} {:>7.1} s", "in all", took.as_secs_f64());
     findings
 }

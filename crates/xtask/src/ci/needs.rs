@@ -23,6 +23,8 @@ pub enum Need {
     Kerberos,
     /// The programs that make ext4 and XFS.
     Mkfs,
+    /// The program `ip`, which configures network namespaces.
+    Iproute,
     /// The release build of this checkout.
     Klamm,
 }
@@ -66,6 +68,7 @@ impl Need {
             Need::Cxx => "a C++ compiler with make, pkg-config and zlib",
             Need::Kerberos => "MIT Kerberos with its KDC",
             Need::Mkfs => "mkfs.ext4 or mkfs.xfs",
+            Need::Iproute => "ip of iproute2",
             Need::Klamm => "the release build of klamm",
         }
     }
@@ -88,6 +91,7 @@ impl Need {
             }
             Need::Kerberos => run("dpkg", &[&["--status"], KERBEROS].concat()),
             Need::Mkfs => ["/sbin/mkfs.ext4", "/sbin/mkfs.xfs"].iter().all(|mkfs| run(mkfs, &["-V"])),
+            Need::Iproute => ["ip", "/sbin/ip"].iter().any(|ip| run(ip, &["-V"])),
             Need::Klamm => crate::repo::Repo::open().klamm_binary("release").is_file(),
         }
     }
@@ -108,6 +112,7 @@ impl Need {
             Need::Cxx => debian(&["g++", "make", "pkg-config", "zlib1g-dev"]),
             Need::Kerberos => debian(KERBEROS),
             Need::Mkfs => debian(&["e2fsprogs", "xfsprogs"]),
+            Need::Iproute => debian(&["iproute2"]),
             Need::Klamm => None,
         }
     }

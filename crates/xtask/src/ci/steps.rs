@@ -6,7 +6,8 @@ use crate::repo::Repo;
 use std::fs::File;
 use std::process::{Command, Stdio};
 
-/// A step.
+/// One check of continuous integration: a row of the table of steps.
+#[derive(Clone, Copy)]
 pub struct Step {
     pub name: &'static str,
     pub meaning: &'static str,
@@ -19,7 +20,27 @@ pub struct Step {
     pub run: Run,
 }
 
+/// A step of this run.
+pub struct Planned {
+    pub step: Step,
+    pub reason: Reason,
+}
+
+/// Why a step runs, from the strongest reason to the weakest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Reason {
+    /// It runs for every commit, or was asked for.
+    Always,
+    /// It is its turn.
+    Turn,
+    /// It covers a changed file.
+    Changed,
+    /// Time was left.
+    Spare,
+}
+
 /// What a step runs.
+#[derive(Clone, Copy)]
 pub enum Run {
     /// Cargo with these arguments.
     Cargo(&'static [&'static str]),
@@ -40,6 +61,8 @@ pub enum Outcome {
     Skipped(String),
     /// Skipped in continuous integration too, because no installation would help.
     Forbidden(String),
+    /// Not begun, because the run would exceed its time limit.
+    NoTime,
     Failed(String),
 }
 

@@ -1,17 +1,17 @@
 //! The table of steps.
 
 use super::needs::Need;
-use super::seeds;
 use super::steps::{Run, Step};
-use super::suites::SUITES;
+use super::suites::GROUPS;
+use super::{properties, seeds};
 use crate::{bench, fuzz, package, planted, schemas, shape, tidy};
 
 /// All steps in their order.
 pub fn all() -> Vec<Step> {
-    BEFORE_SUITES.into_iter().chain(SUITES).collect()
+    [BEFORE_SUITES, &GROUPS.concat()].concat()
 }
 
-const BEFORE_SUITES: [Step; 16] = [
+const BEFORE_SUITES: &[Step] = &[
     Step {
         name: "fmt",
         meaning: "formatting",
@@ -40,7 +40,7 @@ const BEFORE_SUITES: [Step; 16] = [
         name: "clippy",
         meaning: "lints, warnings included",
         needs: &[Need::Clippy],
-        seconds: 240,
+        seconds: 150,
         covers: &[],
         run: Run::Cargo(&[
             "clippy",
@@ -65,9 +65,17 @@ const BEFORE_SUITES: [Step; 16] = [
         name: "test",
         meaning: "every test of the workspace",
         needs: &[],
-        seconds: 915,
+        seconds: 420,
         covers: &[],
         run: Run::Cargo(&["test", "--workspace", "--quiet"]),
+    },
+    Step {
+        name: "properties",
+        meaning: "property tests with more cases and a seed of this commit",
+        needs: &[],
+        seconds: 300,
+        covers: &["crates/coordinator", "crates/log", "crates/metadata", "crates/records", "crates/security"],
+        run: Run::Check(properties::run),
     },
     Step {
         name: "planted",
@@ -82,14 +90,23 @@ const BEFORE_SUITES: [Step; 16] = [
         meaning: "every parser on generated input",
         needs: &[Need::Cxx],
         seconds: 480,
-        covers: &["fuzz", "crates/base", "crates/wire-derive", "crates/records", "crates/xtask/src/fuzz.rs"],
+        covers: &[
+            "fuzz",
+            "crates/base",
+            "crates/wire-derive",
+            "crates/records",
+            "crates/transport/src/stores",
+            "crates/transport/src/x509",
+            "crates/log/src/format",
+            "crates/xtask/src/fuzz.rs",
+        ],
         run: Run::Check(|repo| fuzz::run(repo, &["--seconds", "30", "--seed", "1"])),
     },
     Step {
         name: "build",
         meaning: "the release build for the suites",
         needs: &[],
-        seconds: 900,
+        seconds: 330,
         covers: &[],
         run: Run::Cargo(&["build", "--release"]),
     },
@@ -114,7 +131,7 @@ const BEFORE_SUITES: [Step; 16] = [
         meaning: "a release archive and a Debian package",
         needs: &[Need::Klamm],
         seconds: 5,
-        covers: &["packaging", "crates/xtask/src/package"],
+        covers: &["packaging", "crates/cli", "src/links", "crates/xtask/src/package"],
         run: Run::Check(|repo| package::run(repo, "release")),
     },
     Step {
@@ -122,7 +139,7 @@ const BEFORE_SUITES: [Step; 16] = [
         meaning: "features, documentation and package of the Rust client",
         needs: &[Need::Clippy],
         seconds: 180,
-        covers: &["crates/client"],
+        covers: &["crates/client", "crates/client-core", "packaging/client.sh"],
         run: Run::Script("packaging/client.sh"),
     },
     Step {
@@ -130,7 +147,7 @@ const BEFORE_SUITES: [Step; 16] = [
         meaning: "every way to install, each into an empty folder",
         needs: &[Need::Klamm],
         seconds: 140,
-        covers: &["packaging", "crates/xtask/src/package"],
+        covers: &["packaging", "src", "Cargo.toml", "Cargo.lock", "crates/xtask/src/package"],
         run: Run::Script("packaging/try.sh"),
     },
     Step {
@@ -138,7 +155,7 @@ const BEFORE_SUITES: [Step; 16] = [
         meaning: "three brokers, of which one stops",
         needs: &[Need::Klamm],
         seconds: 9,
-        covers: &["examples"],
+        covers: &["examples/three_brokers"],
         run: Run::Script("examples/three_brokers/run.sh"),
     },
     Step {
@@ -170,6 +187,19 @@ mod tests {
         });
         let steps = all().iter().filter_map(Step::suite).map(str::to_owned).collect();
         assert_eq!(suites.collect::<BTreeSet<_>>(), steps);
+    }
+
+    /// The steps that always run test every crate, and do not count. Only they test `xtask`.
+    #[test]
+    fn a_step_covers_every_source_file_of_every_crate() {
+        let (repo, steps) = (Repo::open(), all());
+        for package in repo.crates().iter().filter(|package| package.name != "xtask") {
+            let sources = package.folder.join("src");
+            for file in repo.files.iter().filter(|file| file.starts_with(&sources)) {
+                let mut folders = steps.iter().flat_map(|step| step.covers);
+                assert!(folders.any(|folder| file.starts_with(folder)), "no step covers {}", file.display());
+            }
+        }
     }
 
     #[test]

@@ -1,0 +1,26 @@
+//! Runs the property tests with more cases, and with a seed that the content of the commit chooses.
+
+use super::seeds::seed_of_tree;
+use crate::Findings;
+use crate::repo::Repo;
+use std::process::{Command, Stdio};
+
+/// Factor for the number of cases of each test.
+const FACTOR: u32 = 10;
+/// Arguments of cargo. With the whole workspace, it reuses the programs of the step `test`. `--tests` selects
+/// the unit and integration tests, without the examples in the documentation.
+const TEST: [&str; 4] = ["test", "--workspace", "--quiet", "--tests"];
+
+pub fn run(repo: &Repo) -> Findings {
+    let variables = [("KLAMM_PROPERTY_SEED", seed_of_tree(repo)), ("KLAMM_PROPERTY_FACTOR", FACTOR.into())];
+    let assignments = variables.map(|(name, value)| format!("{name}={value}")).join(" ");
+    let command = format!("{assignments} cargo {}", TEST.join(" "));
+    println!("{command}");
+    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
+    cargo.args(TEST).envs(variables.map(|(name, value)| (name, value.to_string())));
+    match cargo.current_dir(&repo.root).stdin(Stdio::null()).status() {
+        Ok(status) if status.success() => Findings::new(),
+        Ok(status) => vec![format!("properties: {status}; repeat with {command} NAME_OF_THE_TEST")],
+        Err(error) => vec![format!("properties: cargo: {error}")],
+    }
+}

@@ -1,0 +1,40 @@
+//! The steps for the suites in `interop/applications`.
+
+use super::UNOPTIMISED;
+use crate::ci::needs::Need;
+use crate::ci::steps::{Run, Step};
+
+pub const STEPS: &[Step] = &[
+    Step {
+        name: "course",
+        meaning: "the course's project indexes each event once in OpenSearch while its parts are killed",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 300,
+        covers: &["examples/wikimedia", "crates/client"],
+        run: Run::Suite { folder: "applications/course", arguments: &[], variables: UNOPTIMISED },
+    },
+    Step {
+        name: "streams",
+        meaning: "Kafka Streams counts words exactly once while instances and brokers are killed",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 90,
+        covers: &["crates/coordinator", "crates/node/src/coordinators"],
+        run: Run::Suite {
+            folder: "applications/streams",
+            arguments: &["--kafka", "--kill", "--secure"],
+            variables: &[],
+        },
+    },
+    Step {
+        name: "connect",
+        meaning: "Kafka Connect copies a file exactly once while workers and brokers are killed",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 125,
+        covers: &["crates/coordinator", "crates/node/src/coordinators"],
+        run: Run::Suite {
+            folder: "applications/connect",
+            arguments: &["--kafka", "--kill", "--secure"],
+            variables: &[],
+        },
+    },
+];

@@ -1,0 +1,83 @@
+//! The steps for the suites in `interop/cluster`.
+
+use super::UNOPTIMISED;
+use crate::ci::needs::Need;
+use crate::ci::steps::{Run, Step};
+
+pub const STEPS: &[Step] = &[
+    Step {
+        name: "soak",
+        meaning: "half a minute of mixed load, which lasts an hour by default",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 92,
+        covers: &["crates/log", "crates/client-core", "crates/node/src/waiting", "crates/record-tools"],
+        run: Run::Suite { folder: "cluster/soak", arguments: &["--smoke"], variables: UNOPTIMISED },
+    },
+    Step {
+        name: "cluster",
+        meaning: "brokers and controllers of Klamm and Kafka form clusters",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 114,
+        covers: &[
+            "crates/replica",
+            "crates/metadata",
+            "crates/node/src/replication",
+            "crates/node/src/lifecycle",
+            "crates/node/src/metadata",
+            "crates/server/src/host/peers",
+        ],
+        run: Run::Suite { folder: "cluster/mixed", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "quorum",
+        meaning: "controllers of Klamm and Kafka elect each other and lose no change",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 220,
+        covers: &["crates/raft", "crates/node/src/metadata", "crates/server/src/host/peers"],
+        run: Run::Suite { folder: "cluster/quorum", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "migration",
+        meaning: "a cluster of Kafka is switched to Klamm and back while clients use it",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 180,
+        covers: &[
+            "crates/raft",
+            "crates/replica",
+            "crates/metadata",
+            "crates/node",
+            "crates/coordinator",
+            "crates/config",
+        ],
+        run: Run::Suite { folder: "cluster/migration", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "history",
+        meaning: "what clients see of topics on brokers of Klamm and Kafka while nodes and links fail",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 133,
+        covers: &[
+            "crates/replica",
+            "crates/node/src/replication",
+            "crates/raft",
+            "crates/node/src/partitions",
+        ],
+        run: Run::Suite {
+            folder: "cluster/history",
+            arguments: &["--nodes", "klamm,kafka,klamm,klamm", "--seconds", "120", "--seed", "4"],
+            variables: &[],
+        },
+    },
+    Step {
+        name: "history-secure",
+        meaning: "what clients with ACLs see while nodes and links with TLS and SASL fail",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 110,
+        covers: &["crates/client-core/src/connection", "crates/server/src/host/peers"],
+        run: Run::Suite {
+            folder: "cluster/history",
+            arguments: &["--secure", "--nodes", "klamm,kafka,klamm,klamm", "--seconds", "90", "--seed", "4"],
+            variables: &[],
+        },
+    },
+];

@@ -1,0 +1,56 @@
+//! The steps for the suites in `interop/operations`.
+
+use crate::ci::needs::Need;
+use crate::ci::steps::{Run, Step};
+
+pub const STEPS: &[Step] = &[
+    Step {
+        name: "metrics",
+        meaning: "metrics have the names that Kafka's exporters give them",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 3,
+        covers: &[
+            "crates/server/src/metrics",
+            "crates/assembly/src/http",
+            "crates/server/src/observing",
+            "crates/server/src/logging",
+        ],
+        run: Run::Suite { folder: "operations/metrics", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "console",
+        meaning: "the web console works in Chromium, also while a node fails",
+        needs: &[Need::Node, Need::Chromium, Need::Klamm],
+        seconds: 240,
+        covers: &[
+            "crates/console",
+            "crates/operations",
+            "crates/record-operations",
+            "crates/assembly/src/console",
+            "crates/http",
+            "src/dev",
+            "src/dev.rs",
+        ],
+        run: Run::Suite { folder: "operations/console", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "cli",
+        meaning: "command line tools print what Kafka's print",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 447,
+        covers: &[
+            "crates/tools",
+            "crates/tool-base",
+            "crates/record-tools",
+            "crates/assembly",
+            "crates/java",
+            "crates/client-core/src/admin",
+            "src",
+        ],
+        run: Run::Suite {
+            folder: "operations/cli",
+            arguments: &["--ways", "ours-klamm,ours-jvm/3,jvm-klamm/6,jvm-jvm/12"],
+            variables: &[],
+        },
+    },
+];

@@ -1,0 +1,77 @@
+//! The steps for the suites in `interop/protocol`.
+
+use crate::ci::needs::Need;
+use crate::ci::steps::{Run, Step};
+
+pub const STEPS: &[Step] = &[
+    Step {
+        name: "golden",
+        meaning: "the golden bytes are those that Kafka's classes write",
+        needs: &[Need::Java, Need::Maven],
+        seconds: 5,
+        covers: &["crates/wire", "crates/wire-derive", "crates/metadata/src/records"],
+        run: Run::Suite { folder: "protocol/golden", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "answers",
+        meaning: "thousands of responses equal those of Kafka",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 11,
+        covers: &[
+            "crates/node/src/api",
+            "crates/metadata",
+            "crates/coordinator",
+            "crates/java",
+            "crates/security",
+        ],
+        run: Run::Suite { folder: "protocol/answers", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "configs",
+        meaning: "179,000 fields of settings equal those of Kafka",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 14,
+        covers: &["crates/config", "crates/node/src/api/config", "crates/java", "crates/metadata"],
+        run: Run::Suite { folder: "protocol/configs", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "kafkatests",
+        meaning: "Kafka's own integration tests, of which the commit selects a part",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Iproute, Need::Klamm],
+        seconds: 220,
+        covers: &[
+            "crates/node",
+            "crates/metadata",
+            "crates/coordinator",
+            "crates/replica",
+            "crates/security",
+            "crates/server",
+            "crates/assembly",
+            "crates/config",
+        ],
+        run: Run::Suite { folder: "protocol/kafkatests", arguments: &["--ci"], variables: &[] },
+    },
+    Step {
+        name: "hostile",
+        meaning: "a normal client is served while others attack",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 94,
+        covers: &[
+            "crates/server",
+            "crates/base",
+            "crates/http",
+            "crates/records/src/codec",
+            "crates/records/src/validate",
+            "interop/protocol/answers/wire.py",
+        ],
+        run: Run::Suite { folder: "protocol/hostile", arguments: &["--ci"], variables: &[] },
+    },
+    Step {
+        name: "hostile-secure",
+        meaning: "a normal client is served while others attack TLS, SASL and ACLs",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 45,
+        covers: &["crates/server/src/connection", "crates/transport", "crates/assembly/src/security"],
+        run: Run::Suite { folder: "protocol/hostile", arguments: &["--secure", "--ci"], variables: &[] },
+    },
+];

@@ -1,0 +1,76 @@
+//! The steps for the suites in `interop/security`.
+
+use crate::ci::needs::Need;
+use crate::ci::steps::{Run, Step};
+
+pub const STEPS: &[Step] = &[
+    Step {
+        name: "tls",
+        meaning: "principals and generated certificates are what Java expects",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 15,
+        covers: &["crates/transport"],
+        run: Run::Suite { folder: "security/tls", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "security",
+        meaning: "real clients and stores of keytool and openssl work with TLS and SASL",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
+        seconds: 220,
+        covers: &[
+            "crates/security",
+            "crates/transport",
+            "crates/assembly/src/security",
+            "crates/client-core/src/security",
+            "interop/clients/matrix",
+        ],
+        run: Run::Suite { folder: "security/logins", arguments: &["--part", "clients"], variables: &[] },
+    },
+    Step {
+        name: "security-clusters",
+        meaning: "nodes of Kafka and MirrorMaker use TLS and SASL with Klamm",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
+        seconds: 170,
+        covers: &[
+            "crates/security",
+            "crates/transport",
+            "crates/assembly/src/security",
+            "crates/server/src/host/peers",
+        ],
+        run: Run::Suite { folder: "security/logins", arguments: &["--part", "clusters"], variables: &[] },
+    },
+    Step {
+        name: "kerberos",
+        meaning: "GSSAPI works with a KDC of MIT Kerberos",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Kerberos],
+        seconds: 330,
+        covers: &["crates/gssapi", "crates/security/src/sasl"],
+        run: Run::Suite { folder: "security/kerberos", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "authorization",
+        meaning: "rights of every API, and random ACLs, equal those of Kafka",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 90,
+        covers: &[
+            "crates/security/src/acl",
+            "crates/node/src/api",
+            "crates/node/src/broker",
+            "interop/protocol/answers/wire.py",
+        ],
+        run: Run::Suite { folder: "security/authorization", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "quotas",
+        meaning: "real clients are throttled as by Kafka",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 80,
+        covers: &[
+            "crates/security/src/quota",
+            "crates/security/src/token",
+            "crates/node/src/api/security",
+            "crates/node/src/api/pipeline.rs",
+        ],
+        run: Run::Suite { folder: "security/quotas", arguments: &[], variables: &[] },
+    },
+];

@@ -1,0 +1,74 @@
+//! The steps for the suites in `interop/storage`.
+
+use crate::ci::needs::Need;
+use crate::ci::steps::{Run, Step};
+
+pub const STEPS: &[Step] = &[
+    Step {
+        name: "dumplog",
+        meaning: "Kafka's dump-log reads every file",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 42,
+        covers: &["crates/log", "crates/raft", "crates/metadata"],
+        run: Run::Suite { folder: "storage/dumplog", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "faults",
+        meaning: "full, failing and hanging disks affect only their own partitions",
+        needs: &[Need::Python, Need::Mkfs, Need::Klamm],
+        seconds: 34,
+        covers: &["crates/log", "crates/node/src/partitions", "crates/node/src/lifecycle"],
+        run: Run::Suite { folder: "storage/faults", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "logdirs",
+        meaning: "log directories of three brokers fail while replicas move, and nothing acknowledged is lost",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 20,
+        covers: &[
+            "crates/log",
+            "crates/replica",
+            "crates/node/src/partitions",
+            "crates/node/src/replication",
+        ],
+        run: Run::Suite { folder: "storage/logdirs", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "kill9",
+        meaning: "nothing acknowledged is lost by kill -9",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 34,
+        covers: &["crates/log", "crates/coordinator", "crates/node/src/partitions"],
+        run: Run::Suite { folder: "storage/kill9", arguments: &["--cycles", "8"], variables: &[] },
+    },
+    Step {
+        name: "power",
+        meaning: "nothing acknowledged with klamm.durability=commit is lost when all nodes lose power",
+        needs: &[Need::Python, Need::Mkfs, Need::Klamm],
+        seconds: 20,
+        covers: &["crates/log", "crates/replica", "crates/node/src/partitions", "src/prepare.rs"],
+        run: Run::Suite { folder: "storage/power", arguments: &["--cycles", "4"], variables: &[] },
+    },
+    Step {
+        name: "bothways",
+        meaning: "Klamm and Kafka open each other's data directories",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 219,
+        covers: &[
+            "crates/log",
+            "crates/records",
+            "crates/coordinator",
+            "crates/metadata",
+            "interop/protocol/answers",
+        ],
+        run: Run::Suite { folder: "storage/bothways", arguments: &["--quick"], variables: &[] },
+    },
+    Step {
+        name: "compaction",
+        meaning: "Klamm and Kafka compact the same logs with the same result",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 61,
+        covers: &["crates/log/src/cleaner", "crates/records"],
+        run: Run::Suite { folder: "storage/compaction", arguments: &[], variables: &[] },
+    },
+];
