@@ -15,11 +15,10 @@ mod options;
 mod retries;
 mod topics;
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, SortedMap};
 use klamm_wire::{DescribeClusterRequest, MetadataRequest, metadata};
 use tokio::time::Instant;
 
@@ -66,11 +65,11 @@ struct Shared {
 #[derive(Default)]
 struct Known {
     /// The nodes by id; empty until the first response.
-    nodes: BTreeMap<i32, Node>,
+    nodes: SortedMap<i32, Node>,
     /// Time of the response that has named the nodes.
     nodes_updated: Option<Instant>,
     controller_id: Option<i32>,
-    coordinators: BTreeMap<(CoordinatorType, String), Node>,
+    coordinators: SortedMap<(CoordinatorType, String), Node>,
     topics: KnownTopics,
 }
 
@@ -114,7 +113,7 @@ impl Cluster {
     /// The traffic of all connections, and that of each address with the id of its node, if it is known.
     pub fn traffic(&self) -> (Traffic, Vec<(Address, Option<i32>, Traffic)>) {
         let (total, each) = self.shared.links.meters().read();
-        let ids: BTreeMap<Address, i32> =
+        let ids: SortedMap<Address, i32> =
             self.known().nodes.values().map(|node| (node.address.clone(), node.id)).collect();
         (
             total,

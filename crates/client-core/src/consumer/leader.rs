@@ -1,8 +1,6 @@
 //! Requests to the leader of partitions in the background: one of each kind for each node at a time.
 
-use std::collections::BTreeMap;
-
-use klamm_base::TopicPartition;
+use klamm_base::{SortedMap, TopicPartition};
 
 use super::position::Leader;
 use crate::cluster::ByPartition;
@@ -25,7 +23,7 @@ pub struct Asked {
 }
 
 /// Partitions of one request with their positions.
-pub type AskedPartitions = BTreeMap<TopicPartition, Asked>;
+pub type AskedPartitions = SortedMap<TopicPartition, Asked>;
 
 /// The end of a request.
 pub struct Answered<T> {

@@ -31,7 +31,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::TopicPartition;
+use klamm_base::{SortedMap, TopicPartition};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -70,16 +70,16 @@ pub(crate) enum Interest {
 pub struct Consumer {
     cluster: Cluster,
     options: Arc<ConsumerOptions>,
-    positions: BTreeMap<TopicPartition, Position>,
+    positions: SortedMap<TopicPartition, Position>,
     /// [`Position::version`] of newly assigned partitions: greater than any that was assigned before, so that late
     /// responses are recognised.
     first_version: u64,
     buffer: Buffer,
     requests: JoinSet<Event>,
     /// The time at which each pending request was sent.
-    in_flight: BTreeMap<(Kind, i32), Instant>,
+    in_flight: SortedMap<(Kind, i32), Instant>,
     /// The fetch session of each node. A Fetch request owns the session until its response.
-    sessions: BTreeMap<i32, Session>,
+    sessions: SortedMap<i32, Session>,
     interest: Interest,
     refresh: Refresh,
     /// Number of metadata responses.
@@ -106,12 +106,12 @@ impl Consumer {
         Consumer {
             cluster,
             options: Arc::new(options),
-            positions: BTreeMap::new(),
+            positions: SortedMap::new(),
             first_version: 0,
             buffer: Buffer::default(),
             requests: JoinSet::new(),
-            in_flight: BTreeMap::new(),
-            sessions: BTreeMap::new(),
+            in_flight: SortedMap::new(),
+            sessions: SortedMap::new(),
             interest: Interest::default(),
             refresh: Refresh::new(),
             updates: 0,

@@ -1,9 +1,9 @@
 //! Decides which requests of a consumer are due, and starts them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::TopicPartition;
+use klamm_base::{SortedMap, TopicPartition};
 use tokio::time::Instant;
 
 use super::fetch::{self, Fetch};
@@ -43,9 +43,9 @@ impl Consumer {
     }
 
     /// The requests that can be sent, by kind and node, and when the next pause after a refusal ends.
-    fn needs(&mut self, now: Instant) -> (BTreeMap<(Kind, i32), Needs>, Option<Instant>) {
+    fn needs(&mut self, now: Instant) -> (SortedMap<(Kind, i32), Needs>, Option<Instant>) {
         let (reset, mut resumes_at) = (self.reset(), None);
-        let (mut requests, mut topic) = (BTreeMap::<_, Needs>::new(), None::<Arc<Topic>>);
+        let (mut requests, mut topic) = (SortedMap::<_, Needs>::new(), None::<Arc<Topic>>);
         // A node gets the next Fetch request when polls have returned all records of its last response.
         let (buffered, busy_nodes) = (self.buffer.partitions(), self.buffer.nodes());
         for (partition, position) in &mut self.positions {

@@ -1,9 +1,8 @@
 //! Applies the results of a consumer's requests to its positions.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, SortedSet, TopicPartition};
 use tokio::time::Instant;
 
 use super::collect::Read;
@@ -14,6 +13,7 @@ use super::offsets::{FoundOffset, OffsetSpec};
 use super::position::{Leader, OffsetReset, Position, StartAt};
 use super::validate::EpochEnd;
 use super::{Consumer, Event, Interest};
+use crate::cluster::ByPartition;
 use crate::cluster::TopicsByName;
 use crate::{ClientFault, Topic};
 
@@ -28,7 +28,7 @@ impl Consumer {
                 self.sessions.insert(node, session);
                 if answered.result.as_ref().is_err_and(is_about_session) {
                     // The next request begins a new session at once.
-                    answered.result = Ok(BTreeMap::new());
+                    answered.result = Ok(ByPartition::new());
                 }
                 self.take_responses(Kind::Fetch, answered, |consumer, partition, part| {
                     consumer.fetched(node, partition, part)
@@ -39,7 +39,7 @@ impl Consumer {
 
     fn take_metadata(&mut self, told: Result<TopicsByName, ClientFault>) {
         self.updates += u64::from(told.is_ok());
-        let needed: BTreeSet<&str> = self.positions.keys().map(|partition| &*partition.topic).collect();
+        let needed: SortedSet<&str> = self.positions.keys().map(|partition| &*partition.topic).collect();
         let has_leaders = |topic: &Arc<Topic>| topic.partitions.iter().all(|at| at.leader.is_some());
         let is_complete = match &told {
             Ok(topics) => {
@@ -78,7 +78,7 @@ impl Consumer {
             // Throttled responses and those in a session leave partitions out.
             Ok(responses) if kind == Kind::Fetch => (responses, None),
             Ok(responses) => (responses, Some(ClientFault::refused(ErrorCode::UnknownServerError))),
-            Err(fault) => (BTreeMap::new(), Some(fault)),
+            Err(fault) => (ByPartition::new(), Some(fault)),
         };
         for (partition, asked) in asked {
             let position = self.positions.get(&partition);

@@ -1,9 +1,7 @@
 //! Where leader epochs end in the leader's log, which shows whether it was truncated (KIP-320; Kafka:
 //! `OffsetsForLeaderEpochClient`).
 
-use std::collections::BTreeMap;
-
-use klamm_base::{ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, SortedMap, TopicPartition};
 use klamm_wire::offset_for_leader_epoch::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use klamm_wire::{ApiKey, OffsetForLeaderEpochRequest};
 
@@ -35,7 +33,7 @@ pub struct Epochs {
 /// [`ClientFault`]
 pub async fn epoch_ends(
     connection: Connection,
-    epochs: BTreeMap<TopicPartition, Epochs>,
+    epochs: SortedMap<TopicPartition, Epochs>,
 ) -> Result<ByPartition<Option<EpochEnd>>, ClientFault> {
     if connection.ranges().at_least(ApiKey::OffsetForLeaderEpoch, FIRST_VERSION).is_err() {
         return Ok(epochs.into_keys().map(|partition| (partition, Ok(None))).collect());
@@ -54,7 +52,7 @@ pub async fn epoch_ends(
         }
     }
     let response = connection.call(&OffsetForLeaderEpochRequest { replica_id: CONSUMER, topics }).await?;
-    let mut ends = BTreeMap::new();
+    let mut ends = ByPartition::new();
     for topic in response.topics {
         for end in topic.partitions {
             let found = match ErrorCode::from_code(end.error_code) {

@@ -2,14 +2,13 @@
 //!
 //! Callers of the producer append records, the sender takes batches. [`super::queue`] has the states of a batch.
 
-use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::BytesMut;
-use klamm_base::TopicPartition;
 use klamm_base::rng::Rng;
+use klamm_base::{SortedMap, TopicPartition};
 use klamm_records::{CompressionType, Scratch};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
@@ -43,10 +42,10 @@ pub struct Accumulator {
 }
 
 struct State {
-    topics: BTreeMap<Arc<str>, TopicQueues>,
+    topics: SortedMap<Arc<str>, TopicQueues>,
     rng: Box<dyn Rng + Send>,
     /// Number of batches without a result, by the number of flushes that had begun before them.
-    open: BTreeMap<u64, usize>,
+    open: SortedMap<u64, usize>,
     flushes: u64,
     /// Number of callers that wait for a flush or for memory. While there are any, no batch lingers.
     waiting_callers: usize,
@@ -88,9 +87,9 @@ impl Accumulator {
             memory_max,
             spare: Mutex::default(),
             state: Mutex::new(State {
-                topics: BTreeMap::new(),
+                topics: SortedMap::new(),
                 rng,
-                open: BTreeMap::new(),
+                open: SortedMap::new(),
                 flushes: 0,
                 waiting_callers: 0,
                 failures: Failures::default(),

@@ -17,9 +17,10 @@
 //! the results of earlier batches. A new batch waits while it would make the oldest batch in flight too old for the
 //! broker to recognise.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
+use klamm_base::SortedMap;
 use klamm_records::Scratch;
 use tokio::time::Instant;
 
@@ -65,7 +66,7 @@ pub enum Response {
     /// The broker has refused these records, by their index in the batch, and has not appended the others either.
     RecordsRefused {
         fault: ClientFault,
-        records: BTreeMap<usize, ProduceFault>,
+        records: SortedMap<usize, ProduceFault>,
     },
     Failed(ClientFault),
 }
@@ -286,7 +287,7 @@ impl Queue {
         &mut self,
         mut batch: Batch,
         fault: ClientFault,
-        refused: &BTreeMap<usize, ProduceFault>,
+        refused: &SortedMap<usize, ProduceFault>,
         options: &ProducerOptions,
     ) -> Option<Ended> {
         if refused.range(..batch.len()).next().is_none() {

@@ -11,13 +11,13 @@ mod coordinators;
 mod missing;
 mod responses;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::{TopicPartition, Uuid};
+use klamm_base::{SortedMap, SortedSet, TopicPartition, Uuid};
 use klamm_records::Scratch;
 use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
 use klamm_wire::{ProduceRequest, ProduceResponse};
@@ -45,9 +45,9 @@ pub struct Sender {
     /// `None` without idempotence, and until the cluster has assigned an id.
     producer: Option<ProducerId>,
     /// Number of requests in flight by node.
-    in_flight: BTreeMap<i32, usize>,
+    in_flight: SortedMap<i32, usize>,
     /// Running jobs that fetch what batches need.
-    fetching: BTreeSet<Missing>,
+    fetching: SortedSet<Missing>,
     jobs: JoinSet<Event>,
     /// Rotates the partitions that are due, so that each one comes first at times.
     turn: usize,
@@ -86,8 +86,8 @@ impl Sender {
             shared,
             scratch: Scratch::default(),
             producer: None,
-            in_flight: BTreeMap::new(),
-            fetching: BTreeSet::new(),
+            in_flight: SortedMap::new(),
+            fetching: SortedSet::new(),
             jobs: JoinSet::new(),
             turn: 0,
         }
@@ -153,8 +153,11 @@ impl Sender {
     }
 
     /// The partitions that have a leader, by the id of the leader.
-    fn by_leader(&mut self, mut partitions: Vec<(TopicPartition, usize)>) -> BTreeMap<i32, Vec<Destination>> {
-        let mut by_leader = BTreeMap::<i32, Vec<Destination>>::new();
+    fn by_leader(
+        &mut self,
+        mut partitions: Vec<(TopicPartition, usize)>,
+    ) -> SortedMap<i32, Vec<Destination>> {
+        let mut by_leader = SortedMap::<i32, Vec<Destination>>::new();
         if let Some(transactional) = &self.shared.transactional {
             let state = transactional.state();
             partitions.retain(|(partition, _)| state.may_send_to(partition));
