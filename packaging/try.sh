@@ -136,6 +136,7 @@ END
   round_trip "$root/opt/kafka/bin/klamm" "$host"
 }
 
+# Reuses the release build. The documented profile is that of the packages: `cargo xtask package` builds it.
 try_path() {
   CARGO_TARGET_DIR=$target cargo install --quiet --locked --path "$repo" --root "$work/path"
   serves "$work/path/bin/klamm"

@@ -18,8 +18,8 @@ use tokio::time::sleep;
 use tracing::info;
 
 use crate::clock;
-use member::Elector;
 use crate::repeated_fault_log::RepeatedFaultLog;
+use member::Elector;
 pub use member::Writer;
 pub use protocol::Identity;
 

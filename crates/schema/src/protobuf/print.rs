@@ -51,7 +51,7 @@ fn imports(file: &FileDescriptorProto) -> String {
             imports.get_mut(*index as usize).into_iter().for_each(|import| import.0 = kind);
         }
     }
-    sort_by(&mut imports, &|a, b| a.0.cmp(&b.0));
+    sort_by(&mut imports, &|a, b| a.0.cmp(b.0));
     imports.iter().map(|(kind, name)| format!("import {kind}{};\n", quoted(name.as_bytes()))).collect()
 }
 

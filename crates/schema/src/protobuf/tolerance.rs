@@ -82,7 +82,7 @@ pub(super) fn relax(messages: &mut [DescriptorProto], enums: &mut [EnumDescripto
 }
 
 fn begin_with_zero(enumeration: &mut EnumDescriptorProto) {
-    if enumeration.value.iter().all(|value| (value.number() != 0).into()) {
+    if enumeration.value.iter().all(|value| value.number() != 0) {
         let name = Some(format!("UNKNOWN_ENUM_VALUE_{}_0", enumeration.name()));
         enumeration.value.push(EnumValueDescriptorProto { name, number: Some(0), options: None });
     }

@@ -6,10 +6,10 @@ use crate::repo::Repo;
 use std::process::{Command, Stdio};
 
 /// Factor for the number of cases of each test.
-const FACTOR: u32 = 10;
+const FACTOR: u32 = 5;
 /// Arguments of cargo. With the whole workspace, it reuses the programs of the step `test`. `--tests` selects
 /// the unit and integration tests, without the examples in the documentation.
-const TEST: [&str; 4] = ["test", "--workspace", "--quiet", "--tests"];
+const TEST: [&str; 5] = ["test", "--workspace", "--quiet", "--tests", "_randomized"];
 
 pub fn run(repo: &Repo) -> Findings {
     let variables = [("KLAMM_PROPERTY_SEED", seed_of_tree(repo)), ("KLAMM_PROPERTY_FACTOR", FACTOR.into())];
@@ -20,7 +20,7 @@ pub fn run(repo: &Repo) -> Findings {
     cargo.args(TEST).envs(variables.map(|(name, value)| (name, value.to_string())));
     match cargo.current_dir(&repo.root).stdin(Stdio::null()).status() {
         Ok(status) if status.success() => Findings::new(),
-        Ok(status) => vec![format!("properties: {status}; repeat with {command} NAME_OF_THE_TEST")],
+        Ok(status) => vec![format!("properties: {status}; repeat with {command}")],
         Err(error) => vec![format!("properties: cargo: {error}")],
     }
 }

@@ -29,14 +29,6 @@ const BEFORE_SUITES: &[Step] = &[
         run: Run::Check(tidy::run),
     },
     Step {
-        name: "shape",
-        meaning: "sizes, import cycles, panics",
-        needs: &[],
-        seconds: 1,
-        covers: &[],
-        run: Run::Check(shape::run),
-    },
-    Step {
         name: "clippy",
         meaning: "lints, warnings included",
         needs: &[Need::Clippy],
@@ -109,6 +101,14 @@ const BEFORE_SUITES: &[Step] = &[
         seconds: 330,
         covers: &[],
         run: Run::Cargo(&["build", "--release"]),
+    },
+    Step {
+        name: "shape",
+        meaning: "sizes, import cycles, panics, packages, machine code",
+        needs: &[],
+        seconds: 1,
+        covers: &[],
+        run: Run::Check(shape::run),
     },
     Step {
         name: "seeds",

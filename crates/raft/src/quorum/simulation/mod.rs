@@ -18,7 +18,6 @@ mod log;
 mod network;
 mod unreachable;
 
-
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_base::{Mono, SortedMap};
 use klamm_testing::random::seeds_from;
