@@ -118,6 +118,10 @@ impl<T: Ord> SortedSet<T> {
         SortedSet::from_iter(self.iter().chain(other)).into_iter()
     }
 
+    pub fn is_disjoint(&self, other: &Self) -> bool {
+        self.intersection(other).next().is_none()
+    }
+
     pub fn is_subset(&self, other: &Self) -> bool {
         self.difference(other).next().is_none()
     }

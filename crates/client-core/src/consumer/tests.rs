@@ -47,7 +47,7 @@ async fn a_truncated_log_is_an_error_without_an_offset_reset() {
 #[tokio::test]
 async fn metadata_of_a_missing_topic_is_requested_after_the_backoff() {
     let mut consumer = consumer(OffsetReset::Fail);
-    consumer.interest = Interest::Named(SortedSet::from(["t".to_owned()]));
+    consumer.interest = Interest::Named(["t".to_owned()].into());
     let now = Instant::now();
     consumer.refresh.started(now);
     consumer.refresh.ended(now, true, consumer.cluster.options());

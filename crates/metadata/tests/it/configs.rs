@@ -1,7 +1,7 @@
 //! IncrementalAlterConfigs and AlterConfigs: records, answers, and what holds after any sequence of them. The
 //! messages of refusals are held against Kafka's by the suite `interop/protocol/configs`.
 
-use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::ErrorCode;
 use klamm_metadata::TopicRights;
 use klamm_metadata::records::ConfigRecord;
 use klamm_metadata::{Decision, LogBatch, MetadataRecord, VersionedRecord};
@@ -418,7 +418,7 @@ proptest! {
         requests in prop::collection::vec(prop::collection::vec(operations(), 1..4), 1..30),
     ) {
         let mut cluster = with_topic();
-        let mut expected: SortedMap<String, String> = SortedMap::new();
+        let mut expected = klamm_config::Properties::new();
         for ops in &requests {
             let ops: Vec<Op<'_>> = ops.iter().map(|(name, op, value)| (name.as_str(), *op, value.as_deref())).collect();
             let (responses, records) = alter_one(&mut cluster, TOPIC, "t", &ops);

@@ -185,8 +185,8 @@ impl Cluster {
             .map(|id| (id, Machine::member(id, controllers, are_combined, &cluster_id, &mut rng)))
             .collect();
         // All start at the same time, but the last one, which may find a snapshot.
-        if let Some(mut last) = machines.last_entry() {
-            last.get_mut().start_at = Mono(rng.below(20_000_000));
+        if let Some(last) = machines.values_mut().next_back() {
+            last.start_at = Mono(rng.below(20_000_000));
         }
         let channels = [Channel::Metadata, Channel::Lifecycle, Channel::Forwarding, Channel::ProducerIds];
         let slow_channel = channels.get(rng.below(channels.len() as u64 + 1) as usize);

@@ -102,6 +102,7 @@ const BEFORE_SUITES: &[Step] = &[
         covers: &[],
         run: Run::Cargo(&["build", "--release"]),
     },
+    // After `build`, whose result it measures.
     Step {
         name: "shape",
         meaning: "sizes, import cycles, panics, packages, machine code",

@@ -1,6 +1,6 @@
 //! The steps for the suites in `interop/applications`.
 
-use super::UNOPTIMISED;
+use super::variables::UNOPTIMISED;
 use crate::ci::needs::Need;
 use crate::ci::steps::{Run, Step};
 

@@ -1,6 +1,6 @@
 //! The steps for the suites in `interop/clients`.
 
-use super::{ON_CLUSTER, UNOPTIMISED};
+use super::variables::{ON_CLUSTER, UNOPTIMISED};
 use crate::ci::needs::Need;
 use crate::ci::steps::{Run, Step};
 

@@ -8,13 +8,9 @@ mod protocol;
 mod schemas;
 mod security;
 mod storage;
+mod variables;
 
-use super::steps::{Step, Variables};
-
-/// Selects a controller and three brokers in separate processes, and the broker whose address the clients get.
-const ON_CLUSTER: Variables = &[("KLAMM_CLUSTER", "2")];
-/// Builds the programs that use the Rust client without optimisation. The step `test` has built the examples among them.
-const UNOPTIMISED: Variables = &[("RUST_PROFILE", "dev")];
+use super::steps::Step;
 
 /// The steps of each folder of `interop/`.
 pub const GROUPS: [&[Step]; 8] = [
