@@ -68,7 +68,7 @@ fn a_stop_before_the_logs_are_open_leaves_marker_and_checkpoints() {
     script.produce(&produce("t", &[(0, batch(&["a"]))]));
     script.sim.stop();
     let files = offset_files(&script.sim);
-    assert_eq!(files.len(), 4, "{:?}", files.keys());
+    assert_eq!(files.len(), 4, "{:?}", Vec::from_iter(files.keys()));
     open_and_stop(&mut script.sim, |_| true);
     assert_eq!(offset_files(&script.sim), files);
 }
