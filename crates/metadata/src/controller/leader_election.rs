@@ -11,7 +11,7 @@ use super::leadership;
 use super::partition_change::Election;
 use super::view::View;
 use crate::image::PartitionRegistration;
-use crate::record::VersionedRecord;
+use crate::record::{MetadataRecord, VersionedRecord};
 use crate::topic_name::cited;
 
 impl Controller {
@@ -92,7 +92,9 @@ fn elect(
     let record = leadership::change(view, image, (partition_id, partition), |change| {
         change.election = election;
     });
-    match (record, election) {
+    // A record that only repairs the ELR elects no leader.
+    let elects = |record: &VersionedRecord| matches!(&record.record, MetadataRecord::PartitionChange(change) if change.leader >= 0);
+    match (record.filter(elects), election) {
         (Some(record), _) => {
             records.push(record);
             ApiError::bare(ErrorCode::None)
