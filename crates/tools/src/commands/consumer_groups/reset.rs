@@ -217,7 +217,7 @@ async fn check_partitions(cluster: &Cluster, partitions: &[TopicPartition]) -> R
     Ok(())
 }
 
-/// Reads the range of each partition, and the other offsets that `target` needs.
+/// Reads only the offsets that `target` needs, as Kafka does: a leader may be unreachable. The others limit nothing.
 async fn positions(
     cluster: &Cluster,
     group_id: &str,
@@ -232,12 +232,24 @@ async fn positions(
         Target::TimeMs(ms) => at_time = offsets_of(cluster, all.clone(), OffsetSpec::Timestamp(ms)).await?,
         _ => {}
     }
-    let starts = offsets_of(cluster, all.clone(), OffsetSpec::Earliest).await?;
+    at_time.retain(|_, offset| *offset != UNKNOWN_OFFSET);
+    let needs_start = matches!(target, Target::Earliest | Target::Offset(_) | Target::Shift(_));
+    let needs_end = |id: &TopicPartition| match target {
+        Target::Earliest => false,
+        Target::Current => !committed.contains_key(id),
+        _ => !at_time.contains_key(id),
+    };
+    let (mut with_start, mut with_end) = (all.clone(), all.clone());
+    with_start.retain(|_| needs_start);
+    with_end.retain(needs_end);
+    let starts = offsets_of(cluster, with_start, OffsetSpec::Earliest).await?;
+    let ends = offsets_of(cluster, with_end, OffsetSpec::Latest).await?;
     let mut positions = Positions::new();
-    for (id, end) in offsets_of(cluster, all, OffsetSpec::Latest).await? {
-        let Some(&start) = starts.get(&id) else { continue };
-        let at_time = at_time.remove(&id).filter(|offset| *offset != UNKNOWN_OFFSET);
-        let position = Position { start, end, committed: committed.remove(&id), at_time };
+    for id in all {
+        let (start, end) =
+            (starts.get(&id).copied().unwrap_or(0), ends.get(&id).copied().unwrap_or(i64::MAX));
+        let position =
+            Position { start, end, committed: committed.remove(&id), at_time: at_time.remove(&id) };
         positions.insert(id, position);
     }
     Ok(positions)
@@ -282,7 +294,7 @@ async fn from_file(
     match plan.into_iter().find(|(group, _)| group == group_id) {
         Some((_, offsets)) => {
             let partitions = Vec::from_iter(offsets.keys().cloned());
-            clamped(&offsets, &positions(cluster, group_id, &partitions, Target::Latest).await?, env)
+            clamped(&offsets, &positions(cluster, group_id, &partitions, Target::Offset(0)).await?, env)
         }
         None => {
             print_error(&format!("No reset plan for group {group_id} found."), env)?;
