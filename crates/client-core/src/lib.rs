@@ -24,6 +24,7 @@
 //!
 //! Functions that wait for the network return a [`BoxFuture`](runtime::BoxFuture), so that they are compiled once, and optimised
 //! even if their caller is not. Generic functions only encode, decode and call the caller's closures. Nothing is boxed per record.
+//! A promised `async fn` with several references awaits a private `boxed_` function, which keeps their lifetimes independent.
 //!
 //! # Modules
 //!

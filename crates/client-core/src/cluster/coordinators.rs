@@ -22,7 +22,11 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]: COORDINATOR_NOT_AVAILABLE is retriable.
-    pub fn coordinator<'a>(
+    pub async fn coordinator(&self, kind: CoordinatorType, key: &str) -> Result<Connection, ClientFault> {
+        self.boxed_coordinator(kind, key).await
+    }
+
+    fn boxed_coordinator<'a>(
         &'a self,
         kind: CoordinatorType,
         key: &'a str,
@@ -58,7 +62,11 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`], as [`Cluster::coordinator`].
-    pub fn coordinator_node<'a>(
+    pub async fn coordinator_node(&self, kind: CoordinatorType, key: &str) -> Result<Node, ClientFault> {
+        self.boxed_coordinator_node(kind, key).await
+    }
+
+    fn boxed_coordinator_node<'a>(
         &'a self,
         kind: CoordinatorType,
         key: &'a str,

@@ -134,7 +134,11 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]; errors of single topics are in the response.
-    pub fn metadata<'a>(
+    pub async fn metadata(&self, request: &MetadataRequest) -> Result<MetadataResponse, ClientFault> {
+        self.boxed_metadata(request).await
+    }
+
+    fn boxed_metadata<'a>(
         &'a self,
         request: &'a MetadataRequest,
     ) -> BoxFuture<'a, Result<MetadataResponse, ClientFault>> {
@@ -186,7 +190,11 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`]: UNKNOWN_TOPIC_OR_PARTITION and LEADER_NOT_AVAILABLE are retriable.
-    pub fn topic<'a>(
+    pub async fn topic(&self, name: &str, create: bool) -> Result<Arc<Topic>, ClientFault> {
+        self.boxed_topic(name, create).await
+    }
+
+    fn boxed_topic<'a>(
         &'a self,
         name: &'a str,
         create: bool,
@@ -204,7 +212,11 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClientFault`] of the request. Faults of single topics are in the result.
-    pub fn topics<'a>(
+    pub async fn topics(&self, names: &BTreeSet<String>, create: bool) -> Result<TopicsByName, ClientFault> {
+        self.boxed_topics(names, create).await
+    }
+
+    fn boxed_topics<'a>(
         &'a self,
         names: &'a BTreeSet<String>,
         create: bool,

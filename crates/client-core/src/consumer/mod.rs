@@ -44,7 +44,7 @@ pub use position::{Ends, OffsetReset, Progress, StartAt};
 pub use record::{ConsumedRecord, TimestampType};
 
 use crate::cluster::TopicsByName;
-use crate::runtime::BoxFuture;
+use crate::runtime::SyncBoxFuture;
 use crate::runtime::clock::{bound, bounded};
 use crate::{ClientFault, Cluster};
 use buffer::Buffer;
@@ -239,7 +239,7 @@ impl Consumer {
     pub fn poll(
         &mut self,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<VecDeque<ConsumedRecord>, ClientFault>> {
+    ) -> SyncBoxFuture<'_, Result<VecDeque<ConsumedRecord>, ClientFault>> {
         Box::pin(async move {
             let deadline = Instant::now() + bounded(timeout);
             while !self.wait(deadline).await? && Instant::now() < deadline {}

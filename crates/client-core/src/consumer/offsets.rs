@@ -72,7 +72,15 @@ pub struct FoundOffset {
 }
 
 /// Sends each leader one request for all of its partitions. Each partition has its own result.
-pub fn list_offsets<'a>(
+pub async fn list_offsets(
+    cluster: &Cluster,
+    wanted: &BTreeMap<TopicPartition, OffsetSpec>,
+    isolation_level: IsolationLevel,
+) -> ByPartition<FoundOffset> {
+    boxed_list_offsets(cluster, wanted, isolation_level).await
+}
+
+fn boxed_list_offsets<'a>(
     cluster: &'a Cluster,
     wanted: &'a BTreeMap<TopicPartition, OffsetSpec>,
     isolation_level: IsolationLevel,

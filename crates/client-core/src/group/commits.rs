@@ -93,7 +93,15 @@ impl Ids {
 ///
 /// # Errors
 /// [`ClientFault`] of the whole request.
-pub fn commit<'a>(
+pub async fn commit(
+    cluster: &Cluster,
+    committer: GroupMetadata,
+    offsets: &BTreeMap<TopicPartition, Committed>,
+) -> Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault> {
+    boxed_commit(cluster, committer, offsets).await
+}
+
+fn boxed_commit<'a>(
     cluster: &'a Cluster,
     committer: GroupMetadata,
     offsets: &'a BTreeMap<TopicPartition, Committed>,
@@ -179,7 +187,16 @@ pub(super) async fn commit_all(
 ///
 /// # Errors
 /// [`ClientFault`]: that of the group, or of the first partition that has one.
-pub fn fetch<'a>(
+pub async fn fetch(
+    cluster: &Cluster,
+    group_id: &str,
+    partitions: Option<&BTreeSet<TopicPartition>>,
+    require_stable: bool,
+) -> Result<BTreeMap<TopicPartition, Committed>, ClientFault> {
+    boxed_fetch(cluster, group_id, partitions, require_stable).await
+}
+
+fn boxed_fetch<'a>(
     cluster: &'a Cluster,
     group_id: &'a str,
     partitions: Option<&'a BTreeSet<TopicPartition>>,

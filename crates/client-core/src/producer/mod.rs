@@ -46,8 +46,8 @@ pub use record::{Delivered, NewRecord, ProduceFault, RecordRef};
 pub use results::{Delivery, OnDelivery};
 pub use transactions::{Operation, State, TransactionFault};
 
-use crate::runtime::BoxFuture;
 use crate::runtime::clock::{Deadline, bound, now_ms};
+use crate::runtime::{BoxFuture, SyncBoxFuture};
 use crate::sorting::sort_by_key;
 use crate::{Cluster, Topic};
 use accumulator::{Accumulator, NeedsMemory, Placed};
@@ -81,7 +81,7 @@ pub struct Deliveries {
 
 impl Deliveries {
     /// Waits for all results, and returns them in the order of the records.
-    pub fn results(self) -> BoxFuture<'static, Vec<Result<Delivered, ProduceFault>>> {
+    pub fn results(self) -> SyncBoxFuture<'static, Vec<Result<Delivered, ProduceFault>>> {
         Box::pin(async move {
             let mut refused = self.refused;
             sort_by_key(&mut refused, |(index, _)| *index);
@@ -99,7 +99,7 @@ impl Deliveries {
     }
 
     /// Waits for all results; returns the faults, by the index of the record in the call.
-    pub fn failed(self) -> BoxFuture<'static, Vec<(usize, ProduceFault)>> {
+    pub fn failed(self) -> SyncBoxFuture<'static, Vec<(usize, ProduceFault)>> {
         Box::pin(async move {
             let mut failed = self.refused;
             for (index, delivery) in self.placed {
@@ -253,7 +253,11 @@ impl Producer {
     ///
     /// # Errors
     /// [`ProduceFault`]: no such topic in time. Faults of single records are in the result.
-    pub fn send_all<'a>(
+    pub async fn send_all(&self, name: &str, records: &[RecordRef<'_>]) -> Result<Deliveries, ProduceFault> {
+        self.boxed_send_all(name, records).await
+    }
+
+    fn boxed_send_all<'a>(
         &'a self,
         name: &'a str,
         records: &'a [RecordRef<'a>],
@@ -372,7 +376,7 @@ impl Producer {
     }
 
     /// Sends all records, and waits until each has its result.
-    pub fn flush(&self) -> BoxFuture<'_, ()> {
+    pub fn flush(&self) -> SyncBoxFuture<'_, ()> {
         Box::pin(async move {
             self.shared.accumulator.flush(&self.shared.ready).await;
         })
@@ -385,7 +389,7 @@ impl Producer {
     }
 
     /// As [`Producer::close`]; the producer must not be used afterwards, except for its failures and counters.
-    pub fn finish(&self, timeout: Duration) -> BoxFuture<'_, ()> {
+    pub fn finish(&self, timeout: Duration) -> SyncBoxFuture<'_, ()> {
         Box::pin(async move {
             let close = async {
                 self.flush().await;

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 use super::transactions::{GroupOffsets, Operation, TransactionFault, Transactions};
 use super::{ProduceFault, Producer};
 use crate::group::{Committed, GroupMetadata};
-use crate::runtime::BoxFuture;
+use crate::runtime::SyncBoxFuture;
 
 /// The transactions of a producer, shared by the application and the sender.
 pub struct Transactional {
@@ -122,7 +122,7 @@ impl Producer {
         &mut self,
         offsets: BTreeMap<TopicPartition, Committed>,
         group: GroupMetadata,
-    ) -> BoxFuture<'_, Result<(), TransactionFault>> {
+    ) -> SyncBoxFuture<'_, Result<(), TransactionFault>> {
         Box::pin(async move {
             let transactional = self.transactional()?;
             transactional.change(|state| {
@@ -156,7 +156,7 @@ impl Producer {
         self.shared.transactional.as_ref().ok_or(TransactionFault::NotTransactional)
     }
 
-    fn run(&self, operation: Operation) -> BoxFuture<'_, Result<(), TransactionFault>> {
+    fn run(&self, operation: Operation) -> SyncBoxFuture<'_, Result<(), TransactionFault>> {
         Box::pin(async move {
             let transactional = self.transactional()?;
             transactional.change(|state| state.start(operation))?;

@@ -16,3 +16,6 @@ pub use clock::now_ms;
 /// that awaits it, together with everything that it awaits, and with the optimisation level of that crate. Each type of future
 /// that is spawned also compiles its own copy of tokio's task.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+/// A [`BoxFuture`] for functions whose futures programs may rely on to be `Sync`.
+pub type SyncBoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + Sync + 'a>>;
