@@ -50,7 +50,7 @@ pub fn write<'a>(
         ];
         for part in [Part::Key, Part::Value] {
             add_bytes(&mut members, part.name(), part.of(record).map(|bytes| &**bytes));
-            let decoded = decoder.decode(record, part).await;
+            let decoded = decoder.decoded(record, part).await;
             let decoded = decoded.filter(|it| it.schema_id.is_some() || it.format == Format::Integer);
             let json = decoded.and_then(|decoded| Document::parse(&decoded.text()).ok());
             members.extend(json.map(|json| (format!("{}_decoded", part.name()), json)));

@@ -337,10 +337,12 @@ impl<'a> Window<'a> {
         }
         let left = (self.len - self.position) as usize;
         let len = wanted.max(CHUNK).min(left);
-        if self.buffer.len() < len {
+        if self.buffer.capacity() < len {
+            // The old buffer is freed first, and the allocator provides the zeros.
+            self.buffer = Vec::new();
             self.buffer = vec![0; len];
         }
-        self.buffer.truncate(len);
+        self.buffer.resize(len, 0);
         self.file.read_exact_at(&mut self.buffer, u64::from(self.position))?;
         self.buffer_start = self.position;
         Ok(())

@@ -134,22 +134,24 @@ impl Decoder {
         record: &'a ConsumedRecord,
         part: Part,
     ) -> LocalBoxFuture<'a, Option<Decoded<'a>>> {
-        Box::pin(async move {
-            let bytes = part.of(record)?;
-            let choice = if part == Part::Key { self.formats.key } else { self.formats.value };
-            let plain = || Decoded::without_schema(bytes, choice);
-            let Some(framed) = frame(record, part).filter(|_| choice == FormatChoice::Auto) else {
-                return Some(plain());
-            };
-            let json = self.schemas.get(framed.id).await.and_then(|schema| {
-                let json =
-                    schema.decode(&framed.payload).map_err(|cause| framed.mismatch(cause).to_string())?;
-                Ok(Decoded::new(bytes, format_of(schema.format()), json))
-            });
-            Some(match json {
-                Ok(json) => Decoded { schema_id: Some(framed.id), ..json },
-                Err(cause) => Decoded { note: Some(format!("no schema was applied: {cause}")), ..plain() },
-            })
+        Box::pin(self.decoded(record, part))
+    }
+
+    /// Like [`Decoder::decode`], without an allocation for the future.
+    pub(crate) async fn decoded<'a>(&self, record: &'a ConsumedRecord, part: Part) -> Option<Decoded<'a>> {
+        let bytes = part.of(record)?;
+        let choice = if part == Part::Key { self.formats.key } else { self.formats.value };
+        let plain = || Decoded::without_schema(bytes, choice);
+        let Some(framed) = frame(record, part).filter(|_| choice == FormatChoice::Auto) else {
+            return Some(plain());
+        };
+        let json = self.schemas.get(framed.id).await.and_then(|schema| {
+            let json = schema.decode(&framed.payload).map_err(|cause| framed.mismatch(cause).to_string())?;
+            Ok(Decoded::new(bytes, format_of(schema.format()), json))
+        });
+        Some(match json {
+            Ok(json) => Decoded { schema_id: Some(framed.id), ..json },
+            Err(cause) => Decoded { note: Some(format!("no schema was applied: {cause}")), ..plain() },
         })
     }
 }

@@ -47,7 +47,7 @@ impl Matcher {
         }
         let Some(filter) = &self.filter else { return true };
         let field = async |part| match filter.reads(part) {
-            true => self.decoder.decode(record, part).await.map(Field::new),
+            true => self.decoder.decoded(record, part).await.map(Field::new),
             false => None,
         };
         let (key, value) = (field(Part::Key).await, field(Part::Value).await);
@@ -59,7 +59,7 @@ impl Matcher {
         if record.key.as_deref() == Some(key) {
             return true;
         }
-        let decoded = self.decoder.decode(record, Part::Key).await;
+        let decoded = self.decoder.decoded(record, Part::Key).await;
         decoded.filter(|decoded| decoded.schema_id.is_some()).is_some_and(|decoded| {
             let text = decoded.text();
             text.as_bytes() == key || text.trim_matches('"').as_bytes() == key
