@@ -4,6 +4,7 @@ use std::error::Error;
 use std::fmt;
 
 use clap::error::{ContextKind, ErrorKind};
+use klamm_assembly::nearest;
 
 /// An invalid command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,8 +98,8 @@ fn suggest(f: &mut fmt::Formatter<'_>, meant: Option<impl fmt::Display>) -> fmt:
 impl Error for UsageFault {}
 
 impl UsageFault {
-    /// The fault for an error of the parser of `command`.
-    pub fn of_parser(command: &str, error: &clap::Error) -> UsageFault {
+    /// The fault for an error of the parser of `command`, which has these flags.
+    pub fn of_parser(command: &str, flags: &[String], error: &clap::Error) -> UsageFault {
         if let Some(fault) = error.source().and_then(|source| source.downcast_ref::<UsageFault>()) {
             return fault.clone();
         }
@@ -107,10 +108,14 @@ impl UsageFault {
         let option = word.split(' ').next().unwrap_or_default().to_owned();
         match error.kind() {
             ErrorKind::UnknownArgument if word.starts_with('-') || command == "dev" => {
-                UsageFault::UnknownOption { command, option: word, meant: context(ContextKind::SuggestedArg) }
+                let meant = nearest(&word, flags.iter().map(String::as_str)).map(str::to_owned);
+                UsageFault::UnknownOption { command, option: word, meant }
             }
             ErrorKind::UnknownArgument if command == "install-links" => UsageFault::SecondDir(word),
             ErrorKind::UnknownArgument => UsageFault::SecondFile { command, file: word },
+            ErrorKind::InvalidValue if !word.starts_with('-') => {
+                UsageFault::Other("the name of the file is empty".into())
+            }
             ErrorKind::InvalidValue => UsageFault::MissingValue(option),
             ErrorKind::TooManyValues => UsageFault::UnexpectedValue(option),
             ErrorKind::MissingRequiredArgument => UsageFault::MissingDir,

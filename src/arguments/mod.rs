@@ -85,8 +85,16 @@ fn node_command(name: &str, words: &[OsString]) -> Result<Command, UsageFault> {
         Ok(NodeCommand::Dev(dev)) => check_dev(&dev).map(|()| Command::Node(NodeCommand::Dev(dev))),
         Ok(command) => Ok(Command::Node(command)),
         Err(help) if help.kind() == ErrorKind::DisplayHelp => Ok(Command::Help(help.to_string())),
-        Err(error) => Err(UsageFault::of_parser(name, &error)),
+        Err(error) => Err(UsageFault::of_parser(name, &flags_of(name), &error)),
     }
+}
+
+/// The long flags of a command, with their dashes.
+fn flags_of(name: &str) -> Vec<String> {
+    let commands = commands();
+    let arguments =
+        commands.iter().filter(|command| command.get_name() == name).flat_map(clap::Command::get_arguments);
+    arguments.filter_map(clap::Arg::get_long).map(|flag| format!("--{flag}")).collect()
 }
 
 /// Refuses flags that contradict each other.
@@ -119,14 +127,12 @@ fn help(words: &[OsString]) -> Result<Command, UsageFault> {
 fn unknown_command(word: &str) -> UsageFault {
     let tool = klamm_tools::names().find(|name| name.strip_prefix("kafka-") == Some(word));
     let (own, nouns) = (commands(), klamm_cli::nouns());
-    let dev_flags =
-        own.iter().filter(|command| command.get_name() == "dev").flat_map(clap::Command::get_arguments);
-    let dev_flags: Vec<_> = dev_flags.filter_map(clap::Arg::get_long).collect();
-    let flag = word.strip_prefix("--").and_then(|flag| flag.split('=').next());
     let commands = own.iter().map(clap::Command::get_name).chain(nouns.iter().map(|(noun, _)| noun.as_str()));
     let meant = match word {
         // Options without a command are those of `dev`.
-        _ if flag.is_some_and(|flag| dev_flags.contains(&flag)) => Some(format!("dev {word}")),
+        _ if flags_of("dev").iter().any(|flag| word.split('=').next() == Some(flag)) => {
+            Some(format!("dev {word}"))
+        }
         "start" | "run" | "broker" => Some("dev".to_owned()),
         _ if word.strip_suffix('s').is_some_and(klamm_cli::accepts) => {
             let noun = word.trim_end_matches('s');

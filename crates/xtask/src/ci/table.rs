@@ -66,7 +66,15 @@ const BEFORE_SUITES: &[Step] = &[
         meaning: "property tests with more cases and a seed of this commit",
         needs: &[],
         seconds: 300,
-        covers: &["crates/coordinator", "crates/log", "crates/metadata", "crates/records", "crates/security"],
+        covers: &[
+            "crates/coordinator",
+            "crates/log",
+            "crates/metadata",
+            "crates/records",
+            "crates/schema",
+            "crates/security",
+            "crates/testing",
+        ],
         run: Run::Check(properties::run),
     },
     Step {
