@@ -90,7 +90,7 @@ fn temporary_dir(mode: u32) -> Result<PathBuf, CommandFault> {
 fn serve(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Result<(), CommandFault> {
     let (mut tries, mut registry_port, mut console_port) =
         (0, registry::port(arguments, 0), console::port(arguments, 0));
-    let may_change = |given, port| given == None && port != Some(0);
+    let may_change = |given: Option<_>, port| given.is_none() && port != Some(0);
     loop {
         tries += 1;
         let settings = settings(arguments, dir, secure, (registry_port, console_port))?;

@@ -42,7 +42,7 @@ pub fn settings(
     let overrides: Vec<_> = own.into_iter().chain(arguments.overrides.iter().cloned()).collect();
     let mut settings = Settings::from_properties(properties, &overrides)?;
     settings.console.is_for_development = !arguments.secure;
-    match port.is_some() && arguments.console == None && check_console(&settings).is_some() {
+    match port.is_some() && arguments.console.is_none() && check_console(&settings).is_some() {
         true => self::settings(properties, arguments, None),
         false => Ok(settings),
     }

@@ -26,7 +26,7 @@ impl Cluster {
         self.boxed_coordinator(kind, key).await
     }
 
-    fn boxed_coordinator<'a>(
+    pub(super) fn boxed_coordinator<'a>(
         &'a self,
         kind: CoordinatorType,
         key: &'a str,

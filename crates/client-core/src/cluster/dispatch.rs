@@ -185,7 +185,7 @@ impl<'a> Dispatch<'a> {
                     Target::Node(node_id) => cluster.node(node_id),
                     Target::Controller => Box::pin(cluster.controller()),
                     Target::Quorum => Box::pin(cluster.any_but(&mut self.refused)),
-                    Target::Coordinator(kind, key) => cluster.coordinator(kind, key),
+                    Target::Coordinator(kind, key) => cluster.boxed_coordinator(kind, key),
                 };
                 let connected = self.retries.until_deadline(connecting.as_mut()).await;
                 drop(connecting);
