@@ -112,3 +112,10 @@ fn indexes_count_the_entries_of_maps_only_where_they_are_written() {
         assert_eq!(indexes(&parse(parse(&serialized(&schema)).canonical()), "A.B"), expected);
     }
 }
+
+/// Without its feature `float_roundtrip`, serde_json reads this number as a neighbouring double.
+#[test]
+fn a_double_is_encoded_exactly() {
+    let payload = proto3("message A { double x = 1; }").encode(r#"{"x": 94.52706955539223}"#).unwrap();
+    assert_eq!(payload[2..], 94.527_069_555_392_23_f64.to_le_bytes());
+}
