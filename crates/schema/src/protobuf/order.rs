@@ -9,7 +9,7 @@ use prost_reflect::prost_types::{
 
 use super::names::is_generated_entry;
 use super::options;
-use crate::sorting::{sort_by, sort_by_number};
+use crate::sorting::{sort_by, sort_by_key, sort_by_number};
 
 /// Message indexes count only the messages that are written as such. When the messages that are generated for maps and
 /// groups come last, the indexes are positions in the descriptor.
@@ -34,9 +34,7 @@ fn generated_last<'a>(
 /// Sorts what has no meaningful order. Messages keep theirs because of the message indexes.
 pub(super) fn normalize(file: &mut FileDescriptorProto) {
     file.syntax.take_if(|syntax| syntax == "proto2");
-    options::for_each_list(file, &mut |list| {
-        sort_by(list, &|a, b| options::name_of(a).cmp(&options::name_of(b)))
-    });
+    options::for_each_list(file, &mut |list| sort_by_key(list, &options::name_of));
     sort_imports(file);
     sort_scope(&mut file.message_type, &mut file.enum_type, &mut file.extension);
 }

@@ -30,10 +30,10 @@ fn random_type(rng: &mut SeededRng, path: &str) -> String {
 }
 
 #[test]
-fn compatible_readers_read_everything_that_the_writer_decodes() {
-    let mut rng = SeededRng::new(1);
+fn compatible_readers_read_everything_that_the_writer_decodes_randomized() {
     let mut resolved = 0;
-    for _ in 0..3000 {
+    for seed in klamm_testing::random::seeds(0..3000) {
+        let mut rng = SeededRng::new(seed);
         let (writer, reader) = (avro(&random_type(&mut rng, "_")), avro(&random_type(&mut rng, "_")));
         assert_eq!(avro(writer.canonical()).canonical(), writer.canonical());
         assert_eq!(writer.incompatibilities(&writer), []);

@@ -39,11 +39,18 @@ fn random_schema(rng: &mut SeededRng, depth: usize) -> String {
 }
 
 #[test]
-fn a_compatible_reader_accepts_every_document_of_the_writer() {
+fn a_compatible_reader_accepts_every_document_of_the_writer_randomized() {
+    // Some sets of schemas have few compatible pairs, so only the average has a minimum.
+    let counts: Vec<usize> = klamm_testing::random::seeds(1..2).map(compatible_pairs).collect();
+    assert!(counts.iter().sum::<usize>() > 1000 * counts.len(), "{counts:?}");
+}
+
+/// Checks all pairs of 120 schemas, and returns the number of compatible ones.
+fn compatible_pairs(seed: u64) -> usize {
     let forms = ["X", "[X]", "[0,X]", "{'a':X}", "{'b':X}", "{'a':1,'c':X}", "{'a':[X]}", "[{'a':X}]"];
     let documents: Vec<_> =
         forms.iter().flat_map(|form| SCALARS.map(|x| json(&form.replace('X', x)))).collect();
-    let mut rng = SeededRng::new(1);
+    let mut rng = SeededRng::new(seed);
     let schemas: Vec<_> = (0..120).map(|_| parse(&random_schema(&mut rng, 2)).unwrap()).collect();
     let accepted: Vec<Vec<bool>> = schemas
         .iter()
@@ -60,5 +67,5 @@ fn a_compatible_reader_accepts_every_document_of_the_writer() {
             compatible += 1;
         }
     }
-    assert!(compatible > 1000, "{compatible}");
+    compatible
 }

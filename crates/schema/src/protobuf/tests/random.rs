@@ -1,7 +1,8 @@
-//! Properties of schemas and records that are damaged at random. `KLAMM_PROTOBUF_CASES` sets the number of cases.
+//! Properties of schemas and records that are damaged at random.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use klamm_testing::random::seeds;
 
 use super::text::ALL;
 use super::{parse, parse_with, serialized};
@@ -29,10 +30,11 @@ impl Random {
     }
 }
 
-/// Asserts that some of the cases were valid.
+/// Asserts that some case is valid. Few damaged descriptors are, so it tries further seeds if the sample has none.
 fn for_seeds(case: impl Fn(&mut Random) -> bool) {
-    let cases = std::env::var("KLAMM_PROTOBUF_CASES").map_or(100, |cases| cases.parse().unwrap());
-    assert!((0..cases).filter(|seed| case(&mut Random(*seed))).count() > 0);
+    let is_valid = |seed: &u64| case(&mut Random(*seed));
+    let valid = seeds(0..100).filter(is_valid).count();
+    assert!(valid > 0 || seeds(100..5000).any(|seed| is_valid(&seed)));
 }
 
 /// If `text` is valid, each of its forms is the same schema.
@@ -57,25 +59,25 @@ fn has_stable_forms(text: &str) -> bool {
 }
 
 #[test]
-fn damaged_lines() {
+fn damaged_lines_randomized() {
     let lines: Vec<_> = ALL.lines().collect();
     for_seeds(|random| has_stable_forms(&random.damage(&lines).join("\n")));
 }
 
 #[test]
-fn damaged_words() {
+fn damaged_words_randomized() {
     let words: Vec<_> = ALL.split_inclusive([' ', ';', ',']).collect();
     for_seeds(|random| has_stable_forms(&random.damage(&words).concat()));
 }
 
 #[test]
-fn damaged_descriptors() {
+fn damaged_descriptors_randomized() {
     let bytes = STANDARD.decode(serialized(&parse(ALL))).unwrap();
     for_seeds(|random| has_stable_forms(&STANDARD.encode(random.damage(&bytes))));
 }
 
 #[test]
-fn what_is_decoded_can_be_encoded() {
+fn what_is_decoded_can_be_encoded_randomized() {
     let schema = parse(ALL);
     let json = r#"{"id": 7, "remark": "n", "key": "AA==", "ratio": 0.1, "steps": [-1, 2], "itemsByName": {"a": {}},
         "part": [{"price": {"units": 3}}], "card": "c", "[shop.v1.urgent]": true}"#;
