@@ -64,6 +64,9 @@ impl Encoder<'_> {
                 Some(())
             }
             (Source::Declaration, Kind::Int | Kind::Long, _) if json.as_i64().is_none() => None,
+            (Source::Serde, _, Document::Array(bytes)) if bytes.is_empty() && this.is_decimal_bytes() => {
+                return Err(DataFault::new("a decimal must have at least one byte"));
+            }
             (Source::Serde, Kind::Bytes | Kind::Fixed(_), _) => put_numbers(self.out, &this.kind, json),
             (_, kind, _) => put_scalar(self.out, kind, json),
         };

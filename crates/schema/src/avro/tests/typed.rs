@@ -181,3 +181,44 @@ fn the_deepest_value_fits_into_the_stack() {
     assert!(read(98).is_ok());
     assert!(read(100).unwrap_err().0.contains("more than 200 levels"));
 }
+
+#[test]
+fn the_big_decimals_of_a_record_share_a_budget() {
+    let schema = avro("{'type':'array','items':{'type':'bytes','logicalType':'big-decimal'}}");
+    // Each item is 1 with the scale 100,000.
+    let payload =
+        |count: u8| [vec![2 * count], [10, 2, 1, 0xc0, 0x9a, 0x0c].repeat(count.into()), vec![0]].concat();
+    let read = |count| schema.deserialize_avro::<serde_json::Value>(None, &payload(count));
+    assert_eq!(read(2).unwrap()[1].as_str().map(str::len), Some(100_002));
+    assert!(read(60).unwrap_err().0.contains("expands to more than"));
+}
+
+struct Bytes(&'static [u8]);
+
+impl Serialize for Bytes {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(self.0)
+    }
+}
+
+fn written(schema: &str, bytes: &'static [u8]) -> Result<Vec<u8>, String> {
+    let mut out = Vec::new();
+    avro(schema).serialize_avro(&Bytes(bytes), &mut out).map(|()| out).map_err(|fault| fault.0)
+}
+
+#[test]
+fn a_decimal_without_bytes_is_not_written() {
+    let decimal = "{'type':'bytes','logicalType':'decimal','precision':4}";
+    assert_eq!(written(decimal, b"").unwrap_err(), "a decimal must have at least one byte");
+    assert!(written(&format!("['null',{decimal}]"), b"").is_err());
+    assert_eq!(written(&format!("['null',{decimal}]"), &[7]), Ok(vec![2, 2, 7]));
+    assert_eq!(written("['null','bytes']", b""), Ok(vec![2, 0]));
+}
+
+#[test]
+fn bytes_take_the_first_branch_that_fits() {
+    let fixed = "{'type':'fixed','name':'F','size':1}";
+    assert_eq!(written(&format!("['bytes',{fixed}]"), &[7]), Ok(vec![0, 2, 7]));
+    assert_eq!(written(&format!("[{fixed},'bytes']"), &[7]), Ok(vec![0, 7]));
+    assert_eq!(written(&format!("[{fixed},'bytes']"), &[7, 8]), Ok(vec![2, 4, 7, 8]));
+}

@@ -13,6 +13,11 @@ impl Type {
         self.properties.iter().any(|(key, value)| key == "logicalType" && value.as_str() == Some(name))
     }
 
+    /// Whether it is a decimal of variable size, which needs at least one byte to be a number.
+    pub(in crate::avro) fn is_decimal_bytes(&self) -> bool {
+        matches!(self.kind, Kind::Bytes) && self.is_logical("decimal")
+    }
+
     pub(super) fn is_binary_uuid(&self) -> bool {
         matches!(self.kind, Kind::Bytes | Kind::Fixed(16)) && self.is_logical("uuid")
     }

@@ -1,16 +1,19 @@
-//! Rust values in the binary encoding, through serde. Types are mapped as the crate `apache-avro` maps them, so the same
-//! definitions work with both.
+//! Rust values in the binary encoding, through serde. Types are mapped as the crate `apache-avro` maps them, except for
+//! what it keeps in global state: its helpers `serde::bytes` and `serde::fixed` do not select the branch of a union, and
+//! `set_serde_human_readable` has no effect.
 
 mod logical;
 mod reader;
 mod writer;
+
+use std::cell::RefCell;
 
 use serde_core::Serialize;
 use serde_core::de::DeserializeOwned;
 
 use self::reader::Reader;
 use self::writer::Writer;
-use super::binary::Input;
+use super::binary::{Input, budget_for};
 use super::from_json::Source;
 use super::schema::AvroSchema;
 use super::types::{Kind, Type, Types};
@@ -51,9 +54,12 @@ where
     // Resolution also limits the depth and the counts of the data, so it runs even if both schemas are the same.
     let resolved = writer.resolved(reader, payload)?;
     let (types, this) = (&reader.types, &reader.types[reader.root]);
-    let read =
-        |is_first_pass| T::deserialize(Reader { types, this, input: &mut Input(&resolved), is_first_pass });
-    Ok(read(true).or_else(|fault| read(false).map_err(|_| fault))?)
+    let read = |is_first_pass| {
+        let budget = &RefCell::new(budget_for(payload.len()));
+        T::deserialize(Reader { types, this, input: &mut Input(&resolved), budget, is_first_pass })
+    };
+    Ok(read(true)
+        .or_else(|first| read(false).map_err(|second| if second.is_final { second } else { first }))?)
 }
 
 impl Type {

@@ -1,6 +1,7 @@
 //! A serde deserializer for well-formed data in the binary encoding.
 
 use std::borrow::Cow;
+use std::cell::RefCell;
 use std::fmt;
 
 use serde_core::de::{self, DeserializeSeed, Deserializer, IgnoredAny, IntoDeserializer, Visitor};
@@ -9,6 +10,7 @@ use serde_core::forward_to_deserialize_any;
 use super::logical::{big_decimal_text, uuid_bytes, uuid_text};
 use crate::avro::binary::{DataFault, Input};
 use crate::avro::types::{Kind, Type, Types};
+use crate::budget::Budget;
 use crate::fault::shortened;
 
 static NULL: Type = Type { kind: Kind::Null, naming: None, properties: Vec::new() };
@@ -20,6 +22,8 @@ pub(super) struct Reader<'a, 'de> {
     pub types: &'de Types,
     pub this: &'de Type,
     pub input: &'a mut Input<'de>,
+    /// Limits the text of all big decimals in a record, because a scale of three bytes can add 100,000 zeros.
+    pub budget: &'a RefCell<Budget>,
     /// Data is read in up to two passes, because serde does not say which of two forms a type expects.
     ///
     /// | | First pass | Second pass |
@@ -33,7 +37,13 @@ pub(super) struct Reader<'a, 'de> {
 
 impl<'a, 'de> Reader<'a, 'de> {
     fn with_type(&mut self, this: &'de Type) -> Reader<'_, 'de> {
-        Reader { types: self.types, this, input: self.input, is_first_pass: self.is_first_pass }
+        Reader {
+            types: self.types,
+            this,
+            input: self.input,
+            budget: self.budget,
+            is_first_pass: self.is_first_pass,
+        }
     }
 
     /// In a union, continues with the branch that was written, and returns its position.
@@ -123,7 +133,9 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
             Kind::Double => visitor.visit_f64(f64::from_le_bytes(self.input.array()?)),
             Kind::Bytes | Kind::Fixed(_) if self.is_first_pass => visitor.visit_bytes(self.bytes()?),
             Kind::Bytes if self.this.is_logical("big-decimal") => {
-                visitor.visit_str(&big_decimal_text(self.bytes()?)?)
+                let text = big_decimal_text(self.bytes()?)?;
+                self.budget.borrow_mut().spend(text.len())?;
+                visitor.visit_str(&text)
             }
             Kind::Bytes | Kind::Fixed(_) if !self.this.is_binary_uuid() => visitor.visit_bytes(self.bytes()?),
             Kind::Bytes | Kind::Fixed(_) | Kind::String | Kind::Enum(_) => visitor.visit_str(&self.text()?),

@@ -155,7 +155,8 @@ impl<'a> Serializer for Writer<'a> {
     fn serialize_bytes(self, value: &[u8]) -> Writing {
         let writer = self.select(&|this| match this.kind {
             Kind::Fixed(size) => size == value.len(),
-            _ => matches!(this.kind, Kind::Bytes),
+            Kind::Bytes => !(value.is_empty() && this.is_decimal_bytes()),
+            _ => false,
         })?;
         match writer.this.kind {
             Kind::Bytes => put_bytes(writer.out, value),
