@@ -40,7 +40,7 @@ impl Pattern {
             Some(PatternAnalysis::Prefix(prefix)) => vec![Engine::Prefix(prefix.into())],
             Some(PatternAnalysis::Exact(text)) => vec![Engine::OneOf(vec![text.into()])],
             Some(PatternAnalysis::Alternation(texts)) => vec![Engine::OneOf(texts)],
-            _ => without_look_aheads(source).or_else(|| Some(vec![Engine::new(source, Some(bytes))?]))?,
+            _ => compile(source, bytes)?,
         };
         Some(Pattern { source: source.into(), parts })
     }
@@ -63,30 +63,54 @@ impl Pattern {
     }
 }
 
-/// Splits an expression such as `^(?=.*[0-9])(?=.*[a-z]).{8,}$` into parts that all match in linear time.
-fn without_look_aheads(source: &str) -> Option<Vec<Engine>> {
-    jsonschema_regex::split_leading_lookaheads(source)?.iter().map(|part| Engine::new(part, None)).collect()
+/// Why an expression has no engine.
+enum Refusal {
+    TooLarge,
+    /// It is invalid, or needs backtracking.
+    Unsupported,
+}
+
+/// Splits an expression such as `^(?=.*[0-9])(?=.*[a-z]).{8,}$` into parts that all match in linear time, if that is
+/// possible. The parts share `bytes`.
+fn compile(source: &str, bytes: usize) -> Option<Vec<Engine>> {
+    let mut share = bytes;
+    if let Some(parts) = jsonschema_regex::split_leading_lookaheads(source) {
+        let mut left = bytes;
+        match parts.iter().map(|part| Engine::new(part, &mut |it| linear(it, &mut left))).collect() {
+            Ok(engines) => return Some(engines),
+            Err(Refusal::TooLarge) => return None,
+            // The backtracking engine applies its limit to each look-ahead separately.
+            Err(Refusal::Unsupported) => share /= parts.len(),
+        }
+    }
+    Some(vec![Engine::new(source, &mut |it| backtracking(it, share)).ok()?])
+}
+
+/// Subtracts the memory of the engine from `bytes_left`.
+fn linear(expression: &str, bytes_left: &mut usize) -> Result<Engine, Refusal> {
+    let config = meta::Config::new().nfa_size_limit(Some(*bytes_left));
+    let regex = meta::Builder::new().configure(config).build(expression).map_err(|error| {
+        if error.size_limit().is_some() { Refusal::TooLarge } else { Refusal::Unsupported }
+    })?;
+    *bytes_left = bytes_left.checked_sub(regex.memory_usage()).ok_or(Refusal::TooLarge)?;
+    Ok(Engine::Linear(regex))
+}
+
+fn backtracking(expression: &str, bytes: usize) -> Result<Engine, Refusal> {
+    let built =
+        RegexBuilder::new(expression).delegate_size_limit(bytes).backtrack_limit(BACKTRACKS_MAX).build();
+    built.map(Engine::Backtracking).map_err(|_| Refusal::Unsupported)
 }
 
 impl Engine {
-    /// With `backtracking_bytes`, the engine may backtrack and use that much memory.
-    fn new(source: &str, backtracking_bytes: Option<usize>) -> Option<Engine> {
-        let translated = jsonschema_regex::to_rust_regex(source).ok()?;
-        let expression = match jsonschema_regex::search_form(source, &translated) {
-            Some(Search::RepeatedClass(class)) => return Some(Engine::Repetition(class)),
-            Some(Search::Collapsed(shorter)) => shorter.into(),
-            None => translated,
-        };
-        let Some(bytes) = backtracking_bytes else {
-            return meta::Regex::new(&expression).ok().map(Engine::Linear);
-        };
-        let mut builder = RegexBuilder::new(&expression);
-        builder
-            .delegate_size_limit(bytes)
-            .backtrack_limit(BACKTRACKS_MAX)
-            .build()
-            .ok()
-            .map(Engine::Backtracking)
+    /// `build` receives the expression in Rust's syntax, unless it needs no automaton.
+    fn new(source: &str, build: &mut dyn FnMut(&str) -> Result<Engine, Refusal>) -> Result<Engine, Refusal> {
+        let translated = jsonschema_regex::to_rust_regex(source).map_err(|_| Refusal::Unsupported)?;
+        match jsonschema_regex::search_form(source, &translated) {
+            Some(Search::RepeatedClass(class)) => Ok(Engine::Repetition(class)),
+            Some(Search::Collapsed(shorter)) => build(&shorter),
+            None => build(&translated),
+        }
     }
 }
 

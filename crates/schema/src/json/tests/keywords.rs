@@ -26,46 +26,46 @@ fn check(draft: &str, table: &str) {
 fn types_and_values() {
     check(
         NEWEST,
-        "'type':'integer' | 4.0 | 4.5 | 4.5 is not of type 'integer'
-        'type':['number','null'] | 4 | '4' | '4' is not of types 'null', 'number'
-        'const':{'a':[1]} | {'a':[1.0]} | {'a':[true]} | {'a':[1]} was expected
-        'enum':['red',2,null] | 2.0 | 'blue' | 'blue' is not one of 'red', 2 or null
-        'enum':[1,2,3,'x'] | 'x' | 5 | 5 is not one of 1, 2 or 2 other candidates
-        'items':false | [] | [3] | #/0: False schema does not allow 3",
+        "'type':'integer' | 4.0 | 4.5 | 4.5 must have the type integer
+        'type':['number','null'] | 4 | '4' | '4' must have the type null or number
+        'const':{'a':[1]} | {'a':[1.0]} | {'a':[true]} | {'a':[true]} must equal {'a':[1]}
+        'enum':['red',2,null] | 2.0 | 'blue' | 'blue' is missing from the enum, which has 'red', 2, null
+        'enum':[1,2,3,'x'] | 'x' | 5 | 5 is missing from the enum, which has 1, 2, 3 and 1 more
+        'items':false | [] | [3] | #/0: 3 is in a place where the schema accepts no value",
     );
-    check(DRAFT_4, "'type':'integer' | 18446744073709551616 | 4.0 | 4.0 is not of type 'integer'");
+    check(DRAFT_4, "'type':'integer' | 18446744073709551616 | 4.0 | 4.0 must have the type integer");
 }
 
 #[test]
 fn numbers_are_compared_and_divided_exactly() {
     check(
         NEWEST,
-        "'minimum':2 | 2 | 1.5 | 1.5 is less than the minimum of 2
-        'exclusiveMinimum':2 | 2.5 | 2.0 | 2.0 is less than or equal to the minimum of 2
-        'exclusiveMaximum':0 | -1e-300 | -0.0 | is greater than or equal to the maximum of 0
-        'maximum':9007199254740992.0 | 9007199254740992 | 9007199254740993 | maximum of 9007199254740992.0
-        'minimum':-1 | 18446744073709551615 | -9223372036854775808 | the minimum of -1
-        'multipleOf':0.01 | 19.99 | 19.995 | 19.995 is not a multiple of 0.01
-        'multipleOf':0.5 | 1e300 | 1e-300 | is not a multiple of 0.5
-        'multipleOf':3 | 18446744073709551615 | 18446744073709551614 | is not a multiple of 3
-        'multipleOf':20 | -40.0 | 50 | is not a multiple of 20",
+        "'minimum':2 | 2 | 1.5 | 1.5 must be at least 2
+        'exclusiveMinimum':2 | 2.5 | 2.0 | 2.0 must be above 2
+        'exclusiveMaximum':0 | -1e-300 | -0.0 | must be below 0
+        'maximum':9007199254740992.0 | 9007199254740992 | 9007199254740993 | must be at most 9007199254740992.0
+        'minimum':-1 | 18446744073709551615 | -9223372036854775808 | must be at least -1
+        'multipleOf':0.01 | 19.99 | 19.995 | 19.995 leaves a remainder when divided by 0.01
+        'multipleOf':0.5 | 1e300 | 1e-300 | leaves a remainder when divided by 0.5
+        'multipleOf':3 | 18446744073709551615 | 18446744073709551614 | leaves a remainder when divided by 3
+        'multipleOf':20 | -40.0 | 50 | leaves a remainder when divided by 20",
     );
-    check(DRAFT_4, "'minimum':2,'exclusiveMinimum':true | 3 | 2 | less than or equal to the minimum of 2");
+    check(DRAFT_4, "'minimum':2,'exclusiveMinimum':true | 3 | 2 | must be above 2");
 }
 
 #[test]
 fn strings() {
     check(
         NEWEST,
-        r"'maxLength':1 | '😀' | 'ab' | 'ab' is longer than 1 character
-        'minLength':2.0 | 7 | 'é' | 'é' is shorter than 2 characters
-        'pattern':'^ab' | 'abc' | 'cab' | 'cab' does not match '^ab'
-        'pattern':'^(on|off)$' | 'off' | 'only' | does not match '^(on|off)$'
-        'pattern':'\\d' | 'a1' | '٣' | does not match '\d'
-        'pattern':'^.$' | 'x' | '\r' | does not match '^.$'
+        r"'maxLength':1 | '😀' | 'ab' | 'ab' must have at most 1 character
+        'minLength':2.0 | 7 | 'é' | 'é' must have at least 2 characters
+        'pattern':'^ab' | 'abc' | 'cab' | 'cab' has no match for the pattern '^ab'
+        'pattern':'^(on|off)$' | 'off' | 'only' | has no match for the pattern '^(on|off)$'
+        'pattern':'\\d' | 'a1' | '٣' | has no match for the pattern '\d'
+        'pattern':'^.$' | 'x' | '\r' | has no match for the pattern '^.$'
         'pattern':'^[a-z]{2,900000}$' | 'ab' | 'a' | {2,900000}$'
         'pattern':'^(?=.*\\d)(?=.*x).{3}$' | 'x1y' | 'xyz' | .{3}$'
-        'pattern':'(?<=a+)b' | 'aab' | 'cb' | does not match '(?<=a+)b'",
+        'pattern':'(?<=a+)b' | 'aab' | 'cb' | has no match for the pattern '(?<=a+)b'",
     );
 }
 
@@ -73,16 +73,19 @@ fn strings() {
 fn arrays() {
     check(
         NEWEST,
-        "'maxItems':1 | [1] | [1,2] | [1,2] has more than 1 item
-        'minItems':2 | {} | [1] | [1] has less than 2 items
-        'uniqueItems':true | [0,false,[0]] | [{'a':1,'b':2},{'b':2,'a':1.0}] | has non-unique elements
-        'prefixItems':[{'const':1}],'items':{'const':2} | [1,2] | [1,2,1] | #/2: 2 was expected
-        'contains':{'const':1} | [0,1] | [0] | None of [0] are valid under the given schema
-        'contains':{'const':1},'minContains':2 | [1,0,1] | [1] | less than 2 items valid under the given schema
-        'contains':true,'minContains':0,'maxContains':1 | [] | [1,2] | more than 1 item valid under the given schema",
+        "'maxItems':1 | [1] | [1,2] | [1,2] must have at most 1 item
+        'minItems':2 | {} | [1] | [1] must have at least 2 items
+        'uniqueItems':true | [0,false,[0]] | [{'a':1,'b':2},{'b':2,'a':1.0}] | contains the same item twice
+        'prefixItems':[{'const':1}],'items':{'const':2} | [1,2] | [1,2,1] | #/2: 1 must equal 2
+        'contains':{'const':1} | [0,1] | [0] | [0] must have at least 1 item matching 'contains', but has 0
+        'contains':{'const':1},'minContains':2 | [1,0,1] | [1] | at least 2 items matching 'contains', but has 1
+        'contains':true,'minContains':0,'maxContains':1 | [] | [1,2] | at most 1 item matching 'contains', but has 2",
     );
-    check(DRAFT_7, "'items':[true],'additionalItems':{'const':2} | [1,2] | [1,1] | #/1: 2 was expected");
-    check(DRAFT_7, "'additionalItems':false,'contains':true,'minContains':2 | [1] | [] | the given schema");
+    check(DRAFT_7, "'items':[true],'additionalItems':{'const':2} | [1,2] | [1,1] | #/1: 1 must equal 2");
+    check(
+        DRAFT_7,
+        "'additionalItems':false,'contains':true,'minContains':2 | [1] | [] | at least 1 item matching 'contains', but has 0",
+    );
 
     let unique = parse("{'uniqueItems':true}").unwrap();
     let many: String = (0..100).map(|n| format!("{{'n':[{n}],'s':'x'}},")).collect();
@@ -94,19 +97,19 @@ fn arrays() {
 fn objects() {
     check(
         NEWEST,
-        "'maxProperties':0 | {} | {'a':1} | has more than 0 properties
-        'minProperties':1 | [] | {} | {} has less than 1 property
-        'required':['a','b'] | {'a':1,'b':null} | {'a':1} | 'b' is a required property
-        'dependentRequired':{'a':['b']} | {'c':1} | {'a':1} | 'b' is a required property
-        'dependentSchemas':{'a':{'maxProperties':1}} | {'b':1,'c':1} | {'a':1,'b':1} | more than 1 property
-        'properties':{'a/b':{'const':1}} | {'c':2} | {'a/b':2} | #/a~1b: 1 was expected
-        'properties':{'xa':true},'patternProperties':{'^x':{'const':1}} | {'y':2} | {'xa':2} | #/xa: 1 was expected
-        'patternProperties':{'^x':true},'additionalProperties':false | {'x1':1} | {'a':1,'b':1,'x':1} | ('a', 'b' were unexpected)
-        'items':{'propertyNames':{'maxLength':1}} | [{'a':1}] | [{'a':1,'bb':1}] | #/0: 'bb' is longer than 1 character",
+        "'maxProperties':0 | {} | {'a':1} | must have at most 0 properties
+        'minProperties':1 | [] | {} | {} must have at least 1 property
+        'required':['a','b'] | {'a':1,'b':null} | {'a':1} | lacks the required property 'b'
+        'dependentRequired':{'a':['b']} | {'c':1} | {'a':1} | lacks the required property 'b'
+        'dependentSchemas':{'a':{'maxProperties':1}} | {'b':1,'c':1} | {'a':1,'b':1} | at most 1 property
+        'properties':{'a/b':{'const':1}} | {'c':2} | {'a/b':2} | #/a~1b: 2 must equal 1
+        'properties':{'xa':true},'patternProperties':{'^x':{'const':1}} | {'y':2} | {'xa':2} | #/xa: 2 must equal 1
+        'patternProperties':{'^x':true},'additionalProperties':false | {'x1':1} | {'a':1,'b':1,'x':1} | 2 properties that 'additionalProperties' forbids: 'a', 'b'
+        'items':{'propertyNames':{'maxLength':1}} | [{'a':1}] | [{'a':1,'bb':1}] | #/0: 'bb' must have at most 1 character",
     );
     check(
         DRAFT_4,
-        "'dependencies':{'a':['b'],'b':{'required':['c']}} | {'c':1} | {'b':1} | 'c' is a required property",
+        "'dependencies':{'a':['b'],'b':{'required':['c']}} | {'c':1} | {'b':1} | lacks the required property 'c'",
     );
 }
 
@@ -114,46 +117,54 @@ fn objects() {
 fn combinations() {
     check(
         NEWEST,
-        "'allOf':[{'minimum':1},{'maximum':2}] | 2 | 3 | 3 is greater than the maximum of 2
-        'anyOf':[{'type':'null'},{'type':'string'}] | 'a' | 1 | any of the schemas listed in the 'anyOf' keyword
-        'anyOf':[{'maxItems':0},{'items':{'const':1}}] | [1] | [2] | #/0: 1 was expected
-        'oneOf':[{'minimum':1},{'maximum':2}] | 3 | 2 | more than one of the schemas listed in the 'oneOf' keyword
-        'not':{'type':'null'} | 1 | null | {'type':'null'} is not allowed for null
-        'if':{'minimum':0},'then':{'const':1},'else':{'const':-1} | -1 | 2 | 1 was expected
-        'if':{'minimum':0},'else':{'const':-1} | 5 | -2 | -1 was expected",
+        "'allOf':[{'minimum':1},{'maximum':2}] | 2 | 3 | 3 must be at most 2
+        'anyOf':[{'type':'null'},{'type':'string'}] | 'a' | 1 | 1 fits no branch of 'anyOf'
+        'anyOf':[{'maxItems':0},{'items':{'const':1}}] | [1] | [2] | #/0: 2 must equal 1
+        'oneOf':[{'minimum':1},{'maximum':2}] | 3 | 2 | only one branch of 'oneOf', but fits 0 and 1
+        'not':{'type':'null'} | 1 | null | null fits {'type':'null'}, which 'not' forbids
+        'if':{'minimum':0},'then':{'const':1},'else':{'const':-1} | -1 | 2 | must equal 1
+        'if':{'minimum':0},'else':{'const':-1} | 5 | -2 | must equal -1",
     );
-    check(DRAFT_6, "'if':true,'then':false,'maximum':1 | 1 | 2 | the maximum of 1");
+    check(DRAFT_6, "'if':true,'then':false,'maximum':1 | 1 | 2 | must be at most 1");
 }
 
 #[test]
 fn only_valid_subschemas_evaluate_properties_and_items() {
     check(
         NEWEST,
-        "'allOf':[{'properties':{'a':true}}],'unevaluatedProperties':false | {'a':1} | {'a':1,'b':1} | ('b' was unexpected)
-        'anyOf':[true,{'properties':{'a':{'const':1}}}],'unevaluatedProperties':false | {'a':1} | {'a':2} | ('a' was unexpected)
-        'if':{'properties':{'a':{'const':1}}},'unevaluatedProperties':{'const':3} | {'a':1} | {'a':2} | #/a: 3 was expected
-        'not':{'not':{'properties':{'a':true}}},'unevaluatedProperties':false | {} | {'a':1} | ('a' was unexpected)
-        'properties':{'a':true},'allOf':[{'unevaluatedProperties':false}] | {} | {'a':1} | ('a' was unexpected)
-        'properties':{'a':{'additionalProperties':true}},'unevaluatedProperties':false | {'a':{'x':1}} | {'a':{'x':1,'y':1},'b':1} | ('b' was unexpected)
-        'prefixItems':[true],'contains':{'const':5},'unevaluatedItems':false | [1,5,5] | [1,2,5] | Unevaluated items are not allowed (1 item)",
+        "'allOf':[{'properties':{'a':true}}],'unevaluatedProperties':false | {'a':1} | {'a':1,'b':1} | forbids: 'b'
+        'anyOf':[true,{'properties':{'a':{'const':1}}}],'unevaluatedProperties':false | {'a':1} | {'a':2} | forbids: 'a'
+        'if':{'properties':{'a':{'const':1}}},'unevaluatedProperties':{'const':3} | {'a':1} | {'a':2} | #/a: 2 must equal 3
+        'not':{'not':{'properties':{'a':true}}},'unevaluatedProperties':false | {} | {'a':1} | forbids: 'a'
+        'properties':{'a':true},'allOf':[{'unevaluatedProperties':false}] | {} | {'a':1} | forbids: 'a'
+        'properties':{'a':{'additionalProperties':true}},'unevaluatedProperties':false | {'a':{'x':1}} | {'a':{'x':1,'y':1},'b':1} | forbids: 'b'
+        'prefixItems':[true],'contains':{'const':5},'unevaluatedItems':false | [1,5,5] | [1,2,5] | has 1 item that 'unevaluatedItems' forbids",
     );
-    check(DRAFT_2019, "'items':[true],'contains':true,'unevaluatedItems':false | [1] | [1,2] | (1 item)");
+    check(
+        DRAFT_2019,
+        "'items':[true],'contains':true,'unevaluatedItems':false | [1] | [1,2] | has 1 item that 'unevaluatedItems' forbids",
+    );
 }
 
 #[test]
 fn references() {
     let positive = "'definitions':{'n':{'minimum':1}},'$ref':'#/definitions/n','maximum':5";
-    check(DRAFT_7, &format!("{positive} | 9 | 0 | the minimum of 1"));
-    check(NEWEST, &format!("{positive} | 5 | 9 | the maximum of 5"));
+    check(DRAFT_7, &format!("{positive} | 9 | 0 | must be at least 1"));
+    check(NEWEST, &format!("{positive} | 5 | 9 | must be at most 5"));
     check(
         NEWEST,
-        "'$defs':{'a':{'$anchor':'one','const':1}},'items':{'$ref':'#one'} | [1] | [2] | 1 was expected",
+        "'$defs':{'a':{'$anchor':'one','const':1}},'items':{'$ref':'#one'} | [1] | [2] | must equal 1",
     );
     check(
         DRAFT_7,
-        "'$ref':'http://json-schema.org/draft-07/schema#' | {} | {'title':1} | is not of type 'string'",
+        "'$ref':'http://json-schema.org/draft-07/schema#' | {} | {'title':1} | must have the type string",
     );
-    check(DRAFT_7, &format!("'items':{{{NEWEST},'prefixItems':[false]}} | [[]] | [[1]] | does not allow 1"));
+    check(
+        DRAFT_7,
+        &format!(
+            "'items':{{{NEWEST},'prefixItems':[false]}} | [[]] | [[1]] | 1 is in a place where the schema accepts no value"
+        ),
+    );
 }
 
 #[test]
@@ -164,16 +175,16 @@ fn dynamic_references_select_the_outermost_anchor() {
     let both = "'properties':{'a':{'$ref':'ones'},'b':{'$ref':'list'}}";
     check(
         NEWEST,
-        &format!("'$defs':{{{list},{ones}}},{both} | {{'a':[1],'b':[2]}} | {{'a':[2]}} | 1 was expected"),
+        &format!("'$defs':{{{list},{ones}}},{both} | {{'a':[1],'b':[2]}} | {{'a':[2]}} | must equal 1"),
     );
 
     let tree =
         "'$defs':{'t':{'$id':'tree','$recursiveAnchor':true,'items':{'$recursiveRef':'#'}}},'$ref':'tree'";
     check(
         DRAFT_2019,
-        &format!("{tree},'maxItems':1,'$recursiveAnchor':true | [[1]] | [[1,2]] | than 1 item"),
+        &format!("{tree},'maxItems':1,'$recursiveAnchor':true | [[1]] | [[1,2]] | at most 1 item"),
     );
-    check(DRAFT_2019, &format!("{tree},'maxItems':1 | [[1,2]] | [1,2] | than 1 item"));
+    check(DRAFT_2019, &format!("{tree},'maxItems':1 | [[1,2]] | [1,2] | at most 1 item"));
 }
 
 /// An embedded schema whose meta-schema has only the core vocabulary and `vocabulary`.
@@ -190,7 +201,10 @@ fn with_vocabulary(vocabulary: &str, keywords: &str) -> String {
 fn vocabularies_select_the_keywords() {
     check(
         NEWEST,
-        &format!("{} | 1 | [1] | allow 1", with_vocabulary("applicator", "'items':false,'maximum':0")),
+        &format!(
+            "{} | 1 | [1] | 1 is in a place where the schema accepts no value",
+            with_vocabulary("applicator", "'items':false,'maximum':0")
+        ),
     );
     for (format, valid, invalid) in [
         ("duration", "P1Y2MT3M", "P1Y3D"),
@@ -198,7 +212,7 @@ fn vocabularies_select_the_keywords() {
         ("uuid", "00112233-4455-6677-8899-AABBccddeeff", "00112233445566778899aabbccddeeff"),
     ] {
         let keywords = with_vocabulary("format-assertion", &format!("'format':'{format}'"));
-        check(NEWEST, &format!("{keywords} | '{valid}' | '{invalid}' | is not a '{format}'"));
+        check(NEWEST, &format!("{keywords} | '{valid}' | '{invalid}' | must have the format '{format}'"));
     }
 }
 
@@ -213,6 +227,9 @@ fn formats_are_asserted_up_to_draft_7() {
         ("email", "ann@example.com", "ann@exa_mple.com"),
         ("hostname", "xn--kse-qla.example", "ab--c.example"),
         ("hostname", "xn--collegi-xma", "xn--n3h"),
+        // The context of U+0375 and U+30FB is a script, not a block of Unicode.
+        ("hostname", "xn--wva612l", "xn--wva4t"),
+        ("hostname", "xn--vek63g", "xn--vekb"),
         ("hostname", "a-1.example", "a-.example"),
         ("ipv4", "192.0.2.1", "192.0.2.256"),
         ("ipv6", "2001:db8::1", "2001:db8:::1"),
@@ -225,11 +242,15 @@ fn formats_are_asserted_up_to_draft_7() {
         ("relative-json-pointer", "10/a", "01#"),
         ("regex", "^a+$", "a**"),
     ] {
-        let end = if format == "regex" { "too much memory".into() } else { format!("is not a '{format}'") };
+        let end = if format == "regex" {
+            "too much memory".into()
+        } else {
+            format!("must have the format '{format}'")
+        };
         check(DRAFT_7, &format!("'items':{{'format':'{format}'}} | ['{valid}',1] | ['{invalid}'] | {end}"));
         assert!(parse(&format!("{{{NEWEST},'format':'{format}'}}")).unwrap().encode("\"( \"").is_ok());
     }
-    check(DRAFT_4, "'format':'hostname' | 'ab--c' | 'a_b' | 'a_b' is not a 'hostname'");
+    check(DRAFT_4, "'format':'hostname' | 'ab--c' | 'a_b' | 'a_b' must have the format 'hostname'");
     check(DRAFT_7, "'format':'colour','maxLength':1 | 'x' | 'xy' | 1 character");
 }
 
@@ -237,13 +258,13 @@ fn formats_are_asserted_up_to_draft_7() {
 fn content_is_asserted_in_draft_7() {
     check(
         DRAFT_7,
-        "'contentEncoding':'base64' | 'a+8=' | 'a+9=' | is not compliant with 'base64' content encoding
-        'contentEncoding':'base64url' | 'a-8=' | 'a-8' | content encoding
-        'contentEncoding':'base32' | 'ME======' | 'MEA=====' | content encoding
-        'contentEncoding':'base32hex' | 'C4======' | 'W4======' | content encoding
-        'contentEncoding':'base16' | '0aFF' | '0aF' | content encoding
-        'contentMediaType':'application/json' | '[1]' | '[1' | is not compliant with 'application/json' media type
-        'contentMediaType':'application/json','contentEncoding':'base64' | 'WzFd' | 'WzE=' | media type",
+        "'contentEncoding':'base64' | 'a+8=' | 'a+9=' | cannot be decoded as base64
+        'contentEncoding':'base64url' | 'a-8=' | 'a-8' | cannot be decoded as base64url
+        'contentEncoding':'base32' | 'ME======' | 'MEA=====' | cannot be decoded as base32
+        'contentEncoding':'base32hex' | 'C4======' | 'W4======' | cannot be decoded as base32hex
+        'contentEncoding':'base16' | '0aFF' | '0aF' | cannot be decoded as base16
+        'contentMediaType':'application/json' | '[1]' | '[1' | must contain JSON
+        'contentMediaType':'application/json','contentEncoding':'base64' | 'WzFd' | 'WzE=' | must contain JSON",
     );
     check(NEWEST, "'contentEncoding':'base64','maxLength':1 | '!' | '!!' | 1 character");
 }
@@ -251,11 +272,14 @@ fn content_is_asserted_in_draft_7() {
 #[test]
 fn each_schema_is_checked_against_the_meta_schema_of_its_draft() {
     for (keywords, cause) in [
-        (format!("{DRAFT_4},'required':[]"), "#/required: [] has less than 1 item"),
-        (format!("{DRAFT_6},'minLength':-1"), "#/minLength: -1 is less than the minimum of 0"),
-        (format!("{DRAFT_2019},'$defs':{{'a':{{'not':1}}}}"), "#/$defs/a/not: 1 is not of types"),
-        (format!("{NEWEST},'items':{{'items':[true]}}"), "#/items/items: [true] is not of types"),
-        (format!("{NEWEST},'not':{{'pattern':'('}}"), "#/not/pattern: \"(\" is not a \"regex\""),
+        (format!("{DRAFT_4},'required':[]"), "#/required: [] must have at least 1 item"),
+        (format!("{DRAFT_6},'minLength':-1"), "#/minLength: -1 must be at least 0"),
+        (format!("{DRAFT_2019},'$defs':{{'a':{{'not':1}}}}"), "#/$defs/a/not: 1 must have the type"),
+        (format!("{NEWEST},'items':{{'items':[true]}}"), "#/items/items: [true] must have the type"),
+        (
+            format!("{NEWEST},'not':{{'pattern':'('}}"),
+            "#/not/pattern: \"(\" is an invalid regular expression",
+        ),
         (format!("{NEWEST},'not':{{{DRAFT_4},'exclusiveMaximum':1}}"), "#/not"),
     ] {
         let fault = parse(&format!("{{{keywords}}}")).expect_err(&keywords);

@@ -21,7 +21,7 @@ fn depth_is_limited() {
     assert!(parse(&chain(200, "NEXT", "true")).unwrap_err().0.contains("more than 100 nested subschemas"));
 
     let schema = parse(&chain(45, "{'oneOf':[NEXT]}", "{'type':'array','items':{'$ref':'#'}}")).unwrap();
-    assert!(schema.encode(&nested(9)).unwrap_err().0.contains("is not"));
+    assert!(schema.encode(&nested(9)).unwrap_err().0.contains("1 fits no branch"));
     assert!(schema.encode(&nested(100)).unwrap_err().0.contains("at most 10 levels deep"));
 
     let deep =
@@ -89,7 +89,7 @@ fn evaluated_parts_of_shared_subschemas_are_not_unfolded() {
     let text = chain(45, link, "{'properties':{'a':true},'propertyNames':true}");
     let schema = parse(&text.replacen('{', "{'unevaluatedProperties':false,", 1)).unwrap();
     assert!(schema.encode(r#"{"a":1}"#).is_ok());
-    assert!(schema.encode(r#"{"a":1,"b":1}"#).unwrap_err().0.contains("'b' was unexpected"));
+    assert!(schema.encode(r#"{"a":1,"b":1}"#).unwrap_err().0.contains("forbids: 'b'"));
 }
 
 #[test]
@@ -102,4 +102,24 @@ fn the_deepest_evaluations_fit_into_the_stack() {
     let inner = "{'$id':'inner','if':{'$dynamicRef':'#a'},'else':false,'$defs':{'a':{'$dynamicAnchor':'a'}}}";
     let cycle = parse(&format!("{{{NEWEST},'$dynamicAnchor':'a','if':{inner},'else':false}}")).unwrap();
     assert!(cycle.encode("1").unwrap_err().0.contains("nested too deeply"));
+}
+
+#[test]
+fn leading_look_aheads_share_the_memory_of_their_expression() {
+    let schema = |count, end| parse(&format!("{{'pattern':'^{}{end}'}}", r"(?=\\p{L}{100})".repeat(count)));
+    assert!(schema(1, "a").unwrap().encode(&format!("\"{}\"", "a".repeat(100))).is_ok());
+    for end in ["a", "(?!b)a"] {
+        assert!(schema(4, end).unwrap_err().0.contains("too much memory"));
+    }
+}
+
+#[test]
+fn many_subschemas_may_evaluate_the_same_items() {
+    let all = ["{'$ref':'#/$defs/ones'}"; 300].join(",");
+    let ones = "'$defs':{'ones':{'prefixItems':[true],'contains':{'const':1}}}";
+    let schema =
+        parse(&format!("{{{NEWEST},{ones},'allOf':[{all}],'unevaluatedItems':{{'const':2}}}}")).unwrap();
+    let document = |last| format!("[0,{}{last}]", "2,1,".repeat(100));
+    assert!(schema.encode(&document(1)).is_ok());
+    assert_eq!(schema.encode(&document(3)).unwrap_err().0, "#/201: 3 must equal 2");
 }

@@ -26,12 +26,12 @@ fn the_draft_decides_what_keywords_mean() {
 #[test]
 fn faults_name_the_cause() {
     for (text, cause) in [
-        ("{'properties':{'a':{'type':'text'}}}", "#/properties/a/type: \"text\" is not one of"),
+        ("{'properties':{'a':{'type':'text'}}}", "#/properties/a/type: \"text\" is missing from the enum"),
         ("{'$ref':'other.json'}", "the $ref 'other.json' is not the name of one of the schema's references"),
         ("{'$ref':'https://example.invalid/a'}", "the $ref 'https://example.invalid/a' is not the name"),
         ("{'$ref':'#/definitions/a'}", "'/definitions/a' does not exist"),
         ("{'anyOf':[{'$ref':'#'}]}", "a $ref leads back to itself"),
-        ("{'pattern':'('}", "is not a \"regex\""),
+        ("{'pattern':'('}", "is an invalid regular expression"),
     ] {
         let fault = parse(text).unwrap_err();
         assert!(fault.0.contains(cause), "{fault}");
@@ -52,7 +52,7 @@ fn references_are_found_by_their_names() {
             let schema = Schema::parse(Format::Json, &text, &dependencies).unwrap();
             assert_eq!(
                 schema.encode(r#"{"a":["x"]}"#).unwrap_err().0,
-                "#/a/0: \"x\" is not of type \"integer\""
+                "#/a/0: \"x\" must have the type integer"
             );
             let inline = parse("{'properties':{'a':{'items':{'type':'integer'}}}}").unwrap();
             assert_eq!(inline.incompatibilities(&schema), []);
@@ -66,9 +66,6 @@ fn documents_are_validated_in_both_directions() {
         parse("{'oneOf':[{'type':'null'},{'type':'object','properties':{'speed':{'maximum':9}}}]}").unwrap();
     assert_eq!(schema.encode(r#"{ "z": 1.0, "speed": 9 }"#).unwrap(), br#"{"z":1.0,"speed":9}"#);
     assert_eq!(schema.decode(b" null\n").unwrap(), "null");
-    assert_eq!(
-        schema.decode(br#"{"speed":10}"#).unwrap_err().0,
-        "#/speed: 10 is greater than the maximum of 9"
-    );
+    assert_eq!(schema.decode(br#"{"speed":10}"#).unwrap_err().0, "#/speed: 10 must be at most 9");
     assert!(schema.decode(b"\xff").unwrap_err().0.contains("not UTF-8"));
 }

@@ -100,7 +100,7 @@ fn add_required(place: Place<'_>, add: &mut dyn FnMut(Assertion)) -> Compiling<(
     }
     for (property, names) in place.members("dependentRequired")?.into_iter().flatten() {
         if names.as_array().is_some_and(|names| !are_unique(names)) {
-            return Err(Cause::about(names, "has non-unique elements"));
+            return Err(Cause::about(names, super::message::REPEATED_ITEM));
         }
         add(required(Some(property), names)?);
     }

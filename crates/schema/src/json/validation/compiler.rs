@@ -76,7 +76,7 @@ impl<'a> Place<'a> {
 
 /// The meta-schema does not cover the schema's references, nor subschemas under unknown keywords.
 pub(super) fn malformed(value: &Value, expected: &str) -> Cause {
-    Cause::about(value, &format!("is not of type \"{expected}\""))
+    Cause::about(value, &super::message::needs_type(expected))
 }
 
 struct Resource<'a> {
@@ -184,7 +184,7 @@ impl<'a> Compiler<'a> {
                 self.add_references(place, &mut rules)?;
                 self.add_unevaluated(place, &mut rules)?;
             }
-            other => return Err(Cause::about(other, "is not of types \"boolean\", \"object\"")),
+            other => return Err(malformed(other, "boolean or object")),
         }
         rules.shrink_to_fit();
         Ok(rules)

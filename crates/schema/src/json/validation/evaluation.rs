@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 
 use super::Validator;
 use super::message::{Cause, Failure};
+use super::positions::Positions;
 use super::rule::{Properties, Rule, Subschema};
 use crate::json::node::Id;
 use crate::json::patterns::Pattern;
@@ -40,9 +41,9 @@ pub(super) struct Evaluation<'a> {
     steps: usize,
     steps_max: usize,
     /// For valid values, the positions of the evaluated parts, and `None` for invalid ones.
-    remembered: HashMap<Application, Option<Vec<usize>>>,
-    /// A stack with the positions of the properties or items that rules have evaluated, while `is_collecting` is set.
-    evaluated: Vec<usize>,
+    remembered: HashMap<Application, Option<Positions>>,
+    /// For each subschema under way that collects them, the properties or items that its rules have evaluated.
+    evaluated: Vec<Positions>,
     is_collecting: bool,
     /// Whether a rule that is not satisfied sets `failure`.
     is_explaining: bool,
@@ -133,29 +134,24 @@ impl<'a> Evaluation<'a> {
         {
             return Ok(is_valid);
         }
-        let (steps, start) = (self.steps, self.evaluated.len());
+        let steps = self.steps;
         self.enter(subschema)?;
         let mut is_valid = true;
         for rule in &subschema.rules {
-            is_valid = self.apply(rule, value, start)?;
+            is_valid = self.apply(rule, value)?;
             if !is_valid {
                 break;
             }
         }
-        self.depth -= 1;
-        (_, self.scopes.current, _, self.is_collecting) = application;
-        if !is_valid || !self.is_collecting {
-            self.evaluated.truncate(start);
-        }
-        if subschema.is_shared && self.steps - steps >= REMEMBERED_STEPS_MIN {
-            self.remember(application, is_valid, start);
-        }
+        let is_remembered = subschema.is_shared && self.steps - steps >= REMEMBERED_STEPS_MIN;
+        self.leave(application, is_valid, is_remembered);
         Ok(is_valid)
     }
 
     fn enter(&mut self, subschema: &Subschema) -> Result<(), Limit> {
         self.depth += 1;
         self.is_collecting |= subschema.has_unevaluated();
+        self.evaluated.extend(self.is_collecting.then(Positions::default));
         let anchors = &self.validator.anchors[subschema.resource];
         let Scopes { current, targets, inner } = &mut self.scopes;
         if anchors.iter().all(|anchor| targets[*current][anchor.name].is_some()) {
@@ -173,48 +169,51 @@ impl<'a> Evaluation<'a> {
         if targets.len() > SCOPES_MAX { Err(Limit::Scopes) } else { Ok(()) }
     }
 
-    fn recall(&mut self, application: &Application) -> Option<bool> {
-        match self.remembered.get(application)? {
-            Some(positions) => {
-                self.steps += positions.len();
-                self.evaluated.extend_from_slice(positions);
-                Some(true)
-            }
-            None => (!self.is_explaining).then_some(false),
+    /// Returns to the outer subschema, which takes over the evaluated parts if it collects them.
+    fn leave(&mut self, application: Application, is_valid: bool, is_remembered: bool) {
+        let own = if self.is_collecting { self.evaluated.pop() } else { None };
+        self.depth -= 1;
+        (_, self.scopes.current, _, self.is_collecting) = application;
+        let passed = own.filter(|_| is_valid && self.is_collecting).unwrap_or_default();
+        if let Some(outer) = self.evaluated.last_mut() {
+            outer.add_all(&passed);
+        }
+        if is_remembered {
+            self.remembered.insert(application, is_valid.then_some(passed));
         }
     }
 
-    /// Also removes repeated positions, which would otherwise double with each level of shared subschemas.
-    fn remember(&mut self, application: Application, is_valid: bool, start: usize) {
-        let marks = self.marks(start);
-        let positions: Vec<usize> = (0..marks.len()).filter(|&position| marks[position]).collect();
-        self.evaluated.truncate(start);
-        self.evaluated.extend_from_slice(&positions);
-        self.remembered.insert(application, is_valid.then_some(positions));
+    fn recall(&mut self, application: &Application) -> Option<bool> {
+        let Some(positions) = self.remembered.get(application)? else {
+            return (!self.is_explaining).then_some(false);
+        };
+        self.steps += positions.words();
+        if let Some(outer) = self.evaluated.last_mut() {
+            outer.add_all(positions);
+        }
+        Some(true)
     }
 
-    /// For each position up to the greatest, whether it is among the evaluated ones from `start` on.
-    fn marks(&self, start: usize) -> Vec<bool> {
-        let positions = &self.evaluated[start..];
-        let mut marks = vec![false; positions.iter().max().map_or(0, |greatest| greatest + 1)];
-        positions.iter().for_each(|&position| marks[position] = true);
-        marks
+    /// Notes that the current subschema has evaluated a property or an item.
+    fn mark(&mut self, position: usize) {
+        if let Some(own) = self.evaluated.last_mut().filter(|_| self.is_collecting) {
+            own.insert(position);
+        }
     }
 
-    /// The evaluated parts of the rule's subschema begin at `start`.
-    fn apply(&mut self, rule: &'a Rule, value: &Value, start: usize) -> Verdict {
+    fn apply(&mut self, rule: &'a Rule, value: &Value) -> Verdict {
         match (rule, value) {
             (Rule::Assertion(assertion), _) => Ok(assertion.holds(value) || self.fail(rule, value, &[])),
             (Rule::Also(id), _) => self.visit(*id, value),
             (Rule::Properties(all), Value::Object(members)) => self.properties(rule, all, value, members),
             (Rule::Items { prefix, rest }, Value::Array(items)) => self.items(prefix, *rest, items),
             (Rule::AnyOf(ids) | Rule::OneOf(ids), _) => self.branches(rule, ids, value),
-            _ => self.apply_rare(rule, value, start),
+            _ => self.apply_rare(rule, value),
         }
     }
 
     /// A function of its own keeps the stack frames for the frequent rules small.
-    fn apply_rare(&mut self, rule: &'a Rule, value: &Value, start: usize) -> Verdict {
+    fn apply_rare(&mut self, rule: &'a Rule, value: &Value) -> Verdict {
         match (rule, value) {
             (Rule::Pattern(pattern), Value::String(text)) => {
                 self.matches(pattern, text, value).map(|matches| matches || self.fail(rule, value, &[]))
@@ -244,10 +243,10 @@ impl<'a> Evaluation<'a> {
                 if holds { then } else { otherwise }.map_or(Ok(true), |id| self.visit(id, value))
             }
             (Rule::UnevaluatedProperties(id), Value::Object(members)) => {
-                self.unevaluated(rule, *id, (value, &mut members.values()), start)
+                self.unevaluated(rule, *id, (value, &mut members.values()))
             }
             (Rule::UnevaluatedItems(id), Value::Array(items)) => {
-                self.unevaluated(rule, *id, (value, &mut items.iter()), start)
+                self.unevaluated(rule, *id, (value, &mut items.iter()))
             }
             _ => Ok(true),
         }
@@ -274,7 +273,7 @@ impl<'a> Evaluation<'a> {
     fn visit_part(&mut self, id: Id, part: &Value, position: usize) -> Verdict {
         let is_valid = self.visit_apart(id, part)?;
         if is_valid {
-            self.evaluated.extend(self.is_collecting.then_some(position));
+            self.mark(position);
         } else if let Some(failure) = self.failure.as_mut().filter(|_| self.is_explaining) {
             failure.depth += 1;
         }
@@ -383,7 +382,9 @@ impl<'a> Evaluation<'a> {
             }
             if self.test(id, item, Self::visit_apart)? {
                 matching.push(position);
-                self.evaluated.extend(is_marking.then_some(position));
+                if is_marking {
+                    self.mark(position);
+                }
             }
         }
         Ok((min..=max).contains(&(matching.len() as u64)) || self.fail(rule, array.0, &matching))
@@ -425,11 +426,10 @@ impl<'a> Evaluation<'a> {
         rule: &'a Rule,
         id: Id,
         (whole, parts): (&Value, &mut dyn Iterator<Item = &Value>),
-        start: usize,
     ) -> Verdict {
-        let (marks, mut unexpected) = (self.marks(start), Vec::new());
+        let mut unexpected = Vec::new();
         for (position, part) in parts.enumerate() {
-            if marks.get(position) == Some(&true) {
+            if self.evaluated.last().is_some_and(|own| own.contains(position)) {
                 continue;
             }
             if self.lists_unexpected(id) {

@@ -22,18 +22,19 @@ pub(super) fn is_hostname(text: &str) -> bool {
     is_ascii_hostname(text) && text.split('.').all(is_label)
 }
 
-/// Finds what RFC 5892 forbids in a label.
+/// Finds what RFC 5892 forbids in a label. General categories approximate its table of characters: the rules for case,
+/// normalization and the context of the non-joiner are not checked.
 static REFUSED_LABEL: Grammar = Grammar::new(
     r"(?xs) ^\p{Mark}
     # Characters other than letters, marks and digits, apart from those that the RFC lists.
-    | [^\x00-\x7F \p{Letter} \p{Mn} \p{Mc} \p{Nd} \u00B7 \u0375 \u05F3 \u05F4 \u06FD \u06FE \u0F0B \u200C \u200D \u3007 \u3040-\u30FF]
+    | [^\x00-\x7F \p{Letter} \p{Mn} \p{Mc} \p{Nd} \u00B7 \u0375 \u05F3 \u05F4 \u06FD \u06FE \u0F0B \u200C \u200D \u3007 \u30FB]
     | [\u0640 \u07FA \u302E \u302F \u3031-\u3035 \u303B]
     # Characters outside their context (appendix A): the joiner, the middle dots, Greek and Hebrew signs, Arabic digits.
     | (?: ^ | \P{Grapheme_Link} ) \u200D
     | (?: ^ | [^l] ) \u00B7 | \u00B7 (?: [^l] | $ )
-    | ^ [^\u3040-\u30FA \u30FC-\u30FF \u4E00-\u9FFF]* \u30FB [^\u3040-\u30FA \u30FC-\u30FF \u4E00-\u9FFF]* $
-    | \u0375 (?: [^\u0370-\u03FF] | $ )
-    | (?: ^ | [^\u0590-\u05FF] ) [\u05F3 \u05F4]
+    | ^ [^\p{sc=Hiragana} \p{sc=Katakana} \p{sc=Han}]* \u30FB [^\p{sc=Hiragana} \p{sc=Katakana} \p{sc=Han}]* $
+    | \u0375 (?: \P{sc=Greek} | $ )
+    | (?: ^ | \P{sc=Hebrew} ) [\u05F3 \u05F4]
     | [\u0660-\u0669] .* [\u06F0-\u06F9] | [\u06F0-\u06F9] .* [\u0660-\u0669]",
 );
 

@@ -1,15 +1,14 @@
 //! Says why a value is invalid, and where it is in its document.
 
-use std::cmp::Ordering;
 use std::ptr;
 
 use serde_json::Value;
 
 use super::rule::{Assertion, Rule, Unit};
 use crate::fault::{SchemaFault, shortened};
-use crate::json::node::TypeSet;
 
-pub(super) const NO_REGEX: &str = "is not a \"regex\", or needs too much memory";
+pub(super) const NO_REGEX: &str = "is an invalid regular expression, or needs too much memory";
+pub(super) const REPEATED_ITEM: &str = "contains the same item twice";
 
 /// Why a document or a schema is invalid.
 pub(super) struct Cause {
@@ -87,101 +86,94 @@ impl Failure<'_> {
         let value = find(document, self.place, &mut String::new()).unwrap_or(document);
         let name = self.name.and_then(|position| value.as_object()?.keys().nth(position));
         let name = name.map(|name| Value::from(name.as_str()));
-        Cause::general(&self.text(name.as_ref().unwrap_or(value))).at(value)
+        let subject = name.as_ref().unwrap_or(value);
+        Cause::about(subject, &self.predicate(subject)).at(value)
     }
 
-    fn text(&self, value: &Value) -> String {
-        let shown = excerpt(value);
+    /// The sentence without its subject, which is the value.
+    fn predicate(&self, value: &Value) -> String {
         let count = self.positions.len() as u64;
-        let branches = |amount: &str, keyword: &str| {
-            format!("{shown} is {amount} of the schemas listed in the '{keyword}' keyword")
-        };
-        let matching = |comparison: &str, limit| {
-            format!(
-                "{shown} has {comparison} than {} valid under the given schema",
-                counted(limit, Unit::Items)
-            )
+        let needs = |side: &str, limit| {
+            format!("must have {side} {} matching 'contains', but has {count}", counted(limit, Unit::Items))
         };
         match self.rule {
-            Rule::Assertion(assertion) => assertion_text(assertion, value, &shown),
-            Rule::Pattern(pattern) => format!("{shown} does not match \"{}\"", pattern.source),
-            Rule::Properties(_) => self.unexpected("Additional", value),
-            Rule::UnevaluatedProperties(_) => self.unexpected("Unevaluated", value),
+            Rule::Assertion(assertion) => assertion_predicate(assertion, value),
+            Rule::Pattern(pattern) => format!("has no match for the pattern \"{}\"", pattern.source),
+            Rule::Properties(_) => self.forbidden("additionalProperties", value),
+            Rule::UnevaluatedProperties(_) => self.forbidden("unevaluatedProperties", value),
             Rule::UnevaluatedItems(_) => {
-                format!("Unevaluated items are not allowed ({})", counted(count, Unit::Items))
+                format!("has {} that 'unevaluatedItems' forbids", counted(count, Unit::Items))
             }
-            Rule::Contains { max: Some(max), .. } if count > *max => matching("more", *max),
-            Rule::Contains { min: Some(min), .. } => matching("less", *min),
-            Rule::Contains { .. } => format!("None of {shown} are valid under the given schema"),
-            Rule::AnyOf(_) => branches("not valid under any", "anyOf"),
-            Rule::OneOf(_) if count == 0 => branches("not valid under any", "oneOf"),
-            Rule::OneOf(_) => branches("valid under more than one", "oneOf"),
-            Rule::Not(_, schema) => format!("{schema} is not allowed for {shown}"),
+            Rule::Contains { max: Some(max), .. } if count > *max => needs("at most", *max),
+            Rule::Contains { min, .. } => needs("at least", min.unwrap_or(1)),
+            Rule::AnyOf(_) => "fits no branch of 'anyOf'".into(),
+            Rule::OneOf(_) => match self.positions[..] {
+                [first, second] => {
+                    format!("must fit only one branch of 'oneOf', but fits {first} and {second}")
+                }
+                _ => "fits no branch of 'oneOf'".into(),
+            },
+            Rule::Not(_, schema) => format!("fits {schema}, which 'not' forbids"),
             // The remaining rules report the failure of a subschema.
-            _ => format!("{shown} is invalid"),
+            _ => "does not fit the schema".into(),
         }
     }
 
-    fn unexpected(&self, kind: &str, object: &Value) -> String {
+    fn forbidden(&self, keyword: &str, object: &Value) -> String {
         let names: Vec<&String> = object.as_object().map(|it| it.keys().collect()).unwrap_or_default();
         let quoted: Vec<String> = self.positions.iter().map(|&at| format!("'{}'", names[at])).collect();
-        let verb = if quoted.len() == 1 { "was" } else { "were" };
-        format!("{kind} properties are not allowed ({} {verb} unexpected)", quoted.join(", "))
+        let amount = counted(quoted.len() as u64, Unit::Properties);
+        format!("has {amount} that '{keyword}' forbids: {}", quoted.join(", "))
     }
 }
 
-fn assertion_text(assertion: &Assertion, value: &Value, shown: &str) -> String {
-    let predicate = match assertion {
-        Assertion::False => return format!("False schema does not allow {shown}"),
-        Assertion::Const(expected) => return format!("{expected} was expected"),
-        Assertion::Enum { values, .. } if values.is_empty() => {
-            return format!("Empty \"enum\" does not allow {shown}");
-        }
+fn assertion_predicate(assertion: &Assertion, value: &Value) -> String {
+    match assertion {
+        Assertion::False => "is in a place where the schema accepts no value".into(),
+        Assertion::Const(expected) => format!("must equal {expected}"),
         Assertion::Required { names, .. } => {
             let missing = names.iter().find(|name| value.get(name).is_none());
-            return format!("{} is a required property", Value::from(missing.cloned()));
+            format!("lacks the required property {}", Value::from(missing.cloned()))
         }
-        Assertion::Type { types, .. } => type_text(*types),
-        Assertion::Enum { values, .. } => format!("is not one of {}", alternatives(values)),
-        Assertion::Bound { limit, beyond, is_exclusive } => {
-            let (side, end) = if beyond.is_gt() { ("greater", "maximum") } else { ("less", "minimum") };
-            format!("is {side} than {}the {end} of {limit}", if *is_exclusive { "or equal to " } else { "" })
-        }
-        Assertion::MultipleOf(divisor) => format!("is not a multiple of {divisor}"),
+        Assertion::Type { types, .. } => needs_type(&types.described()),
+        Assertion::Enum { values, .. } => format!("is missing from the enum, which has {}", listed(values)),
+        Assertion::Bound { limit, beyond, is_exclusive } => match (beyond.is_gt(), is_exclusive) {
+            (true, true) => format!("must be below {limit}"),
+            (true, false) => format!("must be at most {limit}"),
+            (false, true) => format!("must be above {limit}"),
+            (false, false) => format!("must be at least {limit}"),
+        },
+        Assertion::MultipleOf(divisor) => format!("leaves a remainder when divided by {divisor}"),
         Assertion::Size { unit, limit, beyond } => {
-            let comparison = match (unit, beyond) {
-                (Unit::Characters, Ordering::Greater) => "is longer",
-                (Unit::Characters, _) => "is shorter",
-                (_, Ordering::Greater) => "has more",
-                _ => "has less",
-            };
-            format!("{comparison} than {}", counted(*limit, *unit))
+            format!(
+                "must have at {} {}",
+                if beyond.is_gt() { "most" } else { "least" },
+                counted(*limit, *unit)
+            )
         }
         Assertion::Format(name, _) if name == "regex" => NO_REGEX.into(),
-        Assertion::Format(name, _) => format!("is not a \"{name}\""),
+        Assertion::Format(name, _) => format!("must have the format '{name}'"),
         Assertion::Content { encoding: Some(encoding), .. }
             if value.as_str().and_then(|text| encoding.decode(text)).is_none() =>
         {
-            format!("is not compliant with \"{}\" content encoding", encoding.name)
+            format!("cannot be decoded as {}", encoding.name)
         }
-        Assertion::Content { .. } => "is not compliant with \"application/json\" media type".into(),
-        Assertion::UniqueItems => "has non-unique elements".into(),
-    };
-    format!("{shown} {predicate}")
+        Assertion::Content { .. } => "must contain JSON".into(),
+        Assertion::UniqueItems => REPEATED_ITEM.into(),
+    }
 }
 
-fn type_text(types: TypeSet) -> String {
-    let names = types.described();
-    let noun = if names.contains(" or ") { "types" } else { "type" };
-    format!("is not of {noun} \"{}\"", names.replace(" or ", "\", \""))
+pub(super) fn needs_type(names: &str) -> String {
+    format!("must have the type {names}")
 }
 
-fn alternatives(values: &[Value]) -> String {
-    match values {
-        [first, second] => format!("{first} or {second}"),
-        [first, second, third] => format!("{first}, {second} or {third}"),
-        [first, second, rest @ ..] => format!("{first}, {second} or {} other candidates", rest.len()),
-        _ => values.iter().map(Value::to_string).collect(),
+/// The first three values, and the number of the others.
+fn listed(values: &[Value]) -> String {
+    let first: Vec<String> = values.iter().take(3).map(excerpt).collect();
+    match values.len() {
+        0 => "no values".into(),
+        1..=3 => first.join(", "),
+        count => format!("{} and {} more", first.join(", "), count - 3),
     }
 }
 

@@ -12,6 +12,7 @@ mod formats;
 mod hostname;
 mod message;
 mod meta;
+mod positions;
 mod rule;
 mod values;
 
