@@ -17,7 +17,7 @@ mod uuid;
 
 pub use address_queue::AddressQueue;
 pub use error_code::ErrorCode;
-pub use sorted::{SortedMap, SortedSet};
+pub use sorted::{CollectByInserting, SortedMap, SortedSet};
 pub use time::{Mono, Now, WallMs};
 pub use topic_partition::{TopicIdPartition, TopicPartition};
 pub use uuid::{Uuid, UuidParseError};

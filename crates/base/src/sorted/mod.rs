@@ -9,7 +9,9 @@
 //! visit every entry: use `next_back()` and `next()`.
 //!
 //! - `map`, `set`: the collections; `entry`: a place in a map; `iter`: their iterators
+//! - `collect`: for code that must use the types of the standard library
 
+mod collect;
 mod entry;
 mod iter;
 mod map;
@@ -17,6 +19,7 @@ mod set;
 #[cfg(test)]
 mod tests;
 
+pub use collect::CollectByInserting;
 pub use entry::{Entry, OccupiedEntry, VacantEntry};
 pub use iter::{IntoIter, Iter, IterMut, Range, SetIntoIter, SetIter, SetRange};
 pub use map::SortedMap;

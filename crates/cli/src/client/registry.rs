@@ -1,5 +1,6 @@
 //! The client of a target's Schema Registry.
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::Address;
 use klamm_client_core::registry::Registry;
 use klamm_config::Properties;
@@ -51,7 +52,9 @@ impl Target {
         let login = user_info(self.property("sasl.jaas.config"))
             .filter(|_| !has("basic.auth.") && !has("bearer.auth."));
         let login = login.map(|login| ("basic.auth.user.info".to_owned(), login));
-        tls.map(|(name, value)| (format!("{PREFIX}{name}"), value.clone())).chain(login).collect()
+        tls.map(|(name, value)| (format!("{PREFIX}{name}"), value.clone()))
+            .chain(login)
+            .collect_by_inserting()
     }
 }
 

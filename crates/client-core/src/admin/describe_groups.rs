@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{ErrorCode, TopicPartition};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
 use tokio::time::Instant;
 
 use super::group_details::{CONSUMERS, GroupDetails, describe_at};
@@ -72,7 +72,7 @@ pub async fn describe_groups(cluster: &Cluster, group_ids: &[String]) -> BTreeMa
     let deadline = Instant::now() + cluster.options().api_timeout;
     let mut pause = cluster.options().retry_backoff;
     let mut open: BTreeMap<String, Asked> =
-        group_ids.iter().map(|group_id| (group_id.clone(), Asked::default())).collect();
+        group_ids.iter().map(|group_id| (group_id.clone(), Asked::default())).collect_by_inserting();
     let mut described = BTreeMap::new();
     while !open.is_empty() {
         if let Some(fault) = round(cluster, &mut open, &mut described).await {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{ErrorCode, TopicPartition};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use klamm_wire::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest};
 
@@ -88,9 +88,11 @@ pub async fn describe_replicas(
     cluster: &Cluster,
     replicas: &BTreeSet<(i32, TopicPartition)>,
 ) -> Result<BTreeMap<(i32, TopicPartition), ReplicaDirectories>, ClientFault> {
-    let mut found: BTreeMap<_, _> =
-        replicas.iter().map(|replica| (replica.clone(), ReplicaDirectories::default())).collect();
-    let brokers: BTreeSet<i32> = replicas.iter().map(|(broker, _)| *broker).collect();
+    let mut found: BTreeMap<_, _> = replicas
+        .iter()
+        .map(|replica| (replica.clone(), ReplicaDirectories::default()))
+        .collect_by_inserting();
+    let brokers: BTreeSet<i32> = replicas.iter().map(|(broker, _)| *broker).collect_by_inserting();
     for broker in brokers {
         for directory in describe_log_dirs(cluster, broker).await? {
             for (partition, info) in directory.replicas {
@@ -112,7 +114,7 @@ pub async fn alter_replica_directories(
     targets: &BTreeMap<(i32, TopicPartition), String>,
 ) -> Result<BTreeMap<(i32, TopicPartition), Result<(), ClientFault>>, ClientFault> {
     let mut results = BTreeMap::new();
-    let brokers: BTreeSet<i32> = targets.keys().map(|(broker, _)| *broker).collect();
+    let brokers: BTreeSet<i32> = targets.keys().map(|(broker, _)| *broker).collect_by_inserting();
     for broker in brokers {
         let mut directories: BTreeMap<&str, BTreeMap<&str, Vec<i32>>> = BTreeMap::new();
         for ((_, partition), path) in targets.iter().filter(|((id, _), _)| *id == broker) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, Uuid};
 pub use klamm_wire::create_partitions::{CreatePartitionsAssignment, CreatePartitionsTopic};
 pub use klamm_wire::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreatableTopicResult,
@@ -175,7 +175,7 @@ async fn describe_by_metadata(
         let checked = ClientFault::check(topic.error_code, None);
         (name.clone(), checked.map(|()| description_of(name, topic)))
     });
-    Ok(described.collect())
+    Ok(described.collect_by_inserting())
 }
 
 fn description_of(name: String, topic: MetadataResponseTopic) -> TopicDescription {
@@ -209,7 +209,7 @@ pub async fn create_topics(
         let checked = ClientFault::check(topic.error_code, topic.error_message.clone());
         (topic.name.clone(), checked.map(|()| topic))
     };
-    Ok(response.topics.into_iter().map(result).collect())
+    Ok(response.topics.into_iter().map(result).collect_by_inserting())
 }
 
 /// Gives topics more partitions; `count` is what they have then.
@@ -226,7 +226,9 @@ pub async fn create_partitions(
         .send_to_controller(&request, |response| response.results.first().map_or(0, |topic| topic.error_code))
         .await?;
     let results = response.results.into_iter();
-    Ok(results.map(|topic| (topic.name, ClientFault::check(topic.error_code, topic.error_message))).collect())
+    Ok(results
+        .map(|topic| (topic.name, ClientFault::check(topic.error_code, topic.error_message)))
+        .collect_by_inserting())
 }
 
 /// Deletes topics by name.
@@ -251,7 +253,7 @@ pub async fn delete_topics(cluster: &Cluster, names: &[String]) -> Result<ByTopi
     let results = response.responses.into_iter();
     let named = results
         .filter_map(|topic| Some((topic.name?, ClientFault::check(topic.error_code, topic.error_message))));
-    Ok(named.collect())
+    Ok(named.collect_by_inserting())
 }
 
 fn timeout_ms(cluster: &Cluster) -> i32 {

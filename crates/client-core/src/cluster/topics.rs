@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{ErrorCode, TopicPartition, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition, Uuid};
 use klamm_wire::{MetadataRequest, MetadataResponse, metadata};
 use tokio::time::Instant;
 
@@ -301,7 +301,9 @@ impl Cluster {
         };
         let (response, version) = self.metadata_with_version(&request).await?;
         let found = self.learn(response.topics, version).into_values();
-        Ok(found.filter_map(|topic| topic.ok().map(|topic| (topic.id, topic.name.clone()))).collect())
+        Ok(found
+            .filter_map(|topic| topic.ok().map(|topic| (topic.id, topic.name.clone())))
+            .collect_by_inserting())
     }
 
     /// The racks of the replicas of each partition of these topics.
@@ -313,14 +315,20 @@ impl Cluster {
         names: &[String],
     ) -> Result<BTreeMap<TopicPartition, BTreeSet<String>>, ClientFault> {
         let response = self.metadata(&request_for(names, false)).await?;
-        let racks: BTreeMap<i32, String> =
-            response.brokers.into_iter().filter_map(|broker| Some((broker.node_id, broker.rack?))).collect();
+        let racks: BTreeMap<i32, String> = response
+            .brokers
+            .into_iter()
+            .filter_map(|broker| Some((broker.node_id, broker.rack?)))
+            .collect_by_inserting();
         let mut found = BTreeMap::new();
         for topic in response.topics {
             let name: Arc<str> = topic.name.unwrap_or_default().into();
             for partition in topic.partitions {
                 let racks = partition.replica_nodes.iter().filter_map(|node| racks.get(node).cloned());
-                found.insert(TopicPartition::new(name.clone(), partition.partition_index), racks.collect());
+                found.insert(
+                    TopicPartition::new(name.clone(), partition.partition_index),
+                    racks.collect_by_inserting(),
+                );
             }
         }
         Ok(found)

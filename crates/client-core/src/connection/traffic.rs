@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use klamm_base::CollectByInserting;
+
 use crate::address::Address;
 
 /// Totals since the client has started.
@@ -82,7 +84,7 @@ impl Meters {
     /// The total, and the traffic of each address.
     pub fn read(&self) -> (Traffic, BTreeMap<Address, Traffic>) {
         let each = self.by_address.iter().map(|(address, meter)| (address.clone(), *meter.traffic()));
-        let (each, mut total): (BTreeMap<_, _>, _) = (each.collect(), self.retired);
+        let (each, mut total): (BTreeMap<_, _>, _) = (each.collect_by_inserting(), self.retired);
         each.values().for_each(|traffic| total.add(traffic));
         (total, each)
     }

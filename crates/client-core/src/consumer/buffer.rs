@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use klamm_base::{SortedMap, SortedSet, TopicPartition};
+use klamm_base::{CollectByInserting, SortedMap, SortedSet, TopicPartition};
 use klamm_records::Scratch;
 
 use super::collect::Read;
@@ -34,7 +34,7 @@ impl Buffer {
     }
 
     pub fn partitions(&self) -> BTreeSet<TopicPartition> {
-        self.reads.iter().map(|(_, read)| read.partition.clone()).collect()
+        self.reads.iter().map(|(_, read)| read.partition.clone()).collect_by_inserting()
     }
 
     /// Nodes of whose last response a poll can still return records.

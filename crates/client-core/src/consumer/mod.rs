@@ -31,7 +31,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -204,7 +204,7 @@ impl Consumer {
     pub fn positions(&self) -> BTreeMap<TopicPartition, Option<i64>> {
         let next =
             |(partition, position): (&TopicPartition, &Position)| (partition.clone(), position.next_offset());
-        self.positions.iter().map(next).collect()
+        self.positions.iter().map(next).collect_by_inserting()
     }
 
     /// Leader epoch of the last record that a poll has returned, for a commit; `None` without such a record.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use klamm_base::{SortedMap, TopicPartition};
+use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
 use tokio::time::Instant;
 
 use super::fetch::{self, Fetch};
@@ -118,7 +118,7 @@ impl Consumer {
     fn ask_metadata(&mut self) {
         self.refresh.started(Instant::now());
         let mut names: BTreeSet<String> =
-            self.positions.keys().map(|partition| partition.topic.to_string()).collect();
+            self.positions.keys().map(|partition| partition.topic.to_string()).collect_by_inserting();
         let is_all = match &self.interest {
             Interest::Assigned => false,
             Interest::Named(named) => {
@@ -141,7 +141,7 @@ impl Consumer {
             Need::Find(spec) => Some((partition, spec)),
             _ => None,
         });
-        let (wanted, cluster) = (wanted.collect(), self.cluster.clone());
+        let (wanted, cluster) = (wanted.collect_by_inserting(), self.cluster.clone());
         let (isolation_level, timeout_ms) = (self.options.isolation_level, offsets::timeout_ms(&cluster));
         let call = move |connection| offsets::find(connection, wanted, isolation_level, timeout_ms);
         self.spawn(async move { Event::Found(leader::ask(cluster, node, asked, call).await) });

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, TopicPartition, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition, Uuid};
 use klamm_wire::offset_commit::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::offset_fetch::{
     OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics, OffsetFetchResponseGroup,
@@ -61,7 +61,8 @@ struct Ids {
 
 impl Ids {
     async fn of(cluster: &Cluster, partitions: impl IntoIterator<Item = &TopicPartition>) -> Ids {
-        let names = partitions.into_iter().map(|partition| partition.topic.to_string()).collect();
+        let names =
+            partitions.into_iter().map(|partition| partition.topic.to_string()).collect_by_inserting();
         let Ok(topics) = cluster.topics(&names, false).await else { return Ids::default() };
         let id = |(name, topic): (String, Result<Arc<Topic>, ClientFault>)| {
             let id = topic.ok()?.id;
@@ -153,7 +154,7 @@ fn boxed_commit<'a>(
                 (place, ErrorCode::from_code(partition.error_code))
             })
         });
-        let codes: BTreeMap<TopicPartition, ErrorCode> = partitions.collect();
+        let codes: BTreeMap<TopicPartition, ErrorCode> = partitions.collect_by_inserting();
         for (partition, _) in codes.iter().filter(|(_, code)| **code == ErrorCode::UnknownTopicId) {
             // The topic was deleted, and may exist again with another id.
             cluster.forget_topic(&partition.topic);
@@ -176,7 +177,10 @@ pub(super) async fn commit_all(
         let message = format!("the offset of {partition} was not committed");
         ClientFault::check(error.code(), Some(message))?;
     }
-    let offsets = offsets.into_iter().map(|(partition, committed)| (partition, committed.offset)).collect();
+    let offsets = offsets
+        .into_iter()
+        .map(|(partition, committed)| (partition, committed.offset))
+        .collect_by_inserting();
     tracing::debug!(?offsets, "committed");
     on_commit.inspect(|on_commit| on_commit(&offsets));
     Ok(offsets)

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use klamm_base::TopicPartition;
 use klamm_base::codec::{DecodeError, Message};
+use klamm_base::{CollectByInserting, TopicPartition};
 use klamm_wire::consumer_protocol::{
     ConsumerProtocolAssignment, ConsumerProtocolSubscription, consumer_protocol_assignment,
     consumer_protocol_subscription, decode, encode,
@@ -46,7 +46,7 @@ impl Subscription {
         Ok(Subscription {
             topics: message.topics.into_iter().collect(),
             user_data: message.user_data,
-            owned: owned.flat_map(|topic| partitions(topic.topic, topic.partitions)).collect(),
+            owned: owned.flat_map(|topic| partitions(topic.topic, topic.partitions)).collect_by_inserting(),
             generation_id: message.generation_id,
             rack: message.rack_id,
         })
@@ -71,7 +71,7 @@ pub fn decode_assignment(bytes: Bytes) -> Result<BTreeSet<TopicPartition>, Decod
     }
     let assignment: ConsumerProtocolAssignment = decode(bytes)?;
     let topics = assignment.assigned_partitions.into_iter();
-    Ok(topics.flat_map(|topic| partitions(topic.topic, topic.partitions)).collect())
+    Ok(topics.flat_map(|topic| partitions(topic.topic, topic.partitions)).collect_by_inserting())
 }
 
 fn partitions(topic: String, indexes: Vec<i32>) -> impl Iterator<Item = TopicPartition> {

@@ -42,7 +42,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::TopicPartition;
+use klamm_base::{CollectByInserting, TopicPartition};
 use tokio::time::Instant;
 
 pub use assignor::Assignor;
@@ -335,7 +335,8 @@ impl GroupConsumer {
         self.lose_if_removed().await;
         let is_given_up =
             |partition: &&TopicPartition| !self.is_cooperative || !topics.names.contains(&*partition.topic);
-        let given_up: BTreeSet<TopicPartition> = self.owned.iter().filter(is_given_up).cloned().collect();
+        let given_up: BTreeSet<TopicPartition> =
+            self.owned.iter().filter(is_given_up).cloned().collect_by_inserting();
         if !given_up.is_empty() {
             self.notify_listener(Event::Revoked, &given_up).await;
         }

@@ -1,6 +1,7 @@
 //! Leaders after failures, and elections that the controller holds by itself.
 
-use klamm_metadata::TopicRights;
+use klamm_metadata::records::PartitionChangeRecord;
+use klamm_metadata::{Decision, MetadataRecord, TopicRights, VersionedRecord};
 use klamm_wire::alter_partition_reassignments::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::create_topics::{CreatableReplicaAssignment, CreatableTopic};
 use klamm_wire::{AlterPartitionReassignmentsRequest, CreateTopicsRequest};
@@ -171,4 +172,23 @@ fn a_cancelled_reassignment_leaves_no_added_replica_in_the_elr_or_as_last_known_
          unfence 2   => leader -1 epoch 3; isr 1
          unfence 1   => leader 1 epoch 4; isr 1",
     );
+}
+
+#[test]
+fn an_election_fails_although_the_elr_of_another_controller_could_be_repaired() {
+    let mut scene = Scene::new(&[], &[1, 2], &[("min.insync.replicas", "2")]);
+    scene.event("move 2");
+    scene.event("kill 2");
+    let topic_id = scene.cluster.image().topics.iter().next().expect("one topic").id;
+    let stale =
+        PartitionChangeRecord { topic_id, eligible_leader_replicas: Some(vec![1, 2]), ..Default::default() };
+    let record = VersionedRecord { record: MetadataRecord::PartitionChange(stale), version: 2 };
+    scene.cluster.apply(Decision::atomic(vec![record], ()));
+    for (event, error) in [
+        ("elect unclean", "ELIGIBLE_LEADERS_NOT_AVAILABLE"),
+        ("elect preferred", "PREFERRED_LEADER_NOT_AVAILABLE"),
+    ] {
+        let outcome = scene.event(event);
+        assert!(outcome.contains(error) && outcome.contains("leader -1"), "{event}: {outcome}");
+    }
 }

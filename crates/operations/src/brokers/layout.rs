@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::sorting::sort_by_key;
 use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::MetadataRequest;
@@ -69,7 +70,11 @@ impl Layout {
         Box::pin(async move {
             let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
             let response = ask::any(cluster, || cluster.metadata(&request)).await?;
-            let brokers = response.brokers.into_iter().map(|broker| (broker.node_id, broker.rack)).collect();
+            let brokers = response
+                .brokers
+                .into_iter()
+                .map(|broker| (broker.node_id, broker.rack))
+                .collect_by_inserting();
             let mut layout = Layout { brokers, topics: BTreeMap::new(), refused: BTreeMap::new() };
             response.topics.into_iter().for_each(|topic| layout.add(topic));
             Ok(layout)

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
@@ -35,7 +36,11 @@ pub fn ranges<'a>(
             let start = start?;
             Ok(OffsetRange { start, end: end?.max(start) })
         };
-        starts.into_iter().zip(ends.into_values()).map(|((id, start), end)| (id, range(start, end))).collect()
+        starts
+            .into_iter()
+            .zip(ends.into_values())
+            .map(|((id, start), end)| (id, range(start, end)))
+            .collect_by_inserting()
     })
 }
 
@@ -130,5 +135,5 @@ fn offsets_of(response: ListOffsetsResponse) -> ByPartition<i64> {
             (TopicPartition::new(name.clone(), found.partition_index), offset.map_err(Fault::from))
         })
     });
-    of_topics.collect()
+    of_topics.collect_by_inserting()
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
 use klamm_wire::describe_log_dirs::DescribableLogDirTopic;
 use klamm_wire::{DescribeLogDirsRequest, DescribeLogDirsResponse};
@@ -70,7 +71,10 @@ fn requests(layout: &Layout, partitions: &[TopicPartition]) -> BTreeMap<i32, Des
     }
     let topic = |(name, partitions): (&str, _)| DescribableLogDirTopic { topic: name.to_owned(), partitions };
     let requests = asked.into_iter().map(|(broker, topics)| {
-        (broker, DescribeLogDirsRequest { topics: Some(topics.into_iter().map(topic).collect()) })
+        (
+            broker,
+            DescribeLogDirsRequest { topics: Some(topics.into_iter().map(topic).collect_by_inserting()) },
+        )
     });
     requests.collect()
 }

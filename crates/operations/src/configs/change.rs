@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::configs::{self, Operation, alter_configs};
 use schemars::JsonSchema;
@@ -49,7 +50,7 @@ impl Change for SetConfig {
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedSettings>> {
         Box::pin(async move {
             let values = values::parse_values(self.kind, &self.values)?.into_iter();
-            let values = values.map(|(key, value)| (key, Some(value))).collect();
+            let values = values.map(|(key, value)| (key, Some(value))).collect_by_inserting();
             Alteration { kind: self.kind, name: &self.name, values }.run(cluster, mode).await
         })
     }
@@ -65,7 +66,7 @@ impl Change for UnsetConfig {
 
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedSettings>> {
         Box::pin(async move {
-            let values = self.keys.iter().map(|key| (key.trim().to_owned(), None)).collect();
+            let values = self.keys.iter().map(|key| (key.trim().to_owned(), None)).collect_by_inserting();
             Alteration { kind: self.kind, name: &self.name, values }.run(cluster, mode).await
         })
     }

@@ -1,5 +1,6 @@
 //! The settings of one resource.
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::admin::configs::{DescribeConfigsResourceResult as Entry, Resource, ResourceType};
 use klamm_client_core::runtime::concurrent::first_ok;
 use klamm_client_core::sorting::sort_by;
@@ -146,5 +147,5 @@ pub fn entries_of(response: DescribeConfigsResponse) -> Result<Vec<Entry>> {
     let checked = results.map(|result| {
         ((), ClientFault::check(result.error_code, result.error_message).map(|()| result.configs))
     });
-    ask::only(checked.collect())
+    ask::only(checked.collect_by_inserting())
 }

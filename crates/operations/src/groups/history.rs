@@ -1,5 +1,6 @@
 //! The lag of groups in the last hour, from the results that a user has asked for anyway.
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::sorting::sort_by_key;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -75,10 +76,11 @@ impl History {
         let times_ms = times_with_gaps(&sums(points, None), now_ms);
         let line = |topic| {
             let lags: BTreeMap<i64, i64> =
-                sums(points, topic).iter().map(|at| (at.time_ms, at.lag)).collect();
+                sums(points, topic).iter().map(|at| (at.time_ms, at.lag)).collect_by_inserting();
             times_ms.iter().map(|time| lags.get(time).copied()).collect()
         };
-        let topics = largest_topics(points).map(|name| (name.to_owned(), line(Some(name)))).collect();
+        let topics =
+            largest_topics(points).map(|name| (name.to_owned(), line(Some(name)))).collect_by_inserting();
         LagHistory { total: line(None), topics, trend: self.trend(group, None, now_ms), times_ms }
     }
 
@@ -90,7 +92,7 @@ impl History {
         let points = self.groups.entry(group.id.clone()).or_default();
         let previous = points.chunk_by(is_same_time).next_back().unwrap_or_default();
         let names: BTreeMap<&str, _> =
-            previous.iter().map(|point| (point.topic.as_str(), &point.topic)).collect();
+            previous.iter().map(|point| (point.topic.as_str(), &point.topic)).collect_by_inserting();
         let point = |topic: &GroupTopic| {
             let name = names
                 .get(topic.name.as_str())

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::num::{NonZeroU16, NonZeroU64};
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::admin::plans::throttles::Copies;
 use klamm_client_core::admin::reassignments::alter_reassignments;
 use klamm_client_core::{Cluster, TopicPartition};
@@ -151,8 +152,8 @@ impl StartReassignment {
         let used = topics.iter().flatten().flat_map(|partition| &partition.replicas).copied();
         Goal {
             racks: &layout.brokers,
-            targets: layout.brokers.keys().copied().filter(stays).collect(),
-            leaving: used.filter(|broker| !stays(broker)).collect(),
+            targets: layout.brokers.keys().copied().filter(stays).collect_by_inserting(),
+            leaving: used.filter(|broker| !stays(broker)).collect_by_inserting(),
             factor: self.replication_factor.map(|factor| factor.get().into()),
             balance: !self.brokers.is_empty(),
         }
@@ -183,6 +184,6 @@ async fn outcome(cluster: &Cluster, layout: &Layout, moves: Vec<Move>) -> Moves 
 }
 
 async fn send(cluster: &Cluster, moves: &[Move]) -> Result<()> {
-    let targets = moves.iter().map(|change| (change.id(), Some(change.to.clone()))).collect();
+    let targets = moves.iter().map(|change| (change.id(), Some(change.to.clone()))).collect_by_inserting();
     all_succeeded(alter_reassignments(cluster, &targets, true).await?)
 }

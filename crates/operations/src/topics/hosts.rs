@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use klamm_base::CollectByInserting;
+
 use crate::brokers::layout::Layout;
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -23,8 +25,10 @@ pub struct TopicBroker {
 impl TopicBrokers {
     pub(super) fn of(layout: &Layout) -> TopicBrokers {
         let partitions = layout.topics.values().flat_map(|topic| &topic.partitions);
-        let ids: BTreeSet<&i32> =
-            partitions.flat_map(|partition| &partition.replicas).chain(layout.brokers.keys()).collect();
+        let ids: BTreeSet<&i32> = partitions
+            .flat_map(|partition| &partition.replicas)
+            .chain(layout.brokers.keys())
+            .collect_by_inserting();
         let broker = |id: &i32| {
             let rack = layout.brokers.get(id);
             TopicBroker { id: *id, rack: rack.cloned().flatten(), alive: rack.is_some() }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
 use klamm_wire::ListTransactionsRequest;
@@ -112,5 +113,5 @@ async fn listed(
         producer_id: one.producer_id.to_string(),
         ..Transaction::default()
     });
-    Ok(listed.map(|one| (one.transactional_id.clone(), one)).collect())
+    Ok(listed.map(|one| (one.transactional_id.clone(), one)).collect_by_inserting())
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::admin::transactions::{ProducerState, describe_producers};
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::sorting::sort_by_key;
@@ -101,7 +102,9 @@ async fn of_leader(
             }
         }
     }
-    ids.iter().map(|id| (id.clone(), found.remove(id).unwrap_or_else(|| Err(failure.clone())))).collect()
+    ids.iter()
+        .map(|id| (id.clone(), found.remove(id).unwrap_or_else(|| Err(failure.clone()))))
+        .collect_by_inserting()
 }
 
 fn explain(fault: klamm_client_core::ClientFault) -> Fault {

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::time::{Duration, Instant};
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_client_core::runtime::concurrent::join_all;
@@ -180,7 +181,7 @@ impl Scan {
     fn wants(&self) -> Vec<Want> {
         let unread = self.readable().filter(|(_, lane)| !lane.has_match() && !lane.is_done());
         let ranked: BTreeMap<Rank, Want> =
-            unread.map(|(index, lane)| (self.rank(index, lane), lane.want())).collect();
+            unread.map(|(index, lane)| (self.rank(index, lane), lane.want())).collect_by_inserting();
         let (likelihood, mut bytes) = (ranked.keys().next().map(|rank| rank.0), 0);
         let fits = |(rank, want): &(Rank, Want)| {
             bytes += want.bytes;

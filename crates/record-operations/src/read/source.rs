@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
 
@@ -90,7 +91,7 @@ impl Source {
             false => IsolationLevel::ReadUncommitted,
         };
         let found = offsets::find(&self.cluster, &self.layout, &Vec::from_iter(ids), spec, isolation).await;
-        found.into_iter().map(|(id, offset)| (id.partition, offset)).collect()
+        found.into_iter().map(|(id, offset)| (id.partition, offset)).collect_by_inserting()
     }
 
     /// The readable offsets.
@@ -120,9 +121,14 @@ impl Source {
         let Selection { order, offset, time, .. } = self.selection;
         let inclusive = |number: i64| number.saturating_add((order == Order::Newest).into()).max(0);
         let fixed = offset.map_or(if order == Order::Newest { i64::MAX } else { 0 }, inclusive);
-        let mut offsets: ByIndex<i64> = partitions.iter().map(|partition| (*partition, Ok(fixed))).collect();
+        let mut offsets: ByIndex<i64> =
+            partitions.iter().map(|partition| (*partition, Ok(fixed))).collect_by_inserting();
         if let Some(time) = time {
-            let unmarked = partitions.iter().copied().filter(|index| cursor.mark(*index).is_none()).collect();
+            let unmarked = partitions
+                .iter()
+                .copied()
+                .filter(|index| cursor.mark(*index).is_none())
+                .collect_by_inserting();
             let found = self.offsets(&unmarked, OffsetSpec::Timestamp(inclusive(time))).await;
             let or_end = |offset: i64| if offset < 0 { i64::MAX } else { offset };
             offsets.extend(found.into_iter().map(|(partition, offset)| (partition, offset.map(or_end))));
@@ -154,7 +160,7 @@ fn combine<A, B, T>(left: ByIndex<A>, right: ByIndex<B>, both: impl Fn(A, B) -> 
     let pairs = left.into_iter().zip(right.into_values());
     pairs
         .map(|((partition, left), right)| (partition, left.and_then(|left| Ok(both(left, right?)))))
-        .collect()
+        .collect_by_inserting()
 }
 
 /// One entry for each cause, such as `partitions 1, 4`.

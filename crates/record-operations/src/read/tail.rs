@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec};
 use schemars::JsonSchema;
@@ -111,6 +112,7 @@ impl Tail {
     ///
     /// # Errors
     /// The topic is gone, or the user may not read it.
+    #[expect(clippy::should_implement_trait, reason = "it waits")]
     pub fn next(&mut self) -> LocalBoxFuture<'_, Result<Arrivals>> {
         Box::pin(async move {
             let mut arrivals = Arrivals::default();
@@ -157,7 +159,8 @@ impl Tail {
     async fn refresh(&mut self) -> Result<i64> {
         self.source.refresh().await?;
         let (failed, mut deleted) = (std::mem::take(&mut self.failed), 0);
-        let known = failed.keys().copied().filter(|index| self.positions.contains_key(index)).collect();
+        let known =
+            failed.keys().copied().filter(|index| self.positions.contains_key(index)).collect_by_inserting();
         for (partition, range) in self.source.ranges(&known).await {
             match (range, self.positions.get_mut(&partition)) {
                 (Ok(range), Some(position)) if is_out_of_range(&failed[&partition]) => {
@@ -176,8 +179,12 @@ impl Tail {
     async fn skip_ahead(&mut self) -> i64 {
         let Some(limits) = &mut self.limits else { return 0 };
         if limits.is_sampling {
-            let readable =
-                self.positions.keys().copied().filter(|it| !self.failed.contains_key(it)).collect();
+            let readable = self
+                .positions
+                .keys()
+                .copied()
+                .filter(|it| !self.failed.contains_key(it))
+                .collect_by_inserting();
             for (partition, end) in self.source.offsets(&readable, OffsetSpec::Latest).await {
                 match end {
                     Ok(end) => drop(self.positions.entry(partition).and_modify(|it| it.end = end)),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::{TopicPartition, Uuid};
+use klamm_base::{CollectByInserting, TopicPartition, Uuid};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::topics::{self, TopicDescription};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
@@ -83,7 +83,7 @@ impl Selection {
                 )));
             }
         };
-        let wanted = self.partitions.keys().map(|partition| (partition.clone(), spec)).collect();
+        let wanted = self.partitions.keys().map(|partition| (partition.clone(), spec)).collect_by_inserting();
         let mut found = list_offsets(cluster, &wanted, IsolationLevel::ReadUncommitted).await;
         let mut offsets = JavaHashMap::default();
         for partition in self.partitions.keys() {

@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use super::comparison::{Comparison, Difference};
 use super::fetch::{Broker, Fetcher};
+use klamm_base::CollectByInserting;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::warnings::NETWORK_CLIENT;
 use klamm_tool_base::command_line::exit::Exit;
@@ -49,7 +50,7 @@ impl Verification {
                 );
                 log::warn(env, NETWORK_CLIENT, text)?;
             }
-            missing_before = missing.iter().map(|broker| broker.id).collect();
+            missing_before = missing.iter().map(|broker| broker.id).collect_by_inserting();
             let findings = self.comparison.compare(&round);
             for finding in &findings {
                 say(env, finding)?;

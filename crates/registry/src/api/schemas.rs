@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klamm_base::CollectByInserting;
+
 use super::action::Part;
 use super::context::Inputs;
 use super::view;
@@ -31,7 +33,8 @@ pub fn list(inputs: Inputs<'_>) -> Result<String, Fault> {
     let Inputs { state, call, .. } = inputs;
     let prefix = call.subject_in("subjectPrefix", "");
     let aliases = if inputs.flag("aliases") { aliases(inputs, &prefix) } else { BTreeMap::new() };
-    let mut subjects: BTreeSet<&str> = state.subjects_with(&prefix).map(|(subject, _)| subject).collect();
+    let mut subjects: BTreeSet<&str> =
+        state.subjects_with(&prefix).map(|(subject, _)| subject).collect_by_inserting();
     subjects.extend(aliases.keys().map(String::as_str));
     let entries = subjects.into_iter().filter(|subject| inputs.may_read(subject)).flat_map(|subject| {
         let entries = state.versions(subject, inputs.flag("deleted"));

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use klamm_base::CollectByInserting;
+
 use super::content::Entry;
 use super::fault::{self, Fault};
 use super::guid::Guid;
@@ -88,6 +90,6 @@ impl State {
     pub(crate) fn context_names(&self) -> BTreeSet<&str> {
         let has_subjects = |context: &&String| self.entries_in(&name::join(context, "")).next().is_some();
         let names = self.highest_ids.keys().filter(has_subjects).chain(&self.contexts).map(String::as_str);
-        names.chain([name::DEFAULT_CONTEXT]).collect()
+        names.chain([name::DEFAULT_CONTEXT]).collect_by_inserting()
     }
 }

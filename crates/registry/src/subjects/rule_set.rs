@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klamm_base::CollectByInserting;
+
 use super::json::{Fields, Object, Read, ToJson};
 
 const DATA_MODES: [&str; 3] = ["WRITE", "READ", "WRITEREAD"];
@@ -63,7 +65,7 @@ impl RuleSet {
     /// Rules of `other` come last, and replace those with the same name.
     pub fn merge(mut self, other: RuleSet) -> RuleSet {
         for (rules, added) in self.lists.iter_mut().zip(other.lists) {
-            let names: BTreeSet<&String> = added.iter().map(|rule| &rule.name).collect();
+            let names: BTreeSet<&String> = added.iter().map(|rule| &rule.name).collect_by_inserting();
             rules.retain(|rule| !names.contains(&rule.name));
             rules.extend(added);
         }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::CollectByInserting;
 use klamm_operations::groups::group::{Group, GroupPartition, Member, Outside, TopicPartitions};
 use klamm_operations::groups::read;
 
@@ -52,7 +53,8 @@ fn members(page: &mut Page, members: &[Member]) {
 }
 
 fn offsets(page: &mut Page, group: &Group) {
-    let members: BTreeMap<_, _> = group.members().iter().map(|member| (&member.member_id, member)).collect();
+    let members: BTreeMap<_, _> =
+        group.members().iter().map(|member| (&member.member_id, member)).collect_by_inserting();
     let owner = |at: &GroupPartition| members.get(at.member_id.as_ref()?).copied();
     let rows = group.topics.iter().flat_map(|topic| topic.partitions.iter().map(|at| (&topic.name, at)));
     let has_outside = rows.clone().any(|(_, at)| at.outside.is_some());

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::{BufMut, Bytes, BytesMut};
-use klamm_base::TopicPartition;
 use klamm_base::codec::Reader;
+use klamm_base::{CollectByInserting, TopicPartition};
 
 use super::{Assignment, Member};
 use crate::sorting::sort_by_key;
@@ -68,9 +68,9 @@ pub fn assign(members: &[Member], partitions: &BTreeMap<String, i32>) -> Assignm
     let mut shares = Shares {
         members,
         shares: vec![BTreeSet::new(); members.len()],
-        by_load: (0..members.len()).map(|place| (0, place)).collect(),
+        by_load: (0..members.len()).map(|place| (0, place)).collect_by_inserting(),
     };
-    let wanted: BTreeSet<&String> = members.iter().flat_map(|member| &member.topics).collect();
+    let wanted: BTreeSet<&String> = members.iter().flat_map(|member| &member.topics).collect_by_inserting();
     let topics = wanted.into_iter().filter_map(|topic| Some((topic, *partitions.get(topic)?)));
     let all = topics.flat_map(|(topic, count)| (0..count).map(|at| TopicPartition::new(topic.as_str(), at)));
     let owners = owners(members);
@@ -86,7 +86,7 @@ pub fn assign(members: &[Member], partitions: &BTreeMap<String, i32>) -> Assignm
     // Topics with few subscribers come first, because the other topics can balance the result.
     let takers = |topic: &str| members.iter().filter(|member| member.topics.contains(topic)).count();
     let takers: BTreeMap<&str, usize> =
-        partitions.keys().map(|topic| (topic.as_str(), takers(topic))).collect();
+        partitions.keys().map(|topic| (topic.as_str(), takers(topic))).collect_by_inserting();
     sort_by_key(&mut free, |partition| takers.get(&*partition.topic).copied());
     for partition in free {
         if let Some((_, place)) = shares.lightest(&partition) {
@@ -95,7 +95,9 @@ pub fn assign(members: &[Member], partitions: &BTreeMap<String, i32>) -> Assignm
     }
     while shares.move_one() {}
     let shares = members.iter().zip(shares.shares);
-    shares.map(|(member, share)| (member.member_id.clone(), share.into_iter().collect())).collect()
+    shares
+        .map(|(member, share)| (member.member_id.clone(), share.into_iter().collect()))
+        .collect_by_inserting()
 }
 
 /// The valid owners of partitions: claims of the newest generation, unless two members claim the same partition.

@@ -18,7 +18,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{ErrorCode, TopicPartition, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition, Uuid};
 use klamm_wire::consumer_group_heartbeat::{request, response};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
@@ -273,14 +273,15 @@ impl Member {
 
     fn assign(&mut self, assignment: response::Assignment) {
         let topics = assignment.topic_partitions.into_iter();
-        let partitions: Partitions =
-            topics.map(|topic| (topic.topic_id, topic.partitions.into_iter().collect())).collect();
+        let partitions: Partitions = topics
+            .map(|topic| (topic.topic_id, topic.partitions.into_iter().collect()))
+            .collect_by_inserting();
         let number = match &self.target {
             Some(target) if target.partitions == partitions => return,
             target => target.as_ref().map_or(0, |target| target.number + 1),
         };
         let current = self.current.iter().flat_map(|current| current.partitions.keys());
-        let topics: BTreeSet<Uuid> = partitions.keys().chain(current).copied().collect();
+        let topics: BTreeSet<Uuid> = partitions.keys().chain(current).copied().collect_by_inserting();
         self.names.retain(|topic, _| topics.contains(topic));
         self.target = Some(Assignment { number, partitions });
     }
@@ -288,7 +289,10 @@ impl Member {
     /// Assigned topics without a name.
     pub fn nameless(&self) -> BTreeSet<Uuid> {
         let topics = self.target.iter().flat_map(|target| target.partitions.keys());
-        topics.filter(|topic| !matches!(self.names.get(*topic), Some(Some(_)))).copied().collect()
+        topics
+            .filter(|topic| !matches!(self.names.get(*topic), Some(Some(_))))
+            .copied()
+            .collect_by_inserting()
     }
 
     /// Whether the metadata contains none of these topics, as far as is known.
@@ -331,7 +335,7 @@ impl Member {
             let name = self.names.get(topic)?.as_deref()?;
             Some(partitions.iter().map(move |partition| TopicPartition::new(name, *partition)))
         });
-        named.flatten().collect()
+        named.flatten().collect_by_inserting()
     }
 
     /// The member has completed this step; the next heartbeat reports it.

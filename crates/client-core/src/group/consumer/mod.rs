@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use klamm_base::rng::{SeededRng, random_uuid};
-use klamm_base::{ErrorCode, TopicPartition, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition, Uuid};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -277,7 +277,7 @@ async fn repeat_after<T, F: Future<Output = Result<T, ClientFault>>>(
 async fn names(cluster: Cluster, topics: BTreeSet<Uuid>, pause: Duration) -> Names {
     tokio::time::sleep(pause).await;
     let known = cluster.topic_names(&topics).await.unwrap_or_default();
-    topics.into_iter().map(|topic| (topic, known.get(&topic).cloned())).collect()
+    topics.into_iter().map(|topic| (topic, known.get(&topic).cloned())).collect_by_inserting()
 }
 
 /// Sends heartbeats until the member has left the group or is lost. A failed one is repeated soon.

@@ -4,6 +4,7 @@
 
 mod exactly_once;
 mod group_member;
+mod signatures;
 
 use klamm_client::group::{Assignor, words};
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::{AclBinding, AclFilter, Operation, describe_acls};
 use klamm_security::acl::{Acl, ResourcePattern};
@@ -121,7 +122,7 @@ pub fn select(acls: Vec<AclBinding>, filters: &[AclFilter<'_>]) -> BTreeSet<AclB
         ];
         by_texts.get(&texts).is_some_and(|filters| filters.iter().any(|filter| filter.matches(&acl)))
     };
-    acls.into_iter().filter(is_selected).collect()
+    acls.into_iter().filter(is_selected).collect_by_inserting()
 }
 
 pub fn borrowed(acl: &AclBinding) -> Acl<'_> {

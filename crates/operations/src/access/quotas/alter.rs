@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::Operation;
 use klamm_client_core::admin::quotas::{self, EntityData, OpData};
@@ -81,7 +82,7 @@ impl Change for AlterQuotas {
 
 impl AlterQuotas {
     fn wanted(&self) -> Result<Wanted> {
-        let mut wanted: Wanted = self.unset.iter().map(|key| (*key, None)).collect();
+        let mut wanted: Wanted = self.unset.iter().map(|key| (*key, None)).collect_by_inserting();
         for (key, amount) in &self.set {
             if wanted.insert(*key, Some(key.read(amount)?)).is_some() {
                 return Err(Fault::invalid(format!("{key} is both set and removed")));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::Operation;
 use klamm_client_core::admin::quotas::{DescribedQuotas, NameFilter, describe_quotas};
@@ -66,7 +67,7 @@ pub async fn of_entity(cluster: &Cluster, entity: &QuotaEntity) -> Result<BTreeM
         .await?
         .into_iter()
         .flat_map(|item| item.quotas)
-        .collect())
+        .collect_by_inserting())
 }
 
 async fn describe(cluster: &Cluster, filters: &[(&str, NameFilter<'_>)]) -> Result<Vec<EntityQuotas>> {
@@ -84,5 +85,5 @@ fn read(described: &DescribedQuotas) -> EntityQuotas {
         Some((key, key.quota(value.value)))
     });
     let entity = QuotaEntity::of(described);
-    EntityQuotas { name: entity.to_string(), entity, quotas: quotas.collect() }
+    EntityQuotas { name: entity.to_string(), entity, quotas: quotas.collect_by_inserting() }
 }

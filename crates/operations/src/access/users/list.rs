@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::sorting::sort_by;
 use schemars::JsonSchema;
@@ -80,5 +81,5 @@ fn acl_counts(acls: &[AclSet]) -> BTreeMap<&str, usize> {
 fn by_user(all: Vec<EntityQuotas>) -> BTreeMap<String, BTreeMap<QuotaKey, Quota>> {
     let own =
         all.into_iter().filter(|item| item.entity.client_id.is_none() && !item.entity.default_client_id);
-    own.filter_map(|item| Some((item.entity.user?, item.quotas))).collect()
+    own.filter_map(|item| Some((item.entity.user?, item.quotas))).collect_by_inserting()
 }

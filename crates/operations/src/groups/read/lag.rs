@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::TopicPartition;
 use klamm_client_core::sorting::sort_by;
 
@@ -14,7 +15,7 @@ pub fn add(mut group: Group, commits: &Commits, ranges: &ByPartition<OffsetRange
     let at = |id: &TopicPartition| {
         position(id.partition, commits.get(id).copied(), ranges.get(id).and_then(|range| range.as_ref().ok()))
     };
-    let mut positions: BTreeMap<_, _> = commits.keys().map(|id| (id.clone(), at(id))).collect();
+    let mut positions: BTreeMap<_, _> = commits.keys().map(|id| (id.clone(), at(id))).collect_by_inserting();
     for member in group.members.iter_mut().flatten() {
         let owned = member.assignment.iter().flat_map(TopicPartitions::ids).map(|id| {
             let position = positions.entry(id).or_insert_with_key(at);
@@ -24,7 +25,7 @@ pub fn add(mut group: Group, commits: &Commits, ranges: &ByPartition<OffsetRange
         member.lag = known_sum(owned);
     }
     let failed = positions.keys().filter_map(|id| Some((id.clone(), Err(ranges.get(id)?.clone().err()?))));
-    let failed = missing::<()>(&failed.collect());
+    let failed = missing::<()>(&failed.collect_by_inserting());
     group.is_lag_partial = !failed.is_empty();
     group.missing.extend(failed);
     group.topics = by_topic(positions, group.members());
@@ -54,7 +55,7 @@ fn position(partition: i32, offset: Option<i64>, range: Option<&OffsetRange>) ->
 fn by_topic(positions: BTreeMap<TopicPartition, GroupPartition>, members: &[Member]) -> Vec<GroupTopic> {
     let subscribed = members.iter().flat_map(|member| &member.subscription);
     let mut topics: BTreeMap<std::sync::Arc<str>, Vec<GroupPartition>> =
-        subscribed.map(|name| (name.as_str().into(), Vec::new())).collect();
+        subscribed.map(|name| (name.as_str().into(), Vec::new())).collect_by_inserting();
     for (id, position) in positions {
         topics.entry(id.topic).or_default().push(position);
     }

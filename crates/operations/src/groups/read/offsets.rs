@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::admin::groups::committed_offsets;
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
@@ -31,12 +32,16 @@ pub async fn fetch(cluster: &Cluster, broker: i32, ids: &[&str]) -> Result<ByGro
     };
     let request = OffsetFetchRequest { groups: ids.iter().map(group).collect(), ..Default::default() };
     let (response, _) = connection.call_at_most(&request, LAST_WITH_NAMES).await?;
-    Ok(response.groups.into_iter().map(|group| (group.group_id.clone(), commits(group))).collect())
+    Ok(response
+        .groups
+        .into_iter()
+        .map(|group| (group.group_id.clone(), commits(group)))
+        .collect_by_inserting())
 }
 
 async fn fetch_one(cluster: &Cluster, id: &str) -> Result<Commits> {
     let found = committed_offsets(cluster, id).await?;
-    Ok(found.into_iter().map(|(partition, committed)| (partition, committed.offset)).collect())
+    Ok(found.into_iter().map(|(partition, committed)| (partition, committed.offset)).collect_by_inserting())
 }
 
 fn commits(group: OffsetFetchResponseGroup) -> Result<Commits> {

@@ -4,6 +4,7 @@ pub mod plan;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::admin::groups::alter_offsets;
 use klamm_client_core::admin::plans::offsets::Position;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
@@ -80,7 +81,7 @@ impl Change for ResetOffsets {
             let partitions = self.plan(cluster, &group.as_ref().map(committed).unwrap_or_default()).await?;
             if mode == Mode::Apply {
                 let offsets: BTreeMap<_, _> =
-                    partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect();
+                    partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect_by_inserting();
                 let response = alter_offsets(cluster, &self.group, &offsets).await;
                 check_each("reset", &offsets.into_keys().collect(), response)?;
             }
@@ -99,7 +100,8 @@ type Committed = BTreeMap<TopicPartition, Option<i64>>;
 impl ResetOffsets {
     async fn plan(&self, cluster: &Cluster, committed: &Committed) -> Result<Vec<PartitionReset>> {
         let (layout, ids) = self.partitions(cluster, committed).await?;
-        let previewed: BTreeMap<_, _> = self.previewed.iter().map(|change| (id_of(change), change)).collect();
+        let previewed: BTreeMap<_, _> =
+            self.previewed.iter().map(|change| (id_of(change), change)).collect_by_inserting();
         let mut at_time = match self.to {
             ResetTarget::TimeMs(ms) if previewed.is_empty() => {
                 offsets::find(
@@ -137,7 +139,7 @@ impl ResetOffsets {
         let chosen = match (&self.previewed[..], &self.topics[..]) {
             ([], []) => {
                 let own = committed.iter().filter(|(_, offset)| can_move(offset));
-                TopicPartitions::of(&own.map(|(id, _)| id.clone()).collect())
+                TopicPartitions::of(&own.map(|(id, _)| id.clone()).collect_by_inserting())
             }
             ([], topics) => topics.to_vec(),
             (previewed, _) => TopicPartitions::of(&previewed.iter().map(id_of).collect()),
@@ -178,7 +180,7 @@ fn committed(group: &Group) -> Committed {
     let partitions = group.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|at| (TopicPartition::new(topic.name.as_str(), at.partition), at.offset))
     });
-    partitions.collect()
+    partitions.collect_by_inserting()
 }
 
 fn id_of(change: &OffsetMove) -> TopicPartition {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::admin::acls::{
     AclEntry, AclFilter, CLUSTER_NAME, Operation, PatternFilter, PatternType, Permission, ResourceType,
     operations_of,
@@ -80,7 +81,7 @@ pub fn resources(options: &Options) -> Result<Vec<Resources<'_>>, Exit> {
         let keeps_spaces = resource_type == ResourceType::TransactionalId;
         let names =
             options.values(option).into_iter().map(|name| if keeps_spaces { name } else { name.trim() });
-        let names: BTreeSet<&str> = names.collect();
+        let names: BTreeSet<&str> = names.collect_by_inserting();
         found.extend(names.into_iter().map(|name| Resources { resource_type, name, pattern }));
     }
     if pattern == LITERAL && options.has(&CLUSTER) {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use klamm_base::TopicPartition;
+use klamm_base::{CollectByInserting, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::describe_groups::{
     DescribeFault, GroupDescription, MemberDescription, describe_groups,
@@ -117,7 +117,7 @@ impl Offsets {
             self.group.members.iter().filter(|member| !member.assignment.is_empty()).collect();
         readers.sort_by_key(|member| std::cmp::Reverse(member.assignment.len()));
         let assigned: BTreeSet<&TopicPartition> =
-            readers.iter().flat_map(|member| &member.assignment).collect();
+            readers.iter().flat_map(|member| &member.assignment).collect_by_inserting();
         let row = |partition: &TopicPartition, [consumer_id, host, client_id]: [&str; 3]| {
             let committed = self.committed.get(partition);
             OffsetRow {
@@ -154,7 +154,7 @@ async fn offset_rows(
     let partitions = || all.iter().flat_map(Offsets::partitions);
     let topics = topics::describe_all(cluster, partitions()).await.map_err(in_runtime)?;
     let is_led = |partition: &&TopicPartition| topics::has_leader(&topics, partition) != Some(false);
-    let led: BTreeSet<TopicPartition> = partitions().filter(is_led).cloned().collect();
+    let led: BTreeSet<TopicPartition> = partitions().filter(is_led).cloned().collect_by_inserting();
     let ends = offsets_of(cluster, led, OffsetSpec::Latest).await?;
     Ok(all.into_iter().map(|offsets| (offsets.group.clone(), offsets.rows(&ends))).collect())
 }
@@ -168,7 +168,7 @@ pub async fn offsets_of(
     partitions: BTreeSet<TopicPartition>,
     spec: OffsetSpec,
 ) -> Result<BTreeMap<TopicPartition, i64>, Exception> {
-    let wanted = partitions.into_iter().map(|partition| (partition, spec)).collect();
+    let wanted = partitions.into_iter().map(|partition| (partition, spec)).collect_by_inserting();
     let found = list_offsets(cluster, &wanted, IsolationLevel::ReadUncommitted).await;
     let found = found.into_iter().map(|(partition, offset)| {
         let thrown = |fault| Exception::of_partition_fault(fault, "listOffsets", &partition).in_future();

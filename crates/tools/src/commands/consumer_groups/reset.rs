@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{ErrorCode, TopicPartition};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::group_state::GroupState;
 use klamm_client_core::admin::groups::alter_offsets;
@@ -171,7 +171,7 @@ async fn partitions(
     for argument in named {
         partitions.extend(topics::with_partitions(argument)?);
     }
-    let names: BTreeSet<String> = whole.iter().map(|name| (*name).to_owned()).collect();
+    let names: BTreeSet<String> = whole.iter().map(|name| (*name).to_owned()).collect_by_inserting();
     let described: JavaHashMap<String, _> = topics::describe(cluster, &names).await.into_iter().collect();
     for (topic, described) in described {
         // Kafka unpacks the exception of a future here, and prints only its message.
@@ -193,7 +193,10 @@ async fn committed_places(
     group_id: &str,
 ) -> Result<BTreeMap<TopicPartition, i64>, Exception> {
     let committed = committed(cluster, group_id).await?;
-    Ok(committed.into_iter().map(|(partition, committed)| (partition, committed.offset)).collect())
+    Ok(committed
+        .into_iter()
+        .map(|(partition, committed)| (partition, committed.offset))
+        .collect_by_inserting())
 }
 
 /// Checks that all partitions exist and have a leader.
@@ -304,7 +307,7 @@ async fn from_file(
 }
 
 async fn execute(group_id: &str, plan: &Offsets, cluster: &Cluster) -> Result<(), Exception> {
-    let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), *offset)).collect();
+    let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), *offset)).collect_by_inserting();
     let codes = alter_offsets(cluster, group_id, &offsets).await;
     let codes = codes.map_err(|fault| of_group_call(fault, "offsetCommit"))?;
     let failed: JavaHashMap<TopicPartition, ErrorCode> =

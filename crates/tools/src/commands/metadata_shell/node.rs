@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use klamm_base::CollectByInserting;
 use klamm_java::JavaDouble;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{ConfigMap, ConfigResource, ConfigResourceType, QuotaEntity, TopicImage};
@@ -24,7 +25,9 @@ pub type Child<'a> = Box<dyn Fn() -> Node<'a> + 'a>;
 
 impl<'a> Node<'a> {
     fn directory<const N: usize>(children: [(&str, Child<'a>); N]) -> Node<'a> {
-        Node::Directory(children.into_iter().map(|(name, child)| (name.to_owned(), child)).collect())
+        Node::Directory(
+            children.into_iter().map(|(name, child)| (name.to_owned(), child)).collect_by_inserting(),
+        )
     }
 
     pub fn is_directory(&self) -> bool {
@@ -53,7 +56,7 @@ fn listed<'a, T: 'a>(
     node: impl Fn(&T) -> Node<'a> + Copy + 'a,
 ) -> Node<'a> {
     let child = |(name, entry): (String, T)| (name, Box::new(move || node(&entry)) as Child<'a>);
-    Node::Directory(entries.map(child).collect())
+    Node::Directory(entries.map(child).collect_by_inserting())
 }
 
 fn file<'a>(text: impl ToString) -> Child<'a> {
@@ -93,7 +96,7 @@ fn features_node(image: &MetadataImage) -> Node<'_> {
     let finalized = image.features.finalized().into_iter();
     let others = finalized.filter(|(name, _)| *name != klamm_metadata::MetadataVersion::FEATURE_NAME);
     let mut children: BTreeMap<String, Child<'_>> =
-        others.map(|(name, level)| (format!("finalized_{name}"), file(level))).collect();
+        others.map(|(name, level)| (format!("finalized_{name}"), file(level))).collect_by_inserting();
     children.insert("metadataVersion".to_owned(), file(version));
     Node::Directory(children)
 }

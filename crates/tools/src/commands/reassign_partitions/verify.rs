@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{ErrorCode, TopicPartition};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::log_dirs::{ReplicaDirectories, describe_replicas};
 use klamm_client_core::admin::topics::describe_topics;
@@ -22,9 +22,10 @@ pub async fn verify(
 ) -> Result<(), Exit> {
     let moving = reassignments(cluster).await?;
     let targets: BTreeMap<&TopicPartition, &Vec<i32>> =
-        plan.partitions.iter().map(|(partition, replicas)| (partition, replicas)).collect();
+        plan.partitions.iter().map(|(partition, replicas)| (partition, replicas)).collect_by_inserting();
     let resting = targets.keys().filter(|partition| !moving.contains_key(partition));
-    let topics: BTreeSet<String> = resting.map(|partition| partition.topic.to_string()).collect();
+    let topics: BTreeSet<String> =
+        resting.map(|partition| partition.topic.to_string()).collect_by_inserting();
     let current = current(cluster, topics).await?;
     writeln!(env.out, "Status of partition reassignment:")?;
     for (partition, target) in targets {
@@ -102,7 +103,7 @@ pub async fn active_moves(
         .filter_map(|(replica, found)| {
             found.current.filter(|_| found.future.is_some()).map(|it| (replica, it))
         })
-        .collect())
+        .collect_by_inserting())
 }
 
 /// How far a move to the directory `target` is, and whether it has ended.

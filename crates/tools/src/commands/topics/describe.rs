@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, Uuid};
 use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
 use klamm_client_core::admin::topics::{
     PartitionDescription, TopicDescription, describe_topics, describe_topics_by_id,
@@ -125,7 +125,7 @@ async fn reassignments(cluster: &Cluster, topics: &[TopicDescription]) -> Result
                 let partitions = topic.partitions.into_iter();
                 partitions.map(move |partition| ((name.clone(), partition.partition_index), partition))
             };
-            Ok(response.topics.into_iter().flat_map(of_topic).collect())
+            Ok(response.topics.into_iter().flat_map(of_topic).collect_by_inserting())
         }
         Err(fault) => match (&fault, fault.error_code()) {
             (ClientFault::UnsupportedVersion { .. }, _)

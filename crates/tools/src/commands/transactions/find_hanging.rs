@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{ErrorCode, TopicPartition};
+use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::plans::hanging::{Coordinated, DEFAULT_AGE_MS, is_suspect};
 use klamm_client_core::admin::topics::{describe_topics, list_topics};
@@ -146,7 +146,7 @@ async fn without_coordinator(
     let filter = TransactionFilter { producer_ids, ..TransactionFilter::default() };
     let listings = listed(cluster, &filter, &what, env).await?.into_iter().flat_map(|(_, listings)| listings);
     let names: BTreeMap<i64, String> =
-        listings.map(|listing| (listing.producer_id, listing.transactional_id)).collect();
+        listings.map(|listing| (listing.producer_id, listing.transactional_id)).collect_by_inserting();
     let (mut known, mut hanging) = (Coordinated::default(), Vec::new());
     for (&producer_id, open) in by_producer.iter() {
         if let Some(name) = names.get(&producer_id) {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::CollectByInserting;
 use klamm_config::definition::Status as Support;
 use klamm_config::properties::MalformedEscape;
 use klamm_config::settings::is_secret;
@@ -55,7 +56,7 @@ type Lines<'a> = BTreeMap<&'a str, usize>;
 impl Findings {
     pub fn of(file: &[u8], check_files: fn(&Settings) -> Vec<String>) -> Result<Findings, MalformedEscape> {
         let (properties, entries) = (parse_properties(file)?, entries(file));
-        let lines: Lines = entries.iter().map(|entry| (&*entry.name, entry.line)).collect();
+        let lines: Lines = entries.iter().map(|entry| (&*entry.name, entry.line)).collect_by_inserting();
         let found = SettingsFindings::of(&properties, &[]);
         let mut problems: Vec<_> = found.refused.iter().map(|fault| problem(fault, &lines)).collect();
         let of_files =
