@@ -7,8 +7,6 @@ pub mod csv;
 pub mod datetime;
 #[path = "../../crates/http/src/head.rs"]
 pub mod head;
-#[path = "../../crates/tools/src/commands/consumer_groups/regex.rs"]
-pub mod regex;
 
 #[path = "../../crates/http/src/client"]
 pub mod http_client {

@@ -10,13 +10,13 @@
 use std::fmt::Write;
 
 use klamm_client_core::consumer::ConsumedRecord;
+use klamm_operations::{Fault, LocalBoxFuture, Result};
 use klamm_schema::Document;
 
 use super::content::binary::{as_text, to_base64};
 use super::content::decode::{Decoder, Format, Part};
 use super::write::encode::{Encoder, Encoding};
 use super::write::writer::Draft;
-use klamm_operations::{Fault, LocalBoxFuture, Result};
 
 type Members = Vec<(String, Document)>;
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use klamm_operations::{Fault, Result};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::content::decode::{FormatChoice, Formats};
 use super::write::encode::Encoding;
-use klamm_operations::{Fault, Result};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -12,8 +12,8 @@ use klamm_security::sasl::kerberos::NameRules;
 use klamm_security::sasl::oauth::{KeySet, KeySource};
 use klamm_security::sasl::scram::Hash;
 use klamm_security::sasl::{
-    Accounts, BearerToken, Beginning, ClientStep, Handshake, Login, LoginFile, Mechanism, Progress, SaslResources,
-    SaslListener, ScramCredential, Session, SaslContext, TokenLogin, TokenSource, jaas,
+    Accounts, BearerToken, Beginning, ClientStep, Handshake, Login, LoginFile, Mechanism, Progress,
+    SaslContext, SaslListener, SaslResources, ScramCredential, Session, TokenLogin, TokenSource, jaas,
 };
 use klamm_transport::tls::PrincipalRules;
 
@@ -107,7 +107,8 @@ static LISTENERS: LazyLock<[Arc<SaslListener>; 2]> = LazyLock::new(|| {
     let sasl = Settings::dev(Path::new("/data"), 9092, 9093, &pairs).expect("valid settings").security.sasl;
     let keys = Arc::new(Keys(Arc::new(KeySet::parse(SIGNED.as_bytes()).expect("keys"))));
     ["A", "B"].map(|name| {
-        let provided = &mut SaslResources { login_file: None, key_source: &mut |_| keys.clone(), kerberos: None };
+        let provided =
+            &mut SaslResources { login_file: None, key_source: &mut |_| keys.clone(), kerberos: None };
         Arc::new(
             SaslListener::new(&sasl.of_listener(name).expect("valid settings"), provided)
                 .expect("a listener"),
@@ -295,7 +296,7 @@ fn run_jaas(bytes: &[u8]) {
     });
 }
 
-fn written(entry: &jaas::Entry) -> String {
+fn written(entry: &jaas::JaasEntry) -> String {
     let quoted = |text: &str| {
         let escaped =
             text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', "\\r");

@@ -11,7 +11,7 @@ use tokio::io::AsyncReadExt;
 use crate::Target;
 use crate::allocation::bounded;
 use crate::foreign::http_client::{response, url::Url};
-use crate::foreign::{csv, datetime, head, regex};
+use crate::foreign::{csv, datetime, head};
 
 pub const TARGET: Target = Target {
     name: "words",
@@ -42,7 +42,7 @@ fn run(input: &[u8]) {
             6 => url(text),
             7 => network(text),
             _ => {
-                let _ = regex::validate(text);
+                let _ = klamm_coordinator::re2::check_syntax(text);
             }
         },
         Err(_) => {}

@@ -17,17 +17,17 @@ use klamm_config::settings::{ConsoleSettings, Endpoint, HttpListener, RegistrySe
 use klamm_console::{ClusterAccess, Console, Logins, Options, RegistryAccess};
 use klamm_node::{Node, Services};
 use klamm_security::sasl::Mechanism;
+use klamm_server::OsRng;
+use klamm_server::clock::Clock;
+use klamm_server::listener::{bind, machine_name};
+use klamm_server::logging;
+use klamm_server::metrics::Observed;
 use tracing::{info, warn};
 
 use crate::fault::ServerFault;
 use crate::registry::{BACKLOG, LocalBroker, connections_max};
 use crate::security::NodeSecurity;
 use accounts::NodeAccounts;
-use klamm_server::OsRng;
-use klamm_server::clock::Clock;
-use klamm_server::listener::{bind, machine_name};
-use klamm_server::logging;
-use klamm_server::metrics::Observed;
 pub use listener::check_console;
 use listener::{OTHER_LISTENER, client_listener};
 use node::LocalView;

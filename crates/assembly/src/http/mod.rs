@@ -20,11 +20,11 @@ use std::sync::Arc;
 
 use klamm_config::settings::HttpAddress;
 use klamm_http::{Options, Request, Response};
+use klamm_server::listener::{Bound, bind};
+use klamm_server::metrics::Observed;
 use tokio::net::TcpListener;
 
 use crate::fault::ServerFault;
-use klamm_server::listener::{Bound, bind};
-use klamm_server::metrics::Observed;
 
 /// Name of the listener in error messages.
 const NAME: &str = "klamm.http.listener";

@@ -2,10 +2,10 @@
 
 use klamm_http::{Head, Response, Status};
 use klamm_node::{Condition, ReplicaSync};
-
-use super::Subject;
 use klamm_server::host::work::Work;
 use klamm_server::metrics::{Dialects, Format};
+
+use super::Subject;
 
 /// Maximum number of partitions that a response names.
 const NAMED_MAX: usize = 10;

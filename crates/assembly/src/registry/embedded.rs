@@ -9,14 +9,14 @@ use klamm_config::settings::security::tls::ClientAuth;
 use klamm_node::Node;
 use klamm_registry::{AccessOptions, Authority, ClusterAccess, Handle, Options, Registry};
 use klamm_security::sasl::Mechanism;
+use klamm_server::clock::Clock;
+use klamm_server::listener::machine_name;
 use tracing::{info, warn};
 
 use super::broker::LocalBroker;
 use super::sockets::{self, Sockets};
 use crate::fault::ServerFault;
 use crate::security::NodeSecurity;
-use klamm_server::clock::Clock;
-use klamm_server::listener::machine_name;
 
 const NAME: &str = RegistrySettings::LISTENER_NAME;
 

@@ -3,12 +3,12 @@
 use klamm_config::Properties;
 use klamm_config::settings::security::tls::ClientAuth;
 use klamm_registry::{Options, Registry};
+use klamm_server::listener::machine_name;
 use tracing::{info, warn};
 
 use super::file::File;
 use super::sockets;
 use crate::signals::{StopSignals, StoppedBy};
-use klamm_server::listener::machine_name;
 
 const LOGGER: &str = "klamm_registry";
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use klamm_client_core::ClusterOptions;
 use klamm_config::settings::{HttpListener, RegistrySettings};
-
-use crate::fault::ServerFault;
 use klamm_server::listener::bind;
 use klamm_server::listener::descriptors::raise_limit;
+
+use crate::fault::ServerFault;
 
 /// Maximum number of connections that wait to be accepted.
 pub const BACKLOG: i32 = 256;

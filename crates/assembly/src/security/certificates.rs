@@ -9,12 +9,12 @@ use klamm_base::lock::Mutex;
 use klamm_config::Settings;
 use klamm_config::settings::security::tls::ListenerTls;
 use klamm_config::settings::{ConsoleSettings, RegistrySettings, SecurityProtocol};
+use klamm_server::clock::Clock;
+use klamm_server::connection::handshake::TlsListener;
 use klamm_transport::tls::{Credentials, PrincipalRules, check_handshake, check_replacement};
 use klamm_transport::{TlsAcceptor, TlsConnector, TlsSetupFault};
 
 use super::files::Files;
-use klamm_server::clock::Clock;
-use klamm_server::connection::handshake::TlsListener;
 
 pub struct Certificates {
     usage: Usage,

@@ -21,13 +21,13 @@ use klamm_client_core::Security;
 use klamm_config::Settings;
 use klamm_node::Node;
 use klamm_security::sasl::Login;
+use klamm_server::connection::handshake::TlsListener;
+use klamm_server::host::peers::Caller;
 use klamm_transport::TlsConnector;
 
 use crate::fault::ServerFault;
 use crate::security::sasl::Sasl;
 use certificates::Certificates;
-use klamm_server::connection::handshake::TlsListener;
-use klamm_server::host::peers::Caller;
 pub use variables::properties_of_variables;
 
 /// The certificates and SASL mechanisms that a node uses.

@@ -5,11 +5,11 @@ use klamm_config::Settings;
 use klamm_config::settings::Endpoint;
 use klamm_config::settings::security::tls::ClientAuth;
 use klamm_security::sasl::SaslListener;
+use klamm_server::clock::Clock;
 use klamm_transport::tls::{Credentials, OwnCertificate};
 use tracing::{info, warn};
 
 use super::certificates::Certificates;
-use klamm_server::clock::Clock;
 
 const LOGGER: &str = "kafka.network.SocketServer";
 

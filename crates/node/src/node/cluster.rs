@@ -13,6 +13,7 @@ use klamm_wire::{ApiKey, FetchRequest, FetchResponse, FetchSnapshotRequest, Fetc
 
 use super::Node;
 use crate::api::auto_topic_creation;
+use crate::broker::MetadataManager;
 use crate::host::events::MetadataEvent;
 use crate::host::fault::{LoadFault, NodeFault};
 use crate::host::peers::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic, read};
@@ -208,7 +209,7 @@ impl Node {
             return Ok(false);
         }
         if !error.is_none() {
-            return Ok(self.knows_leader());
+            return Ok(knows_leader(&self.broker.metadata));
         }
         let PartitionData { diverging_epoch, snapshot_id, high_watermark, records, .. } = partition;
         let raft = &self.broker.metadata.raft;
@@ -242,7 +243,7 @@ impl Node {
         if ErrorCode::from_code(piece.error_code) != ErrorCode::None {
             // The leader has deleted the snapshot, or another node leads: the response to the next Fetch shows which.
             self.broker.metadata.fetcher.lock().discard_snapshot();
-            return Ok(self.knows_leader());
+            return Ok(knows_leader(&self.broker.metadata));
         }
         let id = SnapshotId { end_offset: piece.snapshot_id.end_offset, epoch: piece.snapshot_id.epoch };
         let bytes = bytes_of(piece.unaligned_records);
@@ -253,12 +254,6 @@ impl Node {
         }
         self.copied(now)?;
         Ok(true)
-    }
-
-    /// Whether the last response has led to the leader's address. A controller without voters that asks itself knows only the
-    /// leader's id.
-    fn knows_leader(&self) -> bool {
-        self.broker.metadata.fetcher.lock().leader().is_some()
     }
 
     /// The leader has responded with a part of its log.
@@ -323,6 +318,12 @@ impl Node {
             self.sync_turn(dir, now);
         }
     }
+}
+
+/// Whether the last response has led to the leader's address. A controller without voters that asks itself knows only the
+/// leader's id.
+fn knows_leader(metadata: &MetadataManager) -> bool {
+    metadata.fetcher.lock().leader().is_some()
 }
 
 fn bytes_of(records: Records) -> Bytes {

@@ -5,11 +5,11 @@ use std::cell::OnceCell;
 use std::cmp::Ordering;
 
 use bytes::Bytes;
+use klamm_operations::Result;
 use klamm_schema::Document;
 
 use super::decode::{Decoded, Format, FormatChoice, Part};
 use super::terms::{self, Target, Term, Test};
-use klamm_operations::Result;
 
 pub struct Filter(Vec<Vec<Term>>);
 

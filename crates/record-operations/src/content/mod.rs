@@ -2,12 +2,11 @@
 //!
 //! - [`binary`]: hex and base64; [`schemas`]: schemas by their ids; [`decode`]: detects formats
 //! - [`view`]: records as the API shows them
-//! - `terms`: the syntax of filters; `filter`: their meaning; [`matcher`]: selects records by key and filter
+//! - `terms`: the syntax of filters; `filter`: their meaning
 
 pub mod binary;
 pub mod decode;
-mod filter;
-pub mod matcher;
+pub(crate) mod filter;
 pub mod schemas;
 mod terms;
 pub mod view;

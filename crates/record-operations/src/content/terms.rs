@@ -11,8 +11,9 @@
 
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
-use super::decode::Part;
 use klamm_operations::{Fault, Result};
+
+use super::decode::Part;
 
 /// Maximum number of terms, each of which reads the whole record.
 const TERMS_MAX: usize = 32;

@@ -4,6 +4,8 @@ use std::time::{Duration, Instant};
 
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::ConsumedRecord;
+use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
+use klamm_operations::{Fault, LocalBoxFuture, Result};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -12,8 +14,6 @@ use super::source::Source;
 use crate::content::schemas::Schemas;
 use crate::content::view::RecordView;
 use crate::selection::{Order, Selection};
-use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
-use klamm_operations::{Fault, LocalBoxFuture, Result};
 
 const LIMIT_DEFAULT: usize = 50;
 const LIMIT_MAX: usize = 500;

@@ -5,10 +5,10 @@ use std::ops::Range;
 
 use klamm_client_core::TopicPartition;
 use klamm_client_core::consumer::{ConsumedRecord, Fetched, Read};
+use klamm_operations::{Fault, FaultKind, Result};
 use klamm_records::{AnyBatch, Scratch};
 
-use crate::content::matcher::Matcher;
-use klamm_operations::{Fault, FaultKind, Result};
+use crate::read::matcher::Matcher;
 
 /// Work and memory are measured in bytes. This is the cost of a record or header without its contents.
 pub const ITEM_COST: usize = 128;

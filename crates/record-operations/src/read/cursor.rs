@@ -3,10 +3,10 @@
 
 use bytes::BytesMut;
 use klamm_base::base64;
+use klamm_operations::{Fault, Result};
 use klamm_records::varint::put_varlong;
 
 use crate::selection::Order;
-use klamm_operations::{Fault, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cursor {

@@ -7,13 +7,13 @@ use klamm_base::Uuid;
 use klamm_base::codec::Records;
 use klamm_client_core::consumer::Fetched;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
+use klamm_operations::brokers::ask::within;
+use klamm_operations::brokers::permission::refusal;
+use klamm_operations::{Fault, FaultKind, Result};
 use klamm_wire::FetchRequest;
 use klamm_wire::fetch::{FetchPartition, FetchTopic, PartitionData};
 
 use super::chunk::Chunk;
-use klamm_operations::brokers::ask::within;
-use klamm_operations::brokers::permission::refusal;
-use klamm_operations::{Fault, FaultKind, Result};
 
 /// Later versions name topics only by id.
 const LAST_VERSION_WITH_NAMES: i16 = 12;

@@ -2,6 +2,7 @@
 //! for dead leaders.
 //!
 //! - `source`: the offsets and leaders of a topic; `fetch`: one request; `chunk`: the records in its response
+//! - `matcher`: selects records by key and filter
 //! - `cursor`: a position in all partitions, as a text
 //! - `partition_reader`: reads one partition in either direction; [`scan`]: merges partitions by time; [`browse`]: pages
 //! - [`tail`]: new records; `polls`: its requests; [`pace`]: limits its cost; [`sampling`]: what it skips
@@ -10,6 +11,7 @@ pub mod browse;
 mod chunk;
 mod cursor;
 mod fetch;
+mod matcher;
 pub mod pace;
 mod partition_reader;
 mod polls;

@@ -159,7 +159,7 @@ mod tests {
 
     use super::super::chunk::Chunk;
     use super::*;
-    use crate::content::matcher::Matcher;
+    use crate::read::matcher::Matcher;
     use crate::selection::Selection;
 
     /// Batches as (first offset, number of records, size of each). One without records is a transaction marker.

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use klamm_client_core::Cluster;
+use klamm_operations::Result;
 use tokio::task::JoinSet;
 
 use super::chunk::Chunk;
 use super::fetch::{Bounds, Fetch};
-use klamm_operations::Result;
 
 const WAIT: Duration = Duration::from_secs(2);
 

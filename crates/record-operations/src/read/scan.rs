@@ -9,6 +9,8 @@ use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_client_core::runtime::concurrent::join_all;
+use klamm_operations::brokers::ask::Missing;
+use klamm_operations::{Fault, FaultKind, LocalBoxFuture, Result};
 
 use super::chunk::Chunk;
 use super::cursor::Cursor;
@@ -16,11 +18,9 @@ use super::fetch::{Bounds, Want, is_out_of_range, is_passing};
 use super::partition_reader::{FirstStep, PartitionReader};
 use super::source::{Source, missing};
 use crate::content::decode::Decoder;
-use crate::content::matcher::Matcher;
 use crate::content::schemas::Schemas;
+use crate::read::matcher::Matcher;
 use crate::selection::{Order, Selection};
-use klamm_operations::brokers::ask::Missing;
-use klamm_operations::{Fault, FaultKind, LocalBoxFuture, Result};
 
 /// Maximum size of the requests that are sent together.
 const ROUND_BYTES: usize = 6 << 20;

@@ -7,14 +7,14 @@ use std::time::Duration;
 use klamm_base::CollectByInserting;
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
-
-use super::cursor::{Cursor, Mark};
-use super::fetch::{Fetch, Want};
-use crate::selection::{Order, Selection};
 use klamm_operations::brokers::ask::Missing;
 use klamm_operations::brokers::layout::{Layout, TopicLayout};
 use klamm_operations::brokers::offsets;
 use klamm_operations::{Fault, FaultKind, Result};
+
+use super::cursor::{Cursor, Mark};
+use super::fetch::{Fetch, Want};
+use crate::selection::{Order, Selection};
 
 pub type ByIndex<T> = BTreeMap<i32, Result<T>>;
 

@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 use klamm_base::CollectByInserting;
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec};
+use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
+use klamm_operations::{Fault, LocalBoxFuture, Result};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -18,12 +20,10 @@ use super::polls::Polls;
 use super::sampling::{Arrivals, Limits, MATCHES_MAX, Position};
 use super::source::{Source, missing};
 use crate::content::decode::Decoder;
-use crate::content::matcher::Matcher;
 use crate::content::schemas::Schemas;
 use crate::content::view::RecordView;
+use crate::read::matcher::Matcher;
 use crate::selection::{Order, Selection};
-use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
-use klamm_operations::{Fault, LocalBoxFuture, Result};
 
 /// Time between lookups of leaders and partitions.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);

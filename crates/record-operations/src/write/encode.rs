@@ -1,12 +1,12 @@
 //! Bytes from what a user has typed.
 
 use klamm_client_core::registry::{Registry, Schema};
+use klamm_operations::{Fault, FaultKind, LocalBoxFuture, Result};
 use klamm_schema::Document;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::content::binary::{from_base64, from_hex};
-use klamm_operations::{Fault, FaultKind, LocalBoxFuture, Result};
 
 /// How a text becomes bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]

@@ -3,12 +3,12 @@
 use std::io;
 
 use klamm_client_core::consumer::ConsumedRecord;
-
-use super::options::ConsumerCommand;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::registry;
 use klamm_tool_base::command_line::log;
 use klamm_tool_base::exception::Exception;
+
+use super::options::ConsumerCommand;
 
 /// The logger of the tool.
 pub const CLASS: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";

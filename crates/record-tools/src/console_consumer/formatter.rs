@@ -13,10 +13,10 @@ use bytes::Bytes;
 use klamm_base::CollectByInserting;
 use klamm_client_core::consumer::{ConsumedRecord, TimestampType};
 use klamm_config::Properties;
+use klamm_tool_base::exception::Exception;
 
 use super::coordinator_records::{CoordinatorFormatter, CoordinatorLog};
 use super::deserializer::Deserializer;
-use klamm_tool_base::exception::Exception;
 
 /// The formatter that is used when none is named.
 pub const DEFAULT_CLASS: &str = "org.apache.kafka.tools.consumer.DefaultMessageFormatter";

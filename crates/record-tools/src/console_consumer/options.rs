@@ -6,15 +6,15 @@ use klamm_client_core::consumer::{OffsetSpec, StartAt};
 use klamm_client_core::registry::Format;
 use klamm_config::Properties;
 use klamm_java::hash_order;
-
-use super::formatter::{self, MessageFormatter};
-use super::schemas::{self, SchemaDecoder};
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::registry;
 use klamm_tool_base::cluster::settings::command_config;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 use klamm_tool_base::command_line::log;
+
+use super::formatter::{self, MessageFormatter};
+use super::schemas::{self, SchemaDecoder};
 
 const TOPIC: Opt = Opt::new("topic", "Topic to read.").takes("topic");
 const INCLUDE: Opt = Opt::new("include", "Regular expression for the names of the topics to read.")

@@ -6,11 +6,11 @@ use klamm_client_core::registry::{
     Cause, Format, Framed, RegistryFault, SchemaReader, complete, header_name,
 };
 use klamm_config::Properties;
+use klamm_tool_base::cluster::registry::{self, exception};
+use klamm_tool_base::exception::Exception;
 
 use super::deserializer::Deserializer;
 use super::formatter::below;
-use klamm_tool_base::cluster::registry::{self, exception};
-use klamm_tool_base::exception::Exception;
 
 /// The text at the top of `--help`.
 pub fn purpose(format: Format) -> String {

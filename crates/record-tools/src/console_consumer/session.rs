@@ -8,17 +8,17 @@ use std::time::Duration;
 use klamm_base::ErrorCode;
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::ConsumedRecord;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::interrupt::Interrupts;
+use klamm_tool_base::command_line::log;
+use klamm_tool_base::exception::{Exception, TIMEOUT};
 use tokio::time::Instant;
 
 use super::batch::{self, CLASS, Formatted};
 use super::options::ConsumerCommand;
 use super::output::Output;
 use super::source::RecordSource;
-use klamm_tool_base::Environment;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::command_line::interrupt::Interrupts;
-use klamm_tool_base::command_line::log;
-use klamm_tool_base::exception::{Exception, TIMEOUT};
 
 /// Maximum time of a poll without a timeout.
 const POLL_MAX: Duration = Duration::from_secs(3600);

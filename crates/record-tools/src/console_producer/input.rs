@@ -4,10 +4,10 @@
 use std::io::{self, BufRead, Read};
 use std::thread;
 
+use klamm_tool_base::exception::{Exception, KAFKA};
 use tokio::sync::mpsc;
 
 use super::lines::LineBuffer;
-use klamm_tool_base::exception::{Exception, KAFKA};
 
 /// Maximum number of bytes of one read.
 const READ_BYTES: usize = 128 << 10;

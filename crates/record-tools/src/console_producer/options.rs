@@ -2,13 +2,13 @@
 
 use klamm_client_core::registry::Format;
 use klamm_config::Properties;
-
-use super::{reader, schemas};
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::registry;
 use klamm_tool_base::cluster::settings::{command_config, validate_servers};
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
+
+use super::{reader, schemas};
 
 const TOPIC: Opt = Opt::new("topic", "REQUIRED: Topic to write to.").takes("topic");
 const BOOTSTRAP_SERVER: Opt =

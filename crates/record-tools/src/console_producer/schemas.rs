@@ -5,12 +5,12 @@ use klamm_client_core::registry::{
 };
 use klamm_config::Properties;
 use klamm_records::Header;
+use klamm_tool_base::cluster::registry::{self, exception};
+use klamm_tool_base::exception::Exception;
 use serde_json::Value;
 
 use super::lines::lines;
 use super::reader::{LineMessageReader, ReadRecord};
-use klamm_tool_base::cluster::registry::{self, exception};
-use klamm_tool_base::exception::Exception;
 
 type Result<T, E = RegistryFault> = std::result::Result<T, E>;
 

@@ -7,6 +7,11 @@ use klamm_client_core::Cluster;
 use klamm_client_core::Security;
 use klamm_client_core::producer::{Deliveries, ProduceFault, Producer, RecordRef};
 use klamm_client_core::properties::ProducerSettings;
+use klamm_tool_base::Environment;
+use klamm_tool_base::cluster::warnings;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::interrupt::Interrupts;
+use klamm_tool_base::command_line::log;
 use tokio::sync::mpsc;
 
 use super::failure;
@@ -14,11 +19,6 @@ use super::input::{self, Piece};
 use super::lines::lines;
 use super::reader::{LineMessageReader, ReadRecord};
 use super::schemas::{Encoded, SchemaEncoder};
-use klamm_tool_base::Environment;
-use klamm_tool_base::cluster::warnings;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::command_line::interrupt::Interrupts;
-use klamm_tool_base::command_line::log;
 
 pub struct ProducerSession {
     reader: LineMessageReader,

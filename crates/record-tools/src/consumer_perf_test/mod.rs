@@ -12,13 +12,13 @@ use std::time::Duration;
 use klamm_client_core::consumer::Consumer;
 use klamm_client_core::group::{GroupConsumer, Subscription};
 use klamm_client_core::{ClientFault, Cluster};
-
-use crate::console_consumer::pattern;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::connect;
 use klamm_tool_base::command_line::environment::wall_clock_ms;
 use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
 use klamm_tool_base::exception::Exception;
+
+use crate::console_consumer::pattern;
 use options::{ConsumerTest, PARSER, Topics};
 use progress::Progress;
 

@@ -1,13 +1,13 @@
 //! The command line (Kafka: `ConsumerPerformance.ConsumerPerfOptions`).
 
 use klamm_config::Properties;
-
-use super::date_format::DateFormat;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::settings::command_config;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::{Kind, Opt, Parser, checks};
 use klamm_tool_base::exception::Exception;
+
+use super::date_format::DateFormat;
 
 const SERVER: Opt = Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")
     .takes("server to connect to");

@@ -3,9 +3,10 @@
 use std::fmt;
 use std::io::{self, Write};
 
+use klamm_tool_base::command_line::environment::wall_clock_ms;
+
 use super::date_format::DateFormat;
 use super::options::ConsumerTest;
-use klamm_tool_base::command_line::environment::wall_clock_ms;
 
 const JOIN_COLUMNS: &str = "rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec";
 

@@ -5,6 +5,8 @@ use std::io::Write;
 use klamm_log::disk::Disk;
 use klamm_log::format::snapshot_name::SnapshotFile;
 use klamm_records::{AnyBatch, CompressionType, Scratch, TimestampType};
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::Exception;
 
 use super::contents::Contents;
 use super::control;
@@ -12,8 +14,6 @@ use super::findings::{Finding, Findings};
 use super::path::{FilePath, not_a_number};
 use super::records::{self, Entry};
 use super::segment::{Head, Segment};
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::exception::Exception;
 
 /// The snapshot that a cluster starts from.
 const BOOTSTRAP: &str = "bootstrap.checkpoint";

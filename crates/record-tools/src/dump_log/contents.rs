@@ -4,14 +4,14 @@ use bytes::Bytes;
 use klamm_base::codec::MessageType;
 use klamm_coordinator::{group, share, txn};
 use klamm_java::java_array;
+use klamm_tool_base::command_line::secrets::Secrets;
+use klamm_tool_base::exception::Exception;
+use klamm_tool_base::json::coordinator::{self, Renames, Unreadable, transaction_status};
 
 use super::group_members;
 use super::metadata_json;
 use super::records::Entry;
 use super::remote_metadata;
-use klamm_tool_base::command_line::secrets::Secrets;
-use klamm_tool_base::exception::Exception;
-use klamm_tool_base::json::coordinator::{self, Renames, Unreadable, transaction_status};
 
 /// How keys and values are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

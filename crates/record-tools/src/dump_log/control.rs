@@ -8,10 +8,10 @@ use klamm_raft::records::{
     KRaftVersionRecord, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
 };
 use klamm_records::{ControlRecordType, EndTxnMarker};
-
-use super::records::Entry;
 use klamm_tool_base::exception::Exception;
 use klamm_tool_base::json::message::to_json;
+
+use super::records::Entry;
 
 /// What follows the offsets and sizes of a control record.
 ///

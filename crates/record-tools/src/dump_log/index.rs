@@ -5,13 +5,13 @@ use std::io::Write;
 
 use klamm_log::disk::Disk;
 use klamm_log::format::offset_index::{ENTRY_BYTES, OffsetEntry};
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::Exception;
 
 use super::findings::{Finding, Findings};
 use super::path::FilePath;
 use super::segment::Segment;
 use super::source::Source;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::exception::Exception;
 
 /// How many entries a broker searches first (Kafka: `warmEntries`).
 const WARM_ENTRIES: u64 = (8192 / ENTRY_BYTES) as u64;

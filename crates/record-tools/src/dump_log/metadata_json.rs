@@ -3,10 +3,10 @@
 use bytes::Bytes;
 use klamm_base::codec::Writer;
 use klamm_metadata::record::{RecordFault, VersionedRecord};
-
-use super::records::Entry;
 use klamm_tool_base::command_line::secrets::Secrets;
 use klamm_tool_base::json::message::to_json;
+
+use super::records::Entry;
 
 /// The record as JSON, or an error message.
 pub fn read(record: &Entry<'_>, secrets: Secrets) -> String {

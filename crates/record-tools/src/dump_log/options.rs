@@ -1,11 +1,12 @@
 //! The command line of `kafka-dump-log`.
 
-use super::batches::Detail;
-use super::contents::{Contents, Decoder};
-use super::index::Mode;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser};
 use klamm_tool_base::command_line::secrets::Secrets;
+
+use super::batches::Detail;
+use super::contents::{Contents, Decoder};
+use super::index::Mode;
 
 pub const PURPOSE: &str =
     "This tool prints the contents of files in a log directory, for example to examine a damaged log.";

@@ -8,12 +8,12 @@ use klamm_log::disk::Disk;
 use klamm_log::format::producer_snapshot::{self, ProducerSnapshotEntry};
 use klamm_log::format::transaction_index::{self, AbortedTxn};
 use klamm_records::header::decrement_sequence;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::{Exception, KAFKA};
 
 use super::batches::optional;
 use super::path::FilePath;
 use super::source::Source;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::exception::{Exception, KAFKA};
 
 /// Prints the producers of a snapshot; returns what is wrong with the file, which does not end the tool.
 pub fn dump_snapshot(path: &FilePath, disk: &dyn Disk, out: &mut dyn Write) -> Result<Option<String>, Exit> {

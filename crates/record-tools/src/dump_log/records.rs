@@ -4,10 +4,10 @@ use klamm_base::ErrorCode;
 use klamm_records::{
     AnyBatch, BatchView, Headers, LegacyBatch, LegacyRecord, Limits, NO_SEQUENCE, RecordFault, Scratch,
 };
-
-use super::segment::corrupt;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::exception::Exception;
+
+use super::segment::corrupt;
 
 /// One record.
 #[derive(Clone, Copy, Debug)]

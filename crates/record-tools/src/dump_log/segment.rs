@@ -6,10 +6,10 @@ use klamm_base::ErrorCode;
 use klamm_log::disk::Disk;
 use klamm_records::header::position;
 use klamm_records::{BatchHeader, BatchPrefix};
+use klamm_tool_base::exception::{Exception, KAFKA};
 
 use super::path::FilePath;
 use super::source::Source;
-use klamm_tool_base::exception::{Exception, KAFKA};
 
 /// Bytes before those that the length field counts.
 const LOG_OVERHEAD: i64 = BatchHeader::LOG_OVERHEAD as i64;

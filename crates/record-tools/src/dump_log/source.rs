@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use klamm_log::disk::{Disk, DiskFile, OpenMode};
-
-use super::path::FilePath;
 use klamm_tool_base::command_line::files::unreadable;
 use klamm_tool_base::exception::Exception;
+
+use super::path::FilePath;
 
 /// Bytes read at once.
 const AHEAD_BYTES: usize = 1 << 16;

@@ -5,6 +5,8 @@ use std::io::Write;
 use klamm_log::disk::Disk;
 use klamm_log::format::time_index::{ENTRY_BYTES, TimeEntry};
 use klamm_records::{NO_TIMESTAMP, Scratch};
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::Exception;
 
 use super::findings::{Finding, Findings};
 use super::index::{Mode, OffsetIndex, check_size, corrupt};
@@ -12,8 +14,6 @@ use super::path::FilePath;
 use super::records;
 use super::segment::{Head, Segment};
 use super::source::Source;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::exception::Exception;
 
 /// An open `.timeindex`.
 struct TimeIndex {

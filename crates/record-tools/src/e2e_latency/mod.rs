@@ -15,13 +15,13 @@ use klamm_client_core::producer::{NewRecord, ProduceFault, Producer};
 use klamm_client_core::{ClientFault, Cluster, properties};
 use klamm_config::Properties;
 use klamm_java::{JavaDouble, SplittableRandom};
-use tokio::time::Instant;
-
-use crate::console_producer::failure;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::connect;
 use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
 use klamm_tool_base::exception::Exception;
+use tokio::time::Instant;
+
+use crate::console_producer::failure;
 use options::{LatencyTest, PARSER};
 
 /// Maximum time until a record arrives.

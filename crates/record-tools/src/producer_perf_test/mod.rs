@@ -10,9 +10,6 @@ use std::io;
 
 use klamm_client_core::Cluster;
 use klamm_client_core::producer::{NewRecord, ProduceFault, Producer};
-use tokio::time::Instant;
-
-use crate::console_producer::failure;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::connect;
 use klamm_tool_base::cluster::deliveries::{Arrived, Deliveries};
@@ -20,6 +17,9 @@ use klamm_tool_base::cluster::throttle::Throttle;
 use klamm_tool_base::command_line::environment::wall_clock_ms;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::single_command;
+use tokio::time::Instant;
+
+use crate::console_producer::failure;
 use options::{PARSER, ProducerTest};
 use statistics::Statistics;
 

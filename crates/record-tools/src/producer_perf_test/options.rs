@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use klamm_base::rng::random_uuid;
 use klamm_config::Properties;
-
-use super::payloads::{Keys, Payloads, read_file};
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::settings;
 use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches, UsageFault};
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::producer_options::{self, CONFIG, PRODUCER_CONFIG, TOPIC};
 use klamm_tool_base::exception::Exception;
+
+use super::payloads::{Keys, Payloads, read_file};
 
 const SERVER: ArgOpt = producer_options::SERVER.metavar("BOOTSTRAP-SERVER");
 const NUM_RECORDS: ArgOpt =

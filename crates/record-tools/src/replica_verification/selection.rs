@@ -7,13 +7,13 @@ use klamm_client_core::Cluster;
 use klamm_client_core::admin::topics::{self, TopicDescription};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_java::{JavaHashMap, hash_order_from};
-
-use super::TIME;
-use super::fetch::Broker;
 use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
 use klamm_tool_base::cluster::topic_filter::TopicFilter;
 use klamm_tool_base::command_line::pattern;
 use klamm_tool_base::exception::{Exception, KAFKA};
+
+use super::TIME;
+use super::fetch::Broker;
 
 /// The partitions of the topics that match.
 pub struct Selection {

@@ -5,16 +5,16 @@ use std::fmt;
 use std::io;
 use std::time::Duration;
 
-use tokio::time::Instant;
-
-use super::comparison::{Comparison, Difference};
-use super::fetch::{Broker, Fetcher};
 use klamm_base::CollectByInserting;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::warnings::NETWORK_CLIENT;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::interrupt::Interrupts;
 use klamm_tool_base::command_line::log;
+use tokio::time::Instant;
+
+use super::comparison::{Comparison, Difference};
+use super::fetch::{Broker, Fetcher};
 
 /// Minimum time of a round in which no partition got further: brokers respond at once when a replica is missing.
 const ROUND_MIN: Duration = Duration::from_millis(100);

@@ -8,8 +8,6 @@ use std::io;
 use klamm_client_core::Cluster;
 use klamm_client_core::producer::{NewRecord, ProduceFault, Producer};
 use klamm_java::JavaDouble;
-
-use crate::console_producer::failure;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::connect;
 use klamm_tool_base::cluster::deliveries::{Arrived, Deliveries};
@@ -19,6 +17,8 @@ use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::interrupt::Interrupts;
 use klamm_tool_base::command_line::single_command;
 use klamm_tool_base::json::events::Object;
+
+use crate::console_producer::failure;
 use options::{NumberedRecords, PARSER};
 
 /// One run of the tool: 0, 1, or 128 and the number of a signal.

@@ -15,7 +15,8 @@ fn inherited(manifest: &str) -> Findings {
         let lines = manifest.lines().skip_while(move |line| *line != header).skip(1);
         lines.take_while(|line| !line.starts_with('[')).filter_map(|line| line.split_once(".opt-level = "))
     };
-    let missing = table("release").filter(|(package, _)| !table("dist").any(|entry| entry == (package, "3")));
+    let lowered = table("release").filter(|(_, level)| *level != "3");
+    let missing = lowered.filter(|(package, _)| !table("dist").any(|entry| entry == (package, "3")));
     missing
         .map(|(package, _)| format!("Cargo.toml: write `{package}.opt-level = 3` in [profile.dist.package]"))
         .collect()
@@ -27,7 +28,7 @@ mod tests {
 
     #[test]
     fn an_exception_that_dist_inherits_is_found() {
-        let manifest = "[profile.release.package]\n# Why.\na.opt-level = 0\nb.opt-level = 1\n\n\
+        let manifest = "[profile.release.package]\n# Why.\na.opt-level = 0\nb.opt-level = 1\nc.opt-level = 3\n\n\
                         [profile.dist.package]\na.opt-level = 3\n[profile.dev.package]\nb.opt-level = 3\n";
         assert!(matches!(&inherited(manifest)[..], [only] if only.contains("`b.opt-level = 3`")));
     }

@@ -9,12 +9,12 @@ use klamm_client_core::admin::acls::{
     operations_of,
 };
 use klamm_java::java_list;
-
-use super::options::*;
 use klamm_tool_base::cluster::settings::principals;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::{JoptFault, Opt, Options};
 use klamm_tool_base::exception::Exception;
+
+use super::options::*;
 
 const LITERAL: PatternFilter = PatternFilter::Exactly(PatternType::Literal);
 const THE_CLUSTER: Resources<'_> =

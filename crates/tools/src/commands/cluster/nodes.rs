@@ -1,11 +1,11 @@
 //! Addresses of nodes, and the APIs that they serve.
 
 use klamm_client_core::{Cluster, Node};
-
-use crate::commands::broker_api_versions;
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::exception::Exception;
+
+use crate::commands::broker_api_versions;
 
 /// Message of Java's client if the cluster does not report fenced brokers.
 pub const NO_FENCED: &str = "Including fenced broker endpoints is not supported with version 1";

@@ -7,15 +7,15 @@ use klamm_client_core::admin::configs::{
     Change, Operation, Resource, ResourceType, alter_configs, describe_configs,
 };
 use klamm_client_core::{ClientFault, Cluster};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::{self, Exception};
 
 use super::changes::Changes;
 use super::describe::check_name;
 use super::entity::{Entity, Source};
 use super::options::Target;
 use super::{of_future, quotas, users};
-use klamm_tool_base::Environment;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::exception::{self, Exception};
 
 pub async fn alter(
     cluster: &Cluster,

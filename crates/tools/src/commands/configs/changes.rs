@@ -1,12 +1,12 @@
 //! The changes in `--add-config`, `--add-config-file` and `--delete-config`.
 
 use klamm_config::Properties;
-
-use super::options::{ADD_CONFIG, ADD_CONFIG_FILE, DELETE_CONFIG};
 use klamm_tool_base::cluster::settings::load_properties;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
 use klamm_tool_base::exception::Exception;
+
+use super::options::{ADD_CONFIG, ADD_CONFIG_FILE, DELETE_CONFIG};
 
 /// Settings to set and to remove.
 pub struct Changes {

@@ -8,13 +8,13 @@ use klamm_client_core::admin::groups::{GroupFilter, list_groups};
 use klamm_client_core::admin::nodes::describe_cluster;
 use klamm_client_core::admin::topics::list_topics;
 use klamm_java::hash_order;
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::Exception;
 use klamm_wire::describe_configs::DescribeConfigsResourceResult;
 
 use super::entity::{Entity, Source};
 use super::of_future;
-use klamm_tool_base::Environment;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::exception::Exception;
 
 /// All settings or the changed ones, of one or of all.
 pub async fn describe(

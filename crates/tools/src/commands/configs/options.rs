@@ -2,10 +2,11 @@
 
 use std::net::ToSocketAddrs;
 
-use super::entity::Entity;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::{Opt, Options, Parser, checks};
 use klamm_tool_base::exception::Exception;
+
+use super::entity::Entity;
 
 pub const SERVER: Opt =
     Opt::new("bootstrap-server", "Brokers to connect to, host:port,host:port.").takes("server to connect to");

@@ -4,15 +4,15 @@ use klamm_base::ErrorCode;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::quotas::{self, DescribedQuotas, EntityData, NameFilter, OpData};
 use klamm_java::{JavaDouble, hash_order_from};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::exception::{self, Exception};
 use klamm_wire::describe_client_quotas::ValueData;
 
 use super::changes::Changes;
 use super::entity::Entity;
 use super::of_future;
 use super::options::Target;
-use klamm_tool_base::Environment;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::exception::{self, Exception};
 
 /// Kafka: `QuotaConfig.userAndClientQuotaConfigs`.
 pub const OF_CLIENTS: [&str; 4] =

@@ -6,12 +6,12 @@ use klamm_base::{ErrorCode, TopicPartition};
 use klamm_client_core::admin::groups::{delete_groups, delete_offsets};
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::JavaHashMap;
-
-use super::{chosen_groups, of_group_call, options, print_error, tables, topics};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
 use klamm_tool_base::exception::{self, Exception};
+
+use super::{chosen_groups, of_group_call, options, print_error, tables, topics};
 
 /// `--delete`
 pub async fn groups(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {

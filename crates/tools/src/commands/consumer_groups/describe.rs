@@ -12,13 +12,13 @@ use klamm_client_core::admin::group_state::GroupState;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_client_core::group::commits::Committed;
 use klamm_java::JavaHashMap;
-
-use super::tables::{self, MISSING, OffsetRow};
-use super::{chosen_groups, committed, in_runtime, of_group_call, options, print_error, topics};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
 use klamm_tool_base::exception::{Exception, KAFKA};
+
+use super::tables::{self, MISSING, OffsetRow};
+use super::{chosen_groups, committed, in_runtime, of_group_call, options, print_error, topics};
 
 /// Collects everything, then prints it, by group.
 pub async fn run(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {

@@ -4,12 +4,12 @@ use klamm_client_core::admin::group_state::GroupType;
 use klamm_client_core::admin::groups::{GroupFilter, GroupListing, list_groups};
 use klamm_client_core::{ClientFault, Cluster, Node};
 use klamm_java::JavaHashMap;
-
-use super::{filters, in_runtime, options, tables};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
 use klamm_tool_base::exception::{Exception, KAFKA};
+
+use super::{filters, in_runtime, options, tables};
 
 /// Protocols of consumers: theirs, and none for offsets that are committed without members.
 pub const PROTOCOLS: [&str; 2] = ["", "consumer"];

@@ -9,17 +9,17 @@ use klamm_client_core::admin::groups::alter_offsets;
 use klamm_client_core::admin::plans::offsets::{Position, Target};
 use klamm_client_core::admin::records::OffsetSpec;
 use klamm_java::{JavaHashMap, java_list};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::command_line::log;
+use klamm_tool_base::exception::{self, Exception};
 
 use super::describe::{answers, offsets_of};
 use super::plan::{self, Offsets, Positions};
 use super::{
     chosen_groups, committed, csv, datetime, in_runtime, of_group_call, options, print_error, tables, topics,
 };
-use klamm_tool_base::Environment;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::command_line::jopt::Options;
-use klamm_tool_base::command_line::log;
-use klamm_tool_base::exception::{self, Exception};
 
 /// There is no record at or after the timestamp.
 const UNKNOWN_OFFSET: i64 = -1;

@@ -7,8 +7,6 @@ use klamm_client_core::Cluster;
 use klamm_client_core::admin::features::{UpgradeType, describe_features, update_features};
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::feature::FEATURES;
-
-use crate::commands::storage::versions;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::connect;
 use klamm_tool_base::cluster::settings;
@@ -17,6 +15,8 @@ use klamm_tool_base::command_line::argparse::{
 };
 use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
 use klamm_tool_base::exception::Exception;
+
+use crate::commands::storage::versions;
 
 const FEATURES_TOOL: ArgParser = ArgParser {
     prog: "kafka-features",

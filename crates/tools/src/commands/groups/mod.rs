@@ -5,14 +5,14 @@ use std::io;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::group_state::GroupType;
 use klamm_client_core::admin::groups::{GroupFilter, GroupListing};
-
-use crate::commands::consumer_groups::list;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::connect;
 use klamm_tool_base::cluster::settings;
 use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
 use klamm_tool_base::command_line::jopt::{Opt, Options, Parser, checks};
 use klamm_tool_base::exception::Exception;
+
+use crate::commands::consumer_groups::list;
 
 const BOOTSTRAP_SERVER: Opt =
     Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")

@@ -4,14 +4,14 @@ use klamm_base::Uuid;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::nodes::describe_cluster;
 use klamm_client_core::admin::quorum::{ControllerEndpoint, QuorumDescription, describe_quorum};
-use klamm_wire::describe_quorum::response::ReplicaState;
-
-use super::{known, url};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::environment::wall_clock_ms;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::tables;
 use klamm_tool_base::exception::{Exception, KAFKA};
+use klamm_wire::describe_quorum::response::ReplicaState;
+
+use super::{known, url};
 
 const HEADERS: [&str; 7] =
     ["NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"];

@@ -9,9 +9,9 @@ use klamm_java::JavaDouble;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{ConfigMap, ConfigResource, ConfigResourceType, QuotaEntity, TopicImage};
 use klamm_security::sasl::scram::Hash as Mechanism;
+use klamm_tool_base::command_line::exit::KAFKA_VERSION;
 
 use super::text;
-use klamm_tool_base::command_line::exit::KAFKA_VERSION;
 
 /// A place in the tree.
 pub enum Node<'a> {

@@ -1,7 +1,8 @@
 //! Paths with patterns: `*`, `?` and `{a,b}` in each of their names (Kafka: `GlobVisitor`, `GlobComponent`).
 
-use super::node::Node;
 use klamm_tool_base::command_line::pattern::JavaPattern;
+
+use super::node::Node;
 
 /// A node that a path leads to.
 pub struct Found<'a> {

@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 
 use klamm_base::TopicPartition;
 use klamm_java::java_list;
+use klamm_tool_base::exception::Exception;
+use klamm_tool_base::json::value;
 use serde_json::Value;
 
 use super::{FAILED, REFUSED};
-use klamm_tool_base::exception::Exception;
-use klamm_tool_base::json::value;
 
 /// Stands for any log directory.
 const ANY: &str = "any";

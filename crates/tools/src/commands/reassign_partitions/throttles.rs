@@ -8,12 +8,12 @@ use klamm_client_core::admin::configs::{ResourceType, alter_configs};
 use klamm_client_core::admin::plans::throttles::{Changes, Copies, RATES, THROTTLED_REPLICAS, changes};
 use klamm_client_core::admin::reassignments::Reassignment;
 use klamm_java::JavaHashMap;
-
-use super::plan::{Replica, Replicas};
-use super::{nodes, not_altered, options};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
+
+use super::plan::{Replica, Replicas};
+use super::{nodes, not_altered, options};
 
 const DIRECTORY_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 

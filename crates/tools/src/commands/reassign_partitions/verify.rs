@@ -6,13 +6,13 @@ use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::log_dirs::{ReplicaDirectories, describe_replicas};
 use klamm_client_core::admin::topics::describe_topics;
-
-use super::plan::{Plan, Replica, name, names};
-use super::{PARTITIONS_PER_ANSWER, options, reassignments, throttles};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
 use klamm_tool_base::exception::Exception;
+
+use super::plan::{Plan, Replica, name, names};
+use super::{PARTITIONS_PER_ANSWER, options, reassignments, throttles};
 
 pub async fn verify(
     cluster: &Cluster,

@@ -5,12 +5,12 @@ use klamm_coordinator::group::record::ForeignKind;
 use klamm_coordinator::group::shard::memory_max;
 use klamm_log::disk::Disk;
 use klamm_metadata::{MetadataImage, not_applied};
+use klamm_tool_base::Environment;
 
 use super::groups::{self, GroupsFound};
 use super::metadata;
 use super::report::{Report, Section};
 use crate::commands::storage::directories::{Directories, names};
-use klamm_tool_base::Environment;
 
 /// Examines the directories of `settings`. If the start `formats` them, they may be empty.
 pub fn examine(settings: &Settings, formats: bool, report: &mut Report, env: &mut Environment<'_>) {

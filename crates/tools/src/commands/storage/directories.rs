@@ -1,6 +1,8 @@
 //! The `meta.properties` of the log directories. Kafka: `MetaPropertiesEnsemble`.
 
-use super::fault::IdentityFault;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
 use klamm_base::Uuid;
 use klamm_base::rng::{Rng, random_uuid};
 use klamm_config::Settings;
@@ -8,8 +10,8 @@ use klamm_log::disk::Disk;
 use klamm_log::files::log_files::read_file;
 use klamm_log::format::meta_properties::{self, MetaProperties};
 use klamm_log::{LogFault, Malformed};
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+
+use super::fault::IdentityFault;
 
 /// The log directories of a node, by whether they are formatted. Names are as configured.
 #[derive(Debug, Default)]

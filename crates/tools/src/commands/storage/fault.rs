@@ -1,6 +1,8 @@
 //! Why `kafka-storage` failed, with Kafka's messages where Kafka has them.
 
-use super::scram::ScramFault;
+use std::fmt;
+use std::io;
+
 use klamm_base::Uuid;
 use klamm_config::ConfigFault;
 use klamm_config::properties::MalformedEscape;
@@ -9,8 +11,8 @@ use klamm_metadata::MetadataVersion;
 use klamm_metadata::bootstrap::FormatFault;
 use klamm_tool_base::command_line::files::unreadable;
 use klamm_tool_base::exception::{CONFIG, ILLEGAL_ARGUMENT};
-use std::fmt;
-use std::io;
+
+use super::scram::ScramFault;
 
 #[derive(Debug)]
 pub enum StorageFault {

@@ -5,10 +5,9 @@
 //! directory without `meta.properties` counts as unformatted even if it has other files, so that a format that was
 //! interrupted can be repeated.
 
-use super::directories::{Directories, meta_properties_path, names};
-use super::fault::{FlagFault, StorageFault};
-use super::versions::release;
-use super::{CONFIG, scram, voters};
+use std::path::Path;
+
+use klamm_base::SortedMap;
 use klamm_base::Uuid;
 use klamm_base::rng::{Rng, random_uuid};
 use klamm_config::Settings;
@@ -23,9 +22,11 @@ use klamm_metadata::record::{MetadataRecord, VersionedRecord};
 use klamm_raft::{ReplicaKey, VoterEndpoint, VoterSet};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
-use std::path::Path;
 
-use klamm_base::SortedMap;
+use super::directories::{Directories, meta_properties_path, names};
+use super::fault::{FlagFault, StorageFault};
+use super::versions::release;
+use super::{CONFIG, scram, voters};
 
 pub(super) const PARSER: ArgParser = ArgParser {
     prog: "kafka-storage format",

@@ -1,12 +1,13 @@
 //! Formatting in process, before a node's first start: for development, and as Kafka's image does it.
 
-use super::directories::{Directories, names};
-use super::fault::{FlagFault, StorageFault};
-use super::format::{Request, format, only_me};
 use klamm_base::rng::random_uuid;
 use klamm_config::Settings;
 use klamm_metadata::bootstrap::{Format, FormatQuorum};
 use klamm_tool_base::Environment;
+
+use super::directories::{Directories, names};
+use super::fault::{FlagFault, StorageFault};
+use super::format::{Request, format, only_me};
 
 /// Formats the directories of `settings` for a new cluster of the newest release, with the voters in the settings or
 /// this node alone. Returns the cluster's id; `None` if a directory is formatted already. Prints the same to

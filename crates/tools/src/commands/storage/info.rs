@@ -1,14 +1,16 @@
 //! `kafka-storage info`: prints the log directories, their node and cluster, and problems.
 
-use super::directories::{explain, meta_properties_path, names, read_identity};
-use super::fault::StorageFault;
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::path::Path;
+
 use klamm_config::Settings;
 use klamm_log::MetaProperties;
 use klamm_log::disk::{Disk, EntryKind};
 use klamm_tool_base::Environment;
-use std::collections::BTreeMap;
-use std::io::{self, Write};
-use std::path::Path;
+
+use super::directories::{explain, meta_properties_path, names, read_identity};
+use super::fault::StorageFault;
 
 #[derive(Default)]
 struct Findings {

@@ -1,11 +1,13 @@
 //! `kafka-storage version-mapping` and `feature-dependencies`: which levels belong to a release, and
 //! what a level needs.
 
-use super::fault::{FlagFault, StorageFault};
+use std::io::Write;
+
 use klamm_metadata::MetadataVersion;
 use klamm_metadata::feature::{FEATURES, Feature, FeatureFault};
 use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
-use std::io::Write;
+
+use super::fault::{FlagFault, StorageFault};
 
 pub(super) const MAPPING: ArgParser = ArgParser {
     prog: "kafka-storage version-mapping",

@@ -1,10 +1,10 @@
 //! The voters of a dynamic quorum as flags name them. Kafka: `DynamicVoters`.
 
-use super::fault::VoterFault;
+use klamm_base::SortedMap;
 use klamm_base::Uuid;
 use klamm_raft::{ReplicaKey, VoterEndpoint, VoterNode, VoterSet};
 
-use klamm_base::SortedMap;
+use super::fault::VoterFault;
 
 /// `id@host:port:directory-id`, comma-separated; the address is the one of `listener`.
 pub(super) fn parse(text: &str, listener: &str) -> Result<VoterSet, VoterFault> {

@@ -2,14 +2,14 @@
 
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::topics::{create_partitions, describe_topics};
+use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
 use klamm_wire::create_partitions::{CreatePartitionsAssignment, CreatePartitionsTopic};
 
 use super::create::NewTopic;
 use super::options::TOPIC;
 use super::{all, names};
-use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::command_line::jopt::Options;
 
 pub async fn alter(options: &Options, cluster: &Cluster) -> Result<(), Exit> {
     let asked = NewTopic::of(options)?;

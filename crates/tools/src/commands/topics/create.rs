@@ -8,14 +8,14 @@ use klamm_client_core::{ClientFault, Cluster};
 use klamm_config::value::Value;
 use klamm_config::{ConfigFault, Properties, table};
 use klamm_java::java_list;
-use klamm_wire::create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};
-
-use super::all;
-use super::options::{CONFIG, IF_NOT_EXISTS, PARTITIONS, REPLICA_ASSIGNMENT, REPLICATION_FACTOR, TOPIC};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
 use klamm_tool_base::exception::{self, Exception};
+use klamm_wire::create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};
+
+use super::all;
+use super::options::{CONFIG, IF_NOT_EXISTS, PARTITIONS, REPLICA_ASSIGNMENT, REPLICATION_FACTOR, TOPIC};
 
 /// The cluster's default.
 const DEFAULT: i32 = -1;

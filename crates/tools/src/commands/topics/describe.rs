@@ -10,6 +10,10 @@ use klamm_client_core::admin::topics::{
 };
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_java::{hash_order_from, kafka_uuid};
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::exit::Exit;
+use klamm_tool_base::command_line::jopt::Options;
+use klamm_tool_base::exception::Exception;
 use klamm_wire::ListPartitionReassignmentsRequest;
 use klamm_wire::describe_configs::DescribeConfigsResourceResult;
 use klamm_wire::list_partition_reassignments::{
@@ -20,10 +24,6 @@ use super::options::{
     AT_MIN_ISR, IF_EXISTS, LIMIT, TOPIC_ID, UNAVAILABLE, UNDER_MIN_ISR, UNDER_REPLICATED, WITH_OVERRIDES,
 };
 use super::{all, names};
-use klamm_tool_base::Environment;
-use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::command_line::jopt::Options;
-use klamm_tool_base::exception::Exception;
 
 /// Kafka: `ConfigEntry.ConfigSource.DEFAULT_CONFIG`.
 const DEFAULT_CONFIG: i8 = 5;

@@ -2,12 +2,12 @@
 
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::topics::{TopicListing, list_topics};
-
-use super::options::{EXCLUDE_INTERNAL, IF_EXISTS, TOPIC};
 use klamm_tool_base::cluster::topic_filter::{TopicFilter, is_internal};
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
 use klamm_tool_base::exception::Exception;
+
+use super::options::{EXCLUDE_INTERNAL, IF_EXISTS, TOPIC};
 
 /// Names of all topics that `--topic` matches, sorted; of all without it.
 pub async fn matching(options: &Options, cluster: &Cluster) -> Result<Vec<String>, Exit> {

@@ -4,10 +4,10 @@ use klamm_base::ErrorCode;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::plans::hanging;
 use klamm_client_core::admin::transactions::{OpenTransaction, abort_transaction, terminate_transaction};
-
-use super::{PARTITION, TOPIC, failed, number, partition_of, producers_not_described, producers_of, sub};
 use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
 use klamm_tool_base::command_line::exit::Exit;
+
+use super::{PARTITION, TOPIC, failed, number, partition_of, producers_not_described, producers_of, sub};
 
 const START_OFFSET: ArgOpt = ArgOpt::long_only(
     "start-offset",

@@ -10,10 +10,6 @@ use klamm_client_core::admin::transactions::{
     ProducerState, TransactionFilter, describe_producers, describe_transaction,
 };
 use klamm_java::JavaHashMap;
-
-use super::{
-    BROKER_ID, PARTITION, TOPIC, failed, listed, not_described, number, producers_not_described, sub,
-};
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::connect::PARTITIONS_PER_ANSWER;
 use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Matches};
@@ -21,6 +17,10 @@ use klamm_tool_base::command_line::environment::wall_clock_ms;
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::tables;
 use klamm_tool_base::exception::default_message;
+
+use super::{
+    BROKER_ID, PARTITION, TOPIC, failed, listed, not_described, number, producers_not_described, sub,
+};
 
 /// Maximum number of topics or partitions in a request.
 const BATCH: usize = 500;

@@ -2,12 +2,12 @@
 
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_client_core::producer::partitioner::{partition_by_crc32, partition_by_fnv1a, partition_for_key};
-
-use super::decode::{Decoder, Part};
-use super::filter::{Candidate, Field, Filter};
-use super::schemas::Schemas;
-use crate::selection::Selection;
 use klamm_operations::Result;
+
+use crate::content::decode::{Decoder, Part};
+use crate::content::filter::{Candidate, Field, Filter};
+use crate::content::schemas::Schemas;
+use crate::selection::Selection;
 
 pub struct Matcher {
     pub decoder: Decoder,
