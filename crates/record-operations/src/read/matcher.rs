@@ -28,10 +28,6 @@ impl Matcher {
         })
     }
 
-    pub fn matches_all(&self) -> bool {
-        self.key.is_none() && self.filter.is_none()
-    }
-
     /// Where the partitioners of Java, librdkafka and Sarama put the key.
     pub fn likely_partitions(&self, count: i32) -> Vec<i32> {
         let partitioners = [partition_for_key, partition_by_crc32, partition_by_fnv1a];
