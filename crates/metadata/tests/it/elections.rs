@@ -180,8 +180,12 @@ fn an_election_fails_although_the_elr_of_another_controller_could_be_repaired() 
     scene.event("move 2");
     scene.event("kill 2");
     let topic_id = scene.cluster.image().topics.iter().next().expect("one topic").id;
-    let stale =
-        PartitionChangeRecord { topic_id, eligible_leader_replicas: Some(vec![1, 2]), ..Default::default() };
+    let stale = PartitionChangeRecord {
+        topic_id,
+        partition_id: 0,
+        eligible_leader_replicas: Some(vec![1, 2]),
+        ..Default::default()
+    };
     let record = VersionedRecord { record: MetadataRecord::PartitionChange(stale), version: 2 };
     scene.cluster.apply(Decision::atomic(vec![record], ()));
     for (event, error) in [

@@ -75,7 +75,7 @@ fn m3_answered_changes_stay_when_voters_change_and_lose_their_disks() {
 
 #[test]
 fn b1_replicated_records_survive_and_all_replicas_become_equal() {
-    let all = run_all(1..2, |seed, is_shown| cluster::run_replicated(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(1..4, |seed, is_shown| cluster::run_replicated(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),
@@ -96,7 +96,7 @@ fn b1_replicated_records_survive_and_all_replicas_become_equal() {
 
 #[test]
 fn b1_replicated_records_survive_on_nodes_that_are_brokers_and_controllers() {
-    let all = run_all(1..2, |seed, is_shown| cluster::run_combined(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(3..4, |seed, is_shown| cluster::run_combined(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),
@@ -116,7 +116,7 @@ fn b1_replicated_records_survive_on_nodes_that_are_brokers_and_controllers() {
 
 #[test]
 fn replicated_records_survive_failed_directories_and_moves() {
-    let all = run_all(1..2, |seed, is_shown| cluster::run_with_directories(seed, REPLICATED_STEPS, is_shown));
+    let all = run_all(1..6, |seed, is_shown| cluster::run_with_directories(seed, REPLICATED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),

@@ -13,14 +13,15 @@ const STEPS: u32 = 250;
 /// Continuous integration runs these tests optimised, with new seeds in this variable.
 const SEEDS_VARIABLE: &str = "KLAMM_SIM_SEEDS";
 
-/// Minimum number of runs that are expected to contain every kind of event.
+/// Minimum number of runs with any seeds that are expected to contain every kind of event.
 const RUNS_WITH_ALL_EVENTS: usize = 5;
 
-/// Checks that the runs contain the events that they test, if there are enough runs for that.
+/// Checks that the runs contain the events that they test. The default seeds are chosen so; a few others may lack some.
 fn expect_all(runs: usize, counts: &[(&str, u64)]) {
     println!("{runs} runs: {counts:?}");
     let has_all = counts.iter().all(|(_, count)| *count > 0);
-    assert!(has_all || runs < RUNS_WITH_ALL_EVENTS, "something never happens: {counts:?}");
+    let may_lack = runs < RUNS_WITH_ALL_EVENTS && std::env::var_os(SEEDS_VARIABLE).is_some();
+    assert!(has_all || may_lack, "something never happens: {counts:?}");
 }
 
 #[test]

@@ -112,7 +112,7 @@ fn plan(repo: &Repo) -> Vec<Planned> {
     planned
 }
 
-/// Runs the steps whose turn it is before the other optional ones, so that a slow machine leaves them out last.
+/// Runs the steps in the order of their reasons, so that a slow machine leaves out the spare ones first.
 fn run(repo: &Repo, planned: Vec<Planned>) -> Findings {
     let mut deadline = match Deadline::new() {
         Ok(deadline) => deadline,
@@ -129,12 +129,15 @@ fn run(repo: &Repo, planned: Vec<Planned>) -> Findings {
     let usual = choice::duration(with_reason(Reason::Always).map(|planned| &planned.step));
     deadline.calibrate(usual, results.iter().map(|result| result.took).sum());
     results.extend(run_alone(Reason::Turn, deadline));
-    results.extend(match &suites[..] {
-        [one] => vec![run_step(repo, one, deadline)],
-        many => run_in_lanes(repo, many, deadline),
-    });
-    results.extend(run_alone(Reason::Changed, deadline));
-    results.extend(run_alone(Reason::Spare, deadline));
+    let (spare, needed): (Vec<_>, Vec<_>) =
+        suites.into_iter().partition(|suite| suite.reason == Reason::Spare);
+    for (suites, reason) in [(needed, Reason::Changed), (spare, Reason::Spare)] {
+        results.extend(match &suites[..] {
+            [one] => vec![run_step(repo, one, deadline)],
+            many => run_in_lanes(repo, many, deadline),
+        });
+        results.extend(run_alone(reason, deadline));
+    }
     summarize(&results, deadline.elapsed())
 }
 
@@ -148,7 +151,7 @@ struct StepResult {
 
 /// The result of an optional step that would end too late, or `None` if the step can begin.
 fn too_late(Planned { step, reason }: &Planned, deadline: Deadline) -> Option<StepResult> {
-    let can_begin = *reason == Reason::Always || deadline.allows(step.seconds, deadline.elapsed());
+    let can_begin = *reason <= Reason::Turn || deadline.allows(step.seconds, deadline.elapsed());
     let result = StepResult {
         name: step.name,
         outcome: Outcome::NoTime,

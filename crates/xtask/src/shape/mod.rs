@@ -18,8 +18,14 @@ const OTHER_COMPILER: &str = "the limits of the build apply to Rust 1.95 on x86-
 /// Prints all measures and returns those that differ from their limits. Needs the release build.
 pub fn run(repo: &Repo) -> Findings {
     if !machine_code::is_comparable(repo) {
-        println!("{OTHER_COMPILER}, so they are not checked");
-        return run_on_sources(repo);
+        let mut findings = run_on_sources(repo);
+        let skipped = format!("shape: {OTHER_COMPILER}, so they are not checked");
+        if crate::ci::is_strict() {
+            findings.push(skipped)
+        } else {
+            println!("{skipped}")
+        }
+        return findings;
     }
     all_measures(repo).map_or_else(|cause| vec![cause], |measures| limits::check(repo, &measures, |_| false))
 }
