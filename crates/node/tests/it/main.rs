@@ -28,6 +28,7 @@ mod moves;
 mod offsets;
 mod produce;
 mod producer_ids;
+mod quorum_responses;
 mod quotas;
 mod restarts;
 mod sasl;

@@ -107,7 +107,7 @@ fn respond(
     context: &RequestContext,
     copied: Result<Copied, ErrorCode>,
 ) -> (FetchResponse, Option<FileSlice>) {
-    let leader = metadata.raft.leader();
+    let leader = metadata.raft.leader_for_responses();
     let mut partition = PartitionData {
         high_watermark: -1,
         current_leader: LeaderIdAndEpoch { leader_id: leader.id, leader_epoch: leader.epoch },

@@ -56,7 +56,7 @@ pub fn handle(
     let replica = ReplicaKey::new(request.replica_id, asked.replica_directory_id);
     let (replica, place) = ((replica, asked.current_leader_epoch), (asked.position, max_bytes));
     let piece = metadata.raft.snapshot_piece(replica, id, place, context.now);
-    let leader = metadata.raft.leader();
+    let leader = metadata.raft.leader_for_responses();
     let mut partition = PartitionSnapshot {
         current_leader: LeaderIdAndEpoch { leader_id: leader.id, leader_epoch: leader.epoch },
         unaligned_records: Records::Gap(0),

@@ -60,7 +60,7 @@ macro_rules! answer {
             return refuse(ErrorCode::InvalidRequest);
         };
         let taken = $take(told);
-        let leader = $metadata.raft.leader();
+        let leader = $metadata.raft.leader_for_responses();
         let partition = response::PartitionData {
             partition_index: 0,
             error_code: taken.err().unwrap_or(ErrorCode::None).code(),

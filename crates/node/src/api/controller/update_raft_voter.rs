@@ -63,7 +63,7 @@ fn update(
 }
 
 fn answer(metadata: &MetadataManager, context: &RequestContext, error: ErrorCode) -> UpdateRaftVoterResponse {
-    let leader = metadata.raft.leader();
+    let leader = metadata.raft.leader_for_responses();
     let (_, host, port) = endpoint_of(&leader, context, 0).unwrap_or_default();
     let current_leader =
         CurrentLeader { leader_id: leader.id, leader_epoch: leader.epoch, host, port: port.into() };

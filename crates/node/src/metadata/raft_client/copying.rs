@@ -84,6 +84,14 @@ impl RaftClient {
         }
     }
 
+    /// The leader that a response may name: none while its address is unknown, as before the voters have been copied.
+    /// A node of Kafka stops when it learns of a leader that it cannot reach.
+    pub fn leader_for_responses(&self) -> LeaderView {
+        let leader = self.leader();
+        let is_own = leader.id == self.replica().id;
+        if leader.endpoints.is_empty() && !is_own { LeaderView { id: -1, ..leader } } else { leader }
+    }
+
     /// Handles a replica's request for records.
     ///
     /// # Errors
