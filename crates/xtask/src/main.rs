@@ -47,6 +47,11 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   bench [OPTION ...]       compare Klamm with a minimal broker and with Kafka; --help lists the options
   package [PROFILE]        write a release archive and a Debian package to target/package (profile: dist)";
 
+/// Whether this is continuous integration, where every step must run.
+fn is_strict() -> bool {
+    std::env::var("CI").is_ok_and(|value| !matches!(value.as_str(), "" | "0" | "false"))
+}
+
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();

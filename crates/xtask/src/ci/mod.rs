@@ -21,8 +21,8 @@ mod suites;
 mod table;
 mod turns;
 
-use crate::Findings;
 use crate::repo::Repo;
+use crate::{Findings, is_strict};
 use deadline::{Deadline, RUN_SECONDS_MAX};
 use queue::{LANES, Queue};
 use std::fs::File;
@@ -253,11 +253,6 @@ fn outcome_of(repo: &Repo, step: &Step, missing: Result<(), String>, output: &Ou
         Outcome::Skipped(reason) if is_strict() => Outcome::Failed(format!("could not run: {reason}")),
         other => other,
     }
-}
-
-/// Whether this is continuous integration, where every step must run.
-pub fn is_strict() -> bool {
-    std::env::var("CI").is_ok_and(|value| !matches!(value.as_str(), "" | "0" | "false"))
 }
 
 fn summarize(results: &[StepResult], took: Duration) -> Findings {

@@ -20,7 +20,7 @@ pub fn run(repo: &Repo) -> Findings {
     if !machine_code::is_comparable(repo) {
         let mut findings = run_on_sources(repo);
         let skipped = format!("shape: {OTHER_COMPILER}, so they are not checked");
-        if crate::ci::is_strict() {
+        if crate::is_strict() {
             findings.push(skipped)
         } else {
             println!("{skipped}")
