@@ -24,6 +24,7 @@ pub fn size_min(fields: &[Field]) -> TokenStream {
         }
     }
     quote! {
+        #[inline]
         fn size_min(form: codec::Form) -> usize {
             #fixed + usize::from(form.flexible) #( + (#terms) )*
         }
@@ -76,6 +77,7 @@ pub fn read(fields: &[Field]) -> TokenStream {
         }
     };
     quote! {
+        #[inline]
         fn read(r: &mut codec::Reader, form: codec::Form) -> Result<Self, codec::DecodeError> {
             #finish
             Ok(message)

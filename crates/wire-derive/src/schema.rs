@@ -57,8 +57,7 @@ fn field_schema(field: &Field) -> TokenStream {
     }
 }
 
-/// The implementation of `Message`. Its functions are not generic, so that the code of all versions
-/// is compiled here and not in every crate that uses the message.
+/// The implementation of `Message`.
 pub fn message_impl(name: &Ident, attributes: &MessageAttributes, is_throttled: bool) -> TokenStream {
     let (versions, flexible) = (range(attributes.versions), range(attributes.flexible));
     let listeners = &attributes.listeners;
@@ -91,18 +90,6 @@ pub fn message_impl(name: &Ident, attributes: &MessageAttributes, is_throttled: 
                 latest_version_unstable: #unstable,
                 body: codec::schema::struct_of(<#name as codec::Value>::TYPE),
             };
-
-            fn decode(r: &mut codec::Reader, version: i16) -> Result<Self, codec::DecodeError> {
-                codec::message::decode_message(r, version)
-            }
-
-            fn encode(&self, w: &mut codec::Writer, version: i16) -> Result<(), codec::EncodeError> {
-                codec::message::encode_message(self, w, version)
-            }
-
-            fn encoded_size(&self, version: i16) -> Result<codec::Size, codec::EncodeError> {
-                codec::message::size_message(self, version)
-            }
 
             #throttle_time_ms
         }
