@@ -1,4 +1,4 @@
-//! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, sorted maps.
+//! Types that several crates share: ids, error codes, time and randomness as plain values, the codec, locks, sorted maps, sorting.
 //!
 //! Not here: I/O, threads, clocks, anything that only one crate uses.
 
@@ -11,6 +11,7 @@ pub mod lock;
 pub mod owned;
 pub mod rng;
 pub mod sorted;
+pub mod sorting;
 pub mod time;
 mod topic_partition;
 mod uuid;

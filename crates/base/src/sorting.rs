@@ -1,9 +1,18 @@
-//! A stable sort whose algorithm is compiled once. Each call of a sort of the standard library adds about 7 KB of machine code.
+//! A stable sort whose algorithm is compiled once. Each call of a sort of the standard library adds about 7 KB of machine code,
+//! which is worth it only on the data path.
 
 use std::cmp::Ordering;
 
+/// Sorts in ascending order.
+pub fn sort<T: Ord>(items: &mut [T]) {
+    sort_by(items, &T::cmp);
+}
+
 /// Sorts with a comparison. Equal items keep their order.
 pub fn sort_by<T>(items: &mut [T], compare: &dyn Fn(&T, &T) -> Ordering) {
+    if items.len() < 2 {
+        return;
+    }
     let others = swaps(items.len(), &|one, other| compare(&items[one], &items[other]));
     swap_all(items, others);
 }
@@ -61,7 +70,7 @@ fn pieces(text: &[u8]) -> impl Iterator<Item = (u8, usize, &[u8])> {
 
 #[cfg(test)]
 mod tests {
-    use klamm_base::rng::{Rng, SeededRng};
+    use crate::rng::{Rng, SeededRng};
 
     #[test]
     fn numbers_in_names_are_sorted_by_value() {

@@ -52,7 +52,6 @@ pub mod properties;
 pub mod registry;
 pub mod runtime;
 pub mod security;
-pub mod sorting;
 pub mod telemetry;
 
 pub use address::{Address, NoAddress};

@@ -3,8 +3,8 @@
 use crate::addresses::{parse_servers, parse_voters};
 use crate::definition::{Bounds, Default, Definition, Kind};
 use crate::fault::{ConfigFault, Expected};
+use klamm_base::SortedSet;
 use klamm_java::JavaDouble;
-use std::collections::BTreeSet;
 
 /// A parsed value.
 #[derive(Clone, Debug, PartialEq)]
@@ -142,7 +142,7 @@ fn check_elements(
     allowed: &'static [&'static str],
     may_be_empty: bool,
 ) -> Result<Value, ConfigFault> {
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let distinct: Vec<String> =
         elements.iter().filter(|element| seen.insert(element.as_str())).cloned().collect();
     if distinct.is_empty() && !may_be_empty {

@@ -4,6 +4,7 @@
 use std::fmt;
 
 use klamm_base::SortedMap;
+use klamm_base::sorting::sort;
 
 use crate::MetadataVersion;
 
@@ -65,7 +66,7 @@ impl fmt::Display for FeatureFault {
         match self {
             FeatureFault::UnknownFeature { name } => {
                 let mut names = FEATURES.map(|feature| feature.name);
-                names.sort_unstable();
+                sort(&mut names);
                 write!(f, "Unsupported feature: {name}. Supported features are: {}", names.join(", "))
             }
             FeatureFault::UnknownLevel { name, level } => {

@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering;
 
-pub use klamm_client_core::sorting::natural;
-use klamm_client_core::sorting::sort_by;
+pub use klamm_base::sorting::natural;
+use klamm_base::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::Serialize;
 

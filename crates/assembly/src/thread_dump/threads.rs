@@ -5,6 +5,8 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
+use klamm_base::sorting::sort_by_key;
+
 /// A thread at one moment.
 #[derive(Debug)]
 pub struct Thread {
@@ -21,7 +23,7 @@ pub struct Thread {
 pub fn threads() -> Vec<Thread> {
     let tasks = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
     let mut threads: Vec<_> = tasks.filter_map(|task| thread(&task.path())).collect();
-    threads.sort_by_key(|thread| thread.id);
+    sort_by_key(&mut threads, |thread| thread.id);
     threads
 }
 

@@ -2,11 +2,11 @@
 //! `unregisterBroker`, `unregisterController`).
 
 use klamm_base::ErrorCode;
+use klamm_base::sorting::sort_by_key;
 use klamm_wire::{
     ApiKey, DescribeClusterRequest, MetadataRequest, UnregisterBrokerRequest, UnregisterControllerRequest,
 };
 
-use crate::sorting::sort_by_key;
 use crate::{Address, ClientFault, Cluster, Node, Role};
 
 /// A cluster: its nodes are brokers or controllers, as one began with one or the other.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_base::sorting::{sort, sort_by, sort_by_key};
 use klamm_base::{CollectByInserting, ErrorCode, Uuid};
 pub use klamm_wire::create_partitions::{CreatePartitionsAssignment, CreatePartitionsTopic};
 pub use klamm_wire::create_topics::{
@@ -16,7 +17,6 @@ use klamm_wire::{
     DescribeTopicPartitionsRequest, MetadataRequest,
 };
 
-use crate::sorting::{sort_by, sort_by_key};
 use crate::{ClientFault, Cluster};
 
 /// Each topic's own result.
@@ -88,7 +88,7 @@ pub async fn describe_topics(
         return describe_by_metadata(cluster, asked.collect()).await;
     }
     let mut names = names.to_vec();
-    names.sort_unstable();
+    sort(&mut names);
     let topics: Vec<TopicRequest> = names.into_iter().map(|name| TopicRequest { name }).collect();
     let mut request = DescribeTopicPartitionsRequest {
         topics,

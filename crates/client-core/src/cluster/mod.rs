@@ -18,6 +18,7 @@ mod topics;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{ErrorCode, SortedMap};
 use klamm_wire::{DescribeClusterRequest, MetadataRequest, metadata};
 use tokio::time::Instant;
@@ -33,7 +34,6 @@ use crate::connection::Connector;
 use crate::connection::traffic::Traffic;
 use crate::runtime::BoxFuture;
 use crate::runtime::concurrent::first_ok;
-use crate::sorting::sort_by_key;
 use crate::{Address, ClientFault, Connection, Security};
 
 /// Delay after which the next address is tried in parallel.

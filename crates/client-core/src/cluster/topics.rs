@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition, Uuid};
+use klamm_base::sorting::sort_by_key;
+use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition, Uuid};
 use klamm_wire::{MetadataRequest, MetadataResponse, metadata};
 use tokio::time::Instant;
 
 use super::{Cluster, Node, node_of};
 use crate::ClientFault;
 use crate::runtime::BoxFuture;
-use crate::sorting::sort_by_key;
 
 /// Older brokers send leader epochs that may be wrong (Kafka: `MetadataResponse.hasReliableLeaderEpochs`).
 const FIRST_VERSION_WITH_EPOCHS: i16 = 9;
@@ -64,7 +64,7 @@ impl Topic {
 /// Cached topics.
 #[derive(Default)]
 pub(super) struct KnownTopics {
-    by_name: BTreeMap<String, KnownTopic>,
+    by_name: SortedMap<String, KnownTopic>,
     /// A counter that changes with each response.
     version: u64,
 }
@@ -315,7 +315,7 @@ impl Cluster {
         names: &[String],
     ) -> Result<BTreeMap<TopicPartition, BTreeSet<String>>, ClientFault> {
         let response = self.metadata(&request_for(names, false)).await?;
-        let racks: BTreeMap<i32, String> = response
+        let racks: SortedMap<i32, String> = response
             .brokers
             .into_iter()
             .filter_map(|broker| Some((broker.node_id, broker.rack?)))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedMap};
 
 use crate::address::Address;
 
@@ -62,7 +62,7 @@ impl Meter {
 /// The meters of a client.
 #[derive(Default)]
 pub(crate) struct Meters {
-    by_address: BTreeMap<Address, Arc<Meter>>,
+    by_address: SortedMap<Address, Arc<Meter>>,
     /// The traffic of addresses that the cluster no longer has.
     retired: Traffic,
 }

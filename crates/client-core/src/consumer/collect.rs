@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 
 use bytes::{Buf, Bytes, BytesMut};
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{ErrorCode, SortedSet, TopicPartition};
 use klamm_records::codec::{decompress, is_available};
 use klamm_records::{
@@ -16,7 +17,6 @@ use klamm_wire::fetch::AbortedTransaction;
 
 use super::record::ConsumedRecord;
 use crate::fault::ClientFault;
-use crate::sorting::sort_by_key;
 
 /// Limits for one decompressed batch, which protect the client from the broker.
 const LIMITS: Limits = Limits {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
 use tokio::time::Instant;
 
@@ -15,7 +16,6 @@ use super::{Consumer, Event, Interest, offsets};
 use crate::Topic;
 use crate::cluster::SILENT_AFTER;
 use crate::runtime::BoxFuture;
-use crate::sorting::sort_by_key;
 
 /// The partitions of one request.
 type Needs = Vec<(TopicPartition, Asked, Need)>;

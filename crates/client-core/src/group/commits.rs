@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition, Uuid};
 use klamm_wire::offset_commit::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::offset_fetch::{
     OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics, OffsetFetchResponseGroup,
@@ -56,7 +56,7 @@ impl GroupMetadata {
 /// Topic ids, for versions without topic names. Empty unless every topic has one.
 #[derive(Default)]
 struct Ids {
-    by_name: BTreeMap<String, Uuid>,
+    by_name: SortedMap<String, Uuid>,
 }
 
 impl Ids {
@@ -269,7 +269,7 @@ pub(super) fn fetch_as<'a>(
 /// An OffsetFetch request in this version. Without `topics`, it asks for all.
 fn fetch_request(
     member: &GroupMetadata,
-    topics: Option<BTreeMap<String, Vec<i32>>>,
+    topics: Option<SortedMap<String, Vec<i32>>>,
     ids: &Ids,
     require_stable: bool,
     version: i16,
@@ -298,20 +298,20 @@ fn fetch_request(
     }
 }
 
-fn by_topic(partitions: &BTreeSet<TopicPartition>) -> BTreeMap<String, Vec<i32>> {
-    let mut topics = BTreeMap::<String, Vec<i32>>::new();
+fn by_topic(partitions: &BTreeSet<TopicPartition>) -> SortedMap<String, Vec<i32>> {
+    let mut topics = SortedMap::<String, Vec<i32>>::new();
     for partition in partitions {
         topics.entry(partition.topic.to_string()).or_default().push(partition.partition);
     }
     topics
 }
 
-fn old_topics(topics: BTreeMap<String, Vec<i32>>) -> Vec<OffsetFetchRequestTopic> {
+fn old_topics(topics: SortedMap<String, Vec<i32>>) -> Vec<OffsetFetchRequestTopic> {
     let topic = |(name, partition_indexes)| OffsetFetchRequestTopic { name, partition_indexes };
     topics.into_iter().map(topic).collect()
 }
 
-fn new_topics(topics: BTreeMap<String, Vec<i32>>, ids: &Ids) -> Vec<OffsetFetchRequestTopics> {
+fn new_topics(topics: SortedMap<String, Vec<i32>>, ids: &Ids) -> Vec<OffsetFetchRequestTopics> {
     let topic = |(name, partition_indexes): (String, Vec<i32>)| OffsetFetchRequestTopics {
         topic_id: ids.of_topic(&name),
         name,
@@ -343,7 +343,7 @@ mod tests {
 
     #[test]
     fn offsets_are_asked_for_in_every_version() {
-        let topics = || Some(BTreeMap::from([("t".to_owned(), vec![0])]));
+        let topics = || Some(SortedMap::from([("t".to_owned(), vec![0])]));
         for version in OffsetFetchRequest::SCHEMA.versions.min..=OffsetFetchRequest::SCHEMA.versions.max {
             let request =
                 fetch_request(&GroupMetadata::outside("g"), topics(), &Ids::default(), true, version);

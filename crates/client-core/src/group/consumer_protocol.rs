@@ -1,10 +1,10 @@
 //! The metadata that members send when they join, and the assignments of the leader (Kafka: `ConsumerProtocol`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use klamm_base::codec::{DecodeError, Message};
-use klamm_base::{CollectByInserting, TopicPartition};
+use klamm_base::{CollectByInserting, SortedMap, TopicPartition};
 use klamm_wire::consumer_protocol::{
     ConsumerProtocolAssignment, ConsumerProtocolSubscription, consumer_protocol_assignment,
     consumer_protocol_subscription, decode, encode,
@@ -78,8 +78,8 @@ fn partitions(topic: String, indexes: Vec<i32>) -> impl Iterator<Item = TopicPar
     indexes.into_iter().map(move |index| TopicPartition::new(topic.as_str(), index))
 }
 
-fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> BTreeMap<String, Vec<i32>> {
-    let mut topics = BTreeMap::<String, Vec<i32>>::new();
+fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> SortedMap<String, Vec<i32>> {
+    let mut topics = SortedMap::<String, Vec<i32>>::new();
     for partition in partitions {
         topics.entry(partition.topic.to_string()).or_default().push(partition.partition);
     }

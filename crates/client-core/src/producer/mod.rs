@@ -35,6 +35,7 @@ use std::time::Duration;
 
 use klamm_base::TopicPartition;
 use klamm_base::rng::{Rng, SeededRng};
+use klamm_base::sorting::sort_by_key;
 use klamm_records::Header;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 use tokio::task::JoinHandle;
@@ -48,7 +49,6 @@ pub use transactions::{Operation, State, TransactionFault};
 
 use crate::runtime::clock::{Deadline, bound, now_ms};
 use crate::runtime::{BoxFuture, SyncBoxFuture};
-use crate::sorting::sort_by_key;
 use crate::{Cluster, Topic};
 use accumulator::{Accumulator, NeedsMemory, Placed};
 use queue::Which;

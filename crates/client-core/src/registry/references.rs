@@ -1,7 +1,6 @@
 //! Gets the schemas to which a schema refers, and parses it with them.
 
-use std::collections::BTreeSet;
-
+use klamm_base::SortedSet;
 use klamm_schema::{Dependency, Schema};
 
 use super::client::Registry;
@@ -34,7 +33,7 @@ impl Registry {
 
     /// Names and texts, each after those to which it refers. A name is resolved once, which also ends cycles.
     async fn dependencies(&self, schema: &SchemaText) -> Result<Vec<(String, String)>, RegistryFault> {
-        let (mut found, mut names, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
+        let (mut found, mut names, mut bytes) = (Vec::new(), SortedSet::new(), 0);
         let mut path = vec![(None, schema.references.clone().into_iter())];
         while let Some((_, unvisited)) = path.last_mut() {
             let Some(reference) = unvisited.next() else {

@@ -1,13 +1,14 @@
 //! Rules for combinations of group settings, and for a group's own settings within the broker's bounds.
 //! Kafka: `GroupCoordinatorConfig`, `ShareGroupConfig`, `GroupConfig.validate`.
 
+use klamm_base::{SortedMap, SortedSet};
+
 use super::Settings;
 use super::values::Values;
 use crate::fault::{ConfigFault, Conflict, GroupFault, Relation, Rule};
 use crate::properties::Properties;
 use crate::table;
 use crate::value::Value;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Kinds of groups with the prefixes of their properties.
 const KINDS: [Kind; 3] = [
@@ -121,7 +122,7 @@ fn check_order(
 /// Checks the text, because parsing it as a list drops duplicates.
 fn has_duplicates(text: Option<&String>) -> bool {
     let Some(text) = text.map(|text| text.trim()).filter(|text| !text.is_empty()) else { return false };
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     text.split(',').any(|element| !seen.insert(element.trim()))
 }
 
@@ -151,7 +152,7 @@ pub(super) fn clamp(originals: &mut Properties) {
 }
 
 /// The parsed settings of a group.
-struct GroupValues(BTreeMap<&'static str, Value>);
+struct GroupValues(SortedMap<&'static str, Value>);
 
 impl GroupValues {
     fn parse(own: &Properties) -> Result<GroupValues, ConfigFault> {

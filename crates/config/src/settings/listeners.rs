@@ -2,12 +2,13 @@
 //!
 //! Kafka: `SocketServerConfigs.listenerListToEndPoints`, `AbstractKafkaConfig`, `KafkaConfig`.
 
+use klamm_base::{SortedMap, SortedSet};
+
 use crate::ConfigFault;
 use crate::addresses::is_host_char;
 use crate::fault::{Conflict, ListWhy, ListenerFault, ListenerRule};
 use crate::settings::quorum::QuorumSettings;
 use crate::settings::values::Values;
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 /// Security protocol of a listener. Kafka: `SecurityProtocol`, with its ids.
@@ -76,7 +77,7 @@ pub struct ListenerSettings {
 
 /// `listener.security.protocol.map` with the defaults Kafka adds.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct ProtocolMap(BTreeMap<String, SecurityProtocol>);
+struct ProtocolMap(SortedMap<String, SecurityProtocol>);
 
 impl ListenerSettings {
     /// The broker's listener whose users log in by HTTP: the one with SASL and this name. Without a name it is the first
@@ -173,7 +174,7 @@ impl ProtocolMap {
     /// SASL, the controller's listeners speak plaintext without being in it.
     fn from_values(values: &Values) -> Result<ProtocolMap, ConfigFault> {
         const NAME: &str = "listener.security.protocol.map";
-        let mut map = BTreeMap::new();
+        let mut map = SortedMap::new();
         for (listener, protocol) in pairs(NAME, values.text(NAME).unwrap_or_default())? {
             let protocol = SecurityProtocol::from_name(&protocol)
                 .ok_or(ListenerFault::UnknownProtocol { protocol: protocol.clone() })?;
@@ -206,7 +207,7 @@ impl ProtocolMap {
         let read = || {
             let endpoints =
                 entries.iter().map(|entry| self.endpoint(entry)).collect::<Result<Vec<_>, _>>()?;
-            let names: BTreeSet<&String> = endpoints.iter().map(|endpoint| &endpoint.name).collect();
+            let names: SortedSet<&String> = endpoints.iter().map(|endpoint| &endpoint.name).collect();
             if names.len() < endpoints.len() {
                 return Err(ListWhy::SameName);
             }
@@ -257,7 +258,7 @@ impl ProtocolMap {
 
 /// Two listeners may share a port only as one IPv4 and one IPv6 address. Port 0 stands for any free port.
 fn check_ports(endpoints: &[Endpoint]) -> Result<(), ListWhy> {
-    let ports: BTreeSet<u16> = endpoints.iter().map(|e| e.port).filter(|&port| port != 0).collect();
+    let ports: SortedSet<u16> = endpoints.iter().map(|e| e.port).filter(|&port| port != 0).collect();
     for port in ports {
         let sharing = endpoints.iter().filter(|endpoint| endpoint.port == port);
         let (addresses, names): (Vec<_>, Vec<_>) =

@@ -9,8 +9,8 @@ use crate::definition::Dynamic;
 use crate::fault::{ConfigFault, DynamicFault, Reconfiguration};
 use crate::table;
 use crate::value::Value;
+use klamm_base::SortedSet;
 use klamm_java::text::{java_set, scala_set};
-use std::collections::BTreeSet;
 
 const THREAD_POOLS: [&str; 4] =
     ["num.io.threads", "num.replica.fetchers", "num.recovery.threads.per.data.dir", "background.threads"];
@@ -46,7 +46,7 @@ fn check_listeners(now: &ListenerSettings, then: &ListenerSettings) -> Result<()
             return Err(DynamicFault::Reconfiguration(Reconfiguration::Protocol { listener }).into());
         }
     }
-    let names = |listeners: &[Endpoint]| -> BTreeSet<String> {
+    let names = |listeners: &[Endpoint]| -> SortedSet<String> {
         listeners.iter().map(|endpoint| endpoint.name.clone()).collect()
     };
     match names(&now) == names(&then) {

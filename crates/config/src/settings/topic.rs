@@ -1,12 +1,13 @@
 //! The configs of one topic as typed values. Kafka: `LogConfig`.
 
+use klamm_base::SortedMap;
+
 use crate::definition::Definition;
 use crate::fault::{ConfigFault, Conflict, Rule};
 use crate::properties::Properties;
 use crate::settings::values::Values;
 use crate::table;
 use crate::value::Value;
-use std::collections::BTreeMap;
 
 /// `compression.type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -151,7 +152,7 @@ pub struct TopicConfig {
 }
 
 /// Every topic property with its value in effect for one topic.
-pub(crate) struct TopicValues(BTreeMap<&'static str, Value>);
+pub(crate) struct TopicValues(SortedMap<&'static str, Value>);
 
 impl TopicValues {
     /// The broker's level: its synonyms, else the table's default.

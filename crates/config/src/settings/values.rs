@@ -1,11 +1,12 @@
 //! All values of a broker, parsed. Kafka: `AbstractConfig`.
 
+use klamm_base::SortedMap;
+
 use crate::definition::Default;
 use crate::fault::ConfigFault;
 use crate::properties::Properties;
 use crate::table;
 use crate::value::Value;
-use std::collections::BTreeMap;
 
 /// Properties without a default.
 const REQUIRED: [&str; 3] = ["process.roles", "node.id", "controller.listener.names"];
@@ -16,7 +17,7 @@ const REQUIRED: [&str; 3] = ["process.roles", "node.id", "controller.listener.na
 /// literals only.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Values {
-    parsed: BTreeMap<&'static str, Value>,
+    parsed: SortedMap<&'static str, Value>,
     /// The texts that were set, unknown names among them.
     originals: Properties,
 }
@@ -44,7 +45,7 @@ impl Values {
                 faults.push(ConfigFault::Missing { name });
             }
         }
-        let mut parsed = BTreeMap::new();
+        let mut parsed = SortedMap::new();
         for (name, definition) in table::broker().iter().chain(table::broker_dynamic_only()) {
             let text = originals.get(*name).or_else(|| defaults.get(*name));
             let value = text.map_or(Ok(Value::default_of(definition)), |text| Value::parse(definition, text));

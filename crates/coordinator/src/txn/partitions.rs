@@ -1,6 +1,7 @@
 //! Partitions of a transaction, sorted by topic and number.
 
 use klamm_base::SortedMap;
+use klamm_base::sorting::sort;
 
 use super::records::PartitionsSchema;
 
@@ -16,7 +17,7 @@ pub fn sorted(list: impl IntoIterator<Item = PartitionsSchema>) -> Vec<Partition
         by_topic.entry(topic).or_default().extend(partition_ids);
     }
     let sorted = by_topic.into_iter().map(|(topic, mut partition_ids)| {
-        partition_ids.sort_unstable();
+        sort(&mut partition_ids);
         partition_ids.dedup();
         PartitionsSchema { topic, partition_ids }
     });

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{SortedMap, SortedSet};
 use klamm_records::BatchView;
 
@@ -40,7 +41,7 @@ impl CleanedTransactions {
     pub fn new(aborted: &[AbortedTxn], first_offset: i64) -> CleanedTransactions {
         let mut ahead: Vec<_> =
             aborted.iter().filter(|txn| txn.last_offset >= first_offset).copied().collect();
-        ahead.sort_unstable_by_key(|txn| std::cmp::Reverse(txn.first_offset));
+        sort_by_key(&mut ahead, |txn| std::cmp::Reverse(txn.first_offset));
         CleanedTransactions { ahead, aborted: SortedMap::new(), committed: SortedSet::new() }
     }
 

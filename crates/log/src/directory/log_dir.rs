@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use klamm_base::sorting::sort_by;
 use klamm_base::{SortedMap, TopicPartition, Uuid};
 
 use crate::directory::metadata_dir;
@@ -224,7 +225,7 @@ impl LogDir {
             };
             found.push(PartitionDir { name, topic_partition, kind, topic_id: None });
         }
-        found.sort_unstable_by(|a, b| a.name.cmp(&b.name));
+        sort_by(&mut found, &|a, b| a.name.cmp(&b.name));
         Ok(found)
     }
 

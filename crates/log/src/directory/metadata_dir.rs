@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use klamm_base::sorting::sort;
 
 use crate::disk::{Disk, DiskFile, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
@@ -71,7 +72,7 @@ impl MetadataDir {
                 None => {}
             }
         }
-        whole.sort_unstable();
+        sort(&mut whole);
         Ok(whole)
     }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::RwLock;
+use klamm_base::sorting::sort_by;
 
 use crate::disk::{Disk, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, is_out_of_descriptors};
@@ -182,7 +183,7 @@ pub fn remove_tree(disk: &dyn Disk, dir: &Path, left: &mut usize) -> Result<bool
         Err(error) if gone(&error) => return Ok(true),
         Err(error) => return Err(DiskFault::new(DiskOp::List, dir, error)),
     };
-    entries.sort_unstable_by(|a, b| a.name.cmp(&b.name));
+    sort_by(&mut entries, &|a, b| a.name.cmp(&b.name));
     let mut begun = None;
     for entry in &entries {
         let path = dir.join(&entry.name);

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use klamm_base::sorting::{sort, sort_by_key};
+
 use super::Loading;
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::format::file_name::{FileKind, FileName};
@@ -10,7 +12,7 @@ use crate::segment::Segment;
 impl Loading {
     /// Fills the list of segments and the list of producer snapshots.
     pub(super) fn find_segments(&mut self, mut files: Vec<FileName>) -> Result<(), LogFault> {
-        files.sort_unstable();
+        sort(&mut files);
         let has = |base_offset, kind| files.binary_search(&FileName::new(base_offset, kind)).is_ok();
         let mut snapshots = Vec::new();
         for file in &files {
@@ -35,7 +37,7 @@ impl Loading {
                 }
             }
         }
-        self.segments.sort_unstable_by_key(|segment| segment.base_offset());
+        sort_by_key(&mut self.segments, |segment| segment.base_offset());
         self.producers.set_snapshots(snapshots);
         let lacks_index = |base_offset| !has(base_offset, FileKind::OffsetIndex);
         for index in 0..self.segments.len() {

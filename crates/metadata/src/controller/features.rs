@@ -4,6 +4,7 @@
 //! Either all updates are applied or none: the first refused one refuses the request. kraft.version has no metadata
 //! record: the quorum writes it into the log, and this decision requests that.
 
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{ErrorCode, SortedMap};
 use klamm_java::java_string_hash;
 use klamm_wire::UpdateFeaturesRequest;
@@ -139,7 +140,7 @@ fn updates(request: &UpdateFeaturesRequest) -> Vec<Update<'_>> {
     while updates.len() * 4 > places * 3 {
         places *= 2;
     }
-    updates.sort_by_key(|update| {
+    sort_by_key(&mut updates, |update| {
         let hash = java_string_hash(update.name) as u32;
         (hash ^ (hash >> 16)) as usize & (places - 1)
     });

@@ -12,6 +12,7 @@
 //! Unlike in Kafka, a broker that is no longer a replica is neither in the ELR nor the last known leader.
 
 use klamm_base::Uuid;
+use klamm_base::sorting::sort;
 
 use super::reassignment;
 use crate::RecordOptions;
@@ -131,7 +132,7 @@ impl Builder<'_> {
         let mut elr = [&self.elr[..], &self.input.partition.isr].concat();
         let lost = self.input.unclean_shutdown;
         elr.retain(|&id| self.keeps_its_log(id) && !self.isr.contains(&id) && Some(id) != lost);
-        elr.sort_unstable();
+        sort(&mut elr);
         elr.dedup();
         self.elr = elr;
     }

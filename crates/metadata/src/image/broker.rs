@@ -1,5 +1,6 @@
 //! One registered broker. Kafka: `BrokerRegistration`.
 
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{SortedMap, Uuid};
 
 use crate::RecordOptions;
@@ -169,7 +170,7 @@ impl BrokerRegistration {
 /// Sorts directories in Kafka's order of ids, which compares their halves as signed numbers.
 fn sorted(directories: &[Uuid]) -> Vec<Uuid> {
     let mut directories = directories.to_vec();
-    directories.sort_unstable_by_key(|id| {
+    sort_by_key(&mut directories, |id| {
         let (most, least) = id.halves();
         (most.cast_signed(), least.cast_signed())
     });

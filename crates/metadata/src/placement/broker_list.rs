@@ -1,6 +1,7 @@
 //! Brokers taken in turn, beginning one further in every round.
 
 use klamm_base::rng::Rng;
+use klamm_base::sorting::sort;
 
 use super::striped::{below, shuffle};
 
@@ -23,7 +24,7 @@ impl BrokerList {
     /// Orders the brokers and picks where the first round begins.
     pub(super) fn initialize(&mut self, rng: &mut dyn Rng) {
         if !self.brokers.is_empty() {
-            self.brokers.sort_unstable();
+            sort(&mut self.brokers);
             self.offset = below(rng, self.brokers.len());
         }
     }

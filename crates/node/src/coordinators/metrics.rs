@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
+use klamm_base::sorting::sort;
 use klamm_coordinator::group::shard::GroupMetrics;
 pub use klamm_coordinator::group::shard::GroupOffset;
 use klamm_coordinator::txn::metrics::TransactionMetrics;
@@ -66,8 +67,8 @@ impl GroupCoordinators {
                 metrics.members.extend(shard.group_members(max - metrics.members.len()));
             });
         }
-        metrics.offsets.sort_unstable();
-        metrics.members.sort_unstable();
+        sort(&mut metrics.offsets);
+        sort(&mut metrics.members);
         metrics
     }
 }

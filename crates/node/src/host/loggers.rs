@@ -2,6 +2,7 @@
 //! logging registers the loggers and reads their levels.
 
 use klamm_base::owned::RwLock;
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{SortedMap, SortedSet};
 
 /// The logger above all others.
@@ -73,7 +74,7 @@ impl Loggers {
         let mut levels: Vec<(&str, LogLevel)> =
             state.known.iter().map(|name| (*name, state.level(name))).collect();
         levels.push((ROOT, state.root));
-        levels.sort_unstable_by_key(|(name, _)| *name);
+        sort_by_key(&mut levels, |(name, _)| *name);
         levels
     }
 

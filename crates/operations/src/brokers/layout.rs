@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::CollectByInserting;
-use klamm_client_core::sorting::sort_by_key;
+use klamm_base::sorting::sort_by_key;
 use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::MetadataRequest;
 use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponsePartition, MetadataResponseTopic};

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
@@ -53,7 +53,7 @@ pub fn find<'a>(
     isolation: IsolationLevel,
 ) -> LocalBoxFuture<'a, ByPartition<i64>> {
     Box::pin(async move {
-        let (mut found, mut led) = (ByPartition::new(), BTreeMap::<i32, Vec<&TopicPartition>>::new());
+        let (mut found, mut led) = (ByPartition::new(), SortedMap::<i32, Vec<&TopicPartition>>::new());
         for id in partitions {
             match layout.partition(id).and_then(|partition| partition.leader.ok_or_else(no_leader)) {
                 Ok(leader) => led.entry(leader).or_default().push(id),
@@ -74,7 +74,7 @@ pub fn find<'a>(
 
 /// One entry for each cause, such as `offsets of 3 partitions`.
 pub fn missing<T>(found: &ByPartition<T>) -> Vec<Missing> {
-    let mut causes = BTreeMap::<&str, (&TopicPartition, &Fault, usize)>::new();
+    let mut causes = SortedMap::<&str, (&TopicPartition, &Fault, usize)>::new();
     for (id, fault) in found.iter().filter_map(|(id, result)| Some((id, result.as_ref().err()?))) {
         causes.entry(&fault.message).or_insert((id, fault, 0)).2 += 1;
     }
@@ -95,7 +95,7 @@ fn request(
     spec: OffsetSpec,
     isolation: IsolationLevel,
 ) -> ListOffsetsRequest {
-    let mut topics = BTreeMap::<&str, Vec<ListOffsetsPartition>>::new();
+    let mut topics = SortedMap::<&str, Vec<ListOffsetsPartition>>::new();
     for id in partitions {
         let (partition_index, timestamp) = (id.partition, spec.timestamp());
         let asked = ListOffsetsPartition { partition_index, timestamp, ..Default::default() };

@@ -1,12 +1,12 @@
 //! What one broker stores and supports.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
+use klamm_base::SortedMap;
+use klamm_base::sorting::sort_by_key;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::features::{Features, describe_features};
 use klamm_client_core::admin::log_dirs::LogDirDescription;
-use klamm_client_core::sorting::sort_by_key;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -70,7 +70,7 @@ pub async fn describe(cluster: &Cluster, id: i32) -> Result<BrokerDetails> {
 }
 
 fn contents(node_id: i32, described: &LogDirDescription) -> DirectoryContents {
-    let mut topics = BTreeMap::<&str, (usize, u64)>::new();
+    let mut topics = SortedMap::<&str, (usize, u64)>::new();
     for (partition, replica) in &described.replicas {
         let (replicas, size) = topics.entry(&partition.topic).or_default();
         *replicas += 1;

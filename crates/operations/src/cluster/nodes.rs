@@ -1,8 +1,6 @@
 //! Brokers and controllers.
 
-use std::collections::BTreeMap;
-
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::admin::nodes::{ClusterDescription, describe_cluster};
 use klamm_client_core::{ClientFault, Cluster};
 use schemars::JsonSchema;
@@ -74,7 +72,7 @@ pub fn no_broker(id: i32) -> Fault {
 
 /// The brokers by id. One that has replicas and is not listed counts as fenced.
 pub(super) fn brokers(listed: Vec<klamm_client_core::Node>, layout: &Layout) -> Vec<ClusterNode> {
-    let mut nodes: BTreeMap<i32, ClusterNode> =
+    let mut nodes: SortedMap<i32, ClusterNode> =
         listed.into_iter().map(|node| (node.id, broker(node))).collect_by_inserting();
     for partition in layout.topics.values().flat_map(|topic| &topic.partitions) {
         for &id in &partition.replicas {

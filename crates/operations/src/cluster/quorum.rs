@@ -1,7 +1,7 @@
 //! The controllers that vote, and the nodes that copy their log.
 
+use klamm_base::sorting::sort_by_key;
 use klamm_client_core::admin::quorum::{QuorumDescription, ReplicaState, describe_quorum};
-use klamm_client_core::sorting::sort_by_key;
 use klamm_client_core::{Address, Cluster};
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -1,9 +1,9 @@
 //! The settings of one resource.
 
 use klamm_base::CollectByInserting;
+use klamm_base::sorting::sort_by;
 use klamm_client_core::admin::configs::{DescribeConfigsResourceResult as Entry, Resource, ResourceType};
 use klamm_client_core::runtime::concurrent::first_ok;
-use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_wire::describe_configs::DescribeConfigsResource;
 use klamm_wire::{DescribeConfigsRequest, DescribeConfigsResponse};

@@ -1,7 +1,7 @@
 //! The lag of groups in the last hour, from the results that a user has asked for anyway.
 
-use klamm_base::CollectByInserting;
-use klamm_client_core::sorting::sort_by_key;
+use klamm_base::sorting::sort_by_key;
+use klamm_base::{CollectByInserting, SortedMap};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ const TOPICS_MAX: usize = 6;
 #[derive(Default)]
 pub struct History {
     /// Oldest first. The points of one time are one sample of the group.
-    groups: BTreeMap<String, Vec<Point>>,
+    groups: SortedMap<String, Vec<Point>>,
     /// The group that was last recorded alone. It is the last to lose samples.
     viewed: Option<String>,
 }
@@ -75,7 +75,7 @@ impl History {
         let points = self.groups.get(group).map_or(&[][..], Vec::as_slice);
         let times_ms = times_with_gaps(&sums(points, None), now_ms);
         let line = |topic| {
-            let lags: BTreeMap<i64, i64> =
+            let lags: SortedMap<i64, i64> =
                 sums(points, topic).iter().map(|at| (at.time_ms, at.lag)).collect_by_inserting();
             times_ms.iter().map(|time| lags.get(time).copied()).collect()
         };
@@ -91,7 +91,7 @@ impl History {
         }
         let points = self.groups.entry(group.id.clone()).or_default();
         let previous = points.chunk_by(is_same_time).next_back().unwrap_or_default();
-        let names: BTreeMap<&str, _> =
+        let names: SortedMap<&str, _> =
             previous.iter().map(|point| (point.topic.as_str(), &point.topic)).collect_by_inserting();
         let point = |topic: &GroupTopic| {
             let name = names
@@ -195,7 +195,7 @@ fn times_with_gaps(samples: &[Sample], now_ms: i64) -> Vec<i64> {
 }
 
 fn largest_topics(points: &[Point]) -> impl Iterator<Item = &str> {
-    let mut peaks = BTreeMap::<&str, i64>::new();
+    let mut peaks = SortedMap::<&str, i64>::new();
     for point in points {
         let peak = peaks.entry(point.topic.as_str()).or_default();
         *peak = point.sample.lag.max(*peak);

@@ -4,7 +4,8 @@
 //! the topic, then the fewest of all topics in the plan. A replica moves for balance only to a better broker, so the
 //! search ends.
 
-use klamm_client_core::sorting::sort_by_key;
+use klamm_base::SortedMap;
+use klamm_base::sorting::sort_by_key;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub struct Goal<'a> {
@@ -45,7 +46,7 @@ pub fn plan(goal: &Goal, topics: &mut [Vec<Assignment>]) -> Result<(), usize> {
 
 /// Number of replicas by broker.
 #[derive(Default)]
-struct Counts(BTreeMap<i32, i64>);
+struct Counts(SortedMap<i32, i64>);
 
 impl Counts {
     fn of<'a>(partitions: impl Iterator<Item = &'a Assignment>) -> Counts {

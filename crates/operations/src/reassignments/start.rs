@@ -1,9 +1,8 @@
 //! Starts reassignments.
 
-use std::collections::BTreeSet;
 use std::num::{NonZeroU16, NonZeroU64};
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedSet};
 use klamm_client_core::admin::plans::throttles::Copies;
 use klamm_client_core::admin::reassignments::alter_reassignments;
 use klamm_client_core::{Cluster, TopicPartition};
@@ -102,7 +101,7 @@ impl StartReassignment {
             Err(Fault::invalid(
                 "give either the replicas, or a replication factor, brokers or brokers to exclude",
             ))
-        } else if BTreeSet::from_iter(&self.replicas).len() < self.replicas.len() {
+        } else if SortedSet::from_iter(&self.replicas).len() < self.replicas.len() {
             Err(Fault::invalid("the replicas name a broker twice"))
         } else {
             Ok(())

@@ -1,11 +1,9 @@
 //! The subjects of a registry.
 
-use std::collections::BTreeMap;
-
-use klamm_base::CollectByInserting;
+use klamm_base::sorting::sort_by;
+use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::registry::{Registry, SubjectVersion};
 use klamm_client_core::runtime::concurrent::join_all;
-use klamm_client_core::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -65,7 +63,7 @@ pub enum SubjectSort {
 /// The registry refuses a request or cannot be reached.
 pub async fn all(registry: &Registry) -> Result<Vec<SubjectSummary>> {
     let (names, latest) = tokio::try_join!(registry.stored_subjects(), registry.latest_versions())?;
-    let latest: BTreeMap<&str, &SubjectVersion> =
+    let latest: SortedMap<&str, &SubjectVersion> =
         latest.iter().map(|it| (it.subject.as_str(), it)).collect_by_inserting();
     let mut all: Vec<_> =
         names.iter().map(|name| summary(name, latest.get(name.as_str()).copied())).collect();

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use klamm_client_core::sorting::sort_by;
+use klamm_base::sorting::sort_by;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_base::CollectByInserting;
-use klamm_client_core::sorting::sort_by;
+use klamm_base::sorting::sort_by;
 use klamm_client_core::{ClientFault, Cluster, CoordinatorType};
 use klamm_wire::ListTransactionsRequest;
 use schemars::JsonSchema;

@@ -1,11 +1,9 @@
 //! The producers that the leaders of partitions remember.
 
-use std::collections::BTreeMap;
-
-use klamm_base::CollectByInserting;
+use klamm_base::sorting::sort_by_key;
+use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::admin::transactions::{ProducerState, describe_producers};
 use klamm_client_core::runtime::concurrent::join_all;
-use klamm_client_core::sorting::sort_by_key;
 use klamm_client_core::{Cluster, TopicPartition};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -72,7 +70,7 @@ pub(super) async fn describe(
     ids: Vec<TopicPartition>,
     is_wanted: &dyn Fn(&ProducerState) -> bool,
 ) -> ByPartition<Vec<ProducerState>> {
-    let mut led = BTreeMap::<Option<i32>, Vec<TopicPartition>>::new();
+    let mut led = SortedMap::<Option<i32>, Vec<TopicPartition>>::new();
     for id in ids {
         led.entry(layout.partition(&id).ok().and_then(|partition| partition.leader)).or_default().push(id);
     }

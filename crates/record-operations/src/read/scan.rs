@@ -2,10 +2,10 @@
 //! partition the order is always that of the offsets.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::collections::BinaryHeap;
 use std::time::{Duration, Instant};
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedMap, SortedSet};
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_client_core::runtime::concurrent::join_all;
@@ -39,13 +39,13 @@ pub struct Scan {
     matcher: Matcher,
     /// Where the scan has begun.
     origin: Cursor,
-    lanes: BTreeMap<i32, PartitionReader>,
+    lanes: SortedMap<i32, PartitionReader>,
     likely: Vec<i32>,
     /// Maximum number of matches from one response.
     step: usize,
-    failing_since: BTreeMap<i32, Instant>,
+    failing_since: SortedMap<i32, Instant>,
     /// Partitions that are no longer read. Their marks stay in the cursor.
-    failed: BTreeMap<i32, Fault>,
+    failed: SortedMap<i32, Fault>,
     pub(super) work: Work,
 }
 
@@ -76,7 +76,7 @@ impl Scan {
         let matcher = Matcher::new(&source.selection, schemas)?;
         let (given, selected) = (source.given_cursor()?, source.selected()?);
         let first = FirstStep { offsets: step, bytes: ((1 << 20) / selected.len().max(8)).max(4096) };
-        let (mut lanes, mut failed) = (BTreeMap::new(), BTreeMap::new());
+        let (mut lanes, mut failed) = (SortedMap::new(), SortedMap::new());
         for (partition, start) in source.starts(&selected, &given).await {
             match start {
                 Ok(start) => {
@@ -180,7 +180,7 @@ impl Scan {
     /// The requests of the partitions without a waiting match, the most urgent first.
     fn wants(&self) -> Vec<Want> {
         let unread = self.readable().filter(|(_, lane)| !lane.has_match() && !lane.is_done());
-        let ranked: BTreeMap<Rank, Want> =
+        let ranked: SortedMap<Rank, Want> =
             unread.map(|(index, lane)| (self.rank(index, lane), lane.want())).collect_by_inserting();
         let (likelihood, mut bytes) = (ranked.keys().next().map(|rank| rank.0), 0);
         let fits = |(rank, want): &(Rank, Want)| {
@@ -196,7 +196,7 @@ impl Scan {
         let fetches = self.source.fetches(wants).into_iter();
         let responses =
             join_all(fetches.map(|it| it.run(self.source.cluster.clone(), bounds)).collect()).await;
-        let mut faults = BTreeMap::new();
+        let mut faults = SortedMap::new();
         for (partition, chunk) in responses.into_iter().flatten() {
             match chunk {
                 Ok(chunk) if Some(partition) == urgent && chunk.first_batch().is_none() => {
@@ -227,8 +227,8 @@ impl Scan {
         }
     }
 
-    async fn recover(&mut self, faults: BTreeMap<i32, Fault>) -> Result<()> {
-        let mut shortened = BTreeSet::new();
+    async fn recover(&mut self, faults: SortedMap<i32, Fault>) -> Result<()> {
+        let mut shortened = SortedSet::new();
         for (partition, fault) in faults {
             shortened.extend(is_out_of_range(&fault).then_some(partition));
             if self.failing_since.entry(partition).or_insert_with(Instant::now).elapsed()
@@ -248,7 +248,7 @@ impl Scan {
     }
 }
 
-fn cursor_of(source: &Source, lanes: &BTreeMap<i32, PartitionReader>, earlier: &Cursor) -> Cursor {
+fn cursor_of(source: &Source, lanes: &SortedMap<i32, PartitionReader>, earlier: &Cursor) -> Cursor {
     source.cursor(earlier.order, |index| {
         lanes.get(&index).map(PartitionReader::mark).or_else(|| earlier.mark(index))
     })

@@ -1,10 +1,9 @@
 //! The topic that is read: its leaders and offsets.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedMap, SortedSet};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
 use klamm_operations::brokers::ask::Missing;
@@ -16,7 +15,7 @@ use super::cursor::{Cursor, Mark};
 use super::fetch::{Fetch, Want};
 use crate::selection::{Order, Selection};
 
-pub type ByIndex<T> = BTreeMap<i32, Result<T>>;
+pub type ByIndex<T> = SortedMap<i32, Result<T>>;
 
 pub struct Source {
     pub cluster: Cluster,
@@ -63,7 +62,7 @@ impl Source {
         self.topic.partitions.len() as i32
     }
 
-    pub fn selected(&self) -> Result<BTreeSet<i32>> {
+    pub fn selected(&self) -> Result<SortedSet<i32>> {
         self.selection.partitions_of(self.partition_count())
     }
 
@@ -84,7 +83,7 @@ impl Source {
         }
     }
 
-    pub async fn offsets(&self, partitions: &BTreeSet<i32>, spec: OffsetSpec) -> ByIndex<i64> {
+    pub async fn offsets(&self, partitions: &SortedSet<i32>, spec: OffsetSpec) -> ByIndex<i64> {
         let ids = partitions.iter().map(|index| TopicPartition::new(self.topic.name.clone(), *index));
         let isolation = match self.selection.committed {
             true => IsolationLevel::ReadCommitted,
@@ -95,14 +94,14 @@ impl Source {
     }
 
     /// The readable offsets.
-    pub async fn ranges(&self, partitions: &BTreeSet<i32>) -> ByIndex<Range<i64>> {
+    pub async fn ranges(&self, partitions: &SortedSet<i32>) -> ByIndex<Range<i64>> {
         let at = |spec| self.offsets(partitions, spec);
         let (starts, ends) = tokio::join!(at(OffsetSpec::Earliest), at(OffsetSpec::Latest));
         combine(starts, ends, |start, end| start..end.max(start))
     }
 
     /// The readable offsets, and the mark among them at which reading begins: that of the cursor, if it has one.
-    pub async fn starts(&self, partitions: &BTreeSet<i32>, cursor: &Cursor) -> ByIndex<(Range<i64>, Mark)> {
+    pub async fn starts(&self, partitions: &SortedSet<i32>, cursor: &Cursor) -> ByIndex<(Range<i64>, Mark)> {
         let (ranges, offsets) = tokio::join!(self.ranges(partitions), self.asked_offsets(partitions, cursor));
         let mut starts = combine(ranges, offsets, |range, offset| {
             let mark = Mark::at(offset.clamp(range.start, range.end));
@@ -117,7 +116,7 @@ impl Source {
     }
 
     /// Backwards, reading begins after the record that the user has named.
-    async fn asked_offsets(&self, partitions: &BTreeSet<i32>, cursor: &Cursor) -> ByIndex<i64> {
+    async fn asked_offsets(&self, partitions: &SortedSet<i32>, cursor: &Cursor) -> ByIndex<i64> {
         let Selection { order, offset, time, .. } = self.selection;
         let inclusive = |number: i64| number.saturating_add((order == Order::Newest).into()).max(0);
         let fixed = offset.map_or(if order == Order::Newest { i64::MAX } else { 0 }, inclusive);
@@ -138,7 +137,7 @@ impl Source {
 
     /// One request for each leader. Its partitions stay in their order.
     pub fn fetches(&self, wants: impl IntoIterator<Item = Want>) -> Vec<Fetch> {
-        let mut led = BTreeMap::<Option<i32>, Vec<Want>>::new();
+        let mut led = SortedMap::<Option<i32>, Vec<Want>>::new();
         for want in wants {
             let leader = self.topic.partitions.get(want.partition as usize).and_then(|it| it.leader);
             led.entry(leader).or_default().push(want);
@@ -164,8 +163,8 @@ fn combine<A, B, T>(left: ByIndex<A>, right: ByIndex<B>, both: impl Fn(A, B) -> 
 }
 
 /// One entry for each cause, such as `partitions 1, 4`.
-pub fn missing(faults: &BTreeMap<i32, Fault>) -> Vec<Missing> {
-    let mut causes = BTreeMap::<&str, (&Fault, Vec<String>)>::new();
+pub fn missing(faults: &SortedMap<i32, Fault>) -> Vec<Missing> {
+    let mut causes = SortedMap::<&str, (&Fault, Vec<String>)>::new();
     for (partition, fault) in faults {
         causes.entry(&fault.message).or_insert((fault, Vec::new())).1.push(partition.to_string());
     }

@@ -1,10 +1,9 @@
 //! Follows the new records of a topic.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::Cluster;
 use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec};
 use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
@@ -38,8 +37,8 @@ pub struct Tail {
     matcher: Matcher,
     origin: Cursor,
     /// The selected partitions whose offsets are known.
-    positions: BTreeMap<i32, Position>,
-    failed: BTreeMap<i32, Fault>,
+    positions: SortedMap<i32, Position>,
+    failed: SortedMap<i32, Fault>,
     polls: Polls,
     refreshed: Instant,
     limits: Option<Limits>,
@@ -76,7 +75,7 @@ impl Tail {
             let patience = if shared.is_some() { TIME_LIMIT } else { TIME_LIMIT * 5 };
             let source = Source::open(cluster, selection, patience).await?;
             let (matcher, origin) = (Matcher::new(selection, schemas)?, source.given_cursor()?);
-            let (positions, failed, polls) = (BTreeMap::new(), BTreeMap::new(), Polls::new(cluster));
+            let (positions, failed, polls) = (SortedMap::new(), SortedMap::new(), Polls::new(cluster));
             let (refreshed, limits) = (Instant::now(), shared.map(Limits::new));
             let mut tail = Tail { source, matcher, origin, positions, failed, polls, refreshed, limits };
             tail.locate().await?;

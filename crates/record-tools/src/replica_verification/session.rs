@@ -1,11 +1,10 @@
 //! Rounds of fetches and comparisons, until a signal or a finding that is final.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::io;
 use std::time::Duration;
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedSet};
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::warnings::NETWORK_CLIENT;
 use klamm_tool_base::command_line::exit::Exit;
@@ -35,7 +34,7 @@ impl Verification {
     pub async fn run(mut self, env: &mut Environment<'_>) -> Result<u8, Exit> {
         let mut interrupts = Interrupts::watch()?;
         let mut reported = Instant::now();
-        let mut missing_before = BTreeSet::new();
+        let mut missing_before = SortedSet::new();
         say(env, "verification process is started")?;
         loop {
             let (begin, offsets) = (Instant::now(), self.comparison.offsets());

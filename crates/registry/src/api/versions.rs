@@ -1,6 +1,6 @@
 //! The resources of one subject: `/subjects/{subject}` and `/compatibility`.
 
-use std::collections::BTreeSet;
+use klamm_base::SortedSet;
 
 use super::action::Part;
 use super::context::{Change, Inputs};
@@ -30,7 +30,7 @@ pub fn referenced_by(inputs: Inputs<'_>, version: Version) -> Result<String, Fau
     let Inputs { state, subject, call, .. } = inputs;
     let entry = state.version(subject, version, inputs.flag("deleted"))?;
     let referrers = state.referrers_of(entry).filter(|referrer| call.query.lists(referrer.is_deleted));
-    call.query.page(referrers.map(|referrer| referrer.id).collect::<BTreeSet<_>>())
+    call.query.page(referrers.map(|referrer| referrer.id).collect::<SortedSet<_>>())
 }
 
 pub fn latest_with_metadata(inputs: Inputs<'_>) -> Result<String, Fault> {

@@ -2,6 +2,7 @@
 
 use std::cell::OnceCell;
 
+use klamm_base::sorting::sort;
 use klamm_schema::{Format, Schema};
 
 use super::config::Config;
@@ -177,7 +178,7 @@ fn resolve_latest_versions(state: &State, subject: &str, content: &mut Content) 
 
 fn in_order(references: &[Reference]) -> Vec<Reference> {
     let mut references = references.to_vec();
-    references.sort();
+    sort(&mut references);
     references.dedup();
     references
 }

@@ -1,8 +1,6 @@
 //! Decides on soft and hard deletes of versions and subjects, and on deletes of contexts.
 
-use std::collections::BTreeSet;
-
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedSet};
 
 use super::content::Entry;
 use super::fault::{self, Fault};
@@ -90,7 +88,7 @@ fn not_deleted_first(code: i32, what: &str) -> Fault {
 pub(super) fn remove(state: &State, entries: &[&Entry]) -> Result<Vec<Record>, Fault> {
     check_unreferenced(state, entries, true)?;
     let ids = entries.iter().map(|entry| (name::context_of(&entry.subject), entry.id));
-    let highest: BTreeSet<(&str, i32)> =
+    let highest: SortedSet<(&str, i32)> =
         ids.filter(|(context, id)| *id == state.highest_id(context)).collect_by_inserting();
     let marks = highest.into_iter().map(|(context, id)| Record::DeleteSubject {
         subject: name::join(context, name::HIGHEST_ID),
@@ -103,7 +101,7 @@ pub(super) fn remove(state: &State, entries: &[&Entry]) -> Result<Vec<Record>, F
 
 /// Consumers still read deleted versions by their ids, so these prevent a hard delete of what they refer to.
 fn check_unreferenced(state: &State, entries: &[&Entry], is_permanent: bool) -> Result<(), Fault> {
-    let leaving: BTreeSet<(&str, i32)> =
+    let leaving: SortedSet<(&str, i32)> =
         entries.iter().map(|entry| (&*entry.subject, entry.version)).collect_by_inserting();
     let needs_it = |referrer: &Entry| {
         (is_permanent || !referrer.is_deleted) && !leaving.contains(&(&*referrer.subject, referrer.version))

@@ -23,6 +23,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
+use klamm_base::sorting::sort_by;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
@@ -180,7 +181,7 @@ impl Admission {
             refused: here.refused,
         };
         let mut listeners: Vec<_> = self.counts.lock().by_listener.iter().map(metrics).collect();
-        listeners.sort_by(|a, b| a.name.cmp(&b.name));
+        sort_by(&mut listeners, &|a, b| a.name.cmp(&b.name));
         listeners
     }
 }

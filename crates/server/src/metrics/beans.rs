@@ -7,6 +7,7 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use klamm_base::sorting::sort;
 use klamm_base::{Mono, SortedMap};
 
 use super::meters::{MeterRates, Meters};
@@ -325,7 +326,7 @@ impl Beans {
 fn sorted(labels: Labels<'_>, bean: Option<&'static str>) -> String {
     let mut all: Vec<_> = labels.iter().copied().filter(|(name, _)| *name != "quantile").collect();
     all.extend(bean.map(|name| ("name", name)));
-    all.sort_unstable();
+    sort(&mut all);
     let mut text = String::new();
     write_labels(&mut text, &all);
     text

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::future::poll_fn;
 use std::pin::pin;
 
+use klamm_base::sorting::sort;
 use klamm_base::{Mono, SortedMap};
 use klamm_node::{NodeMetrics, PartitionName, TopicMetrics};
 
@@ -36,7 +37,7 @@ impl LeaderEnds {
                 None => elsewhere.push(name),
             }
         }
-        elsewhere.sort_unstable();
+        sort(&mut elsewhere);
         elsewhere.dedup();
         let now = work.clock.mono();
         if self.must_ask(&elsewhere, now) {

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::net::ToSocketAddrs;
+use std::pin::{Pin, pin};
 
 use klamm_client_core::properties::{self, ConsumerSettings, ProducerSettings, PropertiesFault};
 use klamm_client_core::{Address, Cluster, ClusterOptions, Security};
@@ -195,10 +196,17 @@ pub fn class_of(fault: &PropertiesFault) -> &'static str {
 /// # Errors
 /// An error of the operating system when the runtime cannot start.
 pub fn block_on<F: Future>(work: F) -> Result<F::Output, Exception> {
+    let mut output = None;
+    run_to_end(pin!(async { output = Some(work.await) }))?;
+    Ok(output.expect("the future has ended"))
+}
+
+/// Not generic, so that the runtime is compiled once for all tools.
+fn run_to_end(work: Pin<&mut dyn Future<Output = ()>>) -> Result<(), Exception> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|fault| Exception::new(KAFKA, fault.to_string()))?;
-    let output = runtime.block_on(work);
+    runtime.block_on(work);
     // Does not wait for DNS requests that are still running.
     runtime.shutdown_background();
-    Ok(output)
+    Ok(())
 }

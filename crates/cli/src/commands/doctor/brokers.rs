@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
+use klamm_base::sorting::sort_by_key;
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::runtime::concurrent::join_all;
-use klamm_client_core::sorting::sort_by_key;
 use klamm_client_core::{Address, Connection};
 use klamm_wire::metadata::MetadataResponseBroker;
 

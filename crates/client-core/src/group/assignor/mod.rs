@@ -14,12 +14,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use klamm_base::codec::DecodeError;
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{CollectByInserting, TopicPartition};
 
 use super::consumer_protocol::Subscription;
 pub use super::consumer_protocol::decode_assignment;
 use crate::fault::ClientFault;
-use crate::sorting::sort_by_key;
 use range::Taker;
 pub use strategy::{Assignment, Candidate, Layout, Strategy, without_transfers};
 

@@ -16,9 +16,9 @@
 //!
 //! Time and requests are the caller's.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, SortedMap, SortedSet, TopicPartition, Uuid};
 use klamm_wire::consumer_group_heartbeat::{request, response};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
@@ -47,7 +47,7 @@ pub struct Identity {
 }
 
 /// Partitions by topic id.
-type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;
+type Partitions = SortedMap<Uuid, SortedSet<i32>>;
 
 /// Partitions with a number that each change increases, so that a return to former partitions is a change as well.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,7 +92,7 @@ pub struct Member {
     /// What the member reads.
     current: Option<Assignment>,
     /// Names of the assigned topics; `None` for a topic that the metadata does not contain.
-    names: BTreeMap<Uuid, Option<String>>,
+    names: SortedMap<Uuid, Option<String>>,
     /// The next heartbeat has all fields.
     sends_all: bool,
     sends_topics: bool,
@@ -113,7 +113,7 @@ impl Member {
             topics: Topics::default(),
             target: None,
             current: None,
-            names: BTreeMap::new(),
+            names: SortedMap::new(),
             sends_all: true,
             sends_topics: false,
             sends_regex: false,
@@ -219,7 +219,7 @@ impl Member {
     }
 
     fn owned(&self) -> Vec<request::TopicPartitions> {
-        let topic = |(topic_id, partitions): (&Uuid, &BTreeSet<i32>)| request::TopicPartitions {
+        let topic = |(topic_id, partitions): (&Uuid, &SortedSet<i32>)| request::TopicPartitions {
             topic_id: *topic_id,
             partitions: partitions.iter().copied().collect(),
         };

@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use klamm_base::rng::{SeededRng, random_uuid};
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition, Uuid};
+use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition, Uuid};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -62,7 +62,7 @@ pub struct Membership {
     leaving: Option<Box<ConsumerGroupHeartbeatRequest>>,
 }
 
-type Names = BTreeMap<Uuid, Option<String>>;
+type Names = SortedMap<Uuid, Option<String>>;
 
 /// The state that polls and heartbeats share.
 struct Shared {

@@ -1,5 +1,7 @@
 //! A broker's settings in DescribeConfigs responses. Kafka: `ConfigHelper.createBrokerConfigEntry`.
 
+use klamm_base::sorting::sort_by;
+
 use super::ConfigEntry;
 use crate::definition::Dynamic;
 use crate::settings::Settings;
@@ -18,7 +20,7 @@ impl Settings {
         for (name, text) in self.values.originals().iter().filter(|(name, _)| !is_public(name)) {
             entries.push(self.broker_entry(name, Some(text.clone()), true));
         }
-        entries.sort_by(|a, b| a.name.cmp(&b.name));
+        sort_by(&mut entries, &|a, b| a.name.cmp(&b.name));
         entries
     }
 

@@ -9,6 +9,7 @@
 //! Each resource has its own error; an unknown type of resource fails the whole request. Entries are sorted by name, those
 //! of topics in Kafka's order. Sensitive values are null. Kafka: `ConfigHelper`.
 
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{ErrorCode, SortedSet};
 use klamm_config::settings::{ConfigEntry, ConfigSource, ConfigSynonym};
 use klamm_config::{ConfigFault, table};
@@ -152,7 +153,7 @@ fn entries(common: &Common, resource: &ConfigResource) -> Result<Vec<ConfigEntry
             match image.topic(name) {
                 Some(_) => {
                     let mut entries = settings.describe_topic_with_synonyms(&own_configs(&image, resource));
-                    entries.sort_by_key(|entry| table::topic_position(&entry.name));
+                    sort_by_key(&mut entries, |entry| table::topic_position(&entry.name));
                     Ok(entries)
                 }
                 None => Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, "")),

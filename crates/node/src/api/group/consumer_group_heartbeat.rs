@@ -5,6 +5,7 @@
 //! |---|---|
 //! | 1 | subscriptions by regular expression, member ids that clients choose |
 
+use klamm_base::sorting::sort;
 use klamm_base::{ErrorCode, SortedMap};
 use klamm_coordinator::group::consumer::regex::TopicRegex;
 use klamm_coordinator::group::contract::{ConsumerHeartbeat, GroupResponse};
@@ -123,7 +124,7 @@ async fn match_topics(
     let matches: SortedMap<_, _> = matches
         .into_iter()
         .map(|(expression, _, mut topics)| {
-            topics.sort_unstable();
+            sort(&mut topics);
             (expression, ConsumerGroupRegularExpressionValue { topics, version, timestamp })
         })
         .collect();

@@ -1,7 +1,6 @@
 //! The ACLs that a change names: every combination of its principals, hosts, resources and operations.
 
-use std::collections::BTreeSet;
-
+use klamm_base::SortedSet;
 use klamm_client_core::admin::acls::{AclFilter, PatternFilter};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -109,7 +108,7 @@ impl AclSelection {
     fn targets(&self) -> Result<Vec<(Option<&AclResource>, Option<AclOperation>)>> {
         self.check_presets()?;
         let mut targets = Vec::new();
-        let (named, presets): (BTreeSet<_>, BTreeSet<_>) =
+        let (named, presets): (SortedSet<_>, SortedSet<_>) =
             (self.operations.iter().collect(), self.presets.iter().collect());
         for resource in or_any(&self.resources) {
             let needs = presets.iter().flat_map(|preset| preset.needs());
@@ -151,9 +150,9 @@ impl AclSelection {
 }
 
 /// The distinct values, or one `None` if there are none.
-fn or_any<T: Ord>(values: impl IntoIterator<Item = T>) -> BTreeSet<Option<T>> {
-    let values: BTreeSet<_> = values.into_iter().map(Some).collect();
-    if values.is_empty() { BTreeSet::from([None]) } else { values }
+fn or_any<T: Ord>(values: impl IntoIterator<Item = T>) -> SortedSet<Option<T>> {
+    let values: SortedSet<_> = values.into_iter().map(Some).collect();
+    if values.is_empty() { SortedSet::from([None]) } else { values }
 }
 
 fn with_resource(line: CommandLine, resource: &AclResource) -> CommandLine {

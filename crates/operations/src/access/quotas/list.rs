@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use klamm_base::CollectByInserting;
+use klamm_base::sorting::sort_by;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::acls::Operation;
 use klamm_client_core::admin::quotas::{DescribedQuotas, NameFilter, describe_quotas};
-use klamm_client_core::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::CollectByInserting;
+use klamm_base::sorting::sort_by;
+use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::Cluster;
-use klamm_client_core::sorting::sort_by;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -68,8 +68,8 @@ pub fn list(all: &[User], query: &UserQuery) -> Page<User> {
     page.map(User::clone)
 }
 
-fn acl_counts(acls: &[AclSet]) -> BTreeMap<&str, usize> {
-    let mut counts = BTreeMap::new();
+fn acl_counts(acls: &[AclSet]) -> SortedMap<&str, usize> {
+    let mut counts = SortedMap::new();
     for set in acls {
         if let Some(name) = set.principal.strip_prefix("User:") {
             *counts.entry(name).or_default() += set.operations.len();

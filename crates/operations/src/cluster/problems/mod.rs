@@ -9,7 +9,7 @@ mod problem;
 #[cfg(test)]
 mod tests;
 
-use klamm_client_core::sorting::sort_by_key;
+use klamm_base::sorting::sort_by_key;
 use std::cmp::Reverse;
 
 use schemars::JsonSchema;

@@ -1,10 +1,8 @@
 //! Calculates the lag of a group from its offsets and those of the logs.
 
-use std::collections::BTreeMap;
-
-use klamm_base::CollectByInserting;
+use klamm_base::sorting::sort_by;
+use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::TopicPartition;
-use klamm_client_core::sorting::sort_by;
 
 use super::offsets::Commits;
 use crate::brokers::offsets::{ByPartition, OffsetRange, missing};
@@ -15,10 +13,10 @@ pub fn add(mut group: Group, commits: &Commits, ranges: &ByPartition<OffsetRange
     let at = |id: &TopicPartition| {
         position(id.partition, commits.get(id).copied(), ranges.get(id).and_then(|range| range.as_ref().ok()))
     };
-    let mut positions: BTreeMap<_, _> = commits.keys().map(|id| (id.clone(), at(id))).collect_by_inserting();
+    let mut positions: SortedMap<_, _> = commits.keys().map(|id| (id.clone(), at(id))).collect();
     for member in group.members.iter_mut().flatten() {
         let owned = member.assignment.iter().flat_map(TopicPartitions::ids).map(|id| {
-            let position = positions.entry(id).or_insert_with_key(at);
+            let position = positions.entry(id.clone()).or_insert_with(|| at(&id));
             position.member_id = Some(member.member_id.clone());
             position.lag
         });
@@ -52,9 +50,9 @@ fn position(partition: i32, offset: Option<i64>, range: Option<&OffsetRange>) ->
     }
 }
 
-fn by_topic(positions: BTreeMap<TopicPartition, GroupPartition>, members: &[Member]) -> Vec<GroupTopic> {
+fn by_topic(positions: SortedMap<TopicPartition, GroupPartition>, members: &[Member]) -> Vec<GroupTopic> {
     let subscribed = members.iter().flat_map(|member| &member.subscription);
-    let mut topics: BTreeMap<std::sync::Arc<str>, Vec<GroupPartition>> =
+    let mut topics: SortedMap<std::sync::Arc<str>, Vec<GroupPartition>> =
         subscribed.map(|name| (name.as_str().into(), Vec::new())).collect_by_inserting();
     for (id, position) in positions {
         topics.entry(id.topic).or_default().push(position);

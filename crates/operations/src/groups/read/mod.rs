@@ -9,8 +9,8 @@ mod lag;
 mod members;
 mod offsets;
 
+use klamm_base::sorting::sort_by;
 use klamm_client_core::runtime::concurrent::join_all;
-use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{Cluster, CoordinatorType, TopicPartition};
 
 use super::group::Group;

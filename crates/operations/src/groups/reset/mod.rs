@@ -4,7 +4,7 @@ pub mod plan;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedSet};
 use klamm_client_core::admin::groups::alter_offsets;
 use klamm_client_core::admin::plans::offsets::Position;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
@@ -149,7 +149,7 @@ impl ResetOffsets {
             return Err(fault.with_remedy("Name the topics in which it is to get some."));
         }
         let layout =
-            Layout::of(cluster, BTreeSet::from_iter(chosen.iter().map(|topic| &topic.topic))).await?;
+            Layout::of(cluster, SortedSet::from_iter(chosen.iter().map(|topic| &topic.topic))).await?;
         let ids = existing(&layout, &chosen)?;
         Ok((layout, ids))
     }

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use klamm_base::{CollectByInserting, TopicPartition};
+use klamm_base::sorting::sort_by_key;
+use klamm_base::{CollectByInserting, SortedMap, SortedSet, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::describe_groups::{
     DescribeFault, GroupDescription, MemberDescription, describe_groups,
@@ -53,7 +54,7 @@ pub async fn run(cluster: &Cluster, options: &Options, env: &mut Environment<'_>
 /// The exception of the first group that has one, in the order of a hash map.
 async fn describe_all(cluster: &Cluster, group_ids: &[String]) -> Result<Vec<GroupDescription>, Exception> {
     let described = answers(cluster, group_ids).await;
-    let groups: Result<BTreeMap<String, GroupDescription>, Exception> =
+    let groups: Result<SortedMap<String, GroupDescription>, Exception> =
         described.into_iter().map(|(group_id, group)| Ok((group_id, group?))).collect();
     Ok(groups?.into_values().collect())
 }
@@ -115,8 +116,8 @@ impl Offsets {
     fn rows(&self, ends: &BTreeMap<TopicPartition, i64>) -> Vec<OffsetRow> {
         let mut readers: Vec<&MemberDescription> =
             self.group.members.iter().filter(|member| !member.assignment.is_empty()).collect();
-        readers.sort_by_key(|member| std::cmp::Reverse(member.assignment.len()));
-        let assigned: BTreeSet<&TopicPartition> =
+        sort_by_key(&mut readers, |member| std::cmp::Reverse(member.assignment.len()));
+        let assigned: SortedSet<&TopicPartition> =
             readers.iter().flat_map(|member| &member.assignment).collect_by_inserting();
         let row = |partition: &TopicPartition, [consumer_id, host, client_id]: [&str; 3]| {
             let committed = self.committed.get(partition);

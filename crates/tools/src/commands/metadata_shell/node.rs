@@ -1,10 +1,9 @@
 //! The tree that the shell shows: the parts of an image as directories and files (Kafka:
 //! `org.apache.kafka.image.node`, `RootShellNode`).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::CollectByInserting;
+use klamm_base::{CollectByInserting, SortedMap};
 use klamm_java::JavaDouble;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{ConfigMap, ConfigResource, ConfigResourceType, QuotaEntity, TopicImage};
@@ -17,7 +16,7 @@ use super::text;
 pub enum Node<'a> {
     File(String),
     /// The children by name, in the order in which they are shown.
-    Directory(BTreeMap<String, Child<'a>>),
+    Directory(SortedMap<String, Child<'a>>),
 }
 
 /// Makes a child when it is visited: an image may have a million partitions.
@@ -95,7 +94,7 @@ fn features_node(image: &MetadataImage) -> Node<'_> {
         version.map_or_else(|| "Optional.empty".to_owned(), |version| format!("Optional[{version}]"));
     let finalized = image.features.finalized().into_iter();
     let others = finalized.filter(|(name, _)| *name != klamm_metadata::MetadataVersion::FEATURE_NAME);
-    let mut children: BTreeMap<String, Child<'_>> =
+    let mut children: SortedMap<String, Child<'_>> =
         others.map(|(name, level)| (format!("finalized_{name}"), file(level))).collect_by_inserting();
     children.insert("metadataVersion".to_owned(), file(version));
     Node::Directory(children)
@@ -127,7 +126,7 @@ fn topics_node(image: &MetadataImage) -> Node<'_> {
 }
 
 fn topic_node(topic: &Arc<TopicImage>) -> Node<'_> {
-    let mut children = BTreeMap::new();
+    let mut children = SortedMap::new();
     for (index, partition) in topic.partitions() {
         let child: Child<'_> = Box::new(|| Node::File(text::partition(partition)));
         children.insert(index.to_string(), child);

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::time::{Duration, Instant};
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{CollectByInserting, ErrorCode, SortedSet, TopicPartition};
 use klamm_client_core::admin::log_dirs::{alter_replica_directories, describe_replicas};
 use klamm_client_core::admin::nodes::describe_cluster;
 use klamm_client_core::admin::reassignments::{Reassignment, alter_reassignments, list_reassignments};
@@ -144,7 +144,7 @@ async fn directories(
     let replicas = partitions
         .iter()
         .flat_map(|(partition, replicas)| replicas.iter().map(move |broker| (*broker, partition.clone())));
-    let alive: BTreeSet<i32> = nodes(cluster).await?.into_iter().map(|node| node.id).collect_by_inserting();
+    let alive: SortedSet<i32> = nodes(cluster).await?.into_iter().map(|node| node.id).collect();
     let replicas = replicas.filter(|(broker, _)| alive.contains(broker)).collect_by_inserting();
     let described = describe_replicas(cluster, &replicas).await;
     let described =
@@ -179,7 +179,7 @@ async fn generate(
         return Err(Exception::new(REFUSED, why).into());
     }
     let mut proposed = Replicas::new();
-    let topics: BTreeSet<&str> = current.keys().map(|partition| &*partition.topic).collect_by_inserting();
+    let topics: SortedSet<&str> = current.keys().map(|partition| &*partition.topic).collect();
     for topic in topics {
         let replicas: Vec<&Vec<i32>> =
             current.iter().filter(|(partition, _)| *partition.topic == *topic).map(|(_, it)| it).collect();
@@ -217,7 +217,7 @@ async fn execute(
              change the throttle by resubmitting the current reassignment.",
         ));
     }
-    let alive: BTreeSet<i32> = nodes(cluster).await?.into_iter().map(|node| node.id).collect_by_inserting();
+    let alive: SortedSet<i32> = nodes(cluster).await?.into_iter().map(|node| node.id).collect();
     let mut brokers = JavaHashMap::default();
     for broker in proposed.values().flatten() {
         brokers.insert(*broker, ());
@@ -330,7 +330,7 @@ async fn cancel(
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
     let moving = reassignments(cluster).await?;
-    let named: BTreeSet<&TopicPartition> =
+    let named: SortedSet<&TopicPartition> =
         plan.partitions.iter().map(|(partition, _)| partition).collect_by_inserting();
     let moving: BTreeMap<TopicPartition, Option<Vec<i32>>> = moving
         .into_keys()

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_base::{CollectByInserting, ErrorCode, TopicPartition};
+use klamm_base::{CollectByInserting, ErrorCode, SortedMap, TopicPartition};
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::log_dirs::{ReplicaDirectories, describe_replicas};
 use klamm_client_core::admin::topics::describe_topics;
@@ -21,7 +21,7 @@ pub async fn verify(
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
     let moving = reassignments(cluster).await?;
-    let targets: BTreeMap<&TopicPartition, &Vec<i32>> =
+    let targets: SortedMap<&TopicPartition, &Vec<i32>> =
         plan.partitions.iter().map(|(partition, replicas)| (partition, replicas)).collect_by_inserting();
     let resting = targets.keys().filter(|partition| !moving.contains_key(partition));
     let topics: BTreeSet<String> =

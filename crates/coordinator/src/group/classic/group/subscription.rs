@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use klamm_base::SortedMap;
+use klamm_base::sorting::sort;
 use klamm_wire::consumer_protocol::{CONSUMER_PROTOCOL_TYPE, subscribed_topics};
 
 /// Maximum number of topics that are stored per consumer, over all its protocols. A consumer with more counts as
@@ -14,7 +15,7 @@ pub struct Topics(Box<[u8]>);
 
 impl Topics {
     fn new(mut names: Vec<&str>) -> Topics {
-        names.sort_unstable();
+        sort(&mut names);
         names.dedup();
         let mut list = Vec::with_capacity(names.iter().map(|name| size_of::<i16>() + name.len()).sum());
         for name in names {

@@ -1,6 +1,7 @@
 //! Ranges (Kafka: `RangeAssignor`). Static members come first, in the order of their instance ids, so that they keep their
 //! ranges when they return with new member ids.
 
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{SortedMap, Uuid};
 
 use super::{Partitions, Subscriber};
@@ -23,7 +24,7 @@ pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<
         }
     }
     let mut order: Vec<usize> = (0..members.len()).collect();
-    order.sort_by_key(|index| {
+    sort_by_key(&mut order, |index| {
         let Subscriber { member_id, instance_id, .. } = members[*index];
         (instance_id.is_none(), instance_id.unwrap_or(member_id))
     });

@@ -2,6 +2,7 @@
 //! partitions; free ones go to the members with the fewest, and then partitions move until no topic can be balanced
 //! better.
 
+use klamm_base::sorting::sort_by;
 use klamm_base::{SortedMap, SortedSet, Uuid};
 
 use super::{Partitions, Subscriber};
@@ -86,7 +87,7 @@ pub fn assign(members: &[Subscriber<'_>], topics: &SortedMap<Uuid, i32>) -> Vec<
     }
     // Topics with many partitions for each reader come first, because their partitions can balance the others.
     let mut order: Vec<Uuid> = readers.keys().copied().collect();
-    order.sort_by(|a, b| {
+    sort_by(&mut order, &|a, b| {
         let size = |topic| topics.get(topic).copied().unwrap_or(0) as usize;
         let (of_a, of_b) = (readers[a].len(), readers[b].len());
         (size(b) * of_a).cmp(&(size(a) * of_b)).then(of_a.cmp(&of_b)).then(a.cmp(b))
