@@ -15,7 +15,7 @@ pub fn run(repo: &Repo, options: &[&str]) -> Findings {
 
 fn measure(repo: &Repo, options: &[&str]) -> io::Result<()> {
     let cargo = || {
-        let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
+        let mut cargo = crate::child::cargo();
         cargo.current_dir(&repo.root);
         cargo
     };

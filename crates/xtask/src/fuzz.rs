@@ -113,7 +113,7 @@ fn home(repo: &Repo) -> PathBuf {
 /// The folder with the programs.
 fn build(repo: &Repo, home: &Path) -> Result<PathBuf, String> {
     let host = host()?;
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
+    let mut cargo = crate::child::cargo();
     cargo.args(["build", "--release", "--quiet", "--manifest-path", "fuzz/Cargo.toml"]);
     // With a target named, what only helps to build is not counted.
     cargo.args(["--target", &host, "--target-dir"]).arg(home).env("RUSTFLAGS", COVERAGE);

@@ -11,6 +11,7 @@
 //! - `ci`: all of these, the tests, and the suites under `interop/`
 
 mod bench;
+mod child;
 mod ci;
 mod docs;
 mod fuzz;

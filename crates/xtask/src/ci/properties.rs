@@ -3,7 +3,7 @@
 use super::seeds::seed_of_tree;
 use crate::Findings;
 use crate::repo::Repo;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 /// Factor for the number of cases of each test.
 const FACTOR: u32 = 5;
@@ -16,7 +16,7 @@ pub fn run(repo: &Repo) -> Findings {
     let assignments = variables.map(|(name, value)| format!("{name}={value}")).join(" ");
     let command = format!("{assignments} cargo {}", TEST.join(" "));
     println!("{command}");
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
+    let mut cargo = crate::child::cargo();
     cargo.args(TEST).envs(variables.map(|(name, value)| (name, value.to_string())));
     match cargo.current_dir(&repo.root).stdin(Stdio::null()).status() {
         Ok(status) if status.success() => Findings::new(),

@@ -45,7 +45,7 @@ const TEST: [&str; 7] =
     ["test", "--release", "--quiet", "--package=klamm-sim", "--test=it", "--", "--skip=corruption"];
 
 fn run_tests(repo: &Repo, seeds: &str) -> Result<(), String> {
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
+    let mut cargo = crate::child::cargo();
     cargo.args(TEST).env("KLAMM_SIM_SEEDS", seeds).current_dir(&repo.root).stdin(Stdio::null());
     match cargo.output() {
         Ok(output) if output.status.success() => Ok(()),

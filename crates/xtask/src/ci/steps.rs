@@ -94,10 +94,10 @@ impl Step {
     pub fn run(&self, repo: &Repo, output: &Output) -> Outcome {
         match self.run {
             Run::Cargo(arguments) => {
-                let mut command = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
+                let mut command = crate::child::cargo();
                 run_command(command.args(arguments), repo, output)
             }
-            Run::Script(path) => run_command(&mut Command::new(repo.root.join(path)), repo, output),
+            Run::Script(path) => run_command(&mut crate::child::command(repo.root.join(path)), repo, output),
             Run::Check(check) => {
                 let findings = check(repo);
                 findings.iter().for_each(|finding| eprintln!("{finding}"));
@@ -110,7 +110,7 @@ impl Step {
             }
             Run::Suite { folder, arguments, variables } => {
                 let script = repo.root.join("interop").join(folder).join("run.sh");
-                let mut command = Command::new("timeout");
+                let mut command = crate::child::command("timeout");
                 command.args(["--kill-after=10s", SUITE_LIMIT]).arg(script).args(arguments);
                 command.env("KLAMM_BIN", repo.klamm_binary("release")).envs(variables.iter().copied());
                 // Otherwise what it printed before an error would follow the error.

@@ -43,8 +43,7 @@ pub fn run(repo: &Repo, profile: &str) -> Findings {
 }
 
 fn write(repo: &Repo, profile: &str) -> io::Result<[PathBuf; 2]> {
-    let cargo = std::env::var_os("CARGO").unwrap_or("cargo".into());
-    execute(Command::new(cargo).current_dir(&repo.root).args(["build", "--profile", profile]))?;
+    execute(crate::child::cargo().current_dir(&repo.root).args(["build", "--profile", profile]))?;
     let out = repo.target().join("package");
     match fs::remove_dir_all(&out) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),

@@ -131,7 +131,7 @@ fn build(copy: &Copy, test: Test) -> std::io::Result<Verdict> {
 /// Runs the tests whose names contain the filter.
 fn find(copy: &Copy, test: Test) -> std::io::Result<Verdict> {
     let cargo = cargo(copy, test);
-    let mut limited = Command::new("timeout");
+    let mut limited = crate::child::command("timeout");
     limited.arg(TEST_LIMIT).arg(cargo.get_program()).args(cargo.get_args()).args(["--", test.filter]);
     limited.current_dir(&copy.root).envs(cargo.get_envs().filter_map(|(name, value)| Some((name, value?))));
     let output = limited.stdin(Stdio::null()).output()?;
@@ -148,7 +148,7 @@ fn find(copy: &Copy, test: Test) -> std::io::Result<Verdict> {
 
 /// Builds and runs the tests of one program in the copy.
 fn cargo(copy: &Copy, test: Test) -> Command {
-    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
+    let mut command = crate::child::cargo();
     command.args(["test", "--quiet", "--locked", test.program, "--package", test.package]);
     command.current_dir(&copy.root).env("CARGO_TARGET_DIR", &copy.target);
     // Without debug information, linking is faster; each program is linked again for every bug.

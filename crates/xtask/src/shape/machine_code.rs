@@ -25,7 +25,7 @@ pub fn is_comparable(repo: &Repo) -> bool {
 /// # Errors
 /// The build fails, or `size` of binutils does.
 pub fn measure(repo: &Repo) -> Result<Vec<Measure>, String> {
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
+    let mut cargo = crate::child::cargo();
     cargo.args(["build", "--release", "--message-format=json-render-diagnostics"]);
     let messages = output(cargo.current_dir(&repo.root))?;
     let (mut bytes, mut packages) = (BTreeMap::new(), BTreeSet::new());

@@ -2,14 +2,13 @@
 //! them, and all crates above them, once more for the first example.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 
 use crate::Findings;
 use crate::repo::Repo;
 
 pub fn check(repo: &Repo) -> Findings {
     let tree = |edges: &str| -> Result<BTreeSet<String>, String> {
-        let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        let mut cargo = crate::child::cargo();
         cargo.current_dir(&repo.root).args(["tree", "--prefix", "none", "--format", "{p} [{f}]"]);
         let output = cargo.args(["--edges", edges]).output().map_err(|error| error.to_string())?;
         if !output.status.success() {
