@@ -28,6 +28,7 @@ async function assertOtherSiteIsRefused(page, cluster) {
   const other = await page.context().newPage();
   try {
     await other.goto(`http://localhost:${server.address().port}`);
+    assert.equal(await other.locator('[name=console]').count(), 1);
     assert.equal(await other.frameLocator('[name=console]').locator('#app').count(), 0, 'the console can be framed');
     const formResponse = other.waitForResponse((response) => response.request().isNavigationRequest());
     assert.deepEqual(await other.evaluate(sendChanges, `${cluster.url}/api/v1/topics`), ['', '', '']);

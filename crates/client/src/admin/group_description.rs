@@ -1,9 +1,9 @@
 //! Groups and their members, as the calls return them.
 
-use klamm_base::sorting::sort_by;
 use klamm_client_core::TopicPartition;
 use klamm_client_core::admin::group_state::{GroupState as State, GroupType as Type};
 use klamm_client_core::admin::{describe_groups, groups};
+use klamm_client_core::sorting::sort_by;
 
 use super::node::Node;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use klamm_base::sorting::sort_by;
 use klamm_client_core::admin::log_dirs::{self, LogDirDescription};
+use klamm_client_core::sorting::sort_by;
 use klamm_client_core::{ClientFault, TopicPartition};
 
 use super::client::Admin;

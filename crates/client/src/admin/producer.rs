@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use klamm_base::sorting::sort_by_key;
 use klamm_client_core::TopicPartition;
 use klamm_client_core::admin::transactions::{self, OpenTransaction};
+use klamm_client_core::sorting::sort_by_key;
 
 use super::client::Admin;
 use super::outcome::{at_partition, cannot, known, only};

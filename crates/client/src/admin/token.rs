@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_base::sorting::sort_by;
 use klamm_client_core::admin::delegation_tokens::{self as tokens, Principal};
+use klamm_client_core::sorting::sort_by;
 
 use super::client::Admin;
 use super::outcome::cannot;

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use klamm_base::sorting::sort_by_key;
 use klamm_client_core::admin::quorum::{self, ControllerEndpoint, ReplicaState};
+use klamm_client_core::sorting::sort_by_key;
 
 use super::client::Admin;
 use super::outcome::{cannot, known, known_id};

@@ -320,8 +320,7 @@ impl Node {
     }
 }
 
-/// Whether the last response has led to the leader's address. A controller without voters that asks itself knows only the
-/// leader's id.
+/// Whether the last response has led to the leader's address. A controller without voters that asks itself does not learn it.
 fn knows_leader(metadata: &MetadataManager) -> bool {
     metadata.fetcher.lock().leader().is_some()
 }

@@ -84,7 +84,7 @@ impl RaftClient {
         }
     }
 
-    /// The leader that a response may name: none while its address is unknown, as before the voters have been copied.
+    /// The leader that a response may name: none while no address of it is known, as before the voters have been copied.
     /// A node of Kafka stops when it learns of a leader that it cannot reach.
     pub fn leader_for_responses(&self) -> LeaderView {
         let leader = self.leader();
