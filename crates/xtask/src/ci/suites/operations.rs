@@ -37,7 +37,7 @@ pub const STEPS: &[Step] = &[
         name: "cli",
         meaning: "command line tools print what Kafka's print",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 447,
+        seconds: 700,
         covers: &[
             "crates/tools",
             "crates/tool-base",
