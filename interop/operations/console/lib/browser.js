@@ -48,9 +48,12 @@ export async function settled(page) {
 }
 
 export async function logIn(page, user, password) {
+  // Just after a logout, the previous page is still shown, and it may have fields with the same labels.
+  const submit = page.getByRole('button', { name: 'Log in' });
+  await submit.waitFor();
   await page.getByLabel('User').fill(user);
   await page.getByLabel('Password').fill(password);
-  await page.getByRole('button', { name: 'Log in' }).click();
+  await submit.click();
   await page.getByRole('button', { name: 'Log out' }).waitFor({ state: 'attached' });
 }
 
