@@ -1,6 +1,7 @@
 //! Why a command line is refused, in one line.
 
 use std::error::Error;
+use std::ffi::OsString;
 use std::fmt;
 
 use clap::error::{ContextKind, ErrorKind};
@@ -98,8 +99,8 @@ fn suggest(f: &mut fmt::Formatter<'_>, meant: Option<impl fmt::Display>) -> fmt:
 impl Error for UsageFault {}
 
 impl UsageFault {
-    /// The fault for an error of the parser of `command`, which has these flags.
-    pub fn of_parser(command: &str, flags: &[String], error: &clap::Error) -> UsageFault {
+    /// The fault for an error in the `words` after `command`, which has these flags.
+    pub fn of_parser(command: &str, words: &[OsString], flags: &[String], error: &clap::Error) -> UsageFault {
         if let Some(fault) = error.source().and_then(|source| source.downcast_ref::<UsageFault>()) {
             return fault.clone();
         }
@@ -108,6 +109,7 @@ impl UsageFault {
         let option = word.split(' ').next().unwrap_or_default().to_owned();
         match error.kind() {
             ErrorKind::UnknownArgument if word.starts_with('-') || command == "dev" => {
+                let word = whole_word(word, words);
                 let meant = nearest(&word, flags.iter().map(String::as_str)).map(str::to_owned);
                 UsageFault::UnknownOption { command, option: word, meant }
             }
@@ -122,4 +124,12 @@ impl UsageFault {
             other => UsageFault::Other(other.to_string()),
         }
     }
+}
+
+/// The parser reads `-port` as several short flags, and names only `-p`.
+fn whole_word(flag: String, words: &[OsString]) -> String {
+    let is_short = flag.starts_with('-') && !flag.starts_with("--");
+    let whole =
+        words.iter().filter_map(|word| word.to_str()).find(|word| is_short && word.starts_with(&flag));
+    whole.map_or(flag, str::to_owned)
 }

@@ -85,7 +85,7 @@ fn node_command(name: &str, words: &[OsString]) -> Result<Command, UsageFault> {
         Ok(NodeCommand::Dev(dev)) => check_dev(&dev).map(|()| Command::Node(NodeCommand::Dev(dev))),
         Ok(command) => Ok(Command::Node(command)),
         Err(help) if help.kind() == ErrorKind::DisplayHelp => Ok(Command::Help(help.to_string())),
-        Err(error) => Err(UsageFault::of_parser(name, &flags_of(name), &error)),
+        Err(error) => Err(UsageFault::of_parser(name, words, &flags_of(name), &error)),
     }
 }
 
