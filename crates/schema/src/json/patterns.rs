@@ -40,7 +40,7 @@ impl Pattern {
             Some(PatternAnalysis::Prefix(prefix)) => vec![Engine::Prefix(prefix.into())],
             Some(PatternAnalysis::Exact(text)) => vec![Engine::OneOf(vec![text.into()])],
             Some(PatternAnalysis::Alternation(texts)) => vec![Engine::OneOf(texts)],
-            _ => compile(source, bytes)?,
+            _ => compile(source, bytes).or_else(|| compile(&with_strict_classes(source)?, bytes))?,
         };
         Some(Pattern { source: source.into(), parts })
     }
@@ -61,6 +61,30 @@ impl Pattern {
         }
         Some(true)
     }
+}
+
+/// Rewrites two forms that JavaScript accepts and the translation refuses: a hyphen next to a class escape, as in
+/// `[\w-.]`, and `[^]`. Returns `None` if the expression has neither.
+fn with_strict_classes(source: &str) -> Option<String> {
+    let is_class_escape =
+        |text: &str| matches!(text.as_bytes(), [b'\\', letter, ..] if b"dDsSwW".contains(letter));
+    let (mut strict, mut rest, mut previous, mut in_class) = (String::new(), source, "", false);
+    while let Some(first) = rest.chars().next() {
+        let length = match first {
+            '[' if !in_class && rest.starts_with("[^]") => 3,
+            '\\' => 1 + rest[1..].chars().next().map_or(0, char::len_utf8),
+            other => other.len_utf8(),
+        };
+        let (token, after) = rest.split_at(length);
+        strict.push_str(match token {
+            "[^]" => r"[\s\S]",
+            "-" if in_class && (is_class_escape(previous) || is_class_escape(after)) => r"\-",
+            _ => token,
+        });
+        in_class = token == "[" || (in_class && token != "]");
+        (previous, rest) = (token, after);
+    }
+    (strict != source).then_some(strict)
 }
 
 /// Why an expression has no engine.

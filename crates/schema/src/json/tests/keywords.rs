@@ -65,6 +65,9 @@ fn strings() {
         'pattern':'^.$' | 'x' | '\r' | has no match for the pattern '^.$'
         'pattern':'^[a-z]{2,900000}$' | 'ab' | 'a' | {2,900000}$'
         'pattern':'^(?=.*\\d)(?=.*x).{3}$' | 'x1y' | 'xyz' | .{3}$'
+        'pattern':'^[\\w-.]+$' | 'a-b.c' | 'a/b' | -.]+$'
+        'pattern':'^[a-c+-\\d]+$' | 'b+-1' | ',' | d]+$'
+        'pattern':'^[^]$' | '\n' | 'ab' | '^[^]$'
         'pattern':'(?<=a+)b' | 'aab' | 'cb' | has no match for the pattern '(?<=a+)b'",
     );
 }
