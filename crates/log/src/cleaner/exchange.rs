@@ -35,6 +35,8 @@ impl Cleaned {
             segment.with_index(|_| ())?;
             segment.with_aborted(|_| ())?;
         }
+        // Recovery takes a `.swap` file for complete if it finds no `.cleaned` one, so those names must be durable first.
+        home.sync_dir()?;
         // From the last to the first: recovery removes all `.swap` segments behind a `.cleaned` one.
         for segment in self.new.iter().rev() {
             segment.rename_to(Some(Suffix::Swap))?;

@@ -6,12 +6,18 @@ use super::*;
 
 #[test]
 fn a_crash_leaves_the_old_or_the_new_segments_randomized() {
-    crash_everywhere(i32::MAX as u32);
+    crash_everywhere(i32::MAX as u32, || seeds(0..8));
 }
 
 #[test]
 fn a_crash_between_new_segments_of_a_group_loses_nothing_randomized() {
-    crash_everywhere(150);
+    crash_everywhere(150, || seeds(0..8));
+}
+
+/// With the first seed, a cut keeps the renaming to `.swap`, and loses every unsynced `.cleaned` name.
+#[test]
+fn a_swap_file_never_survives_without_the_rest_of_its_group() {
+    crash_everywhere(150, || [91_827_811_285_784, 1, 2, 3, 4, 5, 6, 7]);
 }
 
 #[test]
@@ -50,7 +56,7 @@ fn durably_filled() -> Subject {
 }
 
 /// Cuts the power at each operation of a round.
-fn crash_everywhere(size_max: u32) {
+fn crash_everywhere<Seeds: IntoIterator<Item = u64>>(size_max: u32, seeds: impl Fn() -> Seeds) {
     let mut subject = durably_filled();
     let before = last_values(&subject.log.view());
     let old = read(&subject.log.view());
@@ -59,7 +65,7 @@ fn crash_everywhere(size_max: u32) {
     let new = read(&subject.log.view());
     let (mut points, mut changed) = (0, 0);
     for disk in subject.disk.take_crashes() {
-        for seed in seeds(0..8) {
+        for seed in seeds() {
             let mut subject = Subject::after_cut(&disk, subject.log.config(), seed);
             let found = read(&subject.log.view());
             assert_eq!(last_values(&subject.log.view()), before);
