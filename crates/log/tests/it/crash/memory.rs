@@ -67,7 +67,10 @@ impl PartitionMemory {
     pub fn cut(&mut self, to: i64) {
         let before = self.line.clone();
         self.line.retain(|_, batch| last_offset(batch) < to);
-        let end = self.line_end(self.log_start);
+        // A batch is removed completely. If the log starts inside it, the start goes back too.
+        let first_removed = before.iter().find(|(_, batch)| last_offset(batch) >= to);
+        let end = self.line_end(self.log_start).min(first_removed.map_or(i64::MAX, |(&base, _)| base));
+        self.log_start = self.log_start.min(end);
         self.before_cut = Some(before);
         self.written = self.written.min(end);
         self.durable = self.durable.min(end);
