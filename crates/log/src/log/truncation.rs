@@ -90,7 +90,6 @@ impl Log {
             rename_snapshots(&home, &snapshots)?;
             log.epochs.clear();
             log.log_queue.write_epochs(&[])?;
-            log.epochs_changed = false;
             let first = new_segment(&home, offset, &log.config);
             // Its name has the log's next offset.
             first.file(OpenMode::CreateOrTruncate)?;
@@ -181,7 +180,9 @@ impl Log {
         self.syncs = SyncState::new(LogOffset::offset_only(self.ends.durable), false);
         self.unfinished_rolls.clear();
         self.snapshot_on_its_way = 0;
-        self.epochs_changed |= self.epochs.truncate_from_end(end);
+        self.epochs.truncate_from_end(end);
+        // A flush that the truncation has dropped may have carried epochs that remain.
+        self.epochs_changed = true;
         self.reload_producers(end, now_ms)?;
         self.update_first_unstable();
         self.validate();

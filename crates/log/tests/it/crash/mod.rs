@@ -56,6 +56,13 @@ fn power_cut_at_every_operation_randomized() {
     );
 }
 
+/// With this seed, a truncation drops the flush that would have written the epochs.
+#[test]
+fn epochs_are_written_after_a_truncation_has_dropped_their_flush() {
+    let (count, _) = run(91_827_811_285_772, SAMPLE);
+    assert!(count.points > 100, "{count:?}");
+}
+
 #[test]
 fn power_cut_in_the_first_moments_of_a_directory() {
     let mut world = World::begin(0, Explorer::new(FULL, 0));
