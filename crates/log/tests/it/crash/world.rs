@@ -541,7 +541,8 @@ impl World {
         for (name, known) in &mut self.memory.partitions {
             let ends = self.house.logs[name].ends();
             known.ends_at(ends.written.offset);
-            known.log_start = known.log_start.max(ends.log_start);
+            // It is lower than the promised one only if a log that was never synced is gone.
+            known.log_start = ends.log_start;
             known.log_start_asked = known.log_start;
         }
         let metadata = &mut self.memory.metadata;
