@@ -26,7 +26,8 @@ pub struct DeletedSegments {
     pub(super) log_queue: Arc<LogQueue>,
     pub(super) segments: Vec<Arc<Segment>>,
     pub(super) snapshots: Vec<i64>,
-    pub(super) active: Arc<Segment>,
+    /// The first segment that remains.
+    pub(super) first: Arc<Segment>,
     pub(super) is_renamed: AtomicBool,
     /// Number of segments whose files are deleted.
     pub(super) removed: AtomicUsize,
@@ -91,11 +92,12 @@ impl DeletedSegments {
         let _io = self.log_queue.exclusive();
         self.log_queue.give_up_segments(&self.segments)?;
         let home = self.log_queue.home();
-        if self.active.size() == 0 {
-            // Its name has the log's next offset, and must be durable before the others are deleted.
-            self.active.file(OpenMode::CreateOrOpen)?;
-            home.sync_dir()?;
+        // The name of the first remaining segment must be durable before the others are deleted. Otherwise a crash
+        // could leave no segment, or only a later one, and the log would start there.
+        if self.first.size() == 0 {
+            self.first.file(OpenMode::CreateOrOpen)?;
         }
+        home.sync_dir()?;
         for segment in &self.segments {
             segment.rename_deleted(UNNUMBERED)?;
         }
@@ -259,6 +261,18 @@ mod tests {
         let names = subject.file_names();
         let snapshots: Vec<_> = names.iter().filter(|name| name.contains("snapshot")).collect();
         assert_eq!(snapshots, ["00000000000000000010.snapshot"]);
+    }
+
+    #[test]
+    fn a_crash_after_a_deletion_skips_no_records_that_were_still_unwritten() {
+        let mut subject = Subject::new();
+        (0..4).for_each(|n| subject.append(&format!("v{n}")));
+        (4..10).for_each(|n| subject.submit(&format!("v{n}"), None, false));
+        assert_eq!(subject.log.segment_base_offsets().collect::<Vec<_>>(), [0, 4, 8]);
+        subject.checkpoint(Checkpoint::LogStart, 4);
+        subject.log.delete_below(4, NOW_MS).unwrap().0.rename().unwrap();
+        let ends = subject.reopen(false).0.log.ends();
+        assert_eq!((ends.log_start, ends.written.offset), (4, 4));
     }
 
     #[test]

@@ -209,12 +209,11 @@ impl Log {
         snapshots: Vec<i64>,
         is_renamed: bool,
     ) -> DeletedSegments {
-        let active = self.split_segments().0.clone();
         DeletedSegments {
             log_queue: self.log_queue.clone(),
             segments,
             snapshots,
-            active,
+            first: self.segments[0].clone(),
             is_renamed: AtomicBool::new(is_renamed),
             removed: AtomicUsize::new(0),
         }
