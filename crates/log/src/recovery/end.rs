@@ -4,7 +4,7 @@
 use klamm_records::AnyBatch;
 
 use super::{Loading, scan};
-use crate::fault::LogFault;
+use crate::fault::{LogFault, Malformed};
 use crate::format::file_name::FileKind;
 use crate::producer::ProducerEntry;
 use crate::segment::Segment;
@@ -71,10 +71,17 @@ impl Loading {
     }
 
     /// The offset after a segment's last batch. After a clean stop that is the recovery point. Otherwise the batch's
-    /// checksum must match, because its last offset decides where the log continues.
+    /// checksum must match, because its last offset decides where the log continues. The checksum does not cover the base
+    /// offset, so a batch that follows a gap is left to the scan.
     fn end_of(&mut self, segment: &Segment) -> Result<i64, LogFault> {
         let (end, last) = self.walk_end(segment)?;
         if let Some(last) = last.filter(|_| end != self.open.recovery_point) {
+            let (position, offset) = (last.position, last.base_offset);
+            let may_follow_gap = last.magic == 2 && offset > segment.base_offset();
+            if may_follow_gap && segment.find(offset - 1, segment.size())? == Some(last) {
+                let why = Malformed::BadOffset { position, offset, expected: segment.base_offset() };
+                return Err(LogFault::malformed(segment.path(FileKind::Log), why));
+            }
             let corrupt = |why| LogFault::corrupt(segment.path(FileKind::Log), last.position, why);
             let bytes = segment.read_batch(&last)?;
             AnyBatch::parse(&bytes).and_then(|batch| batch.check_crc()).map_err(corrupt)?;

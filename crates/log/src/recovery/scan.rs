@@ -221,6 +221,12 @@ impl Loading {
             let position = window.position;
             match window.batch().map_err(fault)? {
                 Err(why) => break Some(Malformed::BadBatch { position, why }),
+                Ok(AnyBatch::V2(batch))
+                    if self.has_flipped_offset(segment, batch.header(), position, *end)? =>
+                {
+                    let offset = batch.header().base_offset;
+                    break Some(Malformed::BadOffset { position, offset, expected: *end });
+                }
                 Ok(batch) => match self.take_batch(segment, &batch, position, *end, &mut state) {
                     Ok(next) => *end = next,
                     Err(why) => break Some(why),
@@ -232,6 +238,39 @@ impl Loading {
         segment.set_index(state);
         segment.trust();
         Ok(Verdict { good_bytes: window.position, bad })
+    }
+
+    /// Whether the gap between `end` and a batch comes from a flipped bit in its base offset, and not from compaction.
+    ///
+    /// What follows the batch decides. If nothing does, the gap is accepted in a compacted log, and in any log whose
+    /// recovery point is the end of the batch.
+    fn has_flipped_offset(
+        &self,
+        segment: &Segment,
+        batch: &BatchHeader,
+        position: u32,
+        end: i64,
+    ) -> Result<bool, LogFault> {
+        if batch.base_offset <= end || (batch.base_offset ^ end).count_ones() != 1 {
+            return Ok(false);
+        }
+        let mut next = None;
+        let walked = segment.walk(position + batch.size_in_bytes() as u32, segment.size(), |head| {
+            next = Some(head.base_offset);
+            Ok(false)
+        });
+        if !matches!(walked, Err(LogFault::Malformed { .. })) {
+            walked?;
+        }
+        let later = self.segments.partition_point(|other| other.base_offset() <= segment.base_offset());
+        let next = next.or(self.segments.get(later).map(|later| later.base_offset()));
+        let offsets = i64::from(batch.last_offset_delta) + 1;
+        let claimed_end = batch.base_offset.saturating_add(offsets);
+        Ok(match next {
+            Some(next) if next >= claimed_end => false,
+            Some(next) if next == end.saturating_add(offsets) => true,
+            _ => !self.open.config.compact && claimed_end != self.known_synced,
+        })
     }
 
     /// Checks that a batch follows the previous one, and updates the state. Returns the offset after the batch.

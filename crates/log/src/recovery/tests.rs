@@ -1,5 +1,7 @@
 //! What a second crash may rely on after the first one.
 
+use std::ops::Range;
+
 use crate::testing::{NOW_MS, Subject, tp};
 use crate::{Checkpoint, LogConfig, OpenLog};
 
@@ -215,4 +217,38 @@ fn a_segment_that_begins_inside_another_does_not_set_the_end_back() {
         subject.append("v10");
         assert_eq!(subject.values(), (0..=10).map(|n| format!("v{n}")).collect::<Vec<_>>());
     }
+}
+
+/// Reopens a log of three batches after adding `shift` to the base offsets of those in `moved`.
+fn reopen_with_offsets_moved(moved: Range<usize>, shift: i64, config: LogConfig, clean: bool) -> (i64, u32) {
+    let mut subject = Subject::with(config);
+    (0..3).for_each(|n| subject.append(&format!("v{n}")));
+    subject.log.close().unwrap();
+    subject.checkpoint(Checkpoint::RecoveryPoint, 3);
+    let size = subject.log.size_in_bytes() as usize / 3;
+    subject.disk.corrupt(std::path::Path::new("/data/t-0/00000000000000000000.log"), |bytes| {
+        for index in moved {
+            klamm_records::patch::set_base_offset(&mut bytes[index * size..], index as i64 + shift);
+        }
+    });
+    let (subject, recovery) = subject.reopen(clean);
+    (subject.log.ends().written.offset, recovery.kept_aside)
+}
+
+#[test]
+fn a_flipped_bit_in_a_base_offset_does_not_make_a_log_longer() {
+    for clean in [false, true] {
+        assert_eq!(reopen_with_offsets_moved(1..2, 1 << 30, LogConfig::default(), clean), (1, 1));
+        assert_eq!(reopen_with_offsets_moved(2..3, 1 << 30, LogConfig::default(), clean), (2, 1));
+    }
+    let compact = LogConfig { compact: true, ..LogConfig::default() };
+    assert_eq!(reopen_with_offsets_moved(1..2, 4, compact, false), (1, 1));
+}
+
+#[test]
+fn a_gap_that_compaction_explains_is_kept() {
+    // The policy may have been `compact` before.
+    assert_eq!(reopen_with_offsets_moved(1..3, 4, LogConfig::default(), false), (7, 0));
+    let compact = LogConfig { compact: true, ..LogConfig::default() };
+    assert_eq!(reopen_with_offsets_moved(2..3, 4, compact, false), (7, 0));
 }
