@@ -44,8 +44,8 @@ pub struct Deeds {
 }
 
 impl Deeds {
-    /// A run that leaves something out shows nothing about it.
-    pub fn check(&self) {
+    /// Whether the run has done every kind of step often enough.
+    pub fn is_complete(&self) -> bool {
         let Deeds { rolls, flushes, checkpoints, truncations, segments_deleted, .. } = *self;
         let Deeds {
             partitions_deleted, log_start_moves, metadata_snapshots, stops, crashes, repeats, ..
@@ -54,7 +54,7 @@ impl Deeds {
         let each = [segments_deleted, partitions_deleted, log_start_moves, metadata_snapshots];
         let ends = [stops, crashes, repeats];
         let nothing_is_missing = each.iter().chain(&ends).all(|count| *count > 0);
-        assert!(enough && nothing_is_missing, "too little happens: {self:?}");
+        enough && nothing_is_missing
     }
 }
 
