@@ -25,6 +25,15 @@ enum Message {
     Altered { to: i32, broker_epoch: i64, proposal: IsrProposal, answer: Result<IsrDecision, ErrorCode> },
 }
 
+impl Message {
+    /// Whether this is a copy of a follower's request, or a response to one. A request for an offset looks the same
+    /// every time, but its correlation id keeps an old response from being taken for that of a later request.
+    fn repeats(&self, follower: i32, request: Step) -> bool {
+        matches!(*self, Message::Fetch { from: id, step, .. } | Message::Fetched { to: id, step, .. }
+            if id == follower && step == request)
+    }
+}
+
 struct Broker {
     id: i32,
     epoch: i64,
@@ -176,6 +185,10 @@ impl Run {
                 if !broker.is_running || broker.epoch != broker_epoch {
                     return;
                 }
+                let is_due = broker.state.next_step(self.now, &broker.log) == Some(step);
+                if is_due && matches!(answer, LeaderResponse::Offset(_)) {
+                    self.network.retain(|other| !other.repeats(to, step));
+                }
                 let action = broker.state.leader_answered(step, answer, &broker.log, self.now, 1_000);
                 let is_truncated = matches!(action, FollowerAction::TruncateTo(_));
                 let before = broker.high_watermark;
@@ -299,6 +312,7 @@ impl Run {
     fn delete_records(&mut self, at: usize) {
         let broker = &mut self.brokers[at];
         if let Ok(leader) = broker.state.leader(-1).map(|leader| leader.high_watermark().offset)
+            && broker.is_running
             && leader > broker.log.start()
         {
             let offset = broker.log.start() + 1 + self.rng.below((leader - broker.log.start()) as u64) as i64;
