@@ -58,9 +58,15 @@ impl Log {
             let shortened = log.cut_file(&cut)?;
             let snapshots = log.producers.drop_snapshots(|snapshot| snapshot > cut.end);
             rename_snapshots(log.log_queue.home(), &snapshots)?;
+            // A stale file may have the name of a snapshot that was never written, because its flush is dropped now.
+            log.log_queue.remove_stale_snapshots(0)?;
             // New segments may have the same names.
             log.log_queue.home().sync_dir()?;
             log.log_queue.forget(&log.segments[cut.index..], None);
+            // The flush of a roll may be dropped before it has written the last index entries.
+            for segment in log.segments[..cut.index].iter().filter(|segment| segment.has_index_tail()) {
+                log.log_queue.touched(segment, false);
+            }
             log.log_queue.touched(&shortened, false);
             let segments = Arc::make_mut(&mut log.segments);
             segments.truncate(cut.index);

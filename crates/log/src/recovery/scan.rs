@@ -80,7 +80,19 @@ impl Loading {
                 }
                 Joint::Overlap => {}
             }
+            // A segment below the recovery point is scanned because an index is missing. The next start may not scan it
+            // again, so a crash must not leave it without its aborts.
+            let next = self.segments.get(index + 1).map(|next| next.base_offset());
+            let is_final = next.is_some_and(|next| next <= self.known_synced);
+            if is_final {
+                segment.forget_aborted();
+            } else {
+                segment.reset_aborted()?;
+            }
             let verdict = self.check_segment(&segment, &mut end)?;
+            if is_final {
+                segment.replace_aborted()?;
+            }
             self.report.scanned_segments += 1;
             if let Some(why) = verdict.bad {
                 if self.open.sync_recovered && self.was_synced(end) {
@@ -96,17 +108,17 @@ impl Loading {
             index += 1;
             if index < self.segments.len() {
                 segment.index_finish()?;
-                segment.write_index_files(false)?;
+                segment.write_index_files(is_final)?;
                 segment.write_aborted(false)?;
             } else {
                 segment.spill_index()?;
             }
         }
         // The next segment may begin at the recovery point. Then the following start does not scan this one again, so its
-        // time index must be complete.
-        if let Some(last) = self.segments.last().filter(|_| end <= self.open.recovery_point) {
+        // indexes must be complete.
+        if let Some(last) = self.segments.last().filter(|_| end <= self.known_synced) {
             last.index_finish()?;
-            last.write_index_files(true)?;
+            self.secure_indexes(self.segments.len() - 1..self.segments.len())?;
         }
         // A snapshot of the end comes with the next roll or close, synced.
         self.producers.set_end_offset(end);
@@ -210,7 +222,6 @@ impl Loading {
         let file = segment.file(OpenMode::Read)?;
         let mut window = Window::new(&*file, segment.size());
         let mut state = IndexState::new(segment.base_offset());
-        segment.reset_aborted()?;
         *end = (*end).max(segment.base_offset());
         let fault =
             |source| LogFault::from(DiskFault::new(DiskOp::Read, segment.path(FileKind::Log), source));

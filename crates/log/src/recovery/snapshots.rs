@@ -41,6 +41,8 @@ impl Loading {
     pub(super) fn write_snapshot(&mut self) -> Result<(), LogFault> {
         let Some((offset, bytes)) = self.producers.take_snapshot() else { return Ok(()) };
         let name = FileName::new(offset, FileKind::ProducerSnapshot);
+        // If a file of an earlier history were overwritten instead, a power cut could bring its content back.
+        self.home.remove_file(&name.to_string())?;
         write_file(&**self.home.disk(), &self.home.dir().join(name.to_string()), &bytes, false)?;
         self.log_queue.snapshot_is_new(offset);
         self.log_queue.names_changed();

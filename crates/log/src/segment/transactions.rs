@@ -5,7 +5,7 @@ use klamm_records::BatchHeader;
 use super::Segment;
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
-use crate::files::log_files::read_file;
+use crate::files::log_files::{read_file, replace_file};
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::transaction_index::{self, AbortedTxn};
 
@@ -116,6 +116,25 @@ impl Segment {
         }
         let name = FileName::new(self.base_offset, FileKind::TransactionIndex);
         Ok(self.home.remove_file(&name.to_string())?)
+    }
+
+    /// Like [`Segment::reset_aborted`], but leaves the file for [`Segment::replace_aborted`].
+    pub fn forget_aborted(&self) {
+        *self.transactions.lock() = Transactions::empty();
+    }
+
+    /// Replaces the file by the aborts in memory, so that a crash leaves either the old file or the new one.
+    pub fn replace_aborted(&self) -> Result<(), LogFault> {
+        let bytes: Vec<u8> =
+            self.with_aborted(|list| list.iter().flat_map(|txn| txn.to_bytes()).collect())?;
+        if bytes.is_empty() {
+            let name = FileName::new(self.base_offset, FileKind::TransactionIndex);
+            return Ok(self.home.remove_file(&name.to_string())?);
+        }
+        replace_file(&**self.home.disk(), &self.path(FileKind::TransactionIndex), &bytes)?;
+        let mut transactions = self.transactions.lock();
+        (transactions.in_file, transactions.has_file) = (bytes.len() / transaction_index::ENTRY_BYTES, true);
+        Ok(())
     }
 
     /// True when the file lacks aborts that memory has.

@@ -168,7 +168,7 @@ impl LogQueue {
     }
 
     /// Removes stale snapshots when more than `left` are there. One that a crash brings back is stale again.
-    fn remove_stale_snapshots(&self, left: usize) -> Result<(), LogFault> {
+    pub fn remove_stale_snapshots(&self, left: usize) -> Result<(), LogFault> {
         let stale = {
             let stale = &mut self.unsynced.lock().stale_snapshots;
             if stale.len() <= left {

@@ -8,6 +8,7 @@ mod golden;
 mod harness;
 mod hostile;
 mod indexes;
+mod leftovers;
 mod links;
 mod reading;
 mod recovery;

@@ -20,7 +20,7 @@ fn an_aborted_round_does_not_change_the_log() {
     assert!(groups.write_next().unwrap().is_none());
     assert_eq!(subject.values().len(), 6);
     // The next start removes the files of the aborted round.
-    let (subject, _) = subject.reopen(true);
+    let (subject, _) = subject.reopen(false);
     assert_eq!((subject.file_names(), subject.values().len()), (before, 6));
 }
 
