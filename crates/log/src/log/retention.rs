@@ -96,8 +96,9 @@ impl DeletedSegments {
         // could leave no segment, or only a later one, and the log would start there.
         if self.first.size() == 0 {
             self.first.file(OpenMode::CreateOrOpen)?;
+            self.log_queue.names_changed();
         }
-        home.sync_dir()?;
+        self.log_queue.sync_file_names()?;
         for segment in &self.segments {
             segment.rename_deleted(UNNUMBERED)?;
         }

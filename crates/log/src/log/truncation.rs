@@ -94,6 +94,7 @@ impl Log {
             remove_from_end(&home, &removed)?;
             let snapshots = log.producers.drop_snapshots(|_| true);
             rename_snapshots(&home, &snapshots)?;
+            log.log_queue.remove_stale_snapshots(0)?;
             log.epochs.clear();
             log.log_queue.write_epochs(&[])?;
             let first = new_segment(&home, offset, &log.config);

@@ -77,7 +77,7 @@ impl Loading {
         let (end, last) = self.walk_end(segment)?;
         if let Some(last) = last.filter(|_| end != self.open.recovery_point) {
             let (position, offset) = (last.position, last.base_offset);
-            let may_follow_gap = last.magic == 2 && offset > segment.base_offset();
+            let may_follow_gap = self.checkpointed > 0 && last.magic == 2 && offset > segment.base_offset();
             if may_follow_gap && segment.find(offset - 1, segment.size())? == Some(last) {
                 let why = Malformed::BadOffset { position, offset, expected: segment.base_offset() };
                 return Err(LogFault::malformed(segment.path(FileKind::Log), why));

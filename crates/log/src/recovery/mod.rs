@@ -94,6 +94,8 @@ struct Loading {
     open: OpenLog,
     /// Everything below had been synced before this start.
     known_synced: i64,
+    /// The recovery point in the checkpoint. That of `open` is lowered when more has to be scanned.
+    checkpointed: i64,
     /// Nothing was written since the recovery point, so the log needs no sync.
     is_untouched: bool,
     /// An index is invalid, so it is not enough to check the end.
@@ -166,6 +168,7 @@ impl Loading {
             home,
             log_queue,
             known_synced: if open.clean { i64::MAX } else { open.recovery_point },
+            checkpointed: open.recovery_point,
             open,
             must_scan: false,
             is_untouched: false,

@@ -26,6 +26,9 @@ pub(super) use crate::segment::verify::check_order;
 /// Bytes read at a time.
 const CHUNK: usize = 1 << 20;
 
+/// Minimum size of a gap that compaction is very unlikely to make an exact power of two.
+const LARGE_GAP: i64 = 1 << 16;
+
 /// How a segment lies to those that were scanned before it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Joint {
@@ -80,24 +83,24 @@ impl Loading {
                 }
                 Joint::Overlap => {}
             }
-            // A segment below the recovery point is scanned because an index is missing. The next start may not scan it
-            // again, so a crash must not leave it without its aborts.
-            let next = self.segments.get(index + 1).map(|next| next.base_offset());
-            let is_final = next.is_some_and(|next| next <= self.known_synced);
-            if is_final {
+            // The next start may not scan a synced segment again, so a crash must not leave it without its aborts.
+            let keeps_aborts = self.was_synced(segment.base_offset());
+            if keeps_aborts {
                 segment.forget_aborted();
             } else {
                 segment.reset_aborted()?;
             }
             let verdict = self.check_segment(&segment, &mut end)?;
-            if is_final {
+            self.report.scanned_segments += 1;
+            if let Some(why) =
+                verdict.bad.clone().filter(|_| self.open.sync_recovered && self.was_synced(end))
+            {
+                return Err(LogFault::malformed(segment.path(FileKind::Log), why));
+            }
+            if keeps_aborts {
                 segment.replace_aborted()?;
             }
-            self.report.scanned_segments += 1;
             if let Some(why) = verdict.bad {
-                if self.open.sync_recovered && self.was_synced(end) {
-                    return Err(LogFault::malformed(segment.path(FileKind::Log), why));
-                }
                 if joint == Joint::Overlap && verdict.good_bytes == 0 {
                     self.end_behind(first..index, end)?;
                     break;
@@ -108,7 +111,7 @@ impl Loading {
             index += 1;
             if index < self.segments.len() {
                 segment.index_finish()?;
-                segment.write_index_files(is_final)?;
+                segment.write_index_files(end <= self.known_synced)?;
                 segment.write_aborted(false)?;
             } else {
                 segment.spill_index()?;
@@ -253,8 +256,8 @@ impl Loading {
 
     /// Whether the gap between `end` and a batch comes from a flipped bit in its base offset, and not from compaction.
     ///
-    /// What follows the batch decides. If nothing does, the gap is accepted in a compacted log, and in any log whose
-    /// recovery point is the end of the batch.
+    /// The next batch, the next segment or the recovery point shows where the batch really ends. Without any of them,
+    /// only a large gap counts: a follower copies gaps, also after the topic's policy has changed to `delete`.
     fn has_flipped_offset(
         &self,
         segment: &Segment,
@@ -277,11 +280,12 @@ impl Loading {
         let next = next.or(self.segments.get(later).map(|later| later.base_offset()));
         let offsets = i64::from(batch.last_offset_delta) + 1;
         let claimed_end = batch.base_offset.saturating_add(offsets);
-        Ok(match next {
-            Some(next) if next >= claimed_end => false,
-            Some(next) if next == end.saturating_add(offsets) => true,
-            _ => !self.open.config.compact && claimed_end != self.known_synced,
-        })
+        let unflipped_end = end.saturating_add(offsets);
+        if next.is_some_and(|next| next >= claimed_end) || self.checkpointed == claimed_end {
+            return Ok(false);
+        }
+        let is_large = !self.open.config.compact && batch.base_offset - end >= LARGE_GAP;
+        Ok(is_large || next == Some(unflipped_end) || self.checkpointed == unflipped_end)
     }
 
     /// Checks that a batch follows the previous one, and updates the state. Returns the offset after the batch.

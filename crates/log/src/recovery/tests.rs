@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::disk::Disk;
 use crate::testing::{NOW_MS, Subject, tp};
 use crate::{Checkpoint, LogConfig, OpenLog};
 
@@ -219,36 +220,41 @@ fn a_segment_that_begins_inside_another_does_not_set_the_end_back() {
     }
 }
 
-/// Reopens a log of three batches after adding `shift` to the base offsets of those in `moved`.
-fn reopen_with_offsets_moved(moved: Range<usize>, shift: i64, config: LogConfig, clean: bool) -> (i64, u32) {
-    let mut subject = Subject::with(config);
+/// A closed log of three batches, with `shift` added to the base offsets of those in `moved`.
+fn with_offsets_moved(moved: Range<usize>, shift: i64, compact: bool) -> Subject {
+    let mut subject = Subject::with(LogConfig { compact, ..LogConfig::default() });
     (0..3).for_each(|n| subject.append(&format!("v{n}")));
     subject.log.close().unwrap();
-    subject.checkpoint(Checkpoint::RecoveryPoint, 3);
     let size = subject.log.size_in_bytes() as usize / 3;
     subject.disk.corrupt(std::path::Path::new("/data/t-0/00000000000000000000.log"), |bytes| {
         for index in moved {
             klamm_records::patch::set_base_offset(&mut bytes[index * size..], index as i64 + shift);
         }
     });
-    let (subject, recovery) = subject.reopen(clean);
-    (subject.log.ends().written.offset, recovery.kept_aside)
+    subject
+}
+
+fn end_after_start(subject: Subject, recovery_point: i64, clean: bool) -> i64 {
+    subject.checkpoint(Checkpoint::RecoveryPoint, recovery_point);
+    subject.reopen(clean).0.log.ends().written.offset
 }
 
 #[test]
 fn a_flipped_bit_in_a_base_offset_does_not_make_a_log_longer() {
-    for clean in [false, true] {
-        assert_eq!(reopen_with_offsets_moved(1..2, 1 << 30, LogConfig::default(), clean), (1, 1));
-        assert_eq!(reopen_with_offsets_moved(2..3, 1 << 30, LogConfig::default(), clean), (2, 1));
+    for (clean, compact) in [(false, false), (false, true), (true, false), (true, true)] {
+        assert_eq!(end_after_start(with_offsets_moved(1..2, 4, compact), 3, clean), 1);
+        assert_eq!(end_after_start(with_offsets_moved(2..3, 4, compact), 3, clean), 2);
     }
-    let compact = LogConfig { compact: true, ..LogConfig::default() };
-    assert_eq!(reopen_with_offsets_moved(1..2, 4, compact, false), (1, 1));
+    assert_eq!(end_after_start(with_offsets_moved(2..3, 1 << 30, false), 0, false), 2);
 }
 
 #[test]
 fn a_gap_that_compaction_explains_is_kept() {
-    // The policy may have been `compact` before.
-    assert_eq!(reopen_with_offsets_moved(1..3, 4, LogConfig::default(), false), (7, 0));
-    let compact = LogConfig { compact: true, ..LogConfig::default() };
-    assert_eq!(reopen_with_offsets_moved(2..3, 4, compact, false), (7, 0));
+    // A log that is not compacted may have been so before.
+    for (first, recovery_point, clean) in [(1, 0, false), (2, 0, false), (2, 0, true), (2, 7, true)] {
+        let subject = with_offsets_moved(first..3, 4, false);
+        subject.disk.remove_file(std::path::Path::new("/data/t-0/00000000000000000000.index")).unwrap();
+        assert_eq!(end_after_start(subject, recovery_point, clean), 7);
+    }
+    assert_eq!(end_after_start(with_offsets_moved(2..3, 1 << 30, true), 0, false), 3 + (1 << 30));
 }

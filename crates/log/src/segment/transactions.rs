@@ -120,20 +120,23 @@ impl Segment {
 
     /// Like [`Segment::reset_aborted`], but leaves the file for [`Segment::replace_aborted`].
     pub fn forget_aborted(&self) {
-        *self.transactions.lock() = Transactions::empty();
+        let mut transactions = self.transactions.lock();
+        *transactions = Transactions { has_file: transactions.has_file, ..Transactions::empty() };
     }
 
-    /// Replaces the file by the aborts in memory, so that a crash leaves either the old file or the new one.
+    /// Replaces the file if it differs from the aborts in memory. A crash leaves either the old file or the new one.
     pub fn replace_aborted(&self) -> Result<(), LogFault> {
-        let bytes: Vec<u8> =
-            self.with_aborted(|list| list.iter().flat_map(|txn| txn.to_bytes()).collect())?;
-        if bytes.is_empty() {
-            let name = FileName::new(self.base_offset, FileKind::TransactionIndex);
-            return Ok(self.home.remove_file(&name.to_string())?);
+        let list = self.with_aborted(<[AbortedTxn]>::to_vec)?;
+        let had_file = self.transactions.lock().has_file;
+        if list.is_empty() {
+            return self.reset_aborted();
         }
-        replace_file(&**self.home.disk(), &self.path(FileKind::TransactionIndex), &bytes)?;
+        if !had_file || !self.read_aborted().is_ok_and(|found| found == list) {
+            let bytes: Vec<u8> = list.iter().flat_map(|txn| txn.to_bytes()).collect();
+            replace_file(&**self.home.disk(), &self.path(FileKind::TransactionIndex), &bytes)?;
+        }
         let mut transactions = self.transactions.lock();
-        (transactions.in_file, transactions.has_file) = (bytes.len() / transaction_index::ENTRY_BYTES, true);
+        (transactions.in_file, transactions.has_file) = (list.len(), true);
         Ok(())
     }
 

@@ -146,9 +146,9 @@ impl LogQueue {
     pub fn touched(&self, segment: &Arc<Segment>, created: bool) {
         let mut unsynced = self.unsynced.lock();
         unsynced.names |= created;
-        match unsynced.segments.last_mut() {
-            Some(last) if Arc::ptr_eq(&last.segment, segment) => last.data = true,
-            _ => unsynced.segments.push(Touched { segment: segment.clone(), data: true }),
+        match unsynced.segments.iter_mut().rfind(|touched| Arc::ptr_eq(&touched.segment, segment)) {
+            Some(touched) => touched.data = true,
+            None => unsynced.segments.push(Touched { segment: segment.clone(), data: true }),
         }
     }
 

@@ -24,7 +24,7 @@ use crate::crash::explorer::{Effort, Explorer};
 use crate::crash::house::House;
 use crate::crash::memory::Memory;
 use crate::crash::world::World;
-use crate::harness::{DIR, bytes_of};
+use crate::harness::{DIR, bytes_of, headers};
 
 const SAMPLE: u64 = 150;
 /// Steps of the workload that fills the directories.
@@ -108,6 +108,18 @@ impl Subject {
         let points = dir.read_checkpoint(Checkpoint::RecoveryPoint).expect("undamaged it is read");
         let recovery_points = points.into_iter().map(|(name, point)| (name.to_string(), point)).collect();
         Subject { disk, memory, clean, files, answers, recovery_points }
+    }
+
+    /// Whether the damage only moves the last batch of a log by a small gap, after a crash (see invariant 17).
+    fn hides(&self, path: &Path, healthy: &[u8], damaged: &[u8]) -> bool {
+        let is_later = |other: &PathBuf| other.parent() == path.parent() && other.as_path() > path;
+        let Some(last) = headers(healthy).pop() else { return false };
+        let start = healthy.len() - last.size_in_bytes();
+        let (before, behind) = (..start + 6, start + 8..);
+        !self.clean
+            && !self.files[&Kind::Segment].iter().any(is_later)
+            && damaged.get(before) == healthy.get(before)
+            && damaged.get(behind.clone()) == healthy.get(behind)
     }
 }
 
@@ -292,7 +304,9 @@ fn damage_is_repaired_or_refused_by_name_randomized() {
         let disk = subject.disk.fork();
         let healthy = disk.image(path.parent().expect("a directory")).remove(&path).expect("a file");
         let mut damaged = healthy.clone();
-        if !damage.apply(&mut damaged, &mut rng) {
+        if !damage.apply(&mut damaged, &mut rng)
+            || (kind == Kind::Segment && subject.hides(&path, &healthy, &damaged))
+        {
             continue;
         }
         disk.corrupt(&path, |bytes| bytes.clone_from(&damaged));

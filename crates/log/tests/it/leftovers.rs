@@ -67,6 +67,22 @@ fn a_crash_while_indexes_are_rebuilt_loses_no_abort() {
     }
 }
 
+#[test]
+fn a_crash_during_the_scan_of_the_last_segment_loses_no_abort() {
+    let mut subject = Subject::create(&small_config());
+    roll(&mut subject);
+    abort_a_transaction(&mut subject);
+    subject.flush_turns().unwrap();
+    subject.log.close().unwrap();
+    subject.disk.remove_file(&subject.path("00000000000000000000.index")).unwrap();
+    subject.disk.record_crashes();
+    // The producer has expired, so nothing else shows that the log had transactions.
+    let later = || OpenLog { now_ms: 2 * NOW_MS, ..after_crash(3) };
+    for crash in subject.reopen(later()).0.disk.take_crashes() {
+        assert_eq!(aborted_from(&open_again(&crash, later()).unwrap().1, 1), [1]);
+    }
+}
+
 /// A log with segments at 0 and 2 whose producer has written sequence 0 only. The snapshot at 2 is from before a crash,
 /// and has sequence 1.
 fn with_stale_snapshot() -> Subject {

@@ -9,6 +9,7 @@ use super::*;
 fn an_aborted_round_does_not_change_the_log() {
     let mut subject = compacted();
     (0..6).for_each(|n| subject.append(&format!("v{n}")));
+    subject.log.close().unwrap();
     let before = subject.file_names();
     let end = subject.log.ends().written;
     let cleanable = subject.log.view().cleanable(&rules(), None, end.offset, NOW_MS).unwrap().unwrap();
@@ -20,7 +21,7 @@ fn an_aborted_round_does_not_change_the_log() {
     assert!(groups.write_next().unwrap().is_none());
     assert_eq!(subject.values().len(), 6);
     // The next start removes the files of the aborted round.
-    let (subject, _) = subject.reopen(false);
+    let (subject, _) = subject.reopen(true);
     assert_eq!((subject.file_names(), subject.values().len()), (before, 6));
 }
 

@@ -53,7 +53,7 @@ fn power_cut_at_every_operation_randomized() {
     }
     println!("{all:?}");
     // A few seeds leave out a rare step by chance.
-    assert!(incomplete * 3 <= runs, "too little happens in {incomplete} of {runs} runs");
+    assert!(incomplete <= runs / 5, "too little happens in {incomplete} of {runs} runs");
     assert!(
         all.points > 300 && all.during_recovery > 50 && all.reopened > 20 && all.replayed > 50,
         "{all:?}"
