@@ -126,10 +126,10 @@ impl UsageFault {
     }
 }
 
-/// The parser reads `-port` as several short flags, and names only `-p`.
+/// The parser reads `-port` as several short flags, and names only `-p`. A value after `=` may be a secret.
 fn whole_word(flag: String, words: &[OsString]) -> String {
     let is_short = flag.starts_with('-') && !flag.starts_with("--");
     let whole =
         words.iter().filter_map(|word| word.to_str()).find(|word| is_short && word.starts_with(&flag));
-    whole.map_or(flag, str::to_owned)
+    whole.and_then(|word| word.split('=').next()).map_or(flag, str::to_owned)
 }

@@ -89,6 +89,7 @@ fn invalid_command_lines_are_explained() {
         ("klamm dev --ephemeral=yes", "--ephemeral takes no value"),
         ("klamm dev -port 1", "dev has no option -port; did you mean --port?"),
         ("klamm schema-registry-start -daemon a", "schema-registry has no option -daemon"),
+        ("klamm dev -Dpassword=secret", "dev has no option -Dpassword"),
         ("klamm dev here", "dev has no option here"),
         ("klamm serve a b", "serve takes only one properties file; unexpected argument b"),
         ("klamm serve a --port 1", "serve has no option --port"),
