@@ -106,7 +106,9 @@ impl Cluster {
             (Phase::Recovery..Phase::Stopped).contains(&node.phase()) && epoch == Some(dead.epoch)
         });
         // A firewall that resets connections and refuses new ones looks the same as a dead process.
-        let is_refused = self.now.mono < self.network.refused_until;
+        // A refusal may still be on its way when the firewall opens.
+        let until = self.network.refused_until;
+        let is_refused = until > Mono::ZERO && self.now.mono < until.plus_ms(PROBE_TIMEOUT_MS.into());
         assert!(!is_live || is_refused, "broker {} runs in epoch {}: {event}", dead.id, dead.epoch);
     }
 }
