@@ -92,9 +92,7 @@ impl Loading {
             }
             let verdict = self.check_segment(&segment, &mut end)?;
             self.report.scanned_segments += 1;
-            if let Some(why) =
-                verdict.bad.clone().filter(|_| self.open.sync_recovered && self.was_synced(end))
-            {
+            if let Some(why) = verdict.bad.filter(|_| self.open.sync_recovered && self.was_synced(end)) {
                 return Err(LogFault::malformed(segment.path(FileKind::Log), why));
             }
             if keeps_aborts {
