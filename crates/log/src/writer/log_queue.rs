@@ -400,7 +400,8 @@ impl LogQueue {
         let _names_io = self.names_io.lock();
         // Taken back before the sync: a name that comes in between needs the next one.
         let changed = std::mem::take(&mut self.unsynced.lock().names);
-        if changed { Ok(self.home.sync_dir()?) } else { Ok(()) }
+        // Without a descriptor nothing was synced, and the log stays online.
+        if changed { Ok(self.home.sync_dir().inspect_err(|_| self.names_changed())?) } else { Ok(()) }
     }
 
     fn sync_metadata_file(&self, dir: &Path) -> Result<(), DiskFault> {
