@@ -107,13 +107,7 @@ impl Loading {
             }
             self.log_queue.touched(&segment, false);
             index += 1;
-            if index < self.segments.len() {
-                segment.index_finish()?;
-                segment.write_index_files(end <= self.known_synced)?;
-                segment.write_aborted(false)?;
-            } else {
-                segment.spill_index()?;
-            }
+            self.write_indexes(&segment, index == self.segments.len(), end)?;
         }
         // The next segment may begin at the recovery point. Then the following start does not scan this one again, so its
         // indexes must be complete.
@@ -124,6 +118,16 @@ impl Loading {
         // A snapshot of the end comes with the next roll or close, synced.
         self.producers.set_end_offset(end);
         Ok(end)
+    }
+
+    /// Writes the indexes of a segment that was checked and ends at `end`.
+    fn write_indexes(&self, segment: &Segment, is_last: bool, end: i64) -> Result<(), LogFault> {
+        if is_last {
+            return segment.spill_index();
+        }
+        segment.index_finish()?;
+        segment.write_index_files(end <= self.known_synced)?;
+        segment.write_aborted(false)
     }
 
     /// How a segment relates to a log that ends at `end`.
