@@ -14,14 +14,29 @@ const UNREACHABLE_MS: u64 = 100;
 /// Interval at which the candidates of a split vote ask for votes again, in the order of their ids. The first waits too,
 /// because a winner may still announce itself.
 const TURN_MS: i64 = 100;
+/// Pause between the pre-vote of a majority and the last question to an unreachable leader. Refusals of earlier
+/// connections arrive in this time.
+const CONFIRMATION_MS: i64 = 10;
+
+/// Whether an unreachable leader still refuses connections when a majority can be reached. A firewall may have refused
+/// all voters, and opened between the question to the leader and those to the others.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Confirmation {
+    #[default]
+    NotNeeded,
+    AwaitsMajority,
+    /// The leader is asked at `ask_again_at`.
+    Due,
+    /// The leader has neither answered nor refused the connection.
+    Asked,
+}
 
 /// Responses to a nominee, by voter.
 #[derive(Clone, Debug, Default)]
 pub struct Votes {
     answers: SortedMap<i32, bool>,
     ask_again_at: Mono,
-    /// The leader that could not be reached was asked too, and has neither answered nor refused the connection.
-    awaits_leader: bool,
+    confirmation: Confirmation,
 }
 
 impl Votes {
@@ -130,7 +145,7 @@ impl Quorum {
             }
             Role::Follower { epoch, leader_id } => self.become_prospective(epoch, Some(leader_id), now),
             Role::Prospective { .. } => {
-                self.votes.awaits_leader = false;
+                self.votes.confirmation = Confirmation::NotNeeded;
                 self.count_votes(now).unwrap_or_else(|| self.lose_pre_vote(now))
             }
             Role::Resigned { epoch } => {
@@ -147,6 +162,9 @@ impl Quorum {
         self.role = Role::Prospective { epoch };
         (self.lost_leader, self.is_unreachable) = (lost_leader, self.is_unreachable && lost_leader.is_some());
         self.stand(now);
+        if self.is_unreachable && lost_leader.is_some_and(|id| self.voters().get(id).is_some()) {
+            self.votes.confirmation = Confirmation::AwaitsMajority;
+        }
         self.count_votes(now).unwrap_or_else(|| self.ask_for_votes(now))
     }
 
@@ -161,7 +179,7 @@ impl Quorum {
     /// Begins to count votes, with the own one.
     pub(super) fn stand(&mut self, now: Mono) {
         let answers = SortedMap::from([(self.local.key.id, true)]);
-        self.votes = Votes { answers, ask_again_at: now, awaits_leader: false };
+        self.votes = Votes { answers, ask_again_at: now, confirmation: Confirmation::NotNeeded };
         self.deadline = self.election_deadline(now);
     }
 
@@ -170,9 +188,9 @@ impl Quorum {
     pub(super) fn ask_for_votes(&mut self, now: Mono) -> Vec<Action> {
         self.votes.ask_again_at = now.plus_ms(ASK_AGAIN_MS);
         let is_pre_vote = matches!(self.role, Role::Prospective { .. });
-        // With each question, because the others may be reachable again together with the leader.
-        let asks_leader = self.lost_leader().is_some_and(|id| self.voters().get(id).is_some());
-        self.votes.awaits_leader = asks_leader && self.is_unreachable;
+        if self.votes.confirmation == Confirmation::Due {
+            self.votes.confirmation = Confirmation::Asked;
+        }
         let is_open = |id: &i32| match self.votes.answers.get(id) {
             None => true,
             Some(is_granted) => is_pre_vote && !is_granted,
@@ -209,7 +227,13 @@ impl Quorum {
         let has_lost = self.count(false) > self.voters().len() - majority;
         match self.role {
             // The others may have lost the leader for the same reason. Its own response decides.
-            Role::Prospective { .. } if has_won && self.votes.awaits_leader => None,
+            Role::Prospective { .. } if has_won && self.votes.confirmation != Confirmation::NotNeeded => {
+                if self.votes.confirmation == Confirmation::AwaitsMajority {
+                    self.votes.confirmation = Confirmation::Due;
+                    self.votes.ask_again_at = now.plus_ms(CONFIRMATION_MS);
+                }
+                None
+            }
             Role::Prospective { .. } if has_won => {
                 let persist = self.become_candidate(now);
                 let next = self.count_votes(now).unwrap_or_else(|| self.ask_for_votes(now));
@@ -266,8 +290,10 @@ impl Quorum {
                 self.deadline = self.deadline.min(soon);
                 Vec::new()
             }
-            Role::Prospective { .. } if self.votes.awaits_leader && self.lost_leader == Some(voter_id) => {
-                self.votes.awaits_leader = false;
+            Role::Prospective { .. }
+                if self.votes.confirmation == Confirmation::Asked && self.lost_leader == Some(voter_id) =>
+            {
+                self.votes.confirmation = Confirmation::NotNeeded;
                 self.count_votes(now).unwrap_or_default()
             }
             _ => Vec::new(),

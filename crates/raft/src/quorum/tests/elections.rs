@@ -75,6 +75,14 @@ fn would_vote(voter_id: i32) -> Event {
     Event::Voted { voter_id, epoch: 4, is_pre_vote: true, is_granted: true }
 }
 
+/// The leader refuses the question that follows the pre-vote of a majority.
+fn refuse_last_question(quorum: &mut Quorum) {
+    let ask = Action::Send(ToControllers::AskForVotes { epoch: 4, is_pre_vote: true, voters: vec![2] });
+    assert_eq!(quorum.next_deadline(), Mono::ZERO.plus_ms(10));
+    assert_eq!(quorum.step(Event::Tick, quorum.next_deadline()), Ok(vec![ask]));
+    quorum.tell(Event::Unreachable { voter_id: 2 }).expect("served");
+}
+
 #[test]
 fn a_follower_that_cannot_reach_the_leader_stands_when_the_leader_refuses_its_question_too() {
     for events in [
@@ -83,9 +91,10 @@ fn a_follower_that_cannot_reach_the_leader_stands_when_the_leader_refuses_its_qu
     ] {
         let mut quorum = without_leader();
         for event in events {
-            assert_eq!(quorum.role(), Role::Prospective { epoch: 4 });
             quorum.tell(event).expect("served");
+            assert_eq!(quorum.role(), Role::Prospective { epoch: 4 }, "a firewall may have opened since");
         }
+        refuse_last_question(&mut quorum);
         assert_eq!(quorum.role(), Role::Candidate { epoch: 5 });
     }
 }
@@ -95,9 +104,8 @@ fn only_the_first_split_vote_after_an_unreachable_leader_ends_early() {
     let vote = |epoch, is_pre_vote, is_granted| Event::Voted { voter_id: 3, epoch, is_pre_vote, is_granted };
     let timeout = Mono::ZERO.plus_ms(Timeouts::default().election_ms);
     let mut quorum = without_leader();
-    for event in [would_vote(3), Event::Unreachable { voter_id: 2 }] {
-        quorum.tell(event).expect("served");
-    }
+    quorum.tell(would_vote(3)).expect("served");
+    refuse_last_question(&mut quorum);
     assert!(quorum.deadline >= timeout, "voter 3 has not answered");
     quorum.tell(vote(5, false, false)).expect("served");
     assert_eq!(quorum.deadline, Mono::ZERO.plus_ms(100));
