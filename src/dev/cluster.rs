@@ -13,7 +13,7 @@
 //! not stop the others.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io::Write;
 use std::net::TcpStream;
 use std::os::unix::process::CommandExt;
@@ -23,8 +23,8 @@ use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use klamm_assembly::{
-    ConsoleSettings, INPUT_END_VARIABLE, Properties, RealDisk, RegistrySettings, ServerFault, Settings,
-    StartFault, dev_properties, forward_signals,
+    ConsoleSettings, Disk, DiskLock, INPUT_END_VARIABLE, Properties, RealDisk, RegistrySettings, ServerFault,
+    Settings, StartFault, dev_properties, forward_signals,
 };
 use klamm_server::listener::{Bound, bind};
 use klamm_tool_base::command_line::print_stream::print_error;
@@ -78,15 +78,13 @@ pub fn run(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Res
     done.and(stopped)
 }
 
-/// Locks the directory against another cluster, until the file is closed.
-fn lock(arguments: &DevArguments, dir: &Path) -> Result<File, CommandFault> {
+/// Locks the directory against another cluster, until the result is dropped.
+fn lock(arguments: &DevArguments, dir: &Path) -> Result<Box<dyn DiskLock>, CommandFault> {
     let path = dir.join(".lock");
-    let file = fs::create_dir_all(dir).and_then(|()| File::create(&path));
-    let file = file.map_err(at(&path))?;
-    match file.try_lock() {
-        Ok(()) => Ok(file),
-        Err(TryLockError::Error(source)) => Err(at(&path)(source)),
-        Err(TryLockError::WouldBlock) => {
+    let lock = fs::create_dir_all(dir).and_then(|()| RealDisk.lock(&path));
+    match lock.map_err(at(&path))? {
+        Some(lock) => Ok(lock),
+        None => {
             if let Some(port) = port_of_first(dir) {
                 return Err(CommandFault::DevRunning { dir: dir.to_owned(), port });
             }

@@ -30,6 +30,7 @@ pub use klamm_config::properties::MalformedEscape;
 pub use klamm_config::settings::{ConsoleSettings, RegistrySettings, dev_properties};
 pub use klamm_config::{ConfigFault, Properties, Settings, SettingsFindings, nearest, parse_properties};
 pub use klamm_log::disk::real::RealDisk;
+pub use klamm_log::disk::{Disk, DiskLock};
 pub use klamm_log::{LogDir, LogFault, Replayed};
 pub use klamm_node::StartFault;
 pub use klamm_transport::tls::{Issued, Profile};

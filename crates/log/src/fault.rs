@@ -184,6 +184,12 @@ impl LogFault {
         matches!(op, DiskOp::Create | DiskOp::CreateDir | DiskOp::Write | DiskOp::SetLen) && is_full(source)
     }
 
+    /// Whether a removal has failed because a file is still open: NFS and FUSE keep such a file under a hidden name.
+    pub fn is_still_open(&self) -> bool {
+        let LogFault::Disk(DiskFault { op: DiskOp::Remove, source, .. }) = self else { return false };
+        matches!(source.kind(), io::ErrorKind::DirectoryNotEmpty | io::ErrorKind::ResourceBusy)
+    }
+
     /// Whether the disk has not failed, so that the operation may succeed later.
     pub fn is_temporary(&self) -> bool {
         self.is_out_of_descriptors() || self.is_out_of_space()

@@ -11,9 +11,10 @@ use crate::directory::metadata_dir;
 use crate::disk::{Disk, DiskLock, DiskSpace, EntryKind};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::files::cache::FileCache;
+use crate::files::file_system::FileSystem;
 use crate::files::log_files::{
     LogFiles, dir_exists, name_of, names_of, read_counted_file, read_file, remove_tree, replace_file,
-    sync_dir, sync_file_systems, write_file,
+    sync_dir, write_file,
 };
 use crate::files::segment_count::SegmentCount;
 use crate::format::log_summaries::LogSummary;
@@ -104,9 +105,10 @@ impl LogDir {
             disk.lock(&lock_path).map_err(|source| DiskFault::new(DiskOp::Lock, &*lock_path, source))?;
         let Some(lock) = lock else { return Err(LogFault::Locked { path: path.into() }) };
         let files = Arc::new(FileCache::new(disk.clone(), OPEN_FILES_MAX));
+        let file_system = FileSystem::open(disk.clone(), &path)?;
         Ok(LogDir {
-            replayed: replay(&*disk, &path)?,
-            wal: Arc::new(Wal::new(disk.clone(), path.clone())),
+            replayed: replay(&*disk, &path, &file_system)?,
+            wal: Arc::new(Wal::new(disk.clone(), path.clone(), file_system)),
             disk,
             path,
             files,
@@ -394,7 +396,7 @@ impl LogDir {
         for log in rest {
             outcome.note(log.close());
         }
-        if unsynced.len() < MANY_LOGS {
+        if unsynced.len() < MANY_LOGS || !self.wal.file_system().can_sync() {
             for log in unsynced {
                 outcome.note(log.close());
             }
@@ -420,7 +422,7 @@ impl LogDir {
     }
 
     fn sync_file_system(&self) -> Result<(), LogFault> {
-        Ok(sync_file_systems(&*self.disk, &self.path)?)
+        Ok(self.wal.file_system().sync()?)
     }
 
     /// Renames a log's directory to `<topic>-<partition>.<32 hex>-delete`; views can still read their open files.
@@ -460,6 +462,9 @@ impl LogDir {
     /// fault.
     pub fn remove_deleted(&self, dir: &PartitionDir, most: usize) -> Result<bool, LogFault> {
         assert_eq!(dir.kind, DirKind::Delete, "{} is not marked as deleted", dir.name);
+        // The write-ahead log keeps segments open, and with them their space.
+        let name = partition_dir_name::live_name(&dir.topic_partition);
+        self.wal.release(&name, |segment| segment.home().is_removed())?;
         // No sync: files that are back after a crash are removed after the next start.
         Ok(remove_tree(&*self.disk, &self.path.join(&dir.name), &mut { most })?)
     }

@@ -8,7 +8,7 @@
 //! | A summary is not used when | which detects |
 //! |---|---|
 //! | the clean-shutdown marker is missing, or has another broker epoch | a crash; another process, also Kafka |
-//! | the log's directory has another modification time | files that were added, removed, replaced or copied |
+//! | the log's directory has another ctime | files that were added, removed or replaced; a copy, also one that keeps modification times |
 //! | the last segment has another size, or the recovery point another offset | a log that was extended or truncated |
 
 use std::path::Path;
@@ -42,9 +42,8 @@ impl LogDir {
         dir: &mut PartitionDir,
         summaries: &LogSummaries,
     ) -> Result<Option<LogSummary>, LogFault> {
-        let is_current = |summary: &LogSummary| {
-            self.modified_ms(&self.path().join(&dir.name)) == Some(summary.modified_ms)
-        };
+        let is_current =
+            |summary: &LogSummary| self.changed_ms(&self.path().join(&dir.name)) == Some(summary.changed_ms);
         let summary = summaries.get(&dir.name).filter(is_current);
         dir.topic_id = match &summary {
             Some(summary) => Some(summary.topic_id),
@@ -75,12 +74,12 @@ impl LogDir {
     fn summarize(&self, log: &Log, before: &LogSummaries) -> Option<(String, LogSummary)> {
         let name = live_name(log.topic_partition());
         let dir = self.path().join(&name);
-        let modified_ms = self.modified_ms(&dir)?;
-        let files = match before.get(&name).filter(|before| before.modified_ms == modified_ms) {
+        let changed_ms = self.changed_ms(&dir)?;
+        let files = match before.get(&name).filter(|before| before.changed_ms == changed_ms) {
             Some(before) => before.files,
             None => self.final_files(&dir)?,
         };
-        Some((name, log.summary(modified_ms, files)?))
+        Some((name, log.summary(changed_ms, files)?))
     }
 
     /// `None` when the next start has to remove or rename some files.
@@ -90,7 +89,7 @@ impl LogDir {
         are_final.then(|| names.iter().filter_map(|name| FileName::parse(name)).collect())
     }
 
-    fn modified_ms(&self, dir: &Path) -> Option<i64> {
-        self.disk().stat(dir).ok().map(|stat| stat.modified_ms)
+    fn changed_ms(&self, dir: &Path) -> Option<i64> {
+        self.disk().stat(dir).ok().map(|stat| stat.changed_ms)
     }
 }

@@ -1,4 +1,4 @@
-//! File systems: this crate accesses files only through these two traits.
+//! File systems: this crate accesses files only through these traits.
 //!
 //! * [`real`] – the operating system's files; the only module of this crate that uses `std::fs`.
 //! * `sim` (feature `sim`) – a disk in memory that can lose what was not synced.
@@ -56,6 +56,8 @@ pub struct FileStat {
     pub len: u64,
     /// Last change of the content, wall clock, ms since 1970.
     pub modified_ms: i64,
+    /// Last change of the content or the attributes. A copy or a restore cannot keep it.
+    pub changed_ms: i64,
 }
 
 /// Size and free space of a file system, in bytes.
@@ -68,6 +70,13 @@ pub struct DiskSpace {
 
 /// An exclusive lock on a directory, released on drop.
 pub trait DiskLock: Send + Sync {}
+
+/// A whole file system.
+pub trait DiskFileSystem: Send + Sync {
+    /// Makes all writes durable (syncfs). Faster than many single syncs, but slower than a few, because it includes the files
+    /// of other processes. After a failure, all further calls fail.
+    fn sync(&self) -> io::Result<()>;
+}
 
 /// A file system, or the part of one below some directory.
 ///
@@ -97,9 +106,9 @@ pub trait Disk: Send + Sync {
     /// Makes creations, renames and removals of the directory's entries durable.
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
 
-    /// Makes all writes to the file system of `dir` durable (syncfs). Faster than many single syncs, but slower than a few,
-    /// because it includes the files of other processes.
-    fn sync_file_system(&self, dir: &Path) -> io::Result<()>;
+    /// The file system of `dir`, if one sync of it makes everything below `dir` durable and reports errors. That does not
+    /// include the targets of links.
+    fn file_system(&self, dir: &Path) -> io::Result<Option<Box<dyn DiskFileSystem>>>;
 
     /// The file system that holds `dir`.
     fn space(&self, dir: &Path) -> io::Result<DiskSpace>;
@@ -138,6 +147,11 @@ pub trait DiskFile: Send + Sync {
     /// Writes the file to the disk in small parts before a sync, so that syncs of other files wait for one part instead of
     /// all. It makes nothing durable, but an error counts as a failed sync.
     fn write_back_in_steps(&self) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Drops the cached pages that need not be written. After a failed sync, these include bytes that the disk lacks.
+    fn drop_clean_pages(&self) -> io::Result<()> {
         Ok(())
     }
 

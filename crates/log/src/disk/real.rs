@@ -1,5 +1,7 @@
 //! The operating system's files.
 
+mod fcntl;
+mod file_system;
 mod removal;
 #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
 mod write_back;
@@ -12,10 +14,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use rustix::fs::FlockOperation;
-
 use super::syncs::Syncs;
-use super::{DirEntry, Disk, DiskFile, DiskLock, DiskSpace, EntryKind, FileStat, OpenMode};
+use super::{DirEntry, Disk, DiskFile, DiskFileSystem, DiskLock, DiskSpace, EntryKind, FileStat, OpenMode};
 
 /// Maximum number of slices in one call (`IOV_MAX` on Linux).
 const IOV_MAX: usize = 1024;
@@ -53,7 +53,8 @@ impl Disk for RealDisk {
     fn stat(&self, path: &Path) -> io::Result<FileStat> {
         let metadata = fs::metadata(path).map_err(|error| explain_not_found(path, error))?;
         let modified_ms = metadata.mtime() * 1000 + metadata.mtime_nsec() / 1_000_000;
-        Ok(FileStat { len: metadata.len(), modified_ms })
+        let changed_ms = metadata.ctime() * 1000 + metadata.ctime_nsec() / 1_000_000;
+        Ok(FileStat { len: metadata.len(), modified_ms, changed_ms })
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
@@ -102,8 +103,8 @@ impl Disk for RealDisk {
         File::open(dir)?.sync_all()
     }
 
-    fn sync_file_system(&self, dir: &Path) -> io::Result<()> {
-        Ok(rustix::fs::syncfs(File::open(dir)?)?)
+    fn file_system(&self, dir: &Path) -> io::Result<Option<Box<dyn DiskFileSystem>>> {
+        file_system::open(dir)
     }
 
     fn space(&self, dir: &Path) -> io::Result<DiskSpace> {
@@ -114,15 +115,7 @@ impl Disk for RealDisk {
 
     fn lock(&self, path: &Path) -> io::Result<Option<Box<dyn DiskLock>>> {
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
-        // Both kinds of locks, since neither sees the other: Java's FileChannel.tryLock takes a POSIX record lock, which
-        // excludes Kafka; flock excludes a second instance of Klamm, also within this process.
-        let taken = rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive)
-            .and_then(|()| rustix::fs::fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive));
-        match taken {
-            Ok(()) => Ok(Some(Box::new(RealLock(file)))),
-            Err(rustix::io::Errno::WOULDBLOCK | rustix::io::Errno::ACCESS) => Ok(None),
-            Err(error) => Err(error.into()),
-        }
+        Ok(fcntl::try_lock(&file)?.then(|| Box::new(RealLock(file)) as _))
     }
 
     fn set_read_only(&self, path: &Path) -> io::Result<()> {
@@ -173,6 +166,10 @@ impl DiskFile for RealFile {
     fn write_back_in_steps(&self) -> io::Result<()> {
         let len = self.len()?;
         self.1.run(|| write_back::in_steps(&self.0, len))
+    }
+
+    fn drop_clean_pages(&self) -> io::Result<()> {
+        Ok(rustix::fs::fadvise(&self.0, 0, None, rustix::fs::Advice::DontNeed)?)
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {

@@ -59,6 +59,12 @@ struct Held {
 }
 
 impl FileSlot {
+    /// Closes the file, unless a reader holds it.
+    pub fn close(&self) {
+        let held = self.held.lock().take();
+        drop(held);
+    }
+
     /// Stores an opened file, unless another thread has opened it for writing meanwhile; returns the descriptor that is
     /// not needed.
     fn put(&self, new: Held) -> Option<Held> {

@@ -17,7 +17,7 @@ use crate::files::segment_count::SegmentCount;
 /// Deletion number of segments whose offsets are not written again: their files are called `.deleted` without a number.
 pub const UNNUMBERED: u64 = 1;
 
-/// Minimum number of logs for which [`sync_file_systems`] replaces single syncs while the node is running. It is high
+/// Minimum number of logs for which a sync of the file system replaces single syncs while the node is running. It is high
 /// because that call also waits for the records of all other topics.
 pub const MANY_SYNCS: usize = 256;
 
@@ -31,6 +31,8 @@ pub struct LogFiles {
     dir: RwLock<Arc<Path>>,
     /// The first failed write or sync; never reset.
     fault: FirstFault,
+    /// The failed sync of the directory, which need not be the first fault.
+    failed_sync: FirstFault,
     /// The log is deleted, and its directory is or will be renamed: pending writes are dropped.
     removed: AtomicBool,
 }
@@ -43,6 +45,7 @@ impl LogFiles {
             replacements: AtomicU64::new(UNNUMBERED),
             dir: RwLock::new(dir.into()),
             fault: FirstFault::default(),
+            failed_sync: FirstFault::default(),
             removed: AtomicBool::new(false),
         }
     }
@@ -97,12 +100,15 @@ impl LogFiles {
     /// # Errors
     /// After a failed sync the log is offline, and no further one is tried: it could succeed without the lost names.
     pub fn sync_dir(&self) -> Result<(), DiskFault> {
-        if let Some(LogFault::Disk(fault)) = self.fault() {
+        // After a write that has lacked space, the write-ahead log still needs this sync.
+        let lasting = self.fault().filter(|fault| !fault.is_temporary());
+        if let Some(LogFault::Disk(fault)) = self.failed_sync.get().or(lasting) {
             return Err(fault.clone());
         }
         sync_dir(&**self.disk(), &self.dir()).inspect_err(|fault| {
             // Otherwise the directory could not be opened, and nothing was tried.
             if !fault.is_not_found() && !is_out_of_descriptors(&fault.source) {
+                self.failed_sync.set(fault.clone().into());
                 self.fail(fault.clone().into());
             }
         })
@@ -128,15 +134,6 @@ pub fn name_of(dir: &Path) -> &str {
 /// Makes creations, renames and removals in a directory durable.
 pub fn sync_dir(disk: &dyn Disk, dir: &Path) -> Result<(), DiskFault> {
     disk.sync_dir(dir).map_err(|source| DiskFault::new(DiskOp::SyncDir, dir, source))
-}
-
-/// Makes everything in a log directory durable, also in partitions that are links to other file systems.
-pub fn sync_file_systems(disk: &dyn Disk, log_dir: &Path) -> Result<(), DiskFault> {
-    let entries = disk.list(log_dir).map_err(|source| DiskFault::new(DiskOp::List, log_dir, source))?;
-    let links = entries.iter().filter(|entry| entry.is_link && entry.kind == EntryKind::Directory);
-    links.map(|link| log_dir.join(&link.name)).chain([log_dir.to_owned()]).try_for_each(|dir| {
-        disk.sync_file_system(&dir).map_err(|source| DiskFault::new(DiskOp::SyncFileSystem, dir, source))
-    })
 }
 
 /// Whether a directory exists.

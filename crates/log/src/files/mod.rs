@@ -2,8 +2,10 @@
 //!
 //! * [`cache`] – the limit of open descriptors; [`segment_count`] – the limit of segments
 //! * [`log_files`] – directory and state of one log; `first_fault` – the fault that has taken it offline
+//! * `file_system` – one sync for all files of a log directory
 
 pub mod cache;
+pub(crate) mod file_system;
 pub(crate) mod first_fault;
 pub mod log_files;
 pub mod segment_count;

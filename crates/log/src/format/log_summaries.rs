@@ -29,8 +29,8 @@ const VERSION: i16 = 0;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogSummary {
     pub(crate) topic_id: Uuid,
-    /// When a file of the log's directory was last created, renamed or removed, wall clock in ms.
-    pub(crate) modified_ms: i64,
+    /// The ctime of the log's directory, wall clock in ms.
+    pub(crate) changed_ms: i64,
     /// The files in that directory; none has a suffix.
     pub(crate) files: Vec<FileName>,
     pub(crate) end: i64,
@@ -78,7 +78,7 @@ pub fn decode(file: Bytes) -> Option<(i64, LogSummaries)> {
 fn read_summary(reader: &mut Reader) -> Option<LogSummary> {
     Some(LogSummary {
         topic_id: reader.uuid().ok()?,
-        modified_ms: reader.i64().ok()?,
+        changed_ms: reader.i64().ok()?,
         files: read_list(reader, |reader| {
             Some(FileName::new(reader.i64().ok()?, *FileKind::ALL.get(reader.i8().ok()? as usize)?))
         })?,
@@ -132,7 +132,7 @@ pub fn encode(broker_epoch: i64, logs: impl Iterator<Item = (String, LogSummary)
 
 fn summary_bytes(summary: &LogSummary) -> Vec<u8> {
     let mut bytes = summary.topic_id.0.to_vec();
-    bytes.extend(summary.modified_ms.to_be_bytes());
+    bytes.extend(summary.changed_ms.to_be_bytes());
     bytes.extend((summary.files.len() as u32).to_be_bytes());
     for file in &summary.files {
         bytes.extend(file.base_offset.to_be_bytes());

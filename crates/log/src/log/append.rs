@@ -16,6 +16,9 @@ use crate::segment::index::EntryCounts;
 use crate::segment::scan::BatchHead;
 use crate::writer::{Append, AppendSync, OpKind, Roll, STAMPED_BYTES, WriteOp};
 
+/// Maximum number of entries in the producer snapshots of a log that wait for the disk, about 10 MB.
+const WAITING_PRODUCERS_MAX: usize = 200_000;
+
 /// Where a batch comes from, which decides how strictly its producer is checked (Kafka: `AppendOrigin`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AppendOrigin {
@@ -355,12 +358,9 @@ impl Log {
         old.index_finish().expect("the indexes of the active segment are in memory");
         self.producers.set_end_offset(base_offset);
         self.unfinished_rolls.push_back(base_offset);
-        // While the last one still waits to be written, another would only take memory: loading reads the batches instead.
-        let waits = self.snapshot_on_its_way > self.ends.recovery_point;
-        let snapshot = if waits { None } else { self.producers.take_snapshot() };
-        if let Some((offset, _)) = snapshot {
-            self.snapshot_on_its_way = offset;
-        }
+        // Kafka needs the snapshot to copy the segment to remote storage. Loading reads the batches if it is missing.
+        let waiting = (self.unfinished_rolls.len() - 1) * self.producers.producers().len();
+        let snapshot = if waiting > WAITING_PRODUCERS_MAX { None } else { self.producers.take_snapshot() };
         let new = new_segment(self.log_queue.home(), base_offset, &self.config);
         Arc::make_mut(&mut self.segments).push(new);
         self.active = ActiveSegment {

@@ -57,9 +57,6 @@ pub struct Log {
     first_unstable: Option<LogOffset>,
     /// Where segments begin whose predecessors are not finished on the disk yet.
     unfinished_rolls: VecDeque<i64>,
-    /// Offset of the last producer snapshot that a roll has taken. The snapshot is on the disk once the recovery point
-    /// has reached this offset.
-    snapshot_on_its_way: i64,
     syncs: SyncState,
     jitter: SeededRng,
     truncations: u64,
@@ -139,7 +136,6 @@ impl Log {
             epochs_changed: parts.epochs_changed,
             first_unstable: None,
             unfinished_rolls: VecDeque::new(),
-            snapshot_on_its_way: 0,
             syncs,
             jitter,
             truncations: 0,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use klamm_records::{BatchView, NO_PRODUCER_ID};
 
 use crate::fault::{LogFault, Malformed};
-use crate::files::log_files::read_counted_file;
+use crate::files::log_files::{read_counted_file, write_file};
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::producer_snapshot::{self, ProducerSnapshotEntry};
 use crate::format::transaction_index::AbortedTxn;
@@ -76,6 +76,20 @@ impl ProducerLoad<'_> {
         Ok(bad_snapshots)
     }
 
+    /// Writes a snapshot at the producer state's end, unless one exists. It is not synced, because its checksum shows
+    /// whether it has survived a crash.
+    pub fn write_snapshot(&mut self) -> Result<(), LogFault> {
+        let Some((offset, bytes)) = self.producers.take_snapshot() else { return Ok(()) };
+        let name = FileName::new(offset, FileKind::ProducerSnapshot);
+        let home = self.log_queue.home();
+        // If a file of an earlier history were overwritten instead, a power cut could bring its content back.
+        home.remove_file(&name.to_string())?;
+        write_file(&**home.disk(), &home.dir().join(name.to_string()), &bytes, false)?;
+        self.log_queue.snapshot_is_new(offset);
+        self.log_queue.names_changed();
+        Ok(())
+    }
+
     /// Drops all snapshots except those at the base offsets of segments, and the newest one if it lies behind all of
     /// them.
     fn drop_stray_snapshots(&mut self) {
@@ -99,11 +113,15 @@ impl ProducerLoad<'_> {
         }
     }
 
-    /// Takes note of all batches from one offset to another.
+    /// Takes note of all batches from one offset to another. Segments in between get the snapshot that they lack.
     fn replay_producers(&mut self, from: i64, end: i64) -> Result<(), LogFault> {
         let below = self.segments.partition_point(|segment| segment.base_offset() <= from);
         for index in below.saturating_sub(1)..self.segments.len() {
             let segment = self.segments[index].clone();
+            if (from + 1..=end).contains(&segment.base_offset()) {
+                self.producers.set_end_offset(segment.base_offset());
+                self.write_snapshot()?;
+            }
             if segment.base_offset() >= end {
                 break;
             }

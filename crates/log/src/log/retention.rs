@@ -61,9 +61,9 @@ impl Log {
         let offset = offset.min(self.ends.written.offset);
         let takes_active = offset >= self.ends.assigned.offset && self.active.size > 0;
         let roll = takes_active.then(|| {
+            let mut roll = self.roll_at(offset, now_ms);
             // No batch has the state of the producers any more, so this roll always needs a snapshot.
-            self.snapshot_on_its_way = 0;
-            let roll = self.roll_at(offset, now_ms);
+            roll.snapshot = roll.snapshot.or_else(|| self.producers.take_snapshot());
             WriteOp { log_queue: self.log_queue.clone(), kind: OpKind::Roll(Box::new(roll)) }
         });
         let ends_below = self.segments.windows(2).take_while(|pair| pair[1].base_offset() <= offset).count();

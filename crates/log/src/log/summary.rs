@@ -7,8 +7,8 @@ use crate::format::leader_epoch_checkpoint;
 use crate::format::log_summaries::LogSummary;
 
 impl Log {
-    /// `modified_ms` and `files` are those of the log's directory. `None` when the index files lack entries.
-    pub(crate) fn summary(&self, modified_ms: i64, files: Vec<FileName>) -> Option<LogSummary> {
+    /// `changed_ms` and `files` are those of the log's directory. `None` when the index files lack entries.
+    pub(crate) fn summary(&self, changed_ms: i64, files: Vec<FileName>) -> Option<LogSummary> {
         let (end, size) = (self.ends.assigned.offset, self.active.size);
         let indexes = self.split_segments().0.with_index(|state| {
             let is_written = size == 0 || (state.is_exact() && !state.has_tail());
@@ -19,7 +19,7 @@ impl Log {
         epochs.truncate_from_end(end);
         Some(LogSummary {
             topic_id: self.topic_id?,
-            modified_ms,
+            changed_ms,
             files,
             end,
             size,

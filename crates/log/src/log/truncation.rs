@@ -186,7 +186,6 @@ impl Log {
         };
         self.syncs = SyncState::new(LogOffset::offset_only(self.ends.durable), false);
         self.unfinished_rolls.clear();
-        self.snapshot_on_its_way = 0;
         self.epochs.truncate_from_end(end);
         // A flush that the truncation has dropped may have carried epochs that remain.
         self.epochs_changed = true;

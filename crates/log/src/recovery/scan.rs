@@ -70,7 +70,7 @@ impl Loading {
                 Joint::First => self.producers.set_end_offset(segment.base_offset()),
                 Joint::Follows => {
                     self.producers.set_end_offset(segment.base_offset());
-                    self.write_snapshot()?;
+                    self.producer_load().write_snapshot()?;
                 }
                 Joint::Gap => {
                     self.end_behind(first..index, end)?;
@@ -205,7 +205,11 @@ impl Loading {
     /// Gives up segments behind the log's end.
     fn drop_from(&mut self, index: usize, end: i64) -> Result<(), LogFault> {
         let dropped = self.segments.split_off(index);
-        self.remove_segments(&dropped, self.was_synced(end))
+        // Without a recovery point, it is unknown what was synced: its checkpoint may be lost.
+        self.remove_segments(
+            &dropped,
+            self.was_synced(end) || self.open.sync_recovered || self.checkpointed == 0,
+        )
     }
 
     /// Cuts a segment's end off, durably: bytes behind new batches must never come back.
@@ -225,6 +229,9 @@ impl Loading {
     /// Reads the whole segment; `end` moves over its good batches.
     fn check_segment(&mut self, segment: &Arc<Segment>, end: &mut i64) -> Result<Verdict, LogFault> {
         let file = segment.file(OpenMode::Read)?;
+        // The last process may have ended after a failed sync. The next sync would not write these pages either.
+        file.drop_clean_pages()
+            .map_err(|source| DiskFault::new(DiskOp::Read, segment.path(FileKind::Log), source))?;
         let mut window = Window::new(&*file, segment.size());
         let mut state = IndexState::new(segment.base_offset());
         *end = (*end).max(segment.base_offset());

@@ -1,11 +1,9 @@
-//! Producer state on the way: as far as recovery has come, and its snapshots.
+//! Producer state on the way: as far as recovery has come.
 
 use klamm_records::BatchView;
 
 use super::Loading;
 use crate::fault::LogFault;
-use crate::files::log_files::write_file;
-use crate::format::file_name::{FileKind, FileName};
 use crate::format::transaction_index::AbortedTxn;
 use crate::log::producer_load::{self, ProducerLoad};
 
@@ -34,18 +32,5 @@ impl Loading {
         let aborted = producer_load::take_batch(&mut self.producers, view);
         self.producers.keep(self.open.config.producers_max);
         aborted
-    }
-
-    /// Writes a snapshot at the producer state's end, unless one exists. It is not synced, because its checksum shows
-    /// whether it has survived a crash.
-    pub(super) fn write_snapshot(&mut self) -> Result<(), LogFault> {
-        let Some((offset, bytes)) = self.producers.take_snapshot() else { return Ok(()) };
-        let name = FileName::new(offset, FileKind::ProducerSnapshot);
-        // If a file of an earlier history were overwritten instead, a power cut could bring its content back.
-        self.home.remove_file(&name.to_string())?;
-        write_file(&**self.home.disk(), &self.home.dir().join(name.to_string()), &bytes, false)?;
-        self.log_queue.snapshot_is_new(offset);
-        self.log_queue.names_changed();
-        Ok(())
     }
 }

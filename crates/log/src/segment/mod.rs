@@ -275,8 +275,12 @@ impl Segment {
     }
 
     /// Removes the files that [`Segment::rename_deleted`] has renamed.
-    pub fn remove_deleted(&self) -> Result<(), DiskFault> {
+    pub fn remove_deleted(self: &Arc<Self>) -> Result<(), DiskFault> {
         let number = self.deleted.load(Ordering::Acquire);
+        // A file that is open is not freed in steps, and NFS keeps it under another name. Readers still need it.
+        if Arc::strong_count(self) == 1 {
+            self.index_slot.get().into_iter().chain([&self.log_slot]).for_each(|slot| slot.close());
+        }
         for kind in [FileKind::Log, FileKind::OffsetIndex, FileKind::TimeIndex, FileKind::TransactionIndex] {
             self.home.remove_file(&self.deleted_name(kind, number))?;
         }

@@ -4,7 +4,7 @@
 //! to the current file and syncs only this file. After a crash, [`replay`] writes the bytes to the segments again.
 //!
 //! ```text
-//! new or spare ── first group ──► current ── full ──► sealed ── checkpoint: its segments are synced ──► spare
+//! new or spare ── first group ──► current ── full, old ──► sealed ── checkpoint: its segments are synced ──► spare
 //! ```
 //!
 //! An entry names a file and a position, so entries can be replayed in any order and any number of times, as long as that
@@ -30,6 +30,7 @@ use klamm_base::rng::{Rng, SeededRng};
 use self::file::WalFile;
 use crate::disk::Disk;
 use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::file_system::FileSystem;
 use crate::files::first_fault::FirstFault;
 use crate::files::log_files::sync_dir;
 use crate::format::write_ahead::DIR_NAME;
@@ -50,6 +51,7 @@ const LARGE_BYTES: usize = 256 << 10;
 pub struct Wal {
     disk: Arc<dyn Disk>,
     log_dir: PathBuf,
+    file_system: FileSystem,
     file_bytes: AtomicUsize,
     /// The file that commits append to. Its lock is held during a commit.
     current: Mutex<Option<WalFile>>,
@@ -74,7 +76,7 @@ struct State {
 
 impl Wal {
     /// An empty log. It creates no file yet.
-    pub(crate) fn new(disk: Arc<dyn Disk>, log_dir: PathBuf) -> Wal {
+    pub(crate) fn new(disk: Arc<dyn Disk>, log_dir: PathBuf, file_system: FileSystem) -> Wal {
         let state = State {
             salts: SeededRng::new(0),
             files: 0,
@@ -86,6 +88,7 @@ impl Wal {
         Wal {
             disk,
             log_dir,
+            file_system,
             file_bytes: AtomicUsize::new(FILE_BYTES),
             current: Mutex::default(),
             retiring: Mutex::default(),
@@ -93,6 +96,10 @@ impl Wal {
             is_checkpoint_due: AtomicBool::new(false),
             fault: FirstFault::default(),
         }
+    }
+
+    pub(crate) fn file_system(&self) -> &FileSystem {
+        &self.file_system
     }
 
     /// Seeds the salts of new files with a number that producers cannot guess.
@@ -212,10 +219,24 @@ impl Wal {
         Ok(())
     }
 
+    /// Runs a checkpoint that includes the current file, if that has entries. Called periodically, so that a directory with
+    /// few writes does not depend on its log for long.
+    ///
+    /// # Errors
+    /// As for [`Wal::checkpoint`].
+    pub fn checkpoint_all(&self) -> Result<(), LogFault> {
+        let mut current = self.current.lock();
+        if !self.state.lock().in_current.is_empty() {
+            self.seal(&mut current);
+        }
+        drop(current);
+        self.checkpoint()
+    }
+
     fn retire(&self, files: &mut [WalFile], logged: &[Arc<UnsyncedSegments>]) -> Result<(), LogFault> {
         let mut all = UnsyncedSegments::default();
         logged.iter().for_each(|logged| all.merge(logged));
-        all.sync(&*self.disk, &self.log_dir)?;
+        all.sync(&*self.disk, &self.log_dir, &self.file_system)?;
         for file in files {
             let salt = self.state.lock().salts.next_u64();
             file.recycle(&*self.disk, salt)?;
@@ -242,9 +263,10 @@ impl Wal {
         self.seal(&mut self.current.lock());
         self.checkpoint()?;
         let mut state = self.state.lock();
-        let _spare = std::mem::take(&mut state.spare);
+        let spare = std::mem::take(&mut state.spare);
         state.files = 0;
-        drop(state);
+        // NFS cannot remove a directory with open files.
+        drop((state, spare));
         Ok(replay::remove(&*self.disk, &self.log_dir)?)
     }
 

@@ -2,6 +2,9 @@
 //!
 //! Entries are written even where the segment seems to have them: after a failed sync, the page cache may have bytes that
 //! the disk lacks. The log is removed only when the segments are synced, so an interrupted replay is simply repeated.
+//!
+//! A missing segment is created only if a crash can explain that it is missing: the log has its first bytes, and there is no
+//! later segment, whose name would have become durable after its own.
 
 use std::fmt;
 use std::io::IoSlice;
@@ -11,9 +14,8 @@ use klamm_base::SortedSet;
 
 use crate::disk::{Disk, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
-use crate::files::log_files::{
-    MANY_SYNCS, dir_exists, names_of, read_file, remove_tree, sync_dir, sync_file_systems,
-};
+use crate::files::file_system::FileSystem;
+use crate::files::log_files::{MANY_SYNCS, dir_exists, names_of, read_file, remove_tree, sync_dir};
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::write_ahead::{self, DIR_NAME, Entry};
 
@@ -22,29 +24,42 @@ use crate::format::write_ahead::{self, DIR_NAME, Entry};
 pub struct Replayed {
     pub segments: usize,
     pub bytes: u64,
+    /// Segments that another program has removed.
+    pub removed: usize,
 }
 
 impl fmt::Display for Replayed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Replayed { segments, bytes } = *self;
+        let Replayed { segments, bytes, removed } = *self;
         let plural = if segments == 1 { "" } else { "s" };
-        write!(f, "restored {bytes} bytes of {segments} segment{plural} from the write-ahead log")
+        write!(f, "restored {bytes} bytes of {segments} segment{plural} from the write-ahead log")?;
+        match removed {
+            0 => Ok(()),
+            _ => write!(f, "; segments that another program has removed are not restored: {removed}"),
+        }
     }
 }
 
 /// Replays and removes the write-ahead log of a log directory; `None` if there is none.
-pub(crate) fn replay(disk: &dyn Disk, log_dir: &Path) -> Result<Option<Replayed>, LogFault> {
+pub(crate) fn replay(
+    disk: &dyn Disk,
+    log_dir: &Path,
+    whole: &FileSystem,
+) -> Result<Option<Replayed>, LogFault> {
     let dir = log_dir.join(DIR_NAME);
     if !dir_exists(disk, &dir)? {
         return Ok(None);
     }
-    let mut replay = Replay { disk, log_dir, segments: SortedSet::new(), bytes: 0 };
-    for name in names_of(disk, &dir, EntryKind::File, |_| true)? {
-        replay.file(&dir.join(&name), write_ahead::salt_of(&name))?;
+    let mut replay =
+        Replay { disk, log_dir, segments: SortedSet::new(), missing: SortedSet::new(), bytes: 0 };
+    replay.files(&dir)?;
+    // The files are in no order, so the first bytes of a segment may have come after others.
+    if replay.missing.iter().any(|path| replay.segments.contains(path)) {
+        replay.files(&dir)?;
     }
-    replay.sync()?;
+    replay.sync(whole)?;
     remove(disk, log_dir)?;
-    Ok(Some(Replayed { segments: replay.segments.len(), bytes: replay.bytes }))
+    Ok(Some(Replayed { segments: replay.segments.len(), bytes: replay.bytes, removed: replay.missing.len() }))
 }
 
 /// Removes the write-ahead log durably, if there is one.
@@ -62,10 +77,20 @@ struct Replay<'a> {
     log_dir: &'a Path,
     /// The files that were written.
     segments: SortedSet<PathBuf>,
+    /// The files whose entries were skipped.
+    missing: SortedSet<PathBuf>,
     bytes: u64,
 }
 
 impl Replay<'_> {
+    fn files(&mut self, dir: &Path) -> Result<(), LogFault> {
+        (self.missing, self.bytes) = (SortedSet::new(), 0);
+        for name in names_of(self.disk, dir, EntryKind::File, |_| true)? {
+            self.file(&dir.join(&name), write_ahead::salt_of(&name))?;
+        }
+        Ok(())
+    }
+
     fn file(&mut self, path: &Path, salt: Option<u64>) -> Result<(), LogFault> {
         let salt = salt.ok_or_else(|| LogFault::malformed(path, Malformed::BadName))?;
         let bytes = read_file(self.disk, path, write_ahead::BYTES_MAX)?.unwrap_or_default();
@@ -79,13 +104,21 @@ impl Replay<'_> {
         let place = run[0].place;
         let path =
             self.log_dir.join(place.dir).join(FileName::new(place.base_offset, FileKind::Log).to_string());
-        let file = match self.disk.open(&path, OpenMode::CreateOrOpen) {
+        let file = match self.disk.open(&path, OpenMode::ReadWrite) {
             Ok(file) => file,
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                return Err(DiskFault::new(DiskOp::Open, path, error));
+            }
             // The partition was deleted or moved: a directory is durable before it has entries.
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound && !self.has_dir(place.dir)? => {
+            Err(_) if !self.has_dir(place.dir)? => return Ok(()),
+            Err(_) if place.position > 0 || self.has_segment_after(place)? => {
+                self.missing.insert(path);
                 return Ok(());
             }
-            Err(error) => return Err(DiskFault::new(DiskOp::Create, path, error)),
+            Err(_) => {
+                let created = self.disk.open(&path, OpenMode::CreateOrOpen);
+                created.map_err(|source| DiskFault::new(DiskOp::Create, &*path, source))?
+            }
         };
         let slices: Vec<IoSlice<'_>> = run.iter().map(|entry| IoSlice::new(entry.bytes)).collect();
         let written = file.write_vectored_at(&slices, place.position.into());
@@ -99,9 +132,17 @@ impl Replay<'_> {
         dir_exists(self.disk, &self.log_dir.join(name))
     }
 
-    fn sync(&self) -> Result<(), DiskFault> {
-        if self.segments.len() >= MANY_SYNCS {
-            return sync_file_systems(self.disk, self.log_dir);
+    fn has_segment_after(&self, place: write_ahead::Place<'_>) -> Result<bool, DiskFault> {
+        let names = names_of(self.disk, &self.log_dir.join(place.dir), EntryKind::File, |_| false)?;
+        let mut files = names.iter().filter_map(|name| FileName::parse(name));
+        Ok(files.any(|file| {
+            file == FileName::new(file.base_offset, FileKind::Log) && file.base_offset > place.base_offset
+        }))
+    }
+
+    fn sync(&self, whole: &FileSystem) -> Result<(), DiskFault> {
+        if self.segments.len() >= MANY_SYNCS && whole.can_sync() {
+            return whole.sync();
         }
         for path in &self.segments {
             let synced = self.disk.open(path, OpenMode::ReadWrite).and_then(|file| file.sync_data());

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use klamm_base::{SortedSet, TopicPartition, Uuid};
 
+use crate::disk::Disk;
 use crate::disk::sim::{Faults, Loss, SimDisk};
 use crate::testing::{NOW_MS, Subject, open, tp};
 use crate::{
@@ -243,4 +244,73 @@ fn a_damaged_log_is_refused_and_kept() {
         "{refused}"
     );
     assert_eq!(wal_files(&disk), 1);
+}
+
+#[test]
+fn many_logs_are_synced_one_by_one_where_the_file_system_has_no_sync() {
+    let (subject, disk) = (Subject::new(), SimDisk::new());
+    disk.sync_only_files();
+    let dir = LogDir::open(std::sync::Arc::new(disk.clone()), "/data").unwrap();
+    let create = |partition| {
+        dir.create_log(TopicPartition::new("u", partition), Uuid([2; 16]), open(&subject.config, false))
+            .unwrap()
+            .0
+    };
+    let mut logs: Vec<Log> = (0..300).map(create).collect();
+    (0..2).for_each(|_| _ = commit_to_all(&subject, &mut logs));
+    dir.wal().checkpoint_all().unwrap();
+    disk.power_cut_losing(Loss::Everything, 0);
+    let dir = LogDir::open(std::sync::Arc::new(disk), "/data").unwrap();
+    assert_eq!(dir.replayed().map(|replayed| replayed.bytes), Some(0));
+    let end = |found| dir.open_log(found, open(&subject.config, false)).unwrap().0.ends().written.offset;
+    assert_eq!(dir.partition_dirs().unwrap().iter().map(end).collect::<Vec<_>>(), [2; 300]);
+}
+
+#[test]
+fn a_write_without_space_does_not_block_checkpoints() {
+    let mut subject = begun(Subject::new());
+    (0..5).for_each(|n| commit(&mut subject, &format!("v{n}")).unwrap());
+    subject.disk.set_faults(Faults { space_left: Some(0), ..Faults::default() });
+    assert!(commit(&mut subject, "refused").unwrap_err().is_out_of_space());
+    subject.dir.wal().checkpoint_all().unwrap();
+    assert_eq!(surviving(&subject).len(), 6);
+}
+
+#[test]
+fn the_segments_of_a_deleted_partition_are_closed_before_they_are_removed() {
+    let mut subject = begun(Subject::new());
+    commit(&mut subject, "old").unwrap();
+    let deleted = subject.dir.mark_deleted(subject.log.give_up(), Uuid([9; 16])).unwrap();
+    subject.dir.remove_deleted(&deleted, usize::MAX).unwrap();
+    let state = subject.dir.wal().state.lock();
+    assert!(state.in_current.is_empty() && state.in_sealed.is_empty());
+}
+
+#[test]
+fn a_segment_that_another_program_has_removed_is_not_restored() {
+    for (removed, left) in [(0, 4..10), (8, 0..8)] {
+        let mut subject = begun(Subject::new());
+        (1..9).for_each(|n| commit(&mut subject, &format!("v{n}")).unwrap());
+        if removed > 0 {
+            subject.dir.wal().checkpoint_all().unwrap();
+        }
+        commit(&mut subject, "v9").unwrap();
+        let all = subject.values();
+        subject.disk.remove_file(Path::new(&format!("/data/t-0/{removed:020}.log"))).unwrap();
+        let after = after_losing(Loss::Nothing, &subject.disk, &subject.config);
+        assert_eq!((after.dir.replayed().unwrap().removed, &after.values()[..]), (1, &all[left]));
+        subject.dir.wal().checkpoint_all().unwrap();
+    }
+}
+
+#[test]
+fn records_survive_that_are_committed_after_a_failed_sync_and_a_restart() {
+    let mut subject = begun(Subject::with(LogConfig::default()));
+    let fail_at = SortedSet::from([subject.disk.operations() + 2]);
+    subject.disk.set_faults(Faults { fail_at, ..Faults::default() });
+    assert!(commit(&mut subject, &"large".repeat(60_000)).is_err());
+    subject.disk.kill();
+    let (mut subject, _) = subject.reopen(false);
+    commit(&mut subject, "after").unwrap();
+    assert_eq!(surviving(&subject), ["first", "after"]);
 }

@@ -7,7 +7,8 @@ use klamm_base::SortedMap;
 
 use crate::disk::Disk;
 use crate::fault::LogFault;
-use crate::files::log_files::{MANY_SYNCS, name_of, sync_dir, sync_file_systems};
+use crate::files::file_system::FileSystem;
+use crate::files::log_files::{MANY_SYNCS, name_of, sync_dir};
 use crate::segment::Segment;
 
 /// Segments by the name of their partition's directory.
@@ -36,17 +37,21 @@ impl UnsyncedSegments {
         }
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub fn has(&self, dir: &str, is_wanted: impl Fn(&Segment) -> bool) -> bool {
         self.0.get(dir).is_some_and(|log| log.segments.iter().any(|segment| is_wanted(segment)))
     }
 
     /// Makes the segments and their names durable, and the renames of deleted partitions in `log_dir`.
-    pub fn sync(&self, disk: &dyn Disk, log_dir: &Path) -> Result<(), LogFault> {
-        if self.0.len() < MANY_SYNCS {
+    pub fn sync(&self, disk: &dyn Disk, log_dir: &Path, whole: &FileSystem) -> Result<(), LogFault> {
+        if self.0.len() < MANY_SYNCS || !whole.can_sync() {
             self.0.values().try_for_each(OfLog::sync)?;
             return Ok(sync_dir(disk, log_dir)?);
         }
-        sync_file_systems(disk, log_dir)?;
+        whole.sync()?;
         self.0.values().flat_map(|log| &log.segments).try_for_each(|segment| segment.check_syncs())
     }
 }
@@ -61,19 +66,19 @@ impl OfLog {
 
     fn sync(&self) -> Result<(), LogFault> {
         for segment in &self.segments {
-            unless_deleted(segment, segment.sync())?;
+            unless_gone(segment.sync())?;
         }
         match self.segments.last().filter(|_| self.has_new_file) {
-            Some(last) => unless_deleted(last, last.home().sync_dir().map_err(LogFault::from)),
+            Some(last) => unless_gone(last.home().sync_dir().map_err(LogFault::from)),
             None => Ok(()),
         }
     }
 }
 
-/// Files of deleted partitions may be gone.
-fn unless_deleted(segment: &Segment, synced: Result<(), LogFault>) -> Result<(), LogFault> {
+/// A file may be gone with its partition, or because another program has removed it.
+fn unless_gone(synced: Result<(), LogFault>) -> Result<(), LogFault> {
     match synced {
-        Err(LogFault::Disk(fault)) if fault.is_not_found() && segment.home().is_removed() => Ok(()),
+        Err(LogFault::Disk(fault)) if fault.is_not_found() => Ok(()),
         synced => synced,
     }
 }

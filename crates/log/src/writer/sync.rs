@@ -12,7 +12,7 @@ use klamm_base::SortedMap;
 use super::log_queue::LogQueueKey;
 use super::{Done, LogQueue, Writer};
 use crate::fault::LogFault;
-use crate::files::log_files::{MANY_SYNCS, sync_file_systems};
+use crate::files::log_files::MANY_SYNCS;
 use crate::offset::LogOffset;
 use crate::segment::Segment;
 use crate::wal::CommitGroup;
@@ -132,12 +132,12 @@ impl<T: Clone> Writer<T> {
     }
 
     fn sync_logs(&self, waiting: Vec<Sync<T>>) -> Vec<Done<T>> {
-        if waiting.len() < MANY_SYNCS || self.fault().is_some() {
+        let whole = waiting.iter().find_map(|sync| sync.log_queue.wal()).map(|wal| wal.file_system());
+        let is_faster = waiting.len() >= MANY_SYNCS && self.fault().is_none();
+        let Some(whole) = whole.filter(|whole| is_faster && whole.can_sync()) else {
             return waiting.into_iter().map(|sync| self.run(sync, LogQueue::sync_data)).collect();
-        }
-        let home = waiting[0].log_queue.home().clone();
-        let dir = home.dir();
-        let synced = sync_file_systems(&**home.disk(), dir.parent().unwrap_or(&dir)).map_err(LogFault::from);
+        };
+        let synced = whole.sync().map_err(LogFault::from);
         let check = |log_queue: &LogQueue| synced.clone().and_then(|()| log_queue.check_syncs());
         waiting.into_iter().map(|sync| self.run(sync, check)).collect()
     }

@@ -93,7 +93,9 @@ fn segments_behind_the_cut_go() {
     // Snapshots of no use go with the next roll or close.
     subject.log.close().unwrap();
     let names = subject.file_names();
-    assert!(names.iter().all(|name| !name.starts_with(&format!("{:020}.", bases[2]))), "{names:?}");
+    let left: Vec<_> =
+        names.iter().filter_map(|name| name.strip_prefix(&format!("{:020}.", bases[2]))).collect();
+    assert_eq!(left, ["log.damaged"], "without a recovery point, it may have been synced");
 }
 
 #[test]

@@ -86,7 +86,7 @@ fn no_faster_than_the_disk_finishes_them() {
 }
 
 #[test]
-fn with_one_snapshot_at_a_time() {
+fn with_a_snapshot_for_each_segment_also_after_a_truncation() {
     let mut subject = Subject::create(&LogConfig { segment_ms: 0, ..LogConfig::default() });
     let wanted = |sequence| Wanted {
         timestamp: NOW_MS + i64::from(sequence),
@@ -99,14 +99,20 @@ fn with_one_snapshot_at_a_time() {
         subject.submit(wanted(sequence));
     });
     subject.turn().expect("the disk is well");
-    subject.flush_turns().expect("the disk is well");
     let snapshots = |subject: &Subject| -> Vec<String> {
         subject.file_names().into_iter().filter(|name| name.ends_with(".snapshot")).collect()
     };
-    assert_eq!(snapshots(&subject), ["00000000000000000001.snapshot"]);
-    subject.append(wanted(5));
+    let up_to =
+        |last: i64| -> Vec<String> { (1..=last).map(|base| format!("{base:020}.snapshot")).collect() };
+    // The truncation drops the flushes that would have written them.
+    subject.log.truncate_to(3, NOW_MS).expect("the disk is well");
+    assert_eq!(snapshots(&subject), up_to(3));
+    (3..8).for_each(|sequence| {
+        subject.submit(wanted(sequence));
+    });
+    subject.turn().expect("the disk is well");
     subject.flush_turns().expect("the disk is well");
-    assert_eq!(snapshots(&subject)[1..], ["00000000000000000005.snapshot"]);
+    assert_eq!(snapshots(&subject), up_to(7));
 }
 
 #[test]

@@ -2,11 +2,10 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::SystemTime;
 
 use klamm_log::disk::real::RealDisk;
 use klamm_log::format::log_summaries::FILE_NAME;
-use klamm_log::{AppendContext, AppendOrigin, Appended, Log, LogDir, OpenLog, Writer};
+use klamm_log::{AppendContext, AppendOrigin, Appended, Disk, Log, LogDir, OpenLog, Writer};
 use tempfile::TempDir;
 
 use crate::harness::{NOW_MS, TOPIC_ID, Wanted, batch, open_params, read_all, small_config, tp};
@@ -14,7 +13,7 @@ use crate::harness::{NOW_MS, TOPIC_ID, Wanted, batch, open_params, read_all, sma
 const BROKER_EPOCH: i64 = 7;
 const EPOCHS: &str = "leader-epoch-checkpoint";
 
-/// A log directory with one log. The simulated disk has no modification times of directories.
+/// A log directory with one log. The simulated disk has no times of directories.
 struct Stopped {
     dir: LogDir,
     end: i64,
@@ -38,9 +37,11 @@ impl Stopped {
         log.close().expect("closed");
         self.end = log.ends().assigned.offset;
         // Changes that follow within the same tick of the kernel's clock must get another time.
-        let dir = fs::File::open(self.path("")).expect("the directory");
-        dir.set_modified(SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(self.end as u64))
-            .expect("set");
+        let (changed, clock) =
+            (|path: &PathBuf| RealDisk.stat(path).expect("found").changed_ms, self.dir.path().join("clock"));
+        while fs::write(&clock, "x").map(|()| changed(&clock)).expect("written") <= changed(&self.path("")) {
+            std::thread::yield_now();
+        }
         self.dir.write_summaries(BROKER_EPOCH, [&log].into_iter()).expect("written");
     }
 
@@ -118,7 +119,11 @@ fn a_summary_is_not_used_after_changes_of_the_files() {
     assert_eq!(stopped.start(BROKER_EPOCH).0.ends().assigned.offset, 4);
 
     let stopped = Stopped::with(5);
-    fs::remove_file(stopped.path(EPOCHS)).expect("removed");
+    let dir = fs::File::open(stopped.path("")).expect("the directory");
+    let modified = dir.metadata().and_then(|found| found.modified()).expect("a time");
+    fs::remove_file(stopped.path("00000000000000000000.index")).expect("removed");
+    // As a restore with `rsync -a` does.
+    dir.set_modified(modified).expect("set");
     assert!(!stopped.start(BROKER_EPOCH).1);
 }
 

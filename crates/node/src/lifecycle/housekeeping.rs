@@ -14,6 +14,8 @@ const FIRST_SCRUB_MS: i64 = 3_600_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Job {
     Checkpoint(Checkpoint),
+    /// Syncs the segments that depend on a write-ahead log.
+    CheckpointWal,
     ExpireProducers,
     /// Deletes old segments of logs without compaction.
     Retain,
@@ -44,7 +46,7 @@ impl Job {
     fn worker(self) -> Worker {
         match self {
             Job::Clean | Job::Scrub => Worker::Cleaner,
-            Job::Checkpoint(_) | Job::Retain | Job::RemoveDeleted => Worker::Storage,
+            Job::Checkpoint(_) | Job::CheckpointWal | Job::Retain | Job::RemoveDeleted => Worker::Storage,
             Job::ExpireProducers | Job::CheckIsrs | Job::Flush | Job::ExpireOffsets => Worker::Background,
         }
     }
@@ -83,6 +85,7 @@ impl Housekeeping {
                 after,
                 settings.recovery_point_checkpoint_interval_ms.into(),
             ),
+            (Job::CheckpointWal, after, settings.recovery_point_checkpoint_interval_ms.into()),
             (Job::Checkpoint(Checkpoint::LogStart), after, settings.log_start_checkpoint_interval_ms.into()),
             (Job::Checkpoint(Checkpoint::HighWatermark), watermarks_ms, watermarks_ms),
             (Job::ExpireProducers, expiry_ms, expiry_ms),

@@ -48,6 +48,11 @@ pub fn work_off(
                 })?;
             }
         }
+        Job::CheckpointWal => {
+            for directory in good().filter(|it| !it.is_slow(now.mono)) {
+                directory.log_dir.wal().checkpoint_all().map_err(|fault| (directory.clone(), fault))?;
+            }
+        }
         Job::ExpireProducers => {
             partitions.iter().for_each(|partition| partition.remove_expired_producers(now.wall_ms));
             broker.replicas.partitions.bound_producers();

@@ -107,7 +107,7 @@ fn copy_folder(sim: &SimNode, from: &str, to: &str) {
         let file = disk.open(&path, OpenMode::CreateOrTruncate).expect("made");
         file.write_at(&bytes, 0).expect("written");
     }
-    disk.sync_file_system(Path::new("/")).expect("synced");
+    disk.file_system(Path::new("/")).expect("opened").expect("supported").sync().expect("synced");
 }
 
 fn remove_folder(sim: &SimNode, dir: &str) {
@@ -116,7 +116,7 @@ fn remove_folder(sim: &SimNode, dir: &str) {
         disk.remove_file(path).expect("there");
     }
     disk.remove_dir(Path::new(dir)).expect("empty");
-    disk.sync_file_system(Path::new("/")).expect("synced");
+    disk.file_system(Path::new("/")).expect("opened").expect("supported").sync().expect("synced");
 }
 
 #[test]

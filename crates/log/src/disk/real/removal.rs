@@ -6,6 +6,8 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
+use super::{fcntl, file_system};
+
 /// Number of bytes that are freed at a time. A multiple of the largest pages, so no page is changed that a socket still
 /// has to send.
 const STEP_BYTES: u64 = 2 << 20;
@@ -13,10 +15,12 @@ const STEP_BYTES: u64 = 2 << 20;
 /// Maximum size of a file that is freed at once.
 const LARGE_BYTES: u64 = 8 << 20;
 
-/// Removes the name first, so that a crash leaves no shortened file. Readers of a large file then find its end early.
+/// Removes the name first, so that a crash leaves no shortened file. A file that is open elsewhere stays whole.
 pub fn remove_file(path: &Path) -> io::Result<()> {
     let is_large = fs::symlink_metadata(path).is_ok_and(|found| found.is_file() && found.len() > LARGE_BYTES);
     let file = is_large.then(|| File::options().write(true).open(path).ok()).flatten();
+    // NFS and FUSE keep an open file under another name.
+    let file = file.filter(file_system::is_local);
     fs::remove_file(path)?;
     // After an error, closing the file frees the rest.
     let _ = file.map(|file| shorten(&file));
@@ -29,6 +33,9 @@ fn shorten(file: &File) -> io::Result<()> {
     if found.nlink() > 0 {
         return Ok(());
     }
+    if !fcntl::is_only_user(file) {
+        return Ok(());
+    }
     (0..found.len().div_ceil(STEP_BYTES)).rev().try_for_each(|steps| file.set_len(steps * STEP_BYTES))
 }
 
@@ -37,17 +44,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_large_file_is_shortened_only_when_its_last_name_is_removed() {
+    fn a_large_file_stays_whole_for_its_other_names_and_its_readers() {
         let dir = tempfile::TempDir::new().unwrap();
         let [name, hard, symbolic] = ["name", "hard", "symbolic"].map(|name| dir.path().join(name));
-        let (file, len) = (File::create(&name).unwrap(), LARGE_BYTES + 1);
-        file.set_len(len).unwrap();
+        let len = LARGE_BYTES + 1;
+        File::create(&name).unwrap().set_len(len).unwrap();
         fs::hard_link(&name, &hard).unwrap();
         std::os::unix::fs::symlink(&name, &symbolic).unwrap();
-        for (path, left) in [(symbolic, len), (name, len), (hard, 0)] {
+        for path in [symbolic, name] {
             remove_file(&path).unwrap();
-            assert_eq!(file.metadata().unwrap().len(), left, "after {}", path.display());
+            assert_eq!(fs::metadata(&hard).unwrap().len(), len, "after {}", path.display());
         }
-        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0);
+        let reader = File::open(&hard).unwrap();
+        remove_file(&hard).unwrap();
+        assert_eq!((reader.metadata().unwrap().len(), fs::read_dir(dir.path()).unwrap().count()), (len, 0));
     }
 }

@@ -9,7 +9,10 @@ use klamm_base::owned::Mutex;
 
 use super::SimDisk;
 use super::state::{Access, Dir, DirOp, EntryTarget, Fate, FileOp, Inode, State, input_output_error, split};
-use crate::disk::{DirEntry, Disk, DiskFile, DiskLock, DiskSpace, EntryKind, FileStat, OpenMode};
+use crate::disk::syncs::Syncs;
+use crate::disk::{
+    DirEntry, Disk, DiskFile, DiskFileSystem, DiskLock, DiskSpace, EntryKind, FileStat, OpenMode,
+};
 
 /// Size in bytes when [`Faults::space_left`](super::Faults::space_left) is not set.
 const ENDLESS: u64 = 1 << 40;
@@ -20,6 +23,25 @@ impl SimDisk {
     /// Whether opening a file fails with EMFILE.
     pub fn set_out_of_descriptors(&self, out: bool) {
         self.state.lock().out_of_descriptors = out;
+    }
+
+    /// From now on there is no sync of the whole file system, as with FUSE.
+    pub fn sync_only_files(&self) {
+        self.state.lock().syncs_only_files = true;
+    }
+
+    /// Makes everything durable.
+    pub fn sync_file_system(&self, dir: &Path) -> io::Result<()> {
+        let mut state = self.state.lock();
+        state.allows(dir, Access::Change)?;
+        state.dir(dir)?;
+        let sync_all = |state: &mut State| {
+            let unsynced = state.inodes.iter_mut().filter(|inode| !inode.pending.is_empty());
+            unsynced.for_each(|inode| Inode::sync(Arc::make_mut(inode)));
+            let unsynced = state.dirs.iter_mut().filter(|dir| !dir.pending.is_empty());
+            unsynced.for_each(|dir| Dir::sync(Arc::make_mut(dir)));
+        };
+        sync(&mut state, sync_all, |_| {})
     }
 }
 
@@ -60,7 +82,7 @@ impl Disk for SimDisk {
         state.allows(path, Access::Look)?;
         let inode = state.file(path)?;
         let inode = &state.inodes[inode];
-        Ok(FileStat { len: inode.current.len() as u64, modified_ms: inode.modified_ms })
+        Ok(FileStat { len: inode.current.len() as u64, modified_ms: inode.modified_ms, changed_ms: 0 })
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
@@ -137,17 +159,9 @@ impl Disk for SimDisk {
         sync(&mut state, |state| state.directory(dir).sync(), |_| {})
     }
 
-    fn sync_file_system(&self, dir: &Path) -> io::Result<()> {
-        let mut state = self.state.lock();
-        state.allows(dir, Access::Change)?;
-        state.dir(dir)?;
-        let sync_all = |state: &mut State| {
-            let unsynced = state.inodes.iter_mut().filter(|inode| !inode.pending.is_empty());
-            unsynced.for_each(|inode| Inode::sync(Arc::make_mut(inode)));
-            let unsynced = state.dirs.iter_mut().filter(|dir| !dir.pending.is_empty());
-            unsynced.for_each(|dir| Dir::sync(Arc::make_mut(dir)));
-        };
-        sync(&mut state, sync_all, |_| {})
+    fn file_system(&self, dir: &Path) -> io::Result<Option<Box<dyn DiskFileSystem>>> {
+        let whole = SimFileSystem { disk: self.clone(), dir: dir.to_owned(), syncs: Syncs::default() };
+        Ok((!self.state.lock().syncs_only_files).then(|| Box::new(whole) as _))
     }
 
     fn space(&self, dir: &Path) -> io::Result<DiskSpace> {
@@ -196,6 +210,18 @@ fn sync(state: &mut State, done: impl FnOnce(&mut State), failed: impl FnOnce(&m
         Fate::DoneAndCut => {}
     }
     state.alive()
+}
+
+struct SimFileSystem {
+    disk: SimDisk,
+    dir: PathBuf,
+    syncs: Syncs,
+}
+
+impl DiskFileSystem for SimFileSystem {
+    fn sync(&self) -> io::Result<()> {
+        self.syncs.run(|| self.disk.sync_file_system(&self.dir))
+    }
 }
 
 struct SimLock {
@@ -264,14 +290,22 @@ impl DiskFile for SimFile {
 
     fn sync_data(&self) -> io::Result<()> {
         self.with(Access::Change, |state| {
-            // After a failed sync, Linux marks the pages clean and may drop them.
-            let forget = |state: &mut State| state.inode(self.inode).pending.clear();
+            let forget = |state: &mut State| state.inode(self.inode).fail_sync();
             sync(state, |state| state.inode(self.inode).sync(), forget)
         })
     }
 
     fn sync_all(&self) -> io::Result<()> {
         self.sync_data()
+    }
+
+    fn drop_clean_pages(&self) -> io::Result<()> {
+        self.with(Access::Look, |state| {
+            if state.inodes[self.inode].has_lost_pages {
+                state.inode(self.inode).drop_clean_pages();
+            }
+            Ok(())
+        })
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {

@@ -26,6 +26,7 @@ pub(super) struct State {
     pub(super) faults: Faults,
     /// Opening a file fails with EMFILE.
     pub(super) out_of_descriptors: bool,
+    pub(super) syncs_only_files: bool,
     /// Copies of the state at each operation; `None` when they are not recorded.
     pub(super) crashes: Option<Vec<State>>,
 }
@@ -35,6 +36,8 @@ pub(super) struct Inode {
     pub(super) durable: Vec<u8>,
     pub(super) current: Vec<u8>,
     pub(super) pending: Vec<FileOp>,
+    /// Readers see bytes that will never be durable.
+    pub(super) has_lost_pages: bool,
     /// 0 until it is set: the disk has no clock.
     pub(super) modified_ms: i64,
 }
@@ -94,6 +97,7 @@ impl State {
             dead: false,
             faults: Faults::default(),
             out_of_descriptors: false,
+            syncs_only_files: false,
             crashes: None,
         }
     }
@@ -108,6 +112,7 @@ impl State {
             dead: false,
             faults: Faults::default(),
             out_of_descriptors: false,
+            syncs_only_files: self.syncs_only_files,
             crashes: None,
         }
     }
@@ -294,6 +299,20 @@ impl Inode {
         for op in std::mem::take(&mut self.pending) {
             apply_file(&mut self.durable, &op);
         }
+    }
+
+    /// Linux marks the pages as clean, and keeps them in the cache.
+    pub(super) fn fail_sync(&mut self) {
+        self.has_lost_pages |= !self.pending.is_empty();
+        self.pending.clear();
+    }
+
+    /// The length stays, with zeros in place of lost bytes.
+    pub(super) fn drop_clean_pages(&mut self) {
+        let mut content = self.durable.clone();
+        self.pending.iter().for_each(|op| apply_file(&mut content, op));
+        set_len(&mut content, self.current.len());
+        (self.current, self.has_lost_pages) = (content, false);
     }
 }
 

@@ -59,10 +59,13 @@ impl Loss {
 /// Replaces the content of every file and directory by what survives.
 pub(super) fn cut(state: &mut State, loss: Loss, chance: &mut SeededRng) {
     for inode in &mut state.inodes {
-        if !inode.pending.is_empty() {
-            let content = surviving_content(inode, loss.of_one(chance), chance);
+        if !inode.pending.is_empty() || inode.has_lost_pages {
+            let content = match inode.pending.is_empty() {
+                true => inode.durable.clone(),
+                false => surviving_content(inode, loss.of_one(chance), chance),
+            };
             let (durable, modified_ms) = (content.clone(), inode.modified_ms);
-            *inode = Arc::new(Inode { durable, current: content, pending: Vec::new(), modified_ms });
+            *inode = Arc::new(Inode { durable, current: content, modified_ms, ..Inode::default() });
         }
     }
     for dir in &mut state.dirs {

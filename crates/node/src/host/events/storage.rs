@@ -42,6 +42,7 @@ pub enum StorageEvent {
 impl StorageEvent {
     pub fn severity(&self) -> Severity {
         match self {
+            StorageEvent::Replayed { replayed, .. } if replayed.removed > 0 => Severity::Warn,
             StorageEvent::Stray { .. }
             | StorageEvent::Replaced { .. }
             | StorageEvent::CheckpointReset { .. }

@@ -24,7 +24,7 @@ pub const AT_A_TIME: usize = 10;
 /// Pause between removals.
 const PAUSE_MS: i64 = 10;
 
-/// Delay before another attempt, after a temporary fault and in a stalled directory.
+/// Delay before another attempt, after a temporary fault, while a file is open, and in a stalled directory.
 const AGAIN_MS: i64 = 30_000;
 
 /// Files that wait for their removal, by the time at which they are due.
@@ -119,6 +119,10 @@ impl DeletionQueue {
         match &removed {
             Ok(true) => {}
             Ok(false) => self.add(due, directory.clone(), waste),
+            Err(fault) if fault.is_still_open() => {
+                self.add(now.plus_ms(AGAIN_MS), directory, waste);
+                return Some(Ok(true));
+            }
             Err(fault) if fault.is_temporary() => {
                 self.add(due.max(now).plus_ms(AGAIN_MS), directory.clone(), waste);
             }
