@@ -7,6 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use klamm_base::Uuid;
 use klamm_records::{BatchFault, RecordFault};
 
 /// The operation that failed.
@@ -151,6 +152,8 @@ pub enum LogFault {
     Disk(DiskFault),
     /// The file has invalid content.
     Malformed { path: Arc<Path>, why: Malformed },
+    /// A `partition.metadata` should have the topic id `expected`.
+    DamagedTopicId { path: Arc<Path>, expected: Uuid },
     /// Another process holds the directory's lock file.
     Locked { path: Arc<Path> },
     /// The log is offline after an earlier fault.
@@ -202,7 +205,10 @@ impl LogFault {
             LogFault::Malformed { why: Malformed::BadGroup { .. }, .. } => {
                 "to continue without the records that only this file has, move it out of the log directory"
             }
-            LogFault::Malformed { .. } => "restore the file from a backup",
+            LogFault::Malformed { .. } => "restore the file from a backup, or move its partition away if other brokers have replicas",
+            LogFault::DamagedTopicId { .. } => {
+                "write these lines to it, or move its directory away to continue without its records"
+            }
             LogFault::Locked { .. } => "stop that process",
             LogFault::Offline { .. } => "repair or replace the disk",
         }
@@ -212,7 +218,10 @@ impl LogFault {
     pub fn path(&self) -> &Path {
         match self {
             LogFault::Disk(fault) => &fault.path,
-            LogFault::Malformed { path, .. } | LogFault::Locked { path } | LogFault::Offline { path } => path,
+            LogFault::Malformed { path, .. }
+            | LogFault::DamagedTopicId { path, .. }
+            | LogFault::Locked { path }
+            | LogFault::Offline { path } => path,
         }
     }
 }
@@ -231,6 +240,11 @@ impl fmt::Display for LogFault {
                 write!(f, "the write-ahead log {} is damaged at byte {position}", path.display())
             }
             LogFault::Malformed { path, why } => write!(f, "{} is malformed: {why:?}", path.display()),
+            LogFault::DamagedTopicId { path, expected } => write!(
+                f,
+                "{} is missing or damaged: it needs the lines \"version: 0\" and \"topic_id: {expected}\"",
+                path.display()
+            ),
             LogFault::Locked { path } => write!(f, "{} is locked by another process", path.display()),
             LogFault::Offline { path } => write!(f, "{} is offline after an earlier error", path.display()),
         }

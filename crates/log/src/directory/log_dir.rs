@@ -46,7 +46,7 @@ pub enum Shutdown {
     Clean { broker_epoch: Option<i64> },
 }
 
-/// The four text checkpoints of a log directory.
+/// The text checkpoints of a log directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Checkpoint {
     RecoveryPoint,
@@ -54,6 +54,8 @@ pub enum Checkpoint {
     /// Replication offsets: high watermarks.
     HighWatermark,
     Cleaner,
+    /// The replicas of the broker that may lack records, with a state instead of an offset. Kafka ignores the file.
+    Incomplete,
 }
 
 impl Checkpoint {
@@ -63,6 +65,7 @@ impl Checkpoint {
             Checkpoint::LogStart => "log-start-offset-checkpoint",
             Checkpoint::HighWatermark => "replication-offset-checkpoint",
             Checkpoint::Cleaner => "cleaner-offset-checkpoint",
+            Checkpoint::Incomplete => "klamm-incomplete-replicas",
         }
     }
 }
@@ -326,7 +329,8 @@ impl LogDir {
     }
 
     /// Like [`LogDir::open_log`], but a sync that [`OpenLog::sync_recovered`] asks for is left to
-    /// [`LogDir::sync_recovered`], which many logs share. `summary` is from [`LogDir::identify`].
+    /// [`LogDir::sync_recovered`], which many logs share. `summary` is from [`LogDir::identify`]. A log start that cannot be
+    /// true is [ignored](Recovery::ignored_log_start).
     pub fn open_log_to_sync(
         &self,
         dir: &PartitionDir,

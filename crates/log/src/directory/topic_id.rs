@@ -1,4 +1,4 @@
-//! `partition.metadata` of a directory whose topic id cannot be read.
+//! `partition.metadata` of a directory whose topic id is missing or damaged.
 
 use klamm_base::Uuid;
 
@@ -7,7 +7,30 @@ use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::files::log_files::{read_file, sync_dir};
 use crate::format::partition_metadata;
 
+/// Minimum number of equal bytes in two topic ids that cannot be chance.
+const SAME_BYTES_MIN: usize = 12;
+
 impl LogDir {
+    /// Checks a directory that has the name of a replica of the topic `expected`, but not its id. `was_synced` is whether
+    /// the checkpoints show synced records; the id is synced with the first ones.
+    ///
+    /// # Errors
+    /// [`LogFault::DamagedTopicId`] unless the directory belongs to an earlier topic, or a crash explains the missing id.
+    pub fn check_other_topic_id(
+        &self,
+        dir: &PartitionDir,
+        expected: Uuid,
+        was_synced: bool,
+    ) -> Result<(), LogFault> {
+        let is_similar =
+            |id: Uuid| id.0.iter().zip(expected.0).filter(|(a, b)| *a == b).count() >= SAME_BYTES_MIN;
+        let path = self.path().join(&dir.name).join(partition_metadata::FILE_NAME).into();
+        match dir.topic_id.map_or(was_synced, is_similar) {
+            true => Err(LogFault::DamagedTopicId { path, expected }),
+            false => Ok(()),
+        }
+    }
+
     /// Removes a `partition.metadata` that was never synced, and that a power cut has left empty, cut off, or filled with
     /// zeros. Its partition has no durable records. Kafka does not start with such a file, not even in a directory that is
     /// stray or deleted.

@@ -3,7 +3,9 @@
 //! * [`cache`] – the limit of open descriptors; [`segment_count`] – the limit of segments
 //! * [`log_files`] – directory and state of one log; `first_fault` – the fault that has taken it offline
 //! * `file_system` – one sync for all files of a log directory
+//! * `aside` – copies of records that leave a log
 
+mod aside;
 pub mod cache;
 pub(crate) mod file_system;
 pub(crate) mod first_fault;

@@ -19,6 +19,9 @@ use crate::log::producer_load::ProducerLoad;
 use crate::offset::LogOffset;
 use crate::segment::Segment;
 
+/// Suffix of the files of [`Log::truncate_keeping`].
+const KEPT: &str = "truncated";
+
 /// Where the last segment that stays is cut.
 struct Cut {
     /// Index among the log's segments.
@@ -41,6 +44,26 @@ impl Log {
     /// # Errors
     /// The log is offline, and as it was in memory.
     pub fn truncate_to(&mut self, offset: i64, now_ms: i64) -> Result<Option<DeletedSegments>, LogFault> {
+        self.truncate(offset, None, now_ms)
+    }
+
+    /// Like [`Log::truncate_to`], but keeps the removed records in files `*.truncated`. Also returns whether all are kept: the
+    /// end of the segment that is cut needs space for a copy.
+    pub fn truncate_keeping(
+        &mut self,
+        offset: i64,
+        now_ms: i64,
+    ) -> Result<(Option<DeletedSegments>, bool), LogFault> {
+        let mut are_kept = true;
+        Ok((self.truncate(offset, Some(&mut are_kept), now_ms)?, are_kept))
+    }
+
+    fn truncate(
+        &mut self,
+        offset: i64,
+        kept: Option<&mut bool>,
+        now_ms: i64,
+    ) -> Result<Option<DeletedSegments>, LogFault> {
         assert!(offset >= 0, "{} cannot end at {offset}", self.topic_partition);
         if offset >= self.ends.assigned.offset {
             // A leader that never appended may have noted an epoch that begins where the log ends.
@@ -48,13 +71,16 @@ impl Log {
             return Ok(None);
         }
         if offset < self.segments[0].base_offset() {
-            return self.truncate_fully_and_start_at(offset, None, now_ms).map(Some);
+            return self.restart_at(offset, offset, kept.is_some(), now_ms).map(Some);
         }
         self.with_lane_taken(|log| {
             let cut = log.find_cut(offset)?;
             let removed = log.segments[cut.index + 1..].to_vec();
             log.log_queue.give_up_segments(&log.segments[cut.index..])?;
-            remove_from_end(log.log_queue.home(), &removed)?;
+            remove_from_end(log.log_queue.home(), &removed, kept.is_some())?;
+            if let Some(kept) = kept {
+                *kept = log.keep_end(&cut)?;
+            }
             let shortened = log.cut_file(&cut)?;
             let snapshots = log.producers.drop_snapshots(|snapshot| snapshot > cut.end);
             rename_snapshots(log.log_queue.home(), &snapshots)?;
@@ -85,13 +111,22 @@ impl Log {
         log_start: Option<i64>,
         now_ms: i64,
     ) -> Result<DeletedSegments, LogFault> {
-        let log_start = log_start.unwrap_or(offset);
+        self.restart_at(offset, log_start.unwrap_or(offset), false, now_ms)
+    }
+
+    fn restart_at(
+        &mut self,
+        offset: i64,
+        log_start: i64,
+        keeps: bool,
+        now_ms: i64,
+    ) -> Result<DeletedSegments, LogFault> {
         assert!(0 <= log_start && log_start <= offset, "{log_start} cannot begin a log at {offset}");
         self.with_lane_taken(|log| {
             let home = log.log_queue.home().clone();
             let removed = log.segments.to_vec();
             log.log_queue.give_up_segments(&removed)?;
-            remove_from_end(&home, &removed)?;
+            remove_from_end(&home, &removed, keeps)?;
             let snapshots = log.producers.drop_snapshots(|_| true);
             rename_snapshots(&home, &snapshots)?;
             log.log_queue.remove_stale_snapshots(0)?;
@@ -138,6 +173,19 @@ impl Log {
             None => (segment.size(), offset),
         };
         Ok(Cut { index, position, end })
+    }
+
+    /// Copies what a cut removes from its segment; false without space for that.
+    fn keep_end(&self, cut: &Cut) -> Result<bool, LogFault> {
+        let segment = &self.segments[cut.index];
+        if cut.position == segment.size() {
+            return Ok(true);
+        }
+        let file = segment.file(OpenMode::Read)?;
+        match segment.home().keep_end(segment.base_offset(), &*file, cut.position, KEPT) {
+            Err(fault) if fault.is_out_of_space() => Ok(false),
+            kept => kept.map(|()| true),
+        }
     }
 
     /// Cuts a segment's files, durably; returns the shortened segment, to which the log continues to append.
@@ -227,9 +275,14 @@ impl Log {
 }
 
 /// Renames segments to `.deleted`, each durably before the one in front of it: a crash leaves no hole.
-fn remove_from_end(home: &LogFiles, segments: &[Arc<Segment>]) -> Result<(), LogFault> {
+fn remove_from_end(home: &LogFiles, segments: &[Arc<Segment>], keeps: bool) -> Result<(), LogFault> {
     let number = home.next_replacement();
     for segment in segments.iter().rev() {
+        if keeps && segment.size() > 0 {
+            let synced = segment.file(OpenMode::ReadWrite)?.sync_all();
+            synced.map_err(|source| DiskFault::new(DiskOp::Sync, segment.path(FileKind::Log), source))?;
+            home.keep_whole(segment.base_offset(), KEPT)?;
+        }
         segment.rename_deleted(number)?;
         home.sync_dir()?;
     }
@@ -288,6 +341,31 @@ mod tests {
             assert_eq!(recovery, Default::default());
             assert_eq!(subject.values(), expected, "cut at {offset}");
         }
+    }
+
+    #[test]
+    fn removed_records_can_be_kept_if_there_is_space() {
+        use crate::disk::sim::Faults;
+        let bytes = |subject: &Subject| -> Vec<u8> {
+            let files = subject.disk.image(std::path::Path::new("/data/t-0")).into_iter();
+            let files =
+                files.filter(|(path, _)| path.extension().is_some_and(|it| it == "log" || it == "truncated"));
+            files.flat_map(|(_, bytes)| bytes).collect()
+        };
+        for offset in 0..10 {
+            let mut subject = filled();
+            let before = bytes(&subject);
+            let (deleted, are_kept) = subject.log.truncate_keeping(offset, NOW_MS).unwrap();
+            deleted.unwrap().remove().unwrap();
+            subject.disk.power_cut(1);
+            let (subject, _) = subject.reopen(false);
+            assert_eq!((are_kept, subject.values()), (true, old(offset as usize)));
+            assert!(bytes(&subject) == before, "cut at {offset}");
+        }
+        let mut subject = filled();
+        subject.disk.set_faults(Faults { space_left: Some(100), ..Faults::default() });
+        assert!(!subject.log.truncate_keeping(1, NOW_MS).unwrap().1);
+        assert_eq!(subject.values(), old(1));
     }
 
     #[test]

@@ -74,6 +74,8 @@ pub struct Recovery {
     pub rebuilt_epochs: bool,
     /// All segments ended below the log start and went.
     pub restarted_at_log_start: bool,
+    /// The log start was behind the end of a log that has lost nothing, so its checkpoint is damaged.
+    pub ignored_log_start: bool,
     /// Number of files with removed data that had been synced.
     pub kept_aside: u32,
 }
@@ -127,16 +129,20 @@ pub(crate) struct Identity {
 pub(crate) fn load(
     home: Arc<LogFiles>,
     wal: Option<Arc<Wal>>,
-    identity: Identity,
+    mut identity: Identity,
     open: OpenLog,
 ) -> Result<(Log, Recovery), LogFault> {
-    let log_queue = Arc::new(LogQueue::new(identity.log_queue_id, home.clone(), wal));
-    let mut loading = Loading::new(home, log_queue, open);
+    let log_queue = Arc::new(LogQueue::new(identity.log_queue_id, home.clone(), wal.clone()));
+    let mut loading = Loading::new(home, log_queue, open.clone());
     let (end, durable, recovery_point) = if identity.is_new {
         loading.log_queue.directory_changed();
         (loading.open.log_start, loading.open.log_start, loading.open.log_start)
     } else {
-        let end = loading.load_directory(identity.promised, identity.summary)?;
+        let end = loading.load_directory(identity.promised, identity.summary.take(), identity.sync_later)?;
+        if loading.report.ignored_log_start {
+            let (log, report) = load(loading.home, wal, identity, OpenLog { log_start: 0, ..open })?;
+            return Ok((log, Recovery { ignored_log_start: true, ..report }));
+        }
         let (durable, recovery_point) = loading.settle(end, identity.sync_later)?;
         (end, durable, recovery_point)
     };
@@ -191,7 +197,12 @@ impl Loading {
     }
 
     /// Returns the log's end offset.
-    fn load_directory(&mut self, promised: i64, summary: Option<LogSummary>) -> Result<i64, LogFault> {
+    fn load_directory(
+        &mut self,
+        promised: i64,
+        summary: Option<LogSummary>,
+        doubts_start: bool,
+    ) -> Result<i64, LogFault> {
         if let Some(summary) = summary
             && let Some(end) = self.load_summary(summary)?
         {
@@ -214,6 +225,10 @@ impl Loading {
             },
         };
         if end < self.open.log_start {
+            if doubts_start && self.has_lost_nothing(end) {
+                self.report.ignored_log_start = true;
+                return Ok(end);
+            }
             self.restart_at_log_start()?;
             return Ok(self.open.log_start);
         }
@@ -223,6 +238,13 @@ impl Loading {
             self.load_producers(end)?;
         }
         Ok(end)
+    }
+
+    /// Whether the log ends where it did before the stop.
+    fn has_lost_nothing(&self, end: i64) -> bool {
+        let is_uncut = self.report.truncated.is_none() && self.report.dropped_segments == 0;
+        let was_synced = self.known_synced == i64::MAX || self.open.sync_recovered;
+        is_uncut && was_synced && end >= self.checkpointed
     }
 
     fn load_epochs(&mut self) -> Result<(), LogFault> {

@@ -62,7 +62,8 @@ pub(super) fn decide(
         None => {
             // A broker without an epoch of before sends -1, which no stored epoch equals.
             let clean = existing.is_some_and(|broker| broker.epoch == request.previous_broker_epoch);
-            records = fencing::clean_up_incarnation(view, request.broker_id, clean);
+            records =
+                fencing::clean_up_incarnation(view, request.broker_id, clean, &request.klamm_durable_topics);
             record.broker_epoch = registration.new_epoch;
         }
     }

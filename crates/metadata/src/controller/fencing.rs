@@ -1,7 +1,8 @@
 //! The records of a broker being fenced, unfenced, shut down, found dead or forgotten. Kafka: the `handleBroker*`
 //! methods of `ReplicationControlManager`.
 
-use klamm_base::Uuid;
+use klamm_base::{SortedSet, Uuid};
+use klamm_wire::broker_heartbeat::LogReport;
 
 use super::leadership::{self, BrokerChange};
 use super::view::View;
@@ -39,6 +40,24 @@ pub(super) fn unfence(view: &View<'_>, broker: &BrokerRegistration) -> Vec<Versi
     records
 }
 
+/// The elections that may have waited for a heartbeat of an active broker: of the partitions in its reports, or of all.
+pub(super) fn reported(view: &View<'_>, broker: i32, logs: Option<&[LogReport]>) -> Vec<VersionedRecord> {
+    let mut records = Vec::new();
+    let Some(logs) = logs else {
+        leadership::update(view, BrokerChange::Comes(broker), |it| !it.has_leader(), &mut records);
+        return records;
+    };
+    let named: SortedSet<(Uuid, i32)> = logs.iter().map(|log| (log.topic_id, log.partition)).collect();
+    let topics: SortedSet<Uuid> = logs.iter().map(|log| log.topic_id).collect();
+    for topic in topics.iter().filter_map(|id| view.image.topics.by_id(*id)) {
+        let is_due = |index, it: &crate::image::PartitionRegistration| {
+            !it.has_leader() && named.contains(&(topic.id, index))
+        };
+        leadership::update_topic(view, BrokerChange::Comes(broker), topic, is_due, &mut records);
+    }
+    records
+}
+
 /// The broker hands over its leaderships, and runs until the other brokers have applied the change.
 pub(super) fn enter_controlled_shutdown(
     view: &View<'_>,
@@ -55,16 +74,29 @@ pub(super) fn enter_controlled_shutdown(
 
 /// A new incarnation of `broker` registers: what the old one left behind. After a clean shutdown
 /// that is as good as nothing; after a crash the broker may have lost records that it acknowledged,
-/// and with ELR on nothing may rely on it any more (KIP-966).
-pub(super) fn clean_up_incarnation(view: &View<'_>, broker: i32, clean: bool) -> Vec<VersionedRecord> {
+/// and with ELR on nothing may rely on it any more (KIP-966). It stays eligible for the `durable` topics, because
+/// it has synced what it acknowledged.
+pub(super) fn clean_up_incarnation(
+    view: &View<'_>,
+    broker: i32,
+    clean: bool,
+    durable: &[Uuid],
+) -> Vec<VersionedRecord> {
     let mut records = Vec::new();
     if clean || !view.options().elr_enabled {
         leave_isrs(view, broker, &mut records);
         return records;
     }
-    let lost = BrokerChange::LostUnsynced(broker);
-    leadership::update(view, lost, |partition| partition.isr.contains(&broker), &mut records);
-    leadership::update(view, lost, |partition| partition.elr.contains(&broker), &mut records);
+    let durable: SortedSet<Uuid> = durable.iter().copied().collect();
+    for topic in view.image.topics.iter() {
+        let change =
+            if durable.contains(&topic.id) { BrokerChange::Leaves } else { BrokerChange::LostUnsynced };
+        leadership::update_topic(view, change(broker), topic, |_, it| it.isr.contains(&broker), &mut records);
+    }
+    for topic in view.image.topics.iter().filter(|topic| !durable.contains(&topic.id)) {
+        let lost = BrokerChange::LostUnsynced(broker);
+        leadership::update_topic(view, lost, topic, |_, it| it.elr.contains(&broker), &mut records);
+    }
     records
 }
 

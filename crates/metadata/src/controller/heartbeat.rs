@@ -157,6 +157,8 @@ impl Heartbeats {
 /// What the decision needs besides the image.
 pub(super) struct Heartbeat {
     pub now: Mono,
+    /// This controller has had no other heartbeat in this broker epoch.
+    pub is_first: bool,
     /// Offset of the record that registered the broker.
     pub registration_offset: i64,
     /// Where the records of this decision will begin in the log.
@@ -182,6 +184,10 @@ pub(super) fn decide(
     let metadata_version = view.metadata_version();
     if metadata_version.is_directory_assignment_supported() {
         records.extend(fencing::directories_offline(view, broker, &request.offline_log_dirs));
+    }
+    if records.is_empty() && next == ControlState::Unfenced && broker.is_active() {
+        let logs = request.klamm_logs.as_deref().unwrap_or_default();
+        records = fencing::reported(view, broker.id, (!heartbeat.is_first).then_some(logs));
     }
     if metadata_version.is_cordoned_log_dirs_supported() {
         records.extend(fencing::directories_cordoned(broker, request.cordoned_log_dirs.as_deref()));

@@ -1,7 +1,7 @@
 //! New leaders and ISRs when a broker comes, goes or leaves in good order. Kafka:
 //! `ReplicationControlManager.generateLeaderAndIsrUpdates`.
 
-use klamm_base::{SortedMap, SortedSet, Uuid};
+use klamm_base::{SortedMap, SortedSet, TopicIdPartition, Uuid};
 
 use super::partition_change::{Election, PartitionChange};
 use super::view::View;
@@ -62,7 +62,8 @@ pub(super) fn update_named(
     }
 }
 
-fn update_topic(
+/// Like [`update`], for one topic.
+pub(super) fn update_topic(
     view: &View<'_>,
     change: BrokerChange,
     topic: &TopicImage,
@@ -95,6 +96,13 @@ fn update_topic(
             is_acceptable_leader: &|broker| {
                 change.is_acceptable_leader(broker, view) && view.has_online_replica(broker, partition)
             },
+            report: &|broker| {
+                view.report(
+                    broker,
+                    TopicIdPartition { topic_id: topic.id, partition: partition_id },
+                    partition,
+                )
+            },
             default_directory: &|broker| view.default_directory(broker),
         }
         .build();
@@ -120,6 +128,9 @@ pub(super) fn change(
 ) -> Option<VersionedRecord> {
     let is_acceptable_leader =
         |id: i32| view.image.cluster.is_active(id) && view.has_online_replica(id, partition);
+    let report = |id: i32| {
+        view.report(id, TopicIdPartition { topic_id: topic.id, partition: partition_id }, partition)
+    };
     let default_directory = |id: i32| view.default_directory(id);
     let mut change = PartitionChange {
         partition,
@@ -134,6 +145,7 @@ pub(super) fn change(
         assigned: None,
         target: None,
         is_acceptable_leader: &is_acceptable_leader,
+        report: &report,
         default_directory: &default_directory,
     };
     adjust(&mut change);

@@ -17,6 +17,7 @@
 //!   `periodic_elections`, `producer_ids`, `reassignments`, `configs`: one concern each
 //! - [`security`]: ACLs, quotas, SCRAM users and delegation tokens
 //! - [`elections_outside_isr`]: finds the elections that may have lost records
+//! - `log_reports`, `best_replica`: elections after all replicas have failed
 //! - `fencing`, `leadership`, `partition_change`, `reassignment`, `assignment`: code that several of them use
 //!
 //! Kafka: `QuorumController` and its control managers.
@@ -24,6 +25,7 @@
 mod activation;
 mod alter_partition;
 mod assignment;
+mod best_replica;
 mod broker_registration;
 mod configs;
 mod controller_registration;
@@ -38,6 +40,7 @@ mod fencing;
 mod heartbeat;
 mod leader_election;
 mod leadership;
+mod log_reports;
 mod partition_change;
 mod periodic_elections;
 mod producer_ids;
@@ -57,6 +60,7 @@ pub use activation::ActivationFault;
 pub use decision::{ApiError, Decision, RECORDS_PER_BATCH_MAX, ResponseBudget};
 pub use elections_outside_isr::{ElectionsOutsideIsr, UncleanElection};
 pub use features::{FeaturesUpdated, update_failed};
+pub use log_reports::LogState;
 pub use producer_ids::BLOCK_SIZE as PRODUCER_ID_BLOCK_SIZE;
 pub use rights::TopicRights;
 pub use security::acls::read_filter as read_acl_filter;
@@ -68,6 +72,7 @@ use crate::image::{ConfigMap, ConfigResource, MetadataImage};
 use crate::record::VersionedRecord;
 use crate::records::NoOpRecord;
 use heartbeat::Heartbeats;
+use log_reports::LogReports;
 use periodic_elections::PeriodicElections;
 use view::View;
 
@@ -98,6 +103,7 @@ pub struct Controller {
     /// The dynamic layers that exist: of the cluster, and of this broker.
     dynamic: [Option<Arc<ConfigMap>>; 2],
     heartbeats: Heartbeats,
+    log_reports: LogReports,
     /// Log offset of each broker's registration. A broker may be unfenced when it has read the log up to there.
     registration_offsets: SortedMap<i32, i64>,
     elections: PeriodicElections,
@@ -133,6 +139,7 @@ impl Controller {
             settings: options.settings.clone(),
             dynamic: Default::default(),
             heartbeats: Heartbeats::default(),
+            log_reports: LogReports::default(),
             registration_offsets: latest.cluster.brokers().map(|broker| (broker.id, last_offset)).collect(),
             elections: PeriodicElections::default(),
             next_no_op: Mono::NEVER,
@@ -181,7 +188,7 @@ impl Controller {
     /// Fences a broker whose process has ended, and ends its session, so that the next process can register at once.
     /// `None` if the broker is fenced already, or has another epoch.
     pub fn fence_dead(&mut self, dead: &DeadBroker) -> Option<Decision<()>> {
-        let view = view_of(&self.latest, &self.settings);
+        let view = view_of(&self.latest, &self.settings, &self.log_reports);
         let broker = view.image.cluster.broker(dead.id).filter(|it| it.epoch == dead.epoch && !it.fenced)?;
         self.heartbeats.end(dead.id);
         Some(Decision::sequence(fencing::fence(&view, broker), ()))
@@ -204,7 +211,7 @@ impl Controller {
                 return Some(Decision::sequence(fencing::fence(&view, broker), expired));
             }
         }
-        let view = view_of(&self.latest, &self.settings);
+        let view = view_of(&self.latest, &self.settings, &self.log_reports);
         if let Some(records) = self.elections.advance(&view, now) {
             return Some(Decision::sequence(records, None));
         }
@@ -216,7 +223,7 @@ impl Controller {
     }
 
     fn view(&self) -> View<'_> {
-        view_of(&self.latest, &self.settings)
+        view_of(&self.latest, &self.settings, &self.log_reports)
     }
 
     /// Log offset of the next record.
@@ -249,6 +256,6 @@ impl Controller {
     }
 }
 
-fn view_of<'a>(image: &'a MetadataImage, settings: &'a Settings) -> View<'a> {
-    View { image, settings }
+fn view_of<'a>(image: &'a MetadataImage, settings: &'a Settings, log_reports: &'a LogReports) -> View<'a> {
+    View { image, settings, log_reports }
 }

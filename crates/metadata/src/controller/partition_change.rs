@@ -9,11 +9,15 @@
 //! Unclean      the same; else the first replica that is alive, which may lose records
 //! ```
 //!
+//! Outside the ISR, [`best_replica`](super::best_replica) decides instead if brokers report their logs.
+//!
 //! Unlike in Kafka, a broker that is no longer a replica is neither in the ELR nor the last known leader.
 
 use klamm_base::Uuid;
 use klamm_base::sorting::sort;
 
+use super::best_replica::Candidates;
+use super::log_reports::Report;
 use super::reassignment;
 use crate::RecordOptions;
 use crate::image::{LeaderRecoveryState, NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration};
@@ -52,6 +56,7 @@ pub(crate) struct PartitionChange<'a> {
     /// `None`: the replicas stay.
     pub target: Option<Target>,
     pub is_acceptable_leader: &'a dyn Fn(i32) -> bool,
+    pub report: &'a dyn Fn(i32) -> Report,
     pub default_directory: &'a dyn Fn(i32) -> Uuid,
 }
 
@@ -148,7 +153,7 @@ impl Builder<'_> {
         if leader == self.input.partition.leader {
             return;
         }
-        if self.elr.contains(&leader) {
+        if leader != NO_LEADER && !unclean && !self.isr.contains(&leader) {
             self.isr = vec![leader];
             self.elr.retain(|&id| id != leader);
         }
@@ -164,6 +169,9 @@ impl Builder<'_> {
     /// The leader to be, and whether it may lack committed records.
     fn elected(&self) -> (i32, bool) {
         let current = self.input.partition.leader;
+        if let Some(active) = self.reporting_replicas() {
+            return self.best_replica(&active).unwrap_or((NO_LEADER, false));
+        }
         if self.input.election == Election::Preferred && self.may_lead(self.replicas[0]) {
             return (self.replicas[0], false);
         }
@@ -173,7 +181,8 @@ impl Builder<'_> {
         if let Some(&replica) = self.replicas.iter().find(|&&id| self.may_lead(id)) {
             return (replica, false);
         }
-        if let Some(last_known) = self.last_known_leader() {
+        if let Some(last_known) = self.last_known_leader().filter(|id| (self.input.is_acceptable_leader)(*id))
+        {
             return (last_known, true);
         }
         if self.input.election == Election::Unclean {
@@ -183,6 +192,30 @@ impl Builder<'_> {
             }
         }
         (NO_LEADER, false)
+    }
+
+    /// The replicas that can lead, if their logs decide: none is in sync with a leader, and some report.
+    fn reporting_replicas(&self) -> Option<Vec<(i32, Report)>> {
+        let PartitionChange { partition, is_acceptable_leader, report, .. } = self.input;
+        if partition.replicas.len() == 1
+            || (partition.has_leader() && self.isr.iter().any(|id| is_acceptable_leader(*id)))
+        {
+            return None;
+        }
+        let active = self.replicas.iter().filter(|id| is_acceptable_leader(**id));
+        let active: Vec<(i32, Report)> = active.map(|id| (*id, report(*id))).collect();
+        active.iter().any(|(_, report)| *report != Report::Never).then_some(active)
+    }
+
+    fn best_replica(&self, active: &[(i32, Report)]) -> Option<(i32, bool)> {
+        let candidates = Candidates {
+            active,
+            replicas: self.replicas.len(),
+            eligible: if self.isr.is_empty() { &self.elr } else { &self.isr },
+            last_known_leader: self.last_known_leader(),
+            is_unclean: self.input.election == Election::Unclean,
+        };
+        candidates.choose()
     }
 
     fn may_lead(&self, replica: i32) -> bool {
@@ -195,7 +228,7 @@ impl Builder<'_> {
             return None;
         }
         match self.input.partition.last_known_elr[..] {
-            [last] if self.keeps_its_log(last) && (self.input.is_acceptable_leader)(last) => Some(last),
+            [last] if self.keeps_its_log(last) => Some(last),
             _ => None,
         }
     }

@@ -85,9 +85,10 @@ impl Controller {
         request: &BrokerHeartbeatRequest,
         now: Mono,
     ) -> Result<Decision<BrokerHeartbeatResponse>, ApiError> {
+        heartbeat::check_broker_epoch(&self.view(), request.broker_id, request.broker_epoch)?;
         let heartbeat = Heartbeat {
             now,
-            // Without a registration the epoch check fails before the offset is used.
+            is_first: self.log_reports.note(request, now),
             registration_offset: self
                 .registration_offsets
                 .get(&request.broker_id)
@@ -95,7 +96,7 @@ impl Controller {
                 .unwrap_or(i64::MAX),
             next_offset: self.next_offset(),
         };
-        let view = view_of(&self.latest, &self.settings);
+        let view = view_of(&self.latest, &self.settings, &self.log_reports);
         heartbeat::decide(&view, &mut self.heartbeats, &heartbeat, request)
     }
 
@@ -168,7 +169,7 @@ impl Controller {
         &mut self,
         request: &UnregisterBrokerRequest,
     ) -> Result<Decision<UnregisterBrokerResponse>, ApiError> {
-        let view = view_of(&self.latest, &self.settings);
+        let view = view_of(&self.latest, &self.settings, &self.log_reports);
         let id = request.broker_id;
         let broker = view.image.cluster.broker(id).ok_or_else(|| {
             let message = format!("Broker ID {id} is not currently registered");

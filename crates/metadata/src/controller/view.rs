@@ -1,9 +1,10 @@
 //! Input of a decision: the latest image, and the settings with its dynamic values.
 
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
 use klamm_config::{Settings, TopicConfig};
 
 use super::decision::{ApiError, RECORDS_PER_BATCH_MAX};
+use super::log_reports::{LogReports, Report};
 use crate::image::{MetadataImage, PartitionRegistration, TopicImage};
 use crate::placement::UsableBroker;
 use crate::{MetadataVersion, RecordOptions, directory_id};
@@ -14,6 +15,7 @@ pub(crate) struct View<'a> {
     pub image: &'a MetadataImage,
     /// The node's settings, with the dynamic layers of `image` on top.
     pub settings: &'a Settings,
+    pub log_reports: &'a LogReports,
 }
 
 impl View<'_> {
@@ -64,6 +66,17 @@ impl View<'_> {
         let registration = self.image.cluster.broker(broker);
         let directory = partition.directory(broker);
         registration.zip(directory).is_some_and(|(broker, directory)| broker.has_online_directory(directory))
+    }
+
+    /// What `broker` has reported about its replica.
+    pub(crate) fn report(
+        &self,
+        broker: i32,
+        id: TopicIdPartition,
+        partition: &PartitionRegistration,
+    ) -> Report {
+        let broker = self.image.cluster.broker(broker);
+        broker.map_or(Report::Never, |broker| self.log_reports.of(broker, id, partition.leader_epoch))
     }
 
     /// Brokers that can get new replicas, by id. A broker in controlled shutdown cannot until it is fenced.

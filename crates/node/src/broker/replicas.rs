@@ -13,6 +13,7 @@ use super::coordinators::Coordinators;
 use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, read};
 use crate::metadata::image::ImageView;
 use crate::partitions::directory::moves::Moves;
+use crate::partitions::log_states::LogStates;
 use crate::partitions::{BatchLimits, Directory, Partition, Partitions, PlannedReplicas};
 use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
@@ -31,6 +32,7 @@ pub struct ReplicaManager {
     pub directories: Vec<Arc<Directory>>,
     /// True when some configured directories cannot be used.
     pub some_unusable: bool,
+    pub log_states: LogStates,
     /// Replicas that do not exist yet.
     pub planned: PlannedReplicas,
     /// Replicas that move between log directories.

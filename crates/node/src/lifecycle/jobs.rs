@@ -47,6 +47,9 @@ pub fn work_off(
                     (directory.clone(), fault)
                 })?;
             }
+            let directory = broker.metadata.raft.directory();
+            let written = broker.replicas.log_states.write(&directory.log_dir, &broker.common.image.get());
+            written.map_err(|fault| (directory, fault))?;
         }
         Job::CheckpointWal => {
             for directory in good().filter(|it| !it.is_slow(now.mono)) {

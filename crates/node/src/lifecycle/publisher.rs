@@ -53,7 +53,7 @@ impl Publisher {
         }
         let mut pending_actions = applier.finish(wakes);
         coordinate(broker, step, wakes);
-        pending_actions.must_tell = broker.common.settings().log.cordoned_dirs != cordoned;
+        pending_actions.must_tell |= broker.common.settings().log.cordoned_dirs != cordoned;
         self.apply_configs(broker, step, is_broker_level, now, wakes);
         pending_actions
     }

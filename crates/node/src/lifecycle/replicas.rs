@@ -108,6 +108,7 @@ impl<'a> ImageApplier<'a> {
         if self.is_newly_followed {
             self.broker.replicas.follower_waits.leadership_began(self.now.mono, wakes);
         }
+        self.broker.replicas.log_states.forget_others(self.image);
         self.pending_actions
     }
 
@@ -123,6 +124,8 @@ impl<'a> ImageApplier<'a> {
         if !registration.replicas.contains(&node_id) {
             return;
         }
+        let id = TopicIdPartition { topic_id: topic.id, partition: index };
+        self.pending_actions.must_tell |= self.broker.replicas.log_states.apply(id, registration, node_id);
         let partition = match self.broker.replicas.partitions.by_id(topic.id, index) {
             Some(partition) if partition.is_starved() => self.open_again(&partition),
             // The replica is new, although the table has it: it was removed and assigned again within one step.

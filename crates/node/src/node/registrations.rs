@@ -57,7 +57,11 @@ impl Node {
         let (channel, recipient) = (&broker.common.controller_channel, Recipient::Lifecycle);
         match request {
             LifecycleRequest::Registration { previous_epoch } => {
-                let request = requests::broker_registration(broker, settings, &incarnation, previous_epoch);
+                let mut request =
+                    requests::broker_registration(broker, settings, &incarnation, previous_epoch);
+                if let Some(starting) = &*self.starting.lock() {
+                    request.klamm_durable_topics.clone_from(&starting.durable_topics);
+                }
                 broker.metadata.controller.end_previous_session(&request);
                 // A request to this node's controller cannot get lost, but the commit may have to wait for a slow disk.
                 let timeout_ms =

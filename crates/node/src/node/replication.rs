@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use klamm_base::{Now, SortedMap};
 use klamm_log::{AppendOrigin, Checkpoint};
+use klamm_metadata::LogState;
 use klamm_replica::LeaderResponse;
 use klamm_wire::ApiKey;
 
@@ -66,16 +67,17 @@ impl Node {
                     break;
                 }
                 let partition = truncation.partition.clone();
-                let carried_out = truncation.carry_out(now, wakes);
+                let has_crashed = self.broker.replicas.log_states.get(partition.id) != LogState::Complete;
+                let carried_out = truncation.carry_out(has_crashed, now, wakes);
                 let carried_out = carried_out.inspect_err(|fault| partition.log_failed(fault, wakes));
-                truncated = carried_out.map(|Truncated { deleted, refused }| {
+                truncated = carried_out.map(|Truncated { deleted, refused, warning }| {
                     let due = now.mono.plus_ms(partition.config().file_delete_delay_ms);
                     let later =
                         |old| self.publisher.deletion_queue.segments_later(due, directory.clone(), old);
                     deleted.into_iter().for_each(later);
                     let refused =
                         refused.map(|why| StorageEvent::NotCopied { partition: partition.name(), why });
-                    refused.into_iter().for_each(|event| self.broker.common.log(event));
+                    warning.into_iter().chain(refused).for_each(|event| self.broker.common.log(event));
                 });
             }
             let truncated = truncated.and_then(|()| checkpoints::correct_cleaner(&directory, &partitions));

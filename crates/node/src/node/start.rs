@@ -3,11 +3,12 @@
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use klamm_base::Now;
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::rng::random_uuid;
+use klamm_base::{Now, Uuid};
 use klamm_config::Settings;
 use klamm_config::settings::LimitSettings;
+use klamm_config::topic::Durability;
 use klamm_metadata::{ControllerOptions, not_applied};
 use klamm_replica::fetch_session::FetchSessionCache;
 
@@ -47,6 +48,7 @@ use crate::metadata::loader::load::Loaded;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::directory::moves::Moves;
+use crate::partitions::log_states::LogStates;
 use crate::partitions::{BatchLimits, Partitions, PlannedReplicas};
 use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
@@ -60,6 +62,8 @@ use crate::waiting::timers::Timers;
 pub(super) struct Starting {
     directories: Directories,
     pub(super) markers: Markers,
+    /// For the registration after a crash.
+    pub(super) durable_topics: Vec<Uuid>,
     workers: Box<dyn Workers>,
 }
 
@@ -101,7 +105,11 @@ impl Node {
         if settings.identity.is_broker {
             let markers = markers::take(&directories, node.registered_epoch())?;
             node.lifecycle.lock().set_previous_epoch(markers.previous_broker_epoch);
-            *node.starting.lock() = Some(Starting { directories, markers, workers });
+            let durable_topics = match markers.previous_broker_epoch {
+                -1 => node.durable_topics(),
+                _ => Vec::new(),
+            };
+            *node.starting.lock() = Some(Starting { directories, markers, durable_topics, workers });
         }
         node.note_next_chore();
         Ok(Arc::new(node))
@@ -206,7 +214,9 @@ impl Node {
     }
 
     fn open_partitions(&self, now: Now) {
-        let Some(Starting { directories, markers, workers }) = self.starting.lock().take() else { return };
+        let Some(Starting { directories, markers, workers, .. }) = self.starting.lock().take() else {
+            return;
+        };
         let deletion_queue = &self.publisher.deletion_queue;
         let opened = partitions::open(&directories, &markers, &self.broker, deletion_queue, &*workers, now);
         let partitions::Findings { failed, has_lost_records } = match opened {
@@ -246,6 +256,21 @@ impl Node {
         let node_id = self.broker.common.node_id;
         let loader = &self.broker.metadata.loader;
         loader.with_images(|images| images.latest().cluster.broker(node_id).map(|broker| broker.epoch))
+    }
+
+    /// The topics with replicas on this and other brokers that were durable by the metadata of the last process.
+    fn durable_topics(&self) -> Vec<Uuid> {
+        let Common { node_id, static_settings, .. } = &*self.broker.common;
+        let image = self.broker.metadata.loader.with_images(|images| images.latest().clone());
+        let (settings, _) =
+            static_settings.with_dynamic(image.configs.cluster(), image.configs.broker(*node_id));
+        let shared = image.topics.iter().filter(|topic| {
+            topic.partitions().any(|(_, it)| it.replicas.len() > 1 && it.replicas.contains(node_id))
+        });
+        let durable = shared.filter(|topic| {
+            settings.topic_config(image.configs.topic(&topic.name)).durability == Durability::Commit
+        });
+        durable.map(|topic| topic.id).collect()
     }
 
     /// Current phase of the broker's start or stop.
@@ -301,6 +326,7 @@ fn replica_manager(
         partitions: Partitions::new(settings.limits.producer_ids),
         directories: directories.data().to_vec(),
         some_unusable: !directories.unusable.is_empty(),
+        log_states: LogStates::default(),
         planned: PlannedReplicas::default(),
         moves: Moves::default(),
         fetchers: Fetchers::default(),

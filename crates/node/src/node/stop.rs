@@ -88,6 +88,11 @@ impl Node {
         let (raft, common) = (&self.broker.metadata.raft, &self.broker.common);
         let snapshot = raft.snapshot_at_stop(common.image.get().into_inner(), now, &common.host.events);
         snapshot.and_then(|()| raft.close()).map_err(NodeFault::MetadataLog)?;
+        if let Err(fault) =
+            self.broker.replicas.log_states.write(&raft.directory().log_dir, &common.image.get())
+        {
+            self.directory_failed(&raft.directory(), fault, &mut wakes);
+        }
         let broker_epoch = self.broker.common.epoch();
         // A directory with only the metadata log gets no marker: Kafka neither reads nor removes one there.
         for directory in closed {

@@ -16,6 +16,7 @@ use klamm_replica::{Acknowledge, FetchedOffsets, FollowerAction, LeaderResponse,
 
 use super::partition::{Counters, Repair, State, acknowledged_end, tell};
 use super::{Claim, LogOwner, Partition};
+use crate::host::events::StorageEvent;
 use crate::waiting::gather::Wakes;
 
 /// Pause while the cleaner ends its work on a log that must be truncated.
@@ -78,6 +79,8 @@ pub struct Truncated {
     pub deleted: Option<DeletedSegments>,
     /// Why batches of the leader were not appended afterwards.
     pub refused: Option<AppendError>,
+    /// The warning about removed records that may have been committed.
+    pub warning: Option<StorageEvent>,
 }
 
 /// What applies to all parts of a response.
@@ -225,10 +228,11 @@ impl Partition {
 
 impl Truncation {
     /// Truncates the log, unless the partition has another leader by now. Blocks on the disk with the partition's lock held.
+    /// Committed records are kept aside. If the replica `has_crashed`, its high watermark is outdated, so a durable one keeps all.
     ///
     /// # Errors
     /// The disk; the log is offline then.
-    pub fn carry_out(self, now: Now, wakes: &mut Wakes) -> Result<Truncated, LogFault> {
+    pub fn carry_out(self, has_crashed: bool, now: Now, wakes: &mut Wakes) -> Result<Truncated, LogFault> {
         let Truncation { partition, leader_epoch, cut } = self;
         let mut guard = partition.lock();
         let state = &mut *guard;
@@ -237,7 +241,22 @@ impl Truncation {
         {
             return Ok(Truncated::default());
         }
+        let (high_watermark, end) = (state.replica.high_watermark().offset, state.log.ends().assigned.offset);
+        let committed =
+            if has_crashed && state.acknowledge == Acknowledge::Durable { end } else { high_watermark };
+        let mut warning = None;
         let (deleted, batches) = match cut {
+            Cut::End(offset) if offset < committed && state.log.ends().log_start < end => {
+                let (deleted, are_kept) = state.log.truncate_keeping(offset, now.wall_ms)?;
+                let offsets = state.log.ends().assigned.offset..end;
+                warning = Some(StorageEvent::Truncated {
+                    partition: partition.name(),
+                    offsets,
+                    high_watermark,
+                    are_kept,
+                });
+                (deleted, Vec::new())
+            }
             Cut::End(offset) => (state.log.truncate_to(offset, now.wall_ms)?, Vec::new()),
             Cut::All { start, batches } => {
                 (Some(state.log.truncate_fully_and_start_at(start, None, now.wall_ms)?), batches)
@@ -249,7 +268,7 @@ impl Truncation {
         let refused =
             partition.append_copied(state, batches.into_iter(), AppendOrigin::Replication, now).err();
         state.tell_readers(wakes);
-        Ok(Truncated { deleted, refused })
+        Ok(Truncated { deleted, refused, warning })
     }
 }
 
@@ -471,8 +490,10 @@ mod tests {
         let directory = follower.directory.clone();
         checkpoints::write(&directory, Checkpoint::RecoveryPoint, std::slice::from_ref(&follower))
             .expect("a good disk");
-        let truncated = truncation.carry_out(later, &mut Wakes::default()).expect("a good disk");
+        let truncated = truncation.carry_out(false, later, &mut Wakes::default()).expect("a good disk");
         assert!(truncated.refused.is_none());
+        let warning = truncated.warning.expect("the records were committed").to_string();
+        assert!(warning.contains("offsets 1 to 2") && warning.contains("*.truncated"), "{warning}");
         assert_eq!(follower.log_ends().assigned.offset, 1);
         let fetch = Step::Fetch { offset: 1, current_leader_epoch: 5, last_fetched_epoch: 3 };
         assert_eq!(self::step(&follower), fetch);
@@ -486,7 +507,7 @@ mod tests {
         let diverging = FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 1 });
         let truncation = copy(&follower, diverging).expect("the log diverges");
         lead(&follower, 6);
-        truncation.carry_out(NOW, &mut Wakes::default()).expect("a good disk");
+        truncation.carry_out(false, NOW, &mut Wakes::default()).expect("a good disk");
         assert_eq!(follower.log_ends().assigned.offset, 2);
     }
 }

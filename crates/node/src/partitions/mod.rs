@@ -4,7 +4,7 @@
 //! * [`partition`] – one partition: log and replication state under one short lock
 //! * [`table`] – all partitions, by topic id and by name
 //! * [`leader`] – what the leader of a partition does for clients, coordinators and followers
-//! * `follower` – copies the leader's log
+//! * `follower` – copies the leader's log; [`log_states`] – which replicas may lack records
 //! * [`directory`] – log directories, and where replicas are placed
 //! * [`maintenance`] – retention, compaction and flushing
 //! * [`internal_topics`] – topics that the cluster keeps for itself; `log_config` – settings of a topic for its log
@@ -15,6 +15,7 @@ mod follower;
 pub mod internal_topics;
 pub mod leader;
 mod log_config;
+pub mod log_states;
 pub mod maintenance;
 mod metrics;
 pub mod partition;

@@ -194,7 +194,7 @@ fn a_folder_without_its_topic_id_is_set_aside() {
     let mut client = Client::new(&sim);
     create_topic(&mut sim, &mut client, "t", 1, &[]);
     assert_eq!(produce_to(&mut sim, &mut client, "t", 0, &["a"]), 0);
-    sim.stop();
+    sim.kill();
     let disk: Arc<dyn Disk> = Arc::new(sim.machine.disk.clone());
     disk.remove_file(Path::new("/data/t-0/partition.metadata")).expect("there");
     sim.start().expect("starts");
@@ -211,12 +211,36 @@ fn a_damaged_topic_id_stops_the_start_with_the_name_of_the_file() {
     sim.stop();
     let path = Path::new("/data/t-0/partition.metadata");
     let whole = sim.machine.disk.image(Path::new("/data"))[path].clone();
-    sim.machine.disk.corrupt(path, |bytes| bytes[20] ^= 0x80);
-    let fault = fault_of(&sim);
-    assert!(fault.to_string().contains("/data/t-0/partition.metadata"), "{fault}");
+    let (mut not_text, mut other_id) = (whole.clone(), whole.clone());
+    not_text[20] ^= 0x80;
+    other_id[25] = if whole[25] == b'A' { b'B' } else { b'A' };
+    for damaged in [not_text, other_id, Vec::new(), vec![0; whole.len()]] {
+        sim.machine.disk.corrupt(path, |bytes| *bytes = damaged);
+        let fault = fault_of(&sim).to_string();
+        let line = String::from_utf8_lossy(&whole[11..]);
+        assert!(fault.contains("/data/t-0/partition.metadata") && fault.contains(&*line), "{fault}");
+    }
     sim.machine.disk.corrupt(path, |bytes| *bytes = whole);
     sim.start().expect("starts");
     assert_eq!(read_all(&mut sim, &mut client, "t", 0), (0, vec![(0, "a".to_owned())]));
+}
+
+#[test]
+fn a_log_start_behind_the_end_of_a_complete_log_is_ignored() {
+    let mut sim = three(1);
+    sim.start().expect("starts");
+    let mut client = Client::new(&sim);
+    create_topic(&mut sim, &mut client, "t", 1, &[]);
+    assert_eq!(produce_to(&mut sim, &mut client, "t", 0, &["a"]), 0);
+    sim.stop();
+    let path = Path::new("/data/log-start-offset-checkpoint");
+    sim.machine.disk.corrupt(path, |bytes| *bytes = b"0\n1\nt 0 900\n".into());
+    for _ in 0..2 {
+        sim.start().expect("starts");
+        let mut client = Client::new(&sim);
+        assert_eq!(read_all(&mut sim, &mut client, "t", 0), (0, vec![(0, "a".to_owned())]));
+        sim.power_cut();
+    }
 }
 
 #[test]

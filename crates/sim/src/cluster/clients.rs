@@ -29,6 +29,7 @@ pub enum Goal {
     /// Creates a topic with three replicas. Its records have clients of their own, so nothing is promised here.
     CreateReplicated {
         name: String,
+        min_isr: u8,
         partitions: i32,
     },
     /// Metadata with `allow_auto_topic_creation`.
@@ -121,8 +122,9 @@ impl SimClient {
                 let config = syncs.then_some(("flush.messages", "1"));
                 send(any, 7, requests::create(name, *partitions, 1, config))
             }
-            Goal::CreateReplicated { name, partitions } => {
-                let config = Some(("min.insync.replicas", "2"));
+            Goal::CreateReplicated { name, min_isr, partitions } => {
+                let min_isr = min_isr.to_string();
+                let config = Some(("min.insync.replicas", &*min_isr));
                 send(any, 7, requests::create(name, *partitions, 3, config))
             }
             Goal::CreateByMetadata { name } => send(any, 9, requests::metadata(name, true)),

@@ -78,6 +78,13 @@ impl Cluster {
         }
     }
 
+    pub(super) fn run_for(&mut self, ms: i64) {
+        let end = self.now.mono.plus_ms(ms);
+        while self.now.mono < end {
+            self.step(false);
+        }
+    }
+
     /// Runs until `is_reached` returns true or the run is over its fault budget.
     pub(super) fn run_until(&mut self, is_reached: impl Fn(&Cluster) -> bool) {
         let end: Mono = self.now.mono.plus_ms(RECOVERY_MAX_MS);

@@ -33,7 +33,7 @@ impl Machine {
         rng: &mut SeededRng,
     ) -> Machine {
         let (is_broker, is_controller) = (is_combined || id > controllers, id <= controllers);
-        let settings = settings(id, (is_broker, is_controller), controllers, false);
+        let settings = settings(id, (is_broker, is_controller), controllers, false, &[]);
         let directory_id = random_uuid(rng);
         let mut machine = Machine::new(id, SimDisk::new(), cluster_id, settings, Clocks::random(rng));
         machine.format(directory_id, FormatQuorum::Static);
@@ -51,7 +51,13 @@ impl Machine {
     /// Sets `controller.quorum.bootstrap.servers` instead of `controller.quorum.voters`: the voters are in the log.
     pub fn use_bootstrap_servers(&mut self, controllers: i32) {
         let roles = (self.is_broker(), self.is_controller());
-        self.settings = settings(self.id, roles, controllers, true);
+        self.settings = settings(self.id, roles, controllers, true, &[]);
+    }
+
+    /// The settings of this node with further ones.
+    pub fn settings_with(&self, further: &[(&str, &str)]) -> Settings {
+        let controllers = self.settings.quorum.voters.len() as i32;
+        settings(self.id, (self.is_broker(), self.is_controller()), controllers, false, further)
     }
 
     /// Gives a broker all of [`DIRECTORIES`].
@@ -113,6 +119,7 @@ fn settings(
     (is_broker, is_controller): (bool, bool),
     controllers: i32,
     has_bootstrap_servers: bool,
+    further: &[(&str, &str)],
 ) -> Settings {
     let roles = [
         (is_broker, "broker", "PLAINTEXT", BROKER_PORT),
@@ -149,7 +156,10 @@ fn settings(
         ("metadata.log.max.record.bytes.between.snapshots", "3000"),
         ("metadata.max.retention.bytes", "6000"),
     ];
-    let pairs = pairs.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let pairs = pairs
+        .into_iter()
+        .chain(further.iter().copied())
+        .map(|(name, value)| (name.to_owned(), value.to_owned()));
     Settings::from_properties(&pairs.collect::<Properties>(), &[])
         .unwrap_or_else(|fault| panic!("the settings of node {id} are refused: {fault}"))
 }

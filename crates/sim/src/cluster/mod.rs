@@ -14,6 +14,7 @@
 //! * [`replicated`] – runs with a topic that has three replicas; [`streams`] – its clients; [`replicas`] – its logs
 //! * [`directories`] – runs with several log directories, which fail, and between which replicas move
 //! * [`voters`] – runs with changes of the quorum's voters, and lost disks
+//! * [`outages`] – runs in which all replicas lose power, and one loses records
 
 mod clients;
 mod directories;
@@ -27,6 +28,7 @@ mod faults;
 mod images;
 mod member;
 mod network;
+mod outages;
 mod outcome;
 mod probes;
 mod promises;
@@ -55,6 +57,7 @@ use self::elections::Elections;
 use self::images::{Images, offset_of};
 use self::member::{CONTROLLER, node_at};
 use self::network::{CallId, Caller, ConnectionId, Delays, Delivery, Lost, Network, Send};
+pub use self::outages::run_outages;
 pub use self::outcome::Outcome;
 use self::probes::Probes;
 use self::promises::Promises;
@@ -139,6 +142,10 @@ struct Cluster {
     replicas: Replicas,
     /// Brokers have several log directories.
     has_directories: bool,
+    /// The brokers sync all records, so any number of them may lose power.
+    is_durable: bool,
+    /// The node whose process may end because of a planned failure of its disk.
+    failing: Option<i32>,
     /// The client that changes the voters; `None` in runs without such changes.
     administrator: Option<Administrator>,
     /// Brokers whose process has ended uncleanly, until they are in all ISRs again.
@@ -205,6 +212,8 @@ impl Cluster {
             streams: Streams::default(),
             replicas: Replicas::default(),
             has_directories: false,
+            is_durable: false,
+            failing: None,
             administrator: None,
             unclean: SortedMap::new(),
             now: Now { mono: Mono::ZERO, wall_ms: WALL_MS },
@@ -346,7 +355,11 @@ impl Cluster {
         let Some(node) = machine.node().cloned() else { return };
         let fault = node.take_start_fault().map(|fault| fault.to_string());
         if let Some(fault) = fault.or_else(|| node.fault().map(|fault| fault.to_string())) {
-            assert!(machine.is_cut_planned, "node {id} fails: {fault}");
+            if self.is_durable && self.explains(id, &fault) {
+                self.machine(id).kill();
+                return self.process_ended(id);
+            }
+            assert!(self.machines[&id].is_cut_planned, "node {id} fails: {fault}");
             return self.cut_power(id);
         }
         for closed in self.network.respond(id, |task| machine.take_outcome(task), now.mono, &mut self.rng) {

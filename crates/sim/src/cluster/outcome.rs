@@ -19,6 +19,7 @@ pub struct Outcome {
     /// Confirmed changes of the quorum's voters.
     pub voter_changes: u32,
     pub lost_disks: u32,
+    pub flipped_bits: u32,
     /// Failed log directories, and requests that move replicas to other directories and to other brokers.
     pub failed_directories: u32,
     pub directory_moves: u32,

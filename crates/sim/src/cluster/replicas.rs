@@ -31,6 +31,8 @@ pub struct Replicas {
     leaders: SortedMap<(i32, i32), i32>,
     /// Largest high watermark of each partition.
     committed: SortedMap<i32, i64>,
+    /// A broker whose replicas may be eligible although they lack records: its reports keep it from being elected.
+    pub damaged: Option<i32>,
     /// How often a running replica has become shorter.
     pub truncations: u32,
 }
@@ -62,7 +64,7 @@ impl Replicas {
         }
         for (index, partition) in topic.partitions() {
             let committed = self.committed.get(&index).copied().unwrap_or(0);
-            for id in partition.isr.iter().chain(&partition.elr) {
+            for id in partition.isr.iter().chain(&partition.elr).filter(|id| Some(**id) != self.damaged) {
                 let end = ends.get(&(*id, index)).copied().unwrap_or(i64::MAX);
                 assert!(
                     end >= committed,

@@ -31,10 +31,18 @@ impl Cluster {
     }
 
     /// Creates the topic, and lets its clients begin.
-    pub(super) fn replicate(mut self) -> Cluster {
+    pub(super) fn replicate(self) -> Cluster {
+        self.replicate_with(2)
+    }
+
+    pub(super) fn replicate_with(mut self, min_isr: u8) -> Cluster {
         self.clients.truncate(1);
         self.recover();
-        self.clients[0].set_goal(Goal::CreateReplicated { name: TOPIC.to_owned(), partitions: PARTITIONS });
+        self.clients[0].set_goal(Goal::CreateReplicated {
+            name: TOPIC.to_owned(),
+            min_isr,
+            partitions: PARTITIONS,
+        });
         self.run_until(|cluster| cluster.clients[0].goal.is_none());
         self.streams = Streams::new();
         if self.rng.below(2) == 0 {
@@ -110,7 +118,7 @@ impl Cluster {
     }
 
     /// Whether the chosen replicas are in all ISRs.
-    fn are_in_sync(&self, is_chosen: impl Fn(i32) -> bool) -> bool {
+    pub(super) fn are_in_sync(&self, is_chosen: impl Fn(i32) -> bool) -> bool {
         self.images.newest().is_some_and(|image| {
             let is_in_sync = |partition: &PartitionRegistration| {
                 partition.replicas.iter().all(|id| !is_chosen(*id) || partition.isr.contains(id))
@@ -164,7 +172,7 @@ impl Cluster {
 
     /// The process of a node ends uncleanly, now or soon.
     pub(super) fn note_unclean_end(&mut self, id: i32, has_lost_data: bool) {
-        if self.is_replicated() && self.machines[&id].is_broker() {
+        if self.is_replicated() && !self.is_durable && self.machines[&id].is_broker() {
             let broker_epoch = self.epoch_of(id);
             let has_lost_data = has_lost_data || self.unclean.get(&id).is_some_and(|end| end.has_lost_data);
             self.unclean.insert(id, UncleanEnd { broker_epoch, has_lost_data });

@@ -32,13 +32,6 @@ impl Cluster {
         cluster
     }
 
-    pub(super) fn run_for(&mut self, ms: i64) {
-        let end = self.now.mono.plus_ms(ms);
-        while self.now.mono < end {
-            self.step(false);
-        }
-    }
-
     /// Lets a client reach a goal through a broker.
     fn reach(&mut self, goal: Goal, broker: i32) {
         self.clients[0].set_goal(goal);

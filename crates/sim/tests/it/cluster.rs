@@ -131,6 +131,22 @@ fn replicated_records_survive_failed_directories_and_moves() {
     );
 }
 
+#[test]
+fn durable_records_survive_a_power_failure_of_all_replicas_and_the_loss_of_one() {
+    let all = run_all(2..6, cluster::run_outages);
+    let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
+    expect_all(
+        all.len(),
+        &[
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("failed writes and syncs", sum(|run| run.kills.into())),
+            ("lost disks", sum(|run| run.lost_disks.into())),
+            ("flipped bits", sum(|run| run.flipped_bits.into())),
+            ("records", sum(|run| run.replicated_records)),
+        ],
+    );
+}
+
 /// Runs the ordinary seeds or those that are asked for, every fifth one twice.
 fn run_all(ordinary: Range<u64>, run: impl Fn(u64, bool) -> Outcome) -> Vec<Outcome> {
     let is_shown = std::env::var_os("KLAMM_SIM_EVENTS").is_some();

@@ -17,6 +17,23 @@ pub struct BrokerHeartbeatRequest {
     pub offline_log_dirs: Vec<Uuid>,
     #[kafka(nullable = "2+", default = null, tag = 1, tagged = "2+")]
     pub cordoned_log_dirs: Option<Vec<Uuid>>,
+    /// The logs of partitions without a leader. Only Klamm's brokers send the field, and Kafka's controller skips it.
+    #[kafka(nullable = "0+", default = null, tag = 19276, tagged = "0+")]
+    pub klamm_logs: Option<Vec<LogReport>>,
+}
+
+/// The log of a replica, while its partition has no leader.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct LogReport {
+    pub topic_id: Uuid,
+    pub partition: i32,
+    /// The partition's leader epoch. In a later one, the log may have changed.
+    pub leader_epoch: i32,
+    /// Leader epoch of the last record; -1 without one.
+    pub last_epoch: i32,
+    pub end_offset: i64,
+    /// A `LogState` of `klamm-metadata`.
+    pub state: i8,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

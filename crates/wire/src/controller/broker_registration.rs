@@ -19,6 +19,10 @@ pub struct BrokerRegistrationRequest {
     pub log_dirs: Vec<Uuid>,
     #[kafka(versions = "3+", default = -1, ignorable)]
     pub previous_broker_epoch: i64,
+    /// After a crash, the topics whose records the broker has synced before it acknowledged them. Only Klamm's brokers send
+    /// the field, and Kafka's controller skips it.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_durable_topics: Vec<Uuid>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

@@ -120,7 +120,7 @@ impl House {
         let offset = |log: &Log| match which {
             Checkpoint::RecoveryPoint => log.ends().recovery_point,
             Checkpoint::LogStart => log.ends().log_start,
-            Checkpoint::HighWatermark | Checkpoint::Cleaner => log.ends().written.offset,
+            _ => log.ends().written.offset,
         };
         self.dir.write_checkpoint(which, self.logs.iter().map(|(name, log)| (name, offset(log))))
     }

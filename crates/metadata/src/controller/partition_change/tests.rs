@@ -70,6 +70,7 @@ impl Scene {
                 removing: vec![],
             }),
             is_acceptable_leader: &|id| self.alive.contains(&id),
+            report: &|_| Report::Never,
             default_directory: &|_| directory_id::UNASSIGNED,
         }
         .build();

@@ -198,7 +198,9 @@ mod tests {
         let limit = [("klamm.max.quota.bytes".to_owned(), "1900".to_owned())];
         let settings = Settings::dev(Path::new("/data"), 0, 0, &limit).expect("settings");
         let request = AlterClientQuotasRequest { entries, validate_only };
-        let decision = decide(&View { image: &image, settings: &settings }, &request).expect("one batch");
+        let decision =
+            decide(&View { image: &image, settings: &settings, log_reports: &Default::default() }, &request)
+                .expect("one batch");
         let error = |entry: response::EntryData| ApiError {
             error: ErrorCode::from_code(entry.error_code),
             message: entry.error_message,

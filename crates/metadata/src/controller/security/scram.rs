@@ -128,7 +128,9 @@ mod tests {
             upsertions: upsertions.iter().map(upsertion).collect(),
         };
         let settings = Settings::dev(Path::new("/data"), 0, 0, &[]).expect("settings");
-        let decision = decide(&View { image, settings: &settings }, &request).expect("one batch");
+        let decision =
+            decide(&View { image, settings: &settings, log_reports: &Default::default() }, &request)
+                .expect("one batch");
         let results = decision.response.results.into_iter();
         let errors = results.map(|result| (result.user, ErrorCode::from_code(result.error_code)));
         (errors.collect(), decision.records.len())

@@ -1,10 +1,11 @@
 //! Events of logs and log directories.
 
 use std::fmt;
-use std::path::PathBuf;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
 
 use klamm_base::TopicPartition;
-use klamm_log::{AppendError, LogFault, Replayed, Truncation};
+use klamm_log::{AppendError, Checkpoint, LogFault, Replayed, Truncation};
 
 use super::line::{PARTITIONS_SHOWN, Severity};
 
@@ -25,6 +26,12 @@ pub enum StorageEvent {
     Dropped { dir: PathBuf, partition: TopicPartition, segments: u32 },
     /// A replica that is eligible as a leader does not reach the end that it had at the clean shutdown.
     LostRecords { partition: TopicPartition, end: i64 },
+    /// Replicas of partitions without a leader are damaged or missing.
+    Incomplete { replicas: Vec<TopicPartition> },
+    /// The checkpoint has a log start behind the end of a complete log.
+    LogStartIgnored { dir: PathBuf, partition: TopicPartition },
+    /// A follower has removed records that were committed, or that may have been before a crash.
+    Truncated { partition: TopicPartition, offsets: Range<i64>, high_watermark: i64, are_kept: bool },
     /// Retention has taken old segments out of logs of this directory; their files go soon.
     Retained { dir: PathBuf, logs: usize, bytes: u64 },
     /// Compaction cannot read or rewrite a batch, and skips the log until the next start.
@@ -49,6 +56,9 @@ impl StorageEvent {
             | StorageEvent::Cut { .. }
             | StorageEvent::Dropped { .. }
             | StorageEvent::LostRecords { .. }
+            | StorageEvent::Incomplete { .. }
+            | StorageEvent::LogStartIgnored { .. }
+            | StorageEvent::Truncated { .. }
             | StorageEvent::Uncleanable { .. }
             | StorageEvent::NotCopied { .. }
             | StorageEvent::NotMoved { .. }
@@ -63,12 +73,16 @@ impl StorageEvent {
         match self {
             StorageEvent::NotCreated { .. } => "kafka.cluster.Partition",
             StorageEvent::FutureTimestamp { .. } => "LogFutureTimestampLogger",
-            StorageEvent::NotCopied { .. } => "kafka.server.ReplicaFetcherThread",
+            StorageEvent::NotCopied { .. } | StorageEvent::Truncated { .. } => {
+                "kafka.server.ReplicaFetcherThread"
+            }
             StorageEvent::NotMoved { .. } => "kafka.server.ReplicaAlterLogDirsThread",
             StorageEvent::Stray { .. }
             | StorageEvent::Replaced { .. }
             | StorageEvent::CheckpointReset { .. }
             | StorageEvent::LostRecords { .. }
+            | StorageEvent::Incomplete { .. }
+            | StorageEvent::LogStartIgnored { .. }
             | StorageEvent::Replayed { .. }
             | StorageEvent::Retained { .. } => "kafka.log.LogManager",
             StorageEvent::Cut { .. } | StorageEvent::Dropped { .. } => "kafka.log.LogLoader",
@@ -133,7 +147,12 @@ impl fmt::Display for StorageEvent {
                      offset {offset} on"
                 )
             }
-            StorageEvent::NotCreated { replicas } => write_not_created(f, replicas),
+            StorageEvent::NotCreated { replicas } => write_replicas(f, NOT_CREATED, replicas),
+            StorageEvent::Incomplete { replicas } => write_replicas(f, INCOMPLETE, replicas),
+            StorageEvent::LogStartIgnored { dir, partition } => write_log_start_ignored(f, dir, partition),
+            StorageEvent::Truncated { partition, offsets, high_watermark, are_kept } => {
+                write_truncated(f, partition, offsets, *high_watermark, *are_kept)
+            }
             StorageEvent::FutureTimestamp { partition, timestamp_ms } => write!(
                 f,
                 "{partition} has records with timestamps in the future, up to {timestamp_ms} ms since 1970. Until then, retention by time keeps them and all later records, and min.compaction.lag.ms prevents their compaction. See message.timestamp.after.max.ms."
@@ -145,8 +164,48 @@ impl fmt::Display for StorageEvent {
     }
 }
 
-fn write_not_created(f: &mut fmt::Formatter<'_>, replicas: &[TopicPartition]) -> fmt::Result {
-    f.write_str("replicas are not created, because no log directory is left for them or their logs may be in one that is offline:")?;
+const NOT_CREATED: &str = "replicas are not created, because no log directory is left for them or their logs may be in one that is offline:";
+const INCOMPLETE: &str = "replicas are damaged or missing, and their partitions have no leader; start the brokers of the other replicas:";
+
+fn write_log_start_ignored(
+    f: &mut fmt::Formatter<'_>,
+    dir: &Path,
+    partition: &TopicPartition,
+) -> fmt::Result {
+    let file = dir.join(Checkpoint::LogStart.file_name());
+    write!(
+        f,
+        "{} is damaged: {partition} starts with its first segment, so deleted records may be back",
+        file.display()
+    )
+}
+
+fn write_truncated(
+    f: &mut fmt::Formatter<'_>,
+    partition: &TopicPartition,
+    offsets: &Range<i64>,
+    high_watermark: i64,
+    are_kept: bool,
+) -> fmt::Result {
+    write!(
+        f,
+        "{partition}: removed the offsets {} to {}, which the leader lacks. ",
+        offsets.start,
+        offsets.end - 1
+    )?;
+    match offsets.start < high_watermark {
+        true => write!(f, "Those below {high_watermark} were committed. ")?,
+        false => f.write_str("They may have been committed before the crash. ")?,
+    }
+    f.write_str(if are_kept {
+        "They are kept in the files *.truncated of the partition"
+    } else {
+        "There is no space to keep all of them"
+    })
+}
+
+fn write_replicas(f: &mut fmt::Formatter<'_>, text: &str, replicas: &[TopicPartition]) -> fmt::Result {
+    f.write_str(text)?;
     for partition in replicas.iter().take(PARTITIONS_SHOWN) {
         write!(f, " {partition},")?;
     }

@@ -104,7 +104,7 @@ pub fn open(
 fn is_of_the_disk(fault: &LogFault) -> bool {
     match fault {
         LogFault::Disk(_) | LogFault::Malformed { .. } => !fault.is_out_of_descriptors(),
-        LogFault::Locked { .. } | LogFault::Offline { .. } => false,
+        LogFault::DamagedTopicId { .. } | LogFault::Locked { .. } | LogFault::Offline { .. } => false,
     }
 }
 

@@ -7,9 +7,10 @@
 //!
 //! * [`directories`] – locks, `meta.properties`, which directories can be used
 //! * [`markers`] – the clean-shutdown markers
-//! * [`partitions`] – the logs of all partitions
+//! * [`partitions`] – the logs of all partitions; `losses` – which of them lack records
 
 pub mod directories;
+mod losses;
 pub mod markers;
 pub mod partitions;
 

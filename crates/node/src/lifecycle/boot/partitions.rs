@@ -4,7 +4,7 @@
 //! |---|---|
 //! | of a partition that the image places here | opened, and recovered after an unclean stop |
 //! | whose topic id the image does not know, or that never had one | renamed to `-stray` and kept |
-//! | whose topic id cannot be read | no start |
+//! | whose topic id is damaged | no start |
 //! | `-delete` | removed |
 //! | `-stray` | left alone |
 //! | `-future` | removed; its move begins again |
@@ -14,6 +14,7 @@
 //! | in which the disk fails | its directory offline, the others are served |
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
@@ -25,6 +26,7 @@ use klamm_metadata::image::TopicImage;
 use klamm_replica::Acknowledge;
 
 use super::directories::Directories;
+use super::losses::{self, Found};
 use super::markers::Markers;
 use super::start_fault;
 use crate::broker::Broker;
@@ -75,6 +77,7 @@ pub fn open(
     {
         return Err(start_fault(directory.path(), fault));
     }
+    losses::finish(directories, broker, &image, !failed.is_empty() || !directories.unusable.is_empty())?;
     // A missing log may have been moved to a directory that was opened later.
     short.retain(|(name, end)| lacks_records(broker, &image, name, *end));
     let has_lost_records = !short.is_empty();
@@ -233,13 +236,13 @@ impl Opening<'_> {
     }
 
     /// Removes deleted partitions from the checkpoints, where a crash may have left them. Checkpoints go by name, and a
-    /// new topic of that name must not get their offsets.
+    /// new topic of that name must not get their offsets. Also replaces a log start that was ignored.
     fn drop_old_names(&self, found: &Checkpoints) -> Result<(), LogFault> {
         let partitions = self.broker.replicas.partitions.all();
         let here = checkpoints::names_in(self.directory, &partitions);
         let Checkpoints { recovery_points, log_starts, high_watermarks } = found;
         let mut named = recovery_points.keys().chain(log_starts.keys()).chain(high_watermarks.keys());
-        match named.any(|name| !here.contains(name)) {
+        match named.any(|name| !here.contains(name)) || self.directory.has_old_names.load(Ordering::Acquire) {
             true => checkpoints::rewrite(self.directory, &partitions),
             false => checkpoints::correct_cleaner(self.directory, &partitions),
         }
@@ -273,7 +276,8 @@ impl Opening<'_> {
         let summary = self.directory.log_dir.identify(&mut dir, summaries)?;
         let (broker, dir, name) = (self.broker, &dir, &dir.topic_partition);
         let Some(topic) = known_topic(dir, self.image, broker.common.node_id) else {
-            // Fails for a damaged topic id: setting the directory aside would remove its records.
+            // Both fail for a damaged topic id: setting the directory aside would remove its records.
+            self.check_other_topic_id(dir, checkpoints, configs)?;
             self.directory.log_dir.remove_unsynced_topic_id(dir)?;
             self.set_aside(dir, false)?;
             return Ok(None);
@@ -303,10 +307,39 @@ impl Opening<'_> {
             sync_recovered: acknowledge(&config) == Acknowledge::Durable,
         };
         let (log, recovery) = self.directory.log_dir.open_log_to_sync(dir, summary, open)?;
+        if topic.partition(name.partition).is_some_and(|it| it.replicas.len() > 1) {
+            let found = Found {
+                recovery: &recovery,
+                is_clean: self.clean && was_here,
+                is_durable: acknowledge(&config) == Acknowledge::Durable,
+                is_short: log.ends().written.offset
+                    < of(recovery_points).max(of(&checkpoints.high_watermarks)),
+                has_removed_segments: self.directory.log_dir.replayed().is_some_and(|it| it.removed > 0),
+            };
+            broker.replicas.log_states.note(id, found.state());
+        }
         self.tell(name, recovery);
         // A crash may have left the high watermark behind the log start, which has another checkpoint.
         let high_watermark = of(&checkpoints.high_watermarks).max(log.ends().log_start);
         Ok(Some(Opened { topic: topic.name.clone(), id, config, log, high_watermark }))
+    }
+
+    fn check_other_topic_id(
+        &self,
+        dir: &PartitionDir,
+        checkpoints: &Checkpoints,
+        configs: &mut TopicConfigs<'_>,
+    ) -> Result<(), LogFault> {
+        let (name, node_id) = (&dir.topic_partition, self.broker.common.node_id);
+        let is_here = |topic: &&Arc<TopicImage>| {
+            topic.partition(name.partition).is_some_and(|it| it.replicas.contains(&node_id))
+        };
+        let Some(topic) = self.image.topics.by_name(&name.topic).filter(is_here) else { return Ok(()) };
+        let has_records = |offsets: &SortedMap<TopicPartition, i64>| offsets.get(name) > Some(&0);
+        let was_synced = has_records(&checkpoints.recovery_points)
+            || (has_records(&checkpoints.high_watermarks)
+                && acknowledge(&configs.of(&topic.name)) == Acknowledge::Durable);
+        self.directory.log_dir.check_other_topic_id(dir, topic.id, was_synced)
     }
 
     /// Whether another directory has the log that counts. Then the replica was created again while one of the two was
@@ -344,6 +377,12 @@ impl Opening<'_> {
                 partition: partition.clone(),
                 truncation,
             });
+        }
+        if recovery.ignored_log_start {
+            self.directory.has_old_names.store(true, Ordering::Release);
+            self.broker
+                .common
+                .log(StorageEvent::LogStartIgnored { dir: dir(), partition: partition.clone() });
         }
         if recovery.dropped_segments > 0 {
             let (partition, segments) = (partition.clone(), recovery.dropped_segments);

@@ -13,7 +13,7 @@ use klamm_wire::{
 };
 
 use super::{Incarnation, Phase, RequestedState};
-use crate::broker::Broker;
+use crate::broker::{Broker, ReplicaManager};
 use crate::partitions::Directory;
 
 /// Builds the ControllerRegistration of this node.
@@ -73,6 +73,7 @@ pub fn broker_registration(
         is_migrating_zk_broker: false,
         log_dirs: sorted_ids(broker.replicas.directories.iter()),
         previous_broker_epoch: previous_epoch,
+        klamm_durable_topics: Vec::new(),
     }
 }
 
@@ -85,6 +86,7 @@ pub fn heartbeat(
     requested: RequestedState,
 ) -> BrokerHeartbeatRequest {
     let settings = broker.common.settings();
+    let ReplicaManager { log_states, partitions, .. } = &*broker.replicas;
     let offline = broker.replicas.directories.iter().filter(|directory| directory.is_offline());
     let cordoned = broker.replicas.directories.iter().filter(|directory| is_cordoned(directory, &settings));
     BrokerHeartbeatRequest {
@@ -98,6 +100,15 @@ pub fn heartbeat(
         // Directories in which the controller must place no new replicas (KIP-1066). Unknown until the broker has the
         // newest settings.
         cordoned_log_dirs: (phase >= Phase::Recovery).then(|| sorted_ids(cordoned)),
+        klamm_logs: Some(match requested {
+            RequestedState::Unfenced => log_states.reports(
+                partitions,
+                &broker.common.image.get(),
+                incarnation.node_id,
+                phase >= Phase::Running,
+            ),
+            RequestedState::Fenced | RequestedState::ShutDown => Vec::new(),
+        }),
     }
 }
 

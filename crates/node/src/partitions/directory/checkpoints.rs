@@ -33,7 +33,7 @@ pub fn write(
             // remove the name of a new segment, and the log start must survive that.
             Checkpoint::LogStart => Some(known.log_start).filter(|offset| *offset > 0),
             Checkpoint::HighWatermark => Some(known.high_watermark),
-            Checkpoint::Cleaner => None,
+            Checkpoint::Cleaner | Checkpoint::Incomplete => None,
         };
         if let Some(offset) = offset {
             offsets.push((partition.name(), offset));

@@ -217,9 +217,10 @@ impl Partition {
 pub(crate) fn fault_code(fault: &LogFault) -> ErrorCode {
     match fault {
         LogFault::Malformed { .. } => ErrorCode::CorruptMessage,
-        LogFault::Disk(_) | LogFault::Locked { .. } | LogFault::Offline { .. } => {
-            ErrorCode::KafkaStorageError
-        }
+        LogFault::Disk(_)
+        | LogFault::DamagedTopicId { .. }
+        | LogFault::Locked { .. }
+        | LogFault::Offline { .. } => ErrorCode::KafkaStorageError,
     }
 }
 

@@ -1,0 +1,185 @@
+//! Chooses the leader of a partition that has none in its ISR, by the [logs of its replicas](super::log_reports).
+//!
+//! *Trusted* replicas are those that Kafka would elect: the *eligible* ones, in the ELR or last in the ISR, and without these
+//! the last known leader. A trusted replica without a loss shows that the best log has all committed records.
+//!
+//! | Condition | Leader |
+//! |---|---|
+//! | an eligible replica has not crashed; a trusted one sends no reports | that replica, as in Kafka |
+//! | a trusted replica has crashed without a loss; two are torn | the best log |
+//! | all replicas are back; the election is unclean | the best log |
+//! | [`PATIENCE_MS`] have passed: a trusted replica is torn; all trusted ones are back, and some replica has no loss | the best log |
+//! | otherwise | none yet |
+//!
+//! The best log has the highest last epoch, then the highest end: it has all committed records of the others.
+
+use super::log_reports::{LogState, Report, ReportedLog};
+
+/// Time for which missing replicas are awaited when those that are back may lack committed records.
+const PATIENCE_MS: i64 = 300_000;
+/// Time for which the report of an active broker is awaited when another replica can lead.
+const REPORT_MS: i64 = 5_000;
+
+/// The replicas of a partition.
+pub(super) struct Candidates<'a> {
+    /// The replicas that can lead now, in the order of preference.
+    pub active: &'a [(i32, Report)],
+    pub replicas: usize,
+    pub eligible: &'a [i32],
+    /// Only without eligible replicas.
+    pub last_known_leader: Option<i32>,
+    pub is_unclean: bool,
+}
+
+impl Candidates<'_> {
+    /// The leader, and whether it may lack committed records.
+    pub(super) fn choose(&self) -> Option<(i32, bool)> {
+        let is_certain = |(id, report): &&(i32, Report)| match report {
+            Report::Never => self.is_trusted(*id),
+            Report::Log(log) => log.state == LogState::Complete && self.eligible.contains(id),
+            Report::Pending => false,
+        };
+        if let Some((id, _)) = self.active.iter().find(is_certain) {
+            return Some((*id, !self.eligible.contains(id)));
+        }
+        let waited_ms = self.logs().map(|(_, log)| log.waited_ms).max().unwrap_or(0);
+        if waited_ms < REPORT_MS && self.first_with(Report::Pending).is_some() {
+            return None;
+        }
+        let best = self.best();
+        if self.is_unclean
+            && best.is_none_or(|(_, log)| log.state == LogState::Lost)
+            && let Some(unknown) = self.first_with(Report::Never)
+        {
+            return Some((unknown, true));
+        }
+        let is_whole =
+            |(id, log): (i32, ReportedLog)| self.eligible.contains(&id) && log.state != LogState::Lost;
+        let (leader, _) = best.filter(|_| self.is_unclean || self.may_elect(waited_ms))?;
+        Some((leader, !self.logs().any(is_whole)))
+    }
+
+    fn may_elect(&self, waited_ms: i64) -> bool {
+        let trusted =
+            |worst| self.logs().filter(|(id, log)| self.is_trusted(*id) && log.state <= worst).count();
+        let all_trusted = self.eligible.len() + usize::from(self.last_known_leader.is_some());
+        let has_intact = self.logs().any(|(_, log)| log.state != LogState::Lost);
+        let are_lost = all_trusted > 0 && trusted(LogState::Lost) == all_trusted;
+        trusted(LogState::Crashed) > 0
+            || trusted(LogState::Torn) > 1
+            || self.logs().count() == self.replicas
+            || (waited_ms >= PATIENCE_MS && (trusted(LogState::Torn) > 0 || (are_lost && has_intact)))
+    }
+
+    fn best(&self) -> Option<(i32, ReportedLog)> {
+        let newest = self.logs().map(|(_, log)| log.last_epoch).max()?;
+        let position = |log: &ReportedLog| match (log.last_epoch, log.state) {
+            (0.., _) => (log.last_epoch, log.end_offset),
+            // Its end may be a damaged log start.
+            (_, LogState::Lost) => (-1, -1),
+            // All its records were deleted, so its end is committed.
+            _ if log.end_offset > 0 => (newest, log.end_offset),
+            _ => (-1, 0),
+        };
+        // Of equal ones, the last is the maximum.
+        self.logs()
+            .rev()
+            .max_by_key(|(id, log)| (position(log), log.state != LogState::Lost, self.is_trusted(*id)))
+    }
+
+    fn logs(&self) -> impl DoubleEndedIterator<Item = (i32, ReportedLog)> {
+        self.active.iter().filter_map(|(id, report)| match report {
+            Report::Log(log) => Some((*id, *log)),
+            Report::Never | Report::Pending => None,
+        })
+    }
+
+    fn first_with(&self, wanted: Report) -> Option<i32> {
+        self.active.iter().find(|(_, report)| *report == wanted).map(|(id, _)| *id)
+    }
+
+    fn is_trusted(&self, id: i32) -> bool {
+        self.eligible.contains(&id) || self.last_known_leader == Some(id)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::LogState::{Complete, Crashed, Lost, Torn};
+    use super::*;
+
+    fn log(last_epoch: i32, end_offset: i64, state: LogState) -> Report {
+        Report::Log(ReportedLog { last_epoch, end_offset, state, waited_ms: 0 })
+    }
+
+    /// The choices among three replicas at once, after the patience, and in an unclean election. Without eligible replicas, 3 is
+    /// the last known leader.
+    fn choices(eligible: &[i32], active: &[(i32, Report)]) -> [Option<(i32, bool)>; 3] {
+        [(0, false), (PATIENCE_MS, false), (0, true)].map(|(waited_ms, is_unclean)| {
+            let later = |&(id, report): &(i32, Report)| match report {
+                Report::Log(log) => (id, Report::Log(ReportedLog { waited_ms, ..log })),
+                other => (id, other),
+            };
+            let active: Vec<_> = active.iter().map(later).collect();
+            let last_known_leader = eligible.is_empty().then_some(3);
+            Candidates { active: &active, replicas: 3, eligible, last_known_leader, is_unclean }.choose()
+        })
+    }
+
+    #[test]
+    fn an_eligible_replica_that_has_not_crashed_leads_at_once() {
+        for own in [log(4, 50, Complete), Report::Never] {
+            let active = [(1, Report::Pending), (2, log(4, 60, Crashed)), (3, own)];
+            assert_eq!(choices(&[3], &active), [Some((3, false)); 3]);
+        }
+    }
+
+    #[test]
+    fn after_a_crash_the_best_log_leads() {
+        let active = [(1, log(3, 90, Crashed)), (2, log(4, 60, Crashed)), (3, log(4, 50, Crashed))];
+        assert_eq!(choices(&[3], &active), [Some((2, false)); 3]);
+        assert_eq!(choices(&[], &active[1..]), [Some((2, true)); 3]);
+        let equal = [1, 2, 3].map(|id| (id, log(4, 60, Crashed)));
+        assert_eq!(choices(&[2, 3], &equal), [Some((2, false)); 3]);
+    }
+
+    #[test]
+    fn a_missing_eligible_replica_is_awaited() {
+        let active = [(1, log(4, 50, Crashed)), (2, log(4, 60, Crashed))];
+        assert_eq!(choices(&[3], &active), [None, None, Some((2, true))]);
+        assert_eq!(choices(&[], &active), [None, None, Some((2, true))]);
+    }
+
+    #[test]
+    fn a_replica_with_a_loss_waits_for_the_others() {
+        let active = [(3, log(4, 10, Lost)), (1, log(4, 50, Crashed)), (2, log(4, 60, Crashed))];
+        for eligible in [&[3][..], &[]] {
+            assert_eq!(choices(eligible, &active[..1]), [None, None, Some((3, true))]);
+            assert_eq!(choices(eligible, &active[..2]), [None, Some((1, true)), Some((1, true))]);
+            assert_eq!(choices(eligible, &active), [Some((2, true)); 3]);
+            assert_eq!(choices(eligible, &[active[0], (1, Report::Never)]), [None, None, Some((1, true))]);
+        }
+        assert_eq!(choices(&[], &[(3, log(4, 50, Lost)), active[1]])[2], Some((1, true)), "of equal logs");
+    }
+
+    #[test]
+    fn a_torn_log_needs_a_second_one_or_time() {
+        let active = [(2, log(4, 50, Torn)), (3, log(4, 60, Torn))];
+        assert_eq!(choices(&[2, 3], &active[..1]), [None, Some((2, false)), Some((2, false))]);
+        assert_eq!(choices(&[2, 3], &active), [Some((3, false)); 3]);
+    }
+
+    #[test]
+    fn the_reports_of_active_brokers_are_awaited_for_a_moment() {
+        let active = [(1, Report::Pending), (3, log(4, 50, Crashed))];
+        assert_eq!(choices(&[3], &active), [None, Some((3, false)), None]);
+    }
+
+    #[test]
+    fn an_empty_log_counts_by_its_end_unless_it_is_damaged() {
+        let with =
+            |third| choices(&[2], &[(1, log(-1, 0, Crashed)), (2, log(4, 50, Crashed)), (3, third)])[0];
+        assert_eq!(with(log(-1, 60, Crashed)), Some((3, false)));
+        assert_eq!([with(log(-1, 40, Crashed)), with(log(-1, 60, Lost))], [Some((2, false)); 2]);
+    }
+}

@@ -1,0 +1,77 @@
+//! Finds the replicas that lack records at the start: see [`log_states`](crate::partitions::log_states).
+
+use klamm_base::{TopicIdPartition, TopicPartition};
+use klamm_log::{LogFault, Malformed, Recovery};
+use klamm_metadata::{LogState, MetadataImage};
+use klamm_records::BatchFault;
+
+use super::directories::Directories;
+use super::start_fault;
+use crate::broker::Broker;
+use crate::host::events::StorageEvent;
+use crate::host::fault::StartFault;
+
+/// What the start has found of one log.
+pub struct Found<'a> {
+    pub recovery: &'a Recovery,
+    pub is_clean: bool,
+    pub is_durable: bool,
+    /// The log ends before its recovery point or high watermark.
+    pub is_short: bool,
+    /// Segments of its log directory that the write-ahead log knows are missing.
+    pub has_removed_segments: bool,
+}
+
+impl Found<'_> {
+    pub fn state(&self) -> LogState {
+        let Recovery { truncated, dropped_segments, restarted_at_log_start, .. } = self.recovery;
+        let why = truncated.as_ref().map(|cut| cut.why);
+        let is_torn = matches!(why, Some(Malformed::BadBatch { why: BatchFault::Truncated { .. }, .. }));
+        let is_damaged = *dropped_segments > 0 || (why.is_some() && !is_torn);
+        match () {
+            () if self.is_short || *restarted_at_log_start || (self.is_durable && is_damaged) => {
+                LogState::Lost
+            }
+            () if self.is_durable && (is_torn || self.has_removed_segments) => LogState::Torn,
+            () if self.is_clean => LogState::Complete,
+            () => LogState::Crashed,
+        }
+    }
+}
+
+/// Adds the missing replicas and the losses of earlier starts, and stores all before the controller learns of them. If
+/// some directory has failed, it may have the missing replicas.
+pub fn finish(
+    directories: &Directories,
+    broker: &Broker,
+    image: &MetadataImage,
+    some_failed: bool,
+) -> Result<(), StartFault> {
+    let (states, log_dir) = (&broker.replicas.log_states, &directories.metadata.log_dir);
+    match states.read(log_dir, image) {
+        Err(fault @ LogFault::Malformed { .. }) => broker.common.log(StorageEvent::CheckpointReset { fault }),
+        read => read.map_err(|fault| start_fault(log_dir.path(), fault))?,
+    }
+    let (node_id, mut replicas) = (broker.common.node_id, Vec::new());
+    for topic in image.topics.iter() {
+        for (index, it) in
+            topic.partitions().filter(|(_, it)| it.replicas.len() > 1 && it.replicas.contains(&node_id))
+        {
+            let id = TopicIdPartition { topic_id: topic.id, partition: index };
+            if !some_failed && broker.replicas.partitions.by_id(topic.id, index).is_none() {
+                states.note(id, LogState::Lost);
+            }
+            if states.get(id) == LogState::Lost && !it.has_leader() {
+                replicas.push(TopicPartition::new(topic.name.clone(), index));
+            }
+        }
+    }
+    if !replicas.is_empty() {
+        broker.common.log(StorageEvent::Incomplete { replicas });
+    }
+    match states.write(log_dir, image) {
+        // The periodic checkpoints try again.
+        Err(fault) if fault.is_temporary() => Ok(()),
+        written => written.map_err(|fault| start_fault(log_dir.path(), fault)),
+    }
+}

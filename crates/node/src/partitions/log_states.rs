@@ -1,0 +1,154 @@
+//! Which replicas may lack records, and the reports by which the controller elects the best one (ADR 0013).
+//!
+//! A state lasts until the replica is in the ISR of a leader. `Torn` and `Lost` are also in a file, because the next start
+//! would not find the damage that this one has cut off.
+
+use klamm_base::owned::Mutex;
+use klamm_base::{SortedMap, SortedSet, TopicIdPartition, TopicPartition};
+use klamm_log::{Checkpoint, LogDir, LogFault};
+use klamm_metadata::image::PartitionRegistration;
+use klamm_metadata::{LogState, MetadataImage};
+use klamm_replica::Role;
+use klamm_wire::broker_heartbeat::LogReport;
+
+use super::{Partition, Partitions};
+
+/// The states of this broker's replicas. Partitions with one replica have none.
+#[derive(Default)]
+pub struct LogStates(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    /// The replicas that are not `Complete`.
+    incomplete: SortedMap<TopicIdPartition, LogState>,
+    /// Partitions that had no leader in some image.
+    leaderless: SortedSet<TopicIdPartition>,
+    is_file_outdated: bool,
+}
+
+impl LogStates {
+    pub fn get(&self, id: TopicIdPartition) -> LogState {
+        self.0.lock().incomplete.get(&id).copied().unwrap_or(LogState::Complete)
+    }
+
+    /// Stores a state, unless the replica has a worse one.
+    pub fn note(&self, id: TopicIdPartition, found: LogState) {
+        if found > self.get(id) {
+            let mut state = self.0.lock();
+            state.incomplete.insert(id, found);
+            state.is_file_outdated |= found >= LogState::Torn;
+        }
+    }
+
+    /// Applies the metadata of a replica's partition. Returns whether the controller needs a report.
+    pub fn apply(&self, id: TopicIdPartition, registration: &PartitionRegistration, node_id: i32) -> bool {
+        let mut state = self.0.lock();
+        if registration.has_leader() && registration.isr.contains(&node_id) {
+            let before = state.incomplete.remove(&id);
+            state.is_file_outdated |= before >= Some(LogState::Torn);
+        }
+        let is_due = !registration.has_leader() && registration.replicas.len() > 1;
+        if is_due {
+            state.leaderless.insert(id);
+        }
+        is_due
+    }
+
+    /// The logs of the partitions without a leader. Before the broker `is_serving`, they do not follow the image, and all
+    /// partitions are searched.
+    pub fn reports(
+        &self,
+        partitions: &Partitions,
+        image: &MetadataImage,
+        node_id: i32,
+        is_serving: bool,
+    ) -> Vec<LogReport> {
+        let leaderless = |id: &TopicIdPartition| {
+            let found = image.topics.partition(id.topic_id, id.partition);
+            found.filter(|it| !it.has_leader() && it.replicas.len() > 1 && it.replicas.contains(&node_id))
+        };
+        let mut ids = Vec::new();
+        for topic in image.topics.iter().take_while(|_| !is_serving) {
+            let all =
+                topic.partitions().map(|(partition, _)| TopicIdPartition { topic_id: topic.id, partition });
+            ids.extend(all.filter(|id| leaderless(id).is_some()));
+        }
+        if is_serving {
+            ids.extend(self.0.lock().leaderless.iter().copied());
+        }
+        let report = |id: TopicIdPartition| {
+            let leader_epoch = leaderless(&id)?.leader_epoch;
+            let (last_epoch, end_offset, state) = match partitions.by_id(id.topic_id, id.partition) {
+                Some(partition) => {
+                    partition.last_record(leader_epoch).map(|(epoch, end)| (epoch, end, self.get(id)))?
+                }
+                None => (-1, 0, LogState::Lost),
+            };
+            Some(LogReport {
+                topic_id: id.topic_id,
+                partition: id.partition,
+                leader_epoch,
+                last_epoch,
+                end_offset,
+                state: state as i8,
+            })
+        };
+        ids.into_iter().filter_map(report).collect()
+    }
+
+    /// Forgets the partitions that have a leader or are gone. `image` is the one that is being applied.
+    pub fn forget_others(&self, image: &MetadataImage) {
+        let has_no_leader = |id: &TopicIdPartition| {
+            image.topics.partition(id.topic_id, id.partition).is_some_and(|it| !it.has_leader())
+        };
+        self.0.lock().leaderless.retain(has_no_leader);
+    }
+
+    /// Adds the states in the file of a directory.
+    pub fn read(&self, log_dir: &LogDir, image: &MetadataImage) -> Result<(), LogFault> {
+        let read = log_dir.read_checkpoint(Checkpoint::Incomplete);
+        self.0.lock().is_file_outdated |= !read.as_ref().is_ok_and(SortedMap::is_empty);
+        for (name, number) in read? {
+            if let Some(topic) = image.topics.by_name(&name.topic) {
+                self.note(
+                    TopicIdPartition { topic_id: topic.id, partition: name.partition },
+                    LogState::from_number(number),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the file if it is outdated. Only one thread may call it at a time.
+    pub fn write(&self, log_dir: &LogDir, image: &MetadataImage) -> Result<(), LogFault> {
+        let mut state = self.0.lock();
+        if !std::mem::take(&mut state.is_file_outdated) {
+            return Ok(());
+        }
+        let named = |(id, state): (&TopicIdPartition, &LogState)| {
+            let topic = image.topics.by_id(id.topic_id).filter(|_| *state >= LogState::Torn)?;
+            Some((TopicPartition::new(topic.name.clone(), id.partition), *state as i64))
+        };
+        let entries: Vec<(TopicPartition, i64)> = state.incomplete.iter().filter_map(named).collect();
+        drop(state);
+        let written =
+            log_dir.write_checkpoint(Checkpoint::Incomplete, entries.iter().map(|(name, it)| (name, *it)));
+        written.inspect_err(|_| self.0.lock().is_file_outdated = true)
+    }
+}
+
+impl Partition {
+    /// The epoch of the last record and the end of the log; `None` while the log may still change in an earlier leader epoch.
+    fn last_record(&self, leader_epoch: i32) -> Option<(i32, i64)> {
+        let state = self.lock();
+        let is_final = match state.replica.role() {
+            Role::NoRole | Role::Offline => true,
+            Role::Follower(follower) => follower.term().leader_epoch == leader_epoch,
+            Role::Leader(_) => false,
+        };
+        let ends = state.log.ends();
+        let end = if state.log.is_offline() { ends.written.offset } else { ends.assigned.offset };
+        let epoch = state.log.epoch_for_offset(end - 1).filter(|_| end > ends.log_start);
+        is_final.then_some((epoch.unwrap_or(-1), end))
+    }
+}

@@ -1,0 +1,136 @@
+//! Runs in which all replicas of a durable topic lose power, and one of them also loses records.
+//!
+//! A round has four steps: load, during which a write or sync of one broker fails; the power failure; the damage; and the
+//! return of the nodes in any order.
+
+use std::path::{Path, PathBuf};
+
+use klamm_base::rng::{Rng, SeededRng, random_uuid};
+use klamm_config::topic::Durability;
+use klamm_log::Disk;
+use klamm_log::disk::sim::{Faults, SimDisk};
+use klamm_metadata::bootstrap::FormatQuorum;
+
+use super::streams::{PARTITIONS, TOPIC};
+use super::{Cluster, Outcome};
+use crate::machine::DIR;
+
+const ROUNDS: u32 = 2;
+/// Maximum time in milliseconds until a node returns. Some return before others are fenced, and some long after.
+const RETURN_MAX_MS: u64 = 12_000;
+
+/// Runs the rounds of `seed`. Panics if an acknowledged record is lost, or a partition gets no leader.
+pub fn run_outages(seed: u64, is_shown: bool) -> Outcome {
+    let mut rng = SeededRng::new(seed);
+    let (is_combined, min_isr) = (rng.below(3) == 0, 1 + rng.below(2) as u8);
+    let (controllers, brokers) = if is_combined { (3, 0) } else { (1, 3) };
+    let mut cluster = Cluster::with_roles(controllers, brokers, is_combined, rng, is_shown);
+    for machine in cluster.machines.values_mut() {
+        machine.settings = machine.settings_with(&[
+            ("klamm.durability", "commit"),
+            // The write-ahead log would repair all damage until its first checkpoint.
+            ("log.initial.task.delay.ms", "500"),
+            ("log.flush.offset.checkpoint.interval.ms", "700"),
+        ]);
+        assert_eq!(machine.settings.topic_defaults.durability, Durability::Commit);
+    }
+    let mut cluster = cluster.replicate_with(min_isr);
+    cluster.is_durable = true;
+    (0..ROUNDS).for_each(|_| cluster.outage());
+    cluster.finish()
+}
+
+impl Cluster {
+    fn outage(&mut self) {
+        self.is_ending = false;
+        self.fail_an_operation();
+        let load_ms = 300 + self.rng.below(2_000) as i64;
+        self.run_for(load_ms);
+        // Otherwise one replica may have the only copy of a record.
+        self.run_until(|cluster| {
+            cluster.are_in_sync(|_| true) && cluster.machines.values().all(|it| it.node().is_some())
+        });
+        let ids: Vec<i32> = self.machines.keys().copied().collect();
+        for id in ids {
+            if self.machines[&id].is_broker() || self.rng.below(2) == 0 {
+                self.cut_power(id);
+                self.machine(id).start_at = self.now.mono.plus_ms(self.rng.below(RETURN_MAX_MS) as i64);
+            }
+        }
+        let victim = self.any_broker();
+        self.lose_records(victim);
+        self.recover();
+        self.replicas.damaged = None;
+    }
+
+    /// Lets a write or sync of a broker fail soon, or its disk become full. If that ends the process, the next one finds the
+    /// page cache as it is.
+    fn fail_an_operation(&mut self) {
+        let id = self.any_broker();
+        let faults = match self.rng.below(3) {
+            0 => Faults { space_left: Some(self.rng.below(5_000)), ..Faults::default() },
+            _ => Faults {
+                fail_at: [self.machines[&id].disk.operations() + 1 + self.rng.below(60)].into(),
+                ..Faults::default()
+            },
+        };
+        self.note(&format!("node {id} gets {faults:?}"));
+        self.machine(id).disk.set_faults(faults);
+        self.failing = Some(id);
+        self.run_for(500);
+        self.machine(id).disk.set_faults(Faults::default());
+    }
+
+    /// Whether a planned fault explains why a node ends. A damaged replica that prevents the start is removed, as the message
+    /// advises.
+    pub(super) fn explains(&mut self, id: i32, fault: &str) -> bool {
+        let mut dirs = (0..PARTITIONS).map(|index| format!("{DIR}/{TOPIC}-{index}"));
+        let damaged = dirs.find(|dir| fault.contains(dir) && fault.contains("is malformed"));
+        if let Some(dir) = damaged.filter(|_| self.replicas.damaged == Some(id)) {
+            remove(&self.machines[&id].disk, Path::new(&dir));
+            return true;
+        }
+        let is_planned = self.failing.take_if(|failing| *failing == id).is_some();
+        self.outcome.kills += u32::from(is_planned);
+        is_planned
+    }
+
+    fn lose_records(&mut self, id: i32) {
+        self.replicas.damaged = Some(id);
+        let dir = Path::new(DIR).join(format!("{TOPIC}-{}", self.rng.below(PARTITIONS as u64)));
+        let (segment, disk) = (dir.join(format!("{:020}.log", 0)), self.machines[&id].disk.clone());
+        let kind = self.rng.below(4);
+        self.note(&format!("damage of kind {kind} to {} on node {id}", dir.display()));
+        match kind {
+            0 if !self.machines[&id].is_controller() => {
+                let directory_id = random_uuid(&mut self.rng);
+                self.machine(id).replace_disk(directory_id, FormatQuorum::Static);
+                self.outcome.lost_disks += 1;
+            }
+            1 => remove(&disk, &dir),
+            _ if disk.stat(&segment).is_ok() => {
+                let choice = self.rng.next_u64();
+                disk.corrupt(&segment, |bytes| flip_in_batch(bytes, choice));
+                self.outcome.flipped_bits += 1;
+            }
+            _ => {}
+        }
+    }
+}
+
+fn remove(disk: &SimDisk, dir: &Path) {
+    let files: Vec<PathBuf> = disk.image(dir).into_keys().collect();
+    files.iter().for_each(|file| disk.remove_file(file).expect("it was listed"));
+    let _may_be_missing = disk.remove_dir(dir);
+    disk.sync_file_system(Path::new("/")).expect("the disk works");
+}
+
+/// Flips a bit in the last byte of some batch, which its checksum covers.
+fn flip_in_batch(segment: &mut [u8], choice: u64) {
+    let batches = klamm_records::Batches::new(segment).map_while(Result::ok);
+    let sizes: Vec<usize> = batches.map(|batch| batch.bytes().len()).collect();
+    if !sizes.is_empty() {
+        let end: usize = sizes[..=(choice % sizes.len() as u64) as usize].iter().sum();
+        segment[end - 1] ^= 1;
+    }
+}
