@@ -205,7 +205,9 @@ impl LogFault {
             LogFault::Malformed { why: Malformed::BadGroup { .. }, .. } => {
                 "to continue without the records that only this file has, move it out of the log directory"
             }
-            LogFault::Malformed { .. } => "restore the file from a backup, or move its partition away if other brokers have replicas",
+            LogFault::Malformed { .. } => {
+                "restore the file from a backup, or move its partition away if other brokers have replicas"
+            }
             LogFault::DamagedTopicId { .. } => {
                 "write these lines to it, or move its directory away to continue without its records"
             }

@@ -43,6 +43,8 @@ pub enum Acks {
     None,
     /// The leader has the records.
     Leader,
+    /// Like `Leader`, on a broker that may have been fenced: waits for the ISR too, unless that is too small to commit.
+    LeaderInDoubt,
     /// All members of the ISR have the records.
     All,
 }
@@ -159,28 +161,36 @@ impl<T> PartitionState<T> {
             Ok(leader) => leader,
             Err(error) => return Some(error),
         };
+        match self.waits_for_isr(acks) {
+            true => (leader.high_watermark().offset >= required_offset).then(|| reached(leader)),
+            false => (self.local_end.offset >= required_offset).then_some(ErrorCode::None),
+        }
+    }
+
+    fn waits_for_isr(&self, acks: Acks) -> bool {
         match acks {
-            Acks::None | Acks::Leader => {
-                (self.local_end.offset >= required_offset).then_some(ErrorCode::None)
-            }
-            Acks::All => (leader.high_watermark().offset >= required_offset).then(|| reached(leader)),
+            Acks::None | Acks::Leader => false,
+            Acks::LeaderInDoubt => self.leader(-1).is_ok_and(|leader| !leader.is_under_min_isr()),
+            Acks::All => true,
         }
     }
 
     /// Adds an append for which [`PartitionState::append_outcome`] returned `None`.
     pub fn wait_for_append(&mut self, acks: Acks, required_offset: i64, token: T) {
-        match acks {
-            Acks::None | Acks::Leader => self.local_appends.push(required_offset, token),
-            Acks::All => self.replicated_appends.push(required_offset, token),
+        match self.waits_for_isr(acks) {
+            true => self.replicated_appends.push(required_offset, token),
+            false => self.local_appends.push(required_offset, token),
         }
     }
 
     /// Removes an append that has timed out.
     pub fn forget_append(&mut self, acks: Acks, required_offset: i64, is_mine: impl Fn(&T) -> bool) {
-        match acks {
-            Acks::None | Acks::Leader => self.local_appends.remove(required_offset, is_mine),
-            Acks::All => self.replicated_appends.remove(required_offset, is_mine),
-        };
+        if acks != Acks::All {
+            self.local_appends.remove(required_offset, &is_mine);
+        }
+        if matches!(acks, Acks::All | Acks::LeaderInDoubt) {
+            self.replicated_appends.remove(required_offset, &is_mine);
+        }
     }
 
     /// Whether an append may wait for other brokers, and so needs a deadline.

@@ -212,12 +212,16 @@ pub struct TopicSettings {
     /// An int in Kafka's table, of which the low 16 bits are used. CreateTopics checks the value.
     pub default_replication_factor: i16,
     pub auto_create: bool,
+    /// Partitions and replicas of a topic that this broker creates on demand; -1 leaves the number to the controller.
+    pub on_demand: (i32, i16),
     pub delete_enable: bool,
 }
 
 impl TopicSettings {
     pub(super) fn from_values(values: &Values) -> TopicSettings {
+        let if_set = |name| if values.is_set(name) { values.int(name) } else { -1 };
         TopicSettings {
+            on_demand: (if_set("num.partitions"), if_set("default.replication.factor") as i16),
             num_partitions: values.int("num.partitions"),
             default_replication_factor: values.int("default.replication.factor") as i16,
             auto_create: values.boolean("auto.create.topics.enable"),

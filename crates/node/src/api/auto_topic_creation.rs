@@ -34,7 +34,7 @@ pub fn create<'a>(
     names: impl IntoIterator<Item = &'a str>,
 ) {
     let settings = metadata.common.settings();
-    let topics = names.into_iter().map(|name| creatable(name, &settings.internal_topics));
+    let topics = names.into_iter().map(|name| creatable(name, &settings));
     let mut topics: Vec<_> = topics.collect();
     // Another node checks the rights and the quota of the client. The caller has checked the rights for the controller
     // of this node.

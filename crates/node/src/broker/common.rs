@@ -19,6 +19,7 @@ use crate::host::random::SharedRng;
 use crate::host::request::{Connection, RequestContext};
 use crate::metadata::controller_channel::ControllerChannel;
 use crate::metadata::image::ImageCell;
+use crate::partitions::internal_topics;
 use crate::waiting::request_memory::RequestMemory;
 use crate::waiting::schema_lookups::SchemaLookups;
 use crate::waiting::slow_work::SlowWorkQueue;
@@ -97,7 +98,7 @@ impl Common {
 
     /// The settings of a topic as of an image.
     pub fn topic_config(&self, image: &MetadataImage, topic: &str) -> Arc<TopicConfig> {
-        Arc::new(self.settings().topic_config(image.configs.topic(topic)))
+        Arc::new(internal_topics::topic_config(&self.settings(), image, topic))
     }
 
     /// The rights of the client that has sent a request. Denials are logged.

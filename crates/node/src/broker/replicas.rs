@@ -15,6 +15,7 @@ use crate::metadata::image::ImageView;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
 use crate::partitions::{BatchLimits, Directory, Partition, Partitions, PlannedReplicas};
+use crate::replication::doubt::Doubt;
 use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
 use crate::replication::isr_changes::IsrChanges;
@@ -33,6 +34,7 @@ pub struct ReplicaManager {
     /// True when some configured directories cannot be used.
     pub some_unusable: bool,
     pub log_states: LogStates,
+    pub doubt: Doubt,
     /// Replicas that do not exist yet.
     pub planned: PlannedReplicas,
     /// Replicas that move between log directories.

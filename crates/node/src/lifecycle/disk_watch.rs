@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use klamm_base::Mono;
 use klamm_config::Settings;
 use klamm_log::Writes;
+use klamm_metadata::directory_id::LOST;
 
 use super::hand_over::Replica;
 use super::repairs::Repairs;
@@ -62,7 +63,8 @@ impl DiskWatch {
         (self.last, self.next) = (now, Mono::NEVER);
         for (directory, seen) in self.directories.iter_mut().filter(|(it, _)| !it.is_offline()) {
             let check = Check { broker, directory, now };
-            self.next = self.next.min(check.space(seen)).min(check.turns(seen, &mut reports, wakes));
+            self.next =
+                self.next.min(check.space(seen, &mut reports)).min(check.turns(seen, &mut reports, wakes));
             self.repairs.note_failed_reads(broker, directory, now);
         }
         self.next = self.next.min(self.repairs.advance(broker, now, &mut reports));
@@ -88,7 +90,7 @@ struct Check<'a> {
 
 impl Check<'_> {
     /// Returns when the next check is due at the latest.
-    fn space(&self, seen: &mut Seen) -> Mono {
+    fn space(&self, seen: &mut Seen, reports: &mut Vec<Misplaced>) -> Mono {
         let (space, dir) = (&self.directory.space, || self.directory.path().to_owned());
         let is_full = space.check(self.broker.common.settings().log.reserve_bytes);
         if std::mem::replace(&mut seen.is_full, is_full) != is_full {
@@ -97,7 +99,24 @@ impl Check<'_> {
                 false => DiskEvent::HasSpace { dir: dir() },
             });
         }
-        if is_full { self.now.plus_ms(FULL_CHECK_MS) } else { Mono::NEVER }
+        if !is_full {
+            return Mono::NEVER;
+        }
+        self.leave_isrs(reports);
+        self.now.plus_ms(FULL_CHECK_MS)
+    }
+
+    fn leave_isrs(&self, reports: &mut Vec<Misplaced>) {
+        let (image, partitions) = (self.broker.common.image.get(), self.broker.replicas.partitions.all());
+        if !image.record_options().metadata_version.is_directory_assignment_supported() {
+            return;
+        }
+        for partition in in_directory(&partitions, self.directory) {
+            let registration = image.topics.partition(partition.topic_id(), partition.id.partition);
+            if registration.is_some_and(|it| partition.leaves_full_disk(it, self.now)) {
+                reports.push(Misplaced { partition: partition.id, directory: LOST, is_repeated: false });
+            }
+        }
     }
 
     /// Returns when the next check is due at the latest.

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | is stalled, and the ISR has it and another member | LOST |
 //! | could not be read, and the ISR has another member | LOST, see [`super::repairs`] |
+//! | has refused records for lack of space | LOST, see [`Partition::leaves_full_disk`] |
 //! | is stalled otherwise | nothing: without another member it keeps the leadership |
 //! | is not stalled, and the metadata has another directory | its directory; it joins the ISR as any follower does |
 //! | has just got its directory back, and there is no leader | its directory again |

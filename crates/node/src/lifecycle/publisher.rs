@@ -13,6 +13,7 @@ use crate::host::events::MetadataEvent;
 use crate::lifecycle::replicas::{ImageApplier, PendingActions};
 use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
+use crate::partitions::internal_topics::{following_durability, sets_durability};
 use crate::partitions::log_config;
 use crate::waiting::gather::Wakes;
 
@@ -54,7 +55,8 @@ impl Publisher {
         let mut pending_actions = applier.finish(wakes);
         coordinate(broker, step, wakes);
         pending_actions.must_tell |= broker.common.settings().log.cordoned_dirs != cordoned;
-        self.apply_configs(broker, step, is_broker_level, now, wakes);
+        apply_configs(broker, image, (!is_broker_level).then(|| changed_topics(broker, step)), now, wakes);
+        end_doubt(broker);
         pending_actions
     }
 
@@ -76,6 +78,7 @@ impl Publisher {
         }
         let pending_actions = applier.finish(wakes);
         broker.replicas.update_coordinators(wakes);
+        apply_configs(broker, &image, None, now, wakes);
         pending_actions
     }
 
@@ -92,39 +95,46 @@ impl Publisher {
             .set_max_slots(settings.fetch.session_cache_slots.max(0) as usize);
         *broker.common.settings.write() = Arc::new(settings);
     }
+}
 
-    /// Applies new settings to partitions: of the changed topics, or of all when settings of the broker have changed.
-    fn apply_configs(
-        &self,
-        broker: &Broker,
-        step: &Published,
-        is_broker_level: bool,
-        now: Now,
-        wakes: &mut Wakes,
-    ) {
-        let changed = step.changes.configs.iter();
-        let topics = changed.filter(|resource| resource.resource_type == ConfigResourceType::Topic);
-        if is_broker_level {
-            let settings = broker.common.settings();
+/// Applies the settings of an image to the partitions of some topics, or to the whole broker.
+fn apply_configs(
+    broker: &Broker,
+    image: &MetadataImage,
+    topics: Option<Vec<String>>,
+    now: Now,
+    wakes: &mut Wakes,
+) {
+    let settings = broker.common.settings();
+    let partitions = match topics {
+        Some(topics) => topics.iter().flat_map(|name| broker.replicas.partitions.of_topic(name)).collect(),
+        None => {
             broker.replicas.fetchers.throttles.set_rates(&settings.replication, now.mono);
             broker.replicas.moves.set_rate(settings.log.move_bytes_per_second, now.mono);
             broker.replicas.fetchers.resize(&settings);
+            broker.replicas.partitions.all()
         }
-        let partitions = match is_broker_level {
-            true => broker.replicas.partitions.all(),
-            false => {
-                topics.flat_map(|resource| broker.replicas.partitions.of_topic(&resource.name)).collect()
-            }
-        };
-        let mut configs = TopicConfigs::new(&broker.common, &step.image);
-        for partition in partitions {
-            let config = configs.of(&partition.topic);
-            let log_config = log_config(&config, &broker.common.settings());
-            partition.set_config(config, log_config, wakes);
-            // With a lower min.insync.replicas, more records may be committed.
-            broker.replicas.high_watermark_moved(&partition, now, wakes);
-        }
+    };
+    let mut configs = TopicConfigs::new(&broker.common, image);
+    for partition in partitions {
+        let config = configs.of(&partition.topic);
+        let log_config = log_config(&config, &settings);
+        partition.set_config(config, log_config, wakes);
+        // With a lower min.insync.replicas, more records may be committed.
+        broker.replicas.high_watermark_moved(&partition, now, wakes);
     }
+}
+
+/// The topics whose settings a step may change.
+fn changed_topics(broker: &Broker, step: &Published) -> Vec<String> {
+    let changed = step.changes.configs.iter().filter(|it| it.resource_type == ConfigResourceType::Topic);
+    let mut topics: Vec<String> = changed.map(|resource| resource.name.clone()).collect();
+    let is_about_durability =
+        |name: &String| [&step.before, &step.image].iter().any(|it| sets_durability(it.configs.topic(name)));
+    if topics.iter().any(is_about_durability) {
+        topics.extend(following_durability(&broker.common.settings()).map(str::to_owned));
+    }
+    topics
 }
 
 /// Passes the ACLs to the authorizer, from the first image on that is current: older ACLs may allow what is denied now.
@@ -133,6 +143,13 @@ fn publish_acls(broker: &Broker, image: &MetadataImage, is_current: impl FnOnce(
         && (authorizer.is_ready() || is_current())
     {
         authorizer.publish(image.acls.index());
+    }
+}
+
+/// Ends the [doubt](crate::replication::doubt) when the partitions have applied all metadata.
+pub fn end_doubt(broker: &Broker) {
+    if broker.replicas.doubt.has_begun() && is_current(broker, &broker.common.image.get()) {
+        broker.replicas.doubt.end();
     }
 }
 

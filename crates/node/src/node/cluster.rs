@@ -52,6 +52,9 @@ impl Node {
             // Applied on the background thread, because appending records and creating partitions block on the disk.
             Recipient::Metadata(number) => {
                 if self.broker.metadata.fetcher.lock().number() == number {
+                    if matches!(response, Err(PeerFault::Disconnected | PeerFault::Unreachable)) {
+                        self.broker.replicas.doubt.begin(&self.broker.common.static_settings, now.mono);
+                    }
                     *self.metadata_response.lock() = Some(response);
                     self.has_metadata_response.store(true, Ordering::Release);
                 }
@@ -155,7 +158,10 @@ impl Node {
             Ok(is_leader)
         });
         match followed {
-            Ok(true) => fetcher.lock().answered(now.mono),
+            Ok(true) => {
+                fetcher.lock().answered(now.mono);
+                crate::lifecycle::publisher::end_doubt(&self.broker);
+            }
             Ok(false) => self.look_for_leader(now),
             Err(fault) => {
                 self.fault.lock().get_or_insert(fault);

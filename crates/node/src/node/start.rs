@@ -49,7 +49,8 @@ use crate::metadata::raft_client::metadata_log::metadata_partition;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
-use crate::partitions::{BatchLimits, Partitions, PlannedReplicas};
+use crate::partitions::{BatchLimits, Partitions, PlannedReplicas, internal_topics};
+use crate::replication::doubt::Doubt;
 use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
 use crate::replication::isr_changes::IsrChanges;
@@ -268,7 +269,7 @@ impl Node {
             topic.partitions().any(|(_, it)| it.replicas.len() > 1 && it.replicas.contains(node_id))
         });
         let durable = shared.filter(|topic| {
-            settings.topic_config(image.configs.topic(&topic.name)).durability == Durability::Commit
+            internal_topics::topic_config(&settings, &image, &topic.name).durability == Durability::Commit
         });
         durable.map(|topic| topic.id).collect()
     }
@@ -327,6 +328,7 @@ fn replica_manager(
         directories: directories.data().to_vec(),
         some_unusable: !directories.unusable.is_empty(),
         log_states: LogStates::default(),
+        doubt: Doubt::default(),
         planned: PlannedReplicas::default(),
         moves: Moves::default(),
         fetchers: Fetchers::default(),

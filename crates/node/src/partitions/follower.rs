@@ -122,6 +122,7 @@ impl Partition {
             _ if self.directory.stalls(state.acknowledge) || state.repair != Repair::None => {
                 NextStep::At(now.plus_ms(STALLED_PAUSE_MS))
             }
+            _ if now < state.space.fetches_from() => NextStep::At(state.space.fetches_from()),
             Some(step) => NextStep::Due { step, log_start, lag },
             None if state.has_unacknowledged() => NextStep::WhenWritten { lag },
             None => follower.retry_at().filter(|at| *at > now).map_or(NextStep::None, NextStep::At),
@@ -146,7 +147,9 @@ impl Partition {
         if state.check_log().is_err() {
             return Ok(None);
         }
-        let response = if self.take_space(&batches) { response } else { state.without_records(response) };
+        let has_space = self.take_space(&batches);
+        state.space.has_refused |= !has_space;
+        let response = if has_space { response } else { state.without_records(response) };
         let may_truncate = matches!(response, LeaderResponse::Diverging { .. } | LeaderResponse::Offset(_));
         let (response, backoff_ms) = match may_truncate && state.keeps_segments {
             true => {
@@ -189,7 +192,7 @@ impl Partition {
     }
 
     /// The leader's log begins later: this one follows as for DeleteRecords.
-    fn follow_log_start(&self, state: &mut State) {
+    pub(super) fn follow_log_start(&self, state: &mut State) {
         if let Some(start) = state.replica.log_start_to_follow()
             && start > state.claimed_start
         {

@@ -1,6 +1,9 @@
 //! Topics that the cluster keeps for itself (Kafka: `Topic.isInternal`).
 
-use klamm_config::settings::InternalTopicSettings;
+use klamm_config::topic::Durability;
+use klamm_config::{Properties, Settings, TopicConfig};
+use klamm_metadata::MetadataImage;
+use klamm_metadata::image::ConfigResourceType;
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
 
 /// Clients are shown them as internal, and may not write them.
@@ -8,16 +11,44 @@ pub fn is_internal(topic: &str) -> bool {
     matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
 }
 
+/// The settings of a topic. The records of a durable topic are of no use without their transactions, offsets and schemas, so the
+/// topics with these are durable if any topic is.
+pub fn topic_config(settings: &Settings, image: &MetadataImage, topic: &str) -> TopicConfig {
+    let mut config = settings.topic_config(image.configs.topic(topic));
+    let has_durable_topic = || {
+        let mut topics = image.configs.iter().filter(|(it, _)| it.resource_type == ConfigResourceType::Topic);
+        settings.topic_defaults.durability == Durability::Commit
+            || topics.any(|(_, own)| {
+                sets_durability(own) && settings.topic_config(own).durability == Durability::Commit
+            })
+    };
+    if following_durability(settings).contains(&topic) && has_durable_topic() {
+        config.durability = Durability::Commit;
+    }
+    config
+}
+
+/// The topics that are durable if any topic is.
+pub fn following_durability(settings: &Settings) -> [&str; 4] {
+    ["__consumer_offsets", "__transaction_state", "__share_group_state", &settings.registry.topic]
+}
+
+/// Whether the settings of a topic can change its durability.
+pub fn sets_durability(own: &Properties) -> bool {
+    own.contains_key("klamm.durability") || own.contains_key("flush.messages")
+}
+
 /// Settings of a topic that is created automatically: internal topics have their own, others get the defaults (Kafka:
 /// `DefaultAutoTopicCreationManager.creatableTopic`).
-pub fn creatable(name: &str, settings: &InternalTopicSettings) -> CreatableTopic {
+pub fn creatable(name: &str, settings: &Settings) -> CreatableTopic {
+    let (num_partitions, replication_factor) = settings.topics.on_demand;
     let topic = CreatableTopic {
         name: name.to_owned(),
-        num_partitions: -1,
-        replication_factor: -1,
+        num_partitions,
+        replication_factor,
         ..CreatableTopic::default()
     };
-    let Some(internal) = settings.by_name(name) else { return topic };
+    let Some(internal) = settings.internal_topics.by_name(name) else { return topic };
     let config = |(name, value): &(&str, String)| CreatableTopicConfig {
         name: (*name).to_owned(),
         value: Some(value.clone()),

@@ -5,13 +5,14 @@
 //! * [`table`] – all partitions, by topic id and by name
 //! * [`leader`] – what the leader of a partition does for clients, coordinators and followers
 //! * `follower` – copies the leader's log; [`log_states`] – which replicas may lack records
-//! * [`directory`] – log directories, and where replicas are placed
+//! * [`directory`] – log directories, and where replicas are placed; `full_disk` – when a replica without space leaves the ISR
 //! * [`maintenance`] – retention, compaction and flushing
 //! * [`internal_topics`] – topics that the cluster keeps for itself; `log_config` – settings of a topic for its log
 //! * `metrics` – the state and the counters of a partition
 
 pub mod directory;
 mod follower;
+mod full_disk;
 pub mod internal_topics;
 pub mod leader;
 mod log_config;

@@ -14,6 +14,7 @@ use klamm_replica::{
 };
 
 use super::directory::Directory;
+use super::full_disk::LackOfSpace;
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::idle_partitions::Watch;
 
@@ -70,6 +71,7 @@ pub(super) struct State {
     /// Set while fetches of followers skip the partition.
     pub watch: Option<Box<Watch>>,
     pub repair: Repair,
+    pub space: LackOfSpace,
 }
 
 /// How far a damaged replica has left the ISR; see `lifecycle/repairs`. It fetches only with `None`.
@@ -344,6 +346,7 @@ impl State {
             deleted: false,
             watch: None,
             repair: Repair::None,
+            space: LackOfSpace::default(),
         }
     }
 

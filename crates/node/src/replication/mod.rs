@@ -12,7 +12,9 @@
 //! * [`fetcher`] – requests to one leader; [`fetchers`] – all of them; [`requests`] – their messages
 //! * [`throttles`] – limits for moving partitions; [`isr_changes`] – requests to the controller
 //! * [`follower_waits`] – other brokers' fetches that wait when this broker begins to lead
+//! * [`doubt`] – whether another broker may lead by now
 
+pub mod doubt;
 mod fetcher;
 pub mod fetchers;
 pub mod follower_waits;

@@ -86,6 +86,7 @@ pub async fn handle(
 ) -> Produced {
     let acks = match request.acks {
         0 => Ok(Acks::None),
+        1 if replicas.doubt.holds(context.now.mono) => Ok(Acks::LeaderInDoubt),
         1 => Ok(Acks::Leader),
         -1 => Ok(Acks::All),
         _ => Err(ErrorCode::InvalidRequiredAcks),
@@ -375,6 +376,9 @@ impl<'a> Appending<'a> {
         };
         // Also without a wait: another thread may have failed an append since it was made.
         for (part, error) in self.gather.take_failed().into_iter().chain(timed_out) {
+            if acks == Acks::LeaderInDoubt && error == ErrorCode::NotEnoughReplicasAfterAppend {
+                continue;
+            }
             let Part { topic, partition, .. } = self.parts[part as usize];
             let index = self.response_mut(topic, partition).index;
             *self.response_mut(topic, partition) =
@@ -385,7 +389,8 @@ impl<'a> Appending<'a> {
     /// Returns the appends that have not ended in time, with their errors.
     async fn wait_for_parts(&self, acks: Acks, timeout_ms: i32) -> Vec<(u32, ErrorCode)> {
         let places = Places { acks, gather: &self.gather, parts: &self.parts };
-        let is_slow = acks == Acks::All && self.parts.iter().any(|part| part.target.has_followers());
+        let is_slow = matches!(acks, Acks::All | Acks::LeaderInDoubt)
+            && self.parts.iter().any(|part| part.target.has_followers());
         let deadline = is_slow.then(|| {
             let at = self.context.now.mono.plus_ms(timeout_ms.into());
             self.replicas.common.host.timers.arm(at, self.gather.clone())

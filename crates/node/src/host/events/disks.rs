@@ -93,8 +93,8 @@ impl fmt::Display for DiskEvent {
             DiskEvent::Full { dir, usable, reserve } => write!(
                 f,
                 "log directory {} is full: {usable} bytes are free, and {reserve} are reserved \
-                 (klamm.log.dir.reserve.bytes). Producers are refused and replicas are not copied until there is \
-                 space; delete records, lower the retention, move partitions, or enlarge the file system",
+                 (klamm.log.dir.reserve.bytes). It takes no records until there is space, and other replicas take \
+                 over where they can; delete records, lower the retention, move partitions, or enlarge the file system",
                 dir.display()
             ),
             DiskEvent::HasSpace { dir } => write!(f, "log directory {} has space again", dir.display()),

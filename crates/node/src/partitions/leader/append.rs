@@ -217,6 +217,8 @@ impl Partition {
         let end = acknowledged_end(&state.log, state.acknowledge);
         state.replica.local_end_moved(end);
         self.directory.offsets_moved();
+        // The high watermark of a follower may only now have reached the leader's log start.
+        self.follow_log_start(&mut state);
         state.tell_readers(wakes);
     }
 
@@ -245,7 +247,7 @@ impl Partition {
             return Err(failure(ErrorCode::UnknownTopicOrPartition));
         }
         let leader_epoch = state.replica.check_append(append.acks).map_err(failure)?;
-        if !self.directory.admits(batch.len(), Claim::Records, state.acknowledge, append.now.mono) {
+        if !self.admits(&mut state, batch.len(), Claim::Records, append.now.mono) {
             return Err(failure(ErrorCode::KafkaStorageError));
         }
         let is_new = header.has_producer_id() && !state.log.knows_producer(header.producer_id);

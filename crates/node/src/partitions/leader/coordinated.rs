@@ -46,7 +46,7 @@ impl Partition {
         let size = batch.len() as u64;
         let mut state = self.lock();
         state.check_leadership(led_since)?;
-        if !self.directory.admits(batch.len(), Claim::Internal, state.acknowledge, now.mono) {
+        if !self.admits(&mut state, batch.len(), Claim::Internal, now.mono) {
             // Coordinators keep their state after this error, and their clients try again.
             return Err(ErrorCode::NotEnoughReplicas);
         }
