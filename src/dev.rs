@@ -14,6 +14,7 @@ use std::io::{IsTerminal, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
+use klamm_assembly::random_uuid;
 use klamm_assembly::{
     ConsoleSettings, RealDisk, RegistrySettings, Rng, ServerFault, Settings, StartFault, dev_properties,
 };
@@ -21,7 +22,7 @@ use klamm_server::listener::{BindFault, bind};
 use klamm_server::{Clock, OsRng, logging};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::print_stream::print_error;
-use klamm_tools::commands::storage::fresh::format_for_development;
+use klamm_tools::commands::storage::fresh::{Cluster, FirstStart};
 
 use crate::arguments::DevArguments;
 use crate::banner::{Banner, SecureBanner, Urls};
@@ -162,7 +163,10 @@ pub fn format(
     let mut rng = OsRng;
     let mut env = Environment::new(out, err, RealDisk::shared(), &mut rng, now_ms);
     let users = secure.map(Secure::users).unwrap_or_default();
-    let formatted = format_for_development(settings, cluster, &users, &mut env);
+    let new = random_uuid(&mut OsRng).to_string();
+    let cluster = cluster.map_or(Cluster::Default(&new), Cluster::Given);
+    let formatted =
+        FirstStart { cluster, machine: "", marker: None }.format(settings, &users, &mut env).map(drop);
     formatted.map_err(|fault| CommandFault::Format { fault: Box::new(fault) })
 }
 

@@ -4,13 +4,16 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use klamm_assembly::Resolved;
 use klamm_assembly::{
     ConfigFault, ConsoleSettings, EnvironmentFault, MalformedEscape, RealDisk, RegistrySettings, ServerFault,
     Settings, StartFault,
 };
 use klamm_server::listener::BindFault;
+use klamm_server::listener::host_name;
 use klamm_tools::commands::storage::directories::cluster_id;
-use klamm_tools::commands::storage::fault::{FlagFault, IdentityFault, StorageFault};
+use klamm_tools::commands::storage::fault::{IdentityFault, StorageFault};
+use klamm_tools::commands::storage::fresh::is_only_controller;
 
 use crate::arguments::UsageFault;
 
@@ -26,6 +29,8 @@ pub struct Origin {
     pub file: Option<PathBuf>,
     /// Whether settings come from `KAFKA_*` variables.
     pub variables: bool,
+    /// Knows the values of config providers, which messages must not show.
+    pub hidden: Box<Resolved>,
 }
 
 impl Origin {
@@ -83,6 +88,11 @@ pub enum CommandFault {
         dir: PathBuf,
         is_secure: bool,
     },
+    /// A config provider has failed.
+    Provider {
+        origin: Origin,
+        text: String,
+    },
     /// Why `klamm schema-registry` cannot start or continue.
     Registry(String),
     NoDataDirectory,
@@ -139,6 +149,7 @@ impl fmt::Display for CommandFault {
                 )
             }
             CommandFault::DevSetting { fault } => write!(f, "{fault}; check --override"),
+            CommandFault::Provider { origin, text } => write!(f, "{origin}: {text}"),
             CommandFault::Registry(line) => f.write_str(line),
             CommandFault::NoDataDirectory => {
                 write!(
@@ -168,7 +179,7 @@ impl fmt::Display for CommandFault {
 
 /// The reason with what to do about it. Kafka's messages say what is valid.
 fn with_advice(fault: &ConfigFault, origin: &Origin, separator: &str) -> String {
-    match (fault, fault.advice()) {
+    origin.hidden.hide(&match (fault, fault.advice()) {
         // With a file, the message is Kafka's. Without one, it also names the variable.
         (ConfigFault::Missing { name }, _) if origin.file.is_none() => {
             let setting = origin.setting(name);
@@ -176,7 +187,7 @@ fn with_advice(fault: &ConfigFault, origin: &Origin, separator: &str) -> String 
         }
         (_, Some(advice)) => format!("{fault}{separator}{advice}"),
         (_, None) => fault.to_string(),
-    }
+    })
 }
 
 /// A port that is probably free: not the next one after 9092, which Kafka's controllers use.
@@ -213,10 +224,7 @@ fn way_out(fault: &ServerFault, started_as: &StartedAs, settings: &Settings) -> 
 /// The remedy if the log directories could not be formatted before the first start.
 fn format_way_out(fault: &StorageFault, origin: &Origin) -> String {
     match fault {
-        StorageFault::Flag(FlagFault::NoStaticVoters) => format!(
-            "set {} (1@localhost:9093 for one node), or run klamm kafka-storage format --standalone first",
-            origin.setting("controller.quorum.voters")
-        ),
+        StorageFault::Ambiguous(why) => why.advice().to_owned(),
         StorageFault::Identity(IdentityFault::ClusterId { .. }) => {
             format!("set CLUSTER_ID to the id of its cluster, or change {}", origin.setting("log.dirs"))
         }
@@ -252,6 +260,7 @@ fn start_way_out(fault: &StartFault, started_as: &StartedAs, settings: &Settings
         StartFault::MetadataElsewhere { dir } => {
             format!("set metadata.log.dir={}, or choose {directory_setting}", dir.display())
         }
+        StartFault::Tiered(topics) => topics.advice(),
         StartFault::NotRegistered { why, .. } => why.advice().to_owned(),
         _ => format!("check its owner and permissions, or choose {directory_setting}"),
     }
@@ -262,6 +271,13 @@ fn format_first(settings: &Settings, dir: &Path, file: &Path) -> String {
     let is_dynamic = settings.quorum.voters.is_empty();
     let file = file.display();
     match cluster_id(RealDisk::shared().as_ref(), settings) {
+        None if !is_only_controller(settings, &host_name()) => {
+            let voters = if is_dynamic { " --no-initial-controllers" } else { "" };
+            format!(
+                "format it first, unless its disk is not mounted: klamm kafka-storage format{voters} -t CLUSTER_ID -c {file}, \
+                 with the id that all nodes of the cluster have"
+            )
+        }
         None => {
             let voters = if is_dynamic { " --standalone" } else { "" };
             format!(

@@ -28,9 +28,8 @@ pub fn run(arguments: SettingsArguments) -> ExitCode {
 
 /// Accepts settings that only Kafka supports, because the file may be meant for it already.
 fn settings(SettingsArguments { file, overrides }: SettingsArguments) -> Result<Settings, CommandFault> {
-    let arguments = ServeArguments { file, ..ServeArguments::default() };
-    let (mut properties, origin) = serve::properties(&arguments, &text_variables(std::env::vars_os()))?;
-    properties.extend(overrides);
+    let arguments = ServeArguments { file, overrides, ..ServeArguments::default() };
+    let (properties, origin) = serve::properties(&arguments, &text_variables(std::env::vars_os()))?;
     Settings::for_tool(&properties).map_err(|fault| CommandFault::Settings { origin, faults: vec![fault] })
 }
 

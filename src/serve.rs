@@ -3,12 +3,11 @@
 //! As in Kafka's container image, variables override the file, and without either the node has default settings for one
 //! machine. The log directories are formatted before the first start in these cases:
 //!
-//! | `CLUSTER_ID` | file | `--format` | formatted for |
-//! |---|---|---|---|
-//! | set | any | any | this cluster; a directory of another cluster is refused |
-//! | not set | none | any | the default cluster of Kafka's image |
-//! | not set | given | yes | a new cluster |
-//! | not set | given | no | not formatted: outside a container this is a step of its own |
+//! | Condition | Formatted for |
+//! |---|---|
+//! | `CLUSTER_ID` is set | this cluster; a directory of another cluster is refused |
+//! | no file, or `--default-cluster-id` | the default cluster of Kafka's image |
+//! | `--format`, `--format-once` | a new cluster |
 //!
 //! `kafka-server-start` does not read variables.
 
@@ -18,16 +17,17 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use klamm_assembly::{
-    Properties, RealDisk, Settings, SettingsFindings, StoppedBy, ignored_options, parse_properties,
+    Properties, RealDisk, Resolved, Settings, SettingsFindings, StoppedBy, ignored_options, parse_properties,
     properties_of_variables, text_variables,
 };
+use klamm_server::listener::host_name;
 use klamm_server::logging::{self, Levels};
 use klamm_server::{Clock, OsRng};
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::print_stream::print;
 use klamm_tools::commands::start_check::{self, Configuration};
 use klamm_tools::commands::storage::fault::StorageFault;
-use klamm_tools::commands::storage::fresh::{format_first_start, format_fresh};
+use klamm_tools::commands::storage::fresh::{Cluster, FirstStart};
 
 use crate::arguments::ServeArguments;
 use crate::dev::DEV_NODE_VARIABLE;
@@ -66,13 +66,12 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
     for option in ignored_options(&text_variables(std::env::vars_os()), settings.observing.http.is_some()) {
         logging::warn("kafka.server.KafkaRaftServer", format_args!("{option}; {}", option.advice()));
     }
-    let cluster = match variables.get("CLUSTER_ID").filter(|id| !id.is_empty()) {
-        Some(id) => Some(Cluster::Given(id)),
-        None if origin.file.is_none() => Some(Cluster::Default),
-        None => arguments.format.then_some(Cluster::New),
-    };
-    if let Some(cluster) = cluster
-        && let Some(id) = format(&settings, cluster, &origin)?
+    let machine = host_name();
+    if let Some(first_start) = first_start(arguments, &variables, &machine)
+        && let Some(id) = format(&settings, first_start).map_err(|fault| CommandFault::FormatForServe {
+            fault: Box::new(fault),
+            origin: origin.clone(),
+        })?
     {
         let dirs: Vec<_> = settings.log.dirs.iter().map(|dir| dir.to_string_lossy()).collect();
         logging::note(
@@ -88,25 +87,40 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
     })
 }
 
-/// The cluster that unformatted log directories are formatted for.
-enum Cluster<'a> {
-    /// The cluster that `CLUSTER_ID` names; formatted directories must belong to it.
-    Given(&'a str),
-    Default,
-    New,
+/// How the start formats the log directories, if it does.
+fn first_start<'a>(
+    arguments: &'a ServeArguments,
+    variables: &'a BTreeMap<String, String>,
+    machine: &'a str,
+) -> Option<FirstStart<'a>> {
+    let marker = arguments.format_once.as_deref();
+    let cluster = match variables.get("CLUSTER_ID").filter(|id| !id.is_empty()) {
+        Some(id) => Cluster::Given(id),
+        None if arguments.file.is_none() || arguments.default_cluster_id => {
+            Cluster::Default(DEFAULT_CLUSTER_ID)
+        }
+        None if arguments.format || marker.is_some() => Cluster::New,
+        None => return None,
+    };
+    Some(FirstStart { cluster, machine, marker })
 }
 
 /// Examines settings and data directories without a start (`--check`). Returns the exit code.
 pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
     let variables = text_variables(std::env::vars_os());
-    let (properties, origin) = properties(arguments, &variables)?;
-    let has_cluster_id = variables.get("CLUSTER_ID").is_some_and(|id| !id.is_empty());
+    let (properties, origin) = match properties(arguments, &variables) {
+        Err(fault @ CommandFault::Provider { .. }) => {
+            print(format_args!("The node would not start: {fault}\n"));
+            return Ok(ExitCode::from(2));
+        }
+        read => read?,
+    };
+    let machine = host_name();
     let configuration = Configuration {
         name: origin.to_string(),
         properties: &properties,
-        overrides: &arguments.overrides,
         variables: &variables,
-        formats: arguments.format || has_cluster_id || origin.file.is_none(),
+        formats: first_start(arguments, &variables, &machine),
         check_security: &check_files,
     };
     let now_ms = Clock::start().now().wall_ms;
@@ -114,7 +128,7 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
     let (err, rng) = (&mut io::sink(), &mut OsRng);
     let mut env = Environment::new(&mut out, err, RealDisk::shared(), rng, now_ms);
     let code = start_check::run(&configuration, &mut env).map_err(CommandFault::System)?;
-    print(String::from_utf8_lossy(&out));
+    print(origin.hidden.hide(&String::from_utf8_lossy(&out)));
     Ok(ExitCode::from(code))
 }
 
@@ -132,15 +146,13 @@ fn read(
     variables: &BTreeMap<String, String>,
 ) -> Result<(Settings, Origin), CommandFault> {
     let (properties, origin) = properties(arguments, variables)?;
-    Settings::from_properties(&properties, &arguments.overrides)
-        .map(|settings| (settings, origin.clone()))
-        .map_err(|first| {
-            let faults = SettingsFindings::of(&properties, &arguments.overrides).refused;
-            CommandFault::Settings { origin, faults: if faults.is_empty() { vec![first] } else { faults } }
-        })
+    Settings::from_properties(&properties, &[]).map(|settings| (settings, origin.clone())).map_err(|first| {
+        let faults = SettingsFindings::of(&properties, &[]).refused;
+        CommandFault::Settings { origin, faults: if faults.is_empty() { vec![first] } else { faults } }
+    })
 }
 
-/// The properties of the file, overridden by those of the variables, or the default ones.
+/// The properties of the file, the variables and the command line, or the default ones, with the values of config providers.
 pub fn properties(
     arguments: &ServeArguments,
     variables: &BTreeMap<String, String>,
@@ -150,12 +162,20 @@ pub fn properties(
         None => Properties::new(),
     };
     let from_variables = properties_of_variables(variables).map_err(CommandFault::Variables)?;
-    let origin = Origin { file: arguments.file.clone(), variables: !from_variables.is_empty() };
+    let origin = Origin {
+        file: arguments.file.clone(),
+        variables: !from_variables.is_empty(),
+        hidden: Box::default(),
+    };
     properties.extend(from_variables);
     if properties.is_empty() && origin.file.is_none() {
         properties.extend(DEFAULTS.map(|(name, value)| (name.to_owned(), value.to_owned())));
     }
-    Ok((properties, origin))
+    properties.extend(arguments.overrides.iter().cloned());
+    match Resolved::of(&properties) {
+        Ok(resolved) => Ok((resolved.properties.clone(), Origin { hidden: Box::new(resolved), ..origin })),
+        Err(text) => Err(CommandFault::Provider { origin, text }),
+    }
 }
 
 pub fn read_file(file: &Path) -> Result<Properties, CommandFault> {
@@ -163,27 +183,11 @@ pub fn read_file(file: &Path) -> Result<Properties, CommandFault> {
     parse_properties(&text).map_err(|fault| CommandFault::Properties { file: file.to_owned(), fault })
 }
 
-/// Formats the log directories unless one of them is formatted. Returns the id of the new cluster.
-fn format(
-    settings: &Settings,
-    cluster: Cluster<'_>,
-    origin: &Origin,
-) -> Result<Option<String>, CommandFault> {
+/// Formats the log directories unless one of them is formatted. Returns the id of the cluster if it did.
+fn format(settings: &Settings, first_start: FirstStart<'_>) -> Result<Option<String>, StorageFault> {
     let now_ms = Clock::start().now().wall_ms;
-    let (out, err) = (&mut io::sink(), &mut io::sink());
-    let mut rng = OsRng;
-    let mut env = Environment::new(out, err, RealDisk::shared(), &mut rng, now_ms);
-    let (id, is_expected) = match cluster {
-        Cluster::Given(id) => (id, true),
-        Cluster::Default => (DEFAULT_CLUSTER_ID, false),
-        Cluster::New => return format_fresh(settings, &mut env).map_err(|fault| fault_of(fault, origin)),
-    };
-    let is_formatted = format_first_start(settings, id, is_expected, &mut env);
-    Ok(is_formatted.map_err(|fault| fault_of(fault, origin))?.then(|| id.to_owned()))
-}
-
-fn fault_of(fault: StorageFault, origin: &Origin) -> CommandFault {
-    CommandFault::FormatForServe { fault: Box::new(fault), origin: origin.clone() }
+    let (out, err, rng) = (&mut io::sink(), &mut io::sink(), &mut OsRng);
+    first_start.format(settings, &[], &mut Environment::new(out, err, RealDisk::shared(), rng, now_ms))
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable
 from typing import Self
 
 from jvm import tool
-from nodes import KAFKA, KAFKA_4_3, Cluster
+from nodes import KAFKA, OLDER_KAFKA, Cluster
 from relay import Relay
 from secured import Security
 from wait import wait_for
@@ -24,16 +24,16 @@ class Quorum(Cluster):
     """`count` brokers, which are also the controllers unless there are `controllers` of their own.
 
     `with Quorum(...)` starts them in a temporary folder. Those in `kafka` are of Kafka 4.4.0, those in
-    `older` of Kafka 4.3.1, whose metadata.version the cluster has then. With `relayed`, the controllers reach each other
+    `older` of the `release` before, whose metadata.version the cluster has then. With `relayed`, the controllers reach each other
     through relays. With `is_secure`, all listeners use SASL_SSL."""
 
     def __init__(self, kafka: Collection[int] = (), count: int = 3, first: int | None = None,
                  older: Collection[int] = (), controllers: int = 0, settings: Iterable[str] = (),
-                 relayed: bool = False, is_secure: bool = False) -> None:
+                 relayed: bool = False, is_secure: bool = False, release: str = "4.3") -> None:
         brokers = range(1, count + 1)
         voters = range(FIRST_CONTROLLER, FIRST_CONTROLLER + controllers) if controllers else brokers
-        self.is_relayed, self.relays, self.release = relayed, list[Relay](), ["--release-version", "4.3"] if older else []
-        programs = dict.fromkeys(kafka, KAFKA) | dict.fromkeys(older, KAFKA_4_3)
+        self.is_relayed, self.relays, self.release = relayed, list[Relay](), ["--release-version", release] if older else []
+        programs = dict.fromkeys(kafka, KAFKA) | dict.fromkeys(older, OLDER_KAFKA)
         home = pathlib.Path(tempfile.mkdtemp(prefix="klamm-quorum-"))
         super().__init__(home, brokers, voters, programs, [*SETTINGS, *settings], first=first,
                          security=Security(home / "certificates") if is_secure else None)

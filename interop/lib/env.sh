@@ -128,6 +128,16 @@ need_kafka_broker() {
   need_jars "$interop/lib/kafka-broker/pom.xml" "$INTEROP_BROKER"
 }
 
+# need_older_broker VERSION: the jars of an earlier release of Kafka, in the folder that INTEROP_BROKER_OLDER names.
+need_older_broker() {
+  export INTEROP_BROKER_OLDER=$INTEROP_WORK/broker-$1
+  local pom
+  pom=$(mktemp "$INTEROP_WORK/pom-XXXXXX.xml")
+  sed "s|<kafka.version>.*<|<kafka.version>$1<|" "$interop/lib/kafka-broker/pom.xml" >"$pom"
+  need_jars "$pom" "$INTEROP_BROKER_OLDER"
+  rm "$pom"
+}
+
 # with_loop_devices SCRIPT ARGUMENT...: runs a script that uses loop_disk.py, in a mount namespace that ends with it.
 with_loop_devices() {
   export PATH=$PATH:/usr/sbin:/sbin

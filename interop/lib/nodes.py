@@ -81,8 +81,8 @@ class Program:
 
 KLAMM = Program("klamm")
 KAFKA = Program("kafka", "INTEROP_BROKER", ("-Xmx512M", "-Xms128M", *FRUGAL))
-# Version 4.3.1, for upgrades. The suite quorum fetches its jars.
-KAFKA_4_3 = dataclasses.replace(KAFKA, name="kafka-4.3", jars="INTEROP_BROKER_4_3")
+# The release that the suite has chosen with need_older_broker.
+OLDER_KAFKA = dataclasses.replace(KAFKA, name="older-kafka", jars="INTEROP_BROKER_OLDER")
 
 
 def variables() -> dict[str, str]:

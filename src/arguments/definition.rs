@@ -136,9 +136,17 @@ pub struct ServeArguments {
     /// would no longer work
     #[arg(long, verbatim_doc_comment)]
     pub check: bool,
-    /// Format the log directories for a new cluster, unless they are formatted
+    /// Format the log directories unless they are formatted: for CLUSTER_ID, or for a new cluster if this node is its only
+    /// controller
     #[arg(long)]
     pub format: bool,
+    /// Like --format, but only if MARKER does not exist, and create it. On another disk than the log directories, it
+    /// prevents a new cluster when their disk is not mounted
+    #[arg(long, value_name = "MARKER")]
+    pub format_once: Option<PathBuf>,
+    /// Like --format, but without CLUSTER_ID use the default id of Kafka's container image
+    #[arg(long)]
+    pub default_cluster_id: bool,
     /// Setting that overrides the file; may be repeated
     #[arg(long = "override", value_name = "NAME=VALUE", allow_hyphen_values = true, value_parser = setting)]
     pub overrides: Vec<(String, String)>,

@@ -164,3 +164,78 @@ fn a_relative_directory_is_known_by_its_whole_path() {
     assert!(line.contains(&format!("{} is in use", text(&directory.path().join("data")))), "{line}");
     drop(node);
 }
+
+/// A file for node 1 with these further lines, and its log directory.
+fn mounted(directory: &Path, lines: &str) -> (String, std::path::PathBuf) {
+    let (file, data) = (directory.join("server.properties"), directory.join("data"));
+    let (port, controller) = (free_port(), free_port());
+    let content = format!(
+        "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\nlog.dirs={}\n\
+         controller.quorum.bootstrap.servers=localhost:{controller}\n\
+         listeners=PLAINTEXT://localhost:{port},CONTROLLER://localhost:{controller}\n{lines}",
+        text(&data)
+    );
+    fs::write(&file, content).expect("a file");
+    (text(&file).to_owned(), data)
+}
+
+#[test]
+fn a_node_that_knows_other_controllers_founds_no_cluster() {
+    let directory = TempDir::new().expect("a folder");
+    let others = format!("controller.quorum.bootstrap.servers=localhost:{}", free_port());
+    let (file, data) = mounted(directory.path(), &others);
+    let line = refusal_of(klamm().args(["serve", "--format", &file]));
+    assert!(line.contains("other controllers") && line.contains("CLUSTER_ID"), "{line}");
+    assert!(!refusal_of(klamm().args(["serve", &file])).contains("--standalone"));
+    let checked = klamm().args(["serve", "--check", "--format", &file]).output().expect("runs");
+    assert_eq!((checked.status.code(), data.exists()), (Some(2), false));
+}
+
+#[test]
+fn the_service_founds_no_second_cluster_when_its_disk_is_missing() {
+    let directory = TempDir::new().expect("a folder");
+    let ((file, data), marker) = (mounted(directory.path(), ""), directory.path().join("formatted"));
+    let mut service = klamm();
+    service.args(["serve", "--format-once", text(&marker), &file]);
+    Node::serve(&mut service).stop_and_read();
+    fs::remove_dir_all(&data).expect("formatted");
+    let line = refusal_of(&mut service);
+    assert!(line.contains(text(&marker)) && line.contains("mount it"), "{line}");
+    Node::serve(klamm().args(["serve", "--default-cluster-id", &file])).stop_and_read();
+    assert_eq!(cluster_of(&data), DEFAULT_CLUSTER);
+}
+
+#[test]
+fn config_providers_give_values_that_no_message_shows() {
+    let directory = TempDir::new().expect("a folder");
+    let (package, dir) = ("org.apache.kafka.common.config.provider", text(directory.path()));
+    fs::write(directory.path().join("secrets"), "partitions=7\r\n").expect("a file");
+    fs::write(directory.path().join("rack"), "north").expect("a file");
+    let lines = format!(
+        "config.providers=env, file,dir\nconfig.providers.env.class={package}.EnvVarConfigProvider\n\
+         config.providers.file.class={package}.FileConfigProvider\nconfig.providers.dir.class={package}.DirectoryConfigProvider\n\
+         num.partitions=${{file:{dir}/secrets:partitions}}\nbroker.rack=${{dir:{dir}:rack}}\nlog.retention.hours=${{env:HOURS}}\n"
+    );
+    let (file, _) = mounted(directory.path(), &lines);
+    let mut command = klamm();
+    command.args(["serve", "--format", &file]);
+    let line = refusal_of(&mut command);
+    assert!(line.contains("log.retention.hours has no value"), "{line}");
+    let line = refusal_of(command.env("HOURS", "hunter2"));
+    assert!(line.contains("${env:HOURS}") && !line.contains("hunter2"), "{line}");
+    let node = Node::serve(command.env("HOURS", "5"));
+    let configs = |words: &[&str]| {
+        let server = format!("localhost:{}", node.port);
+        let output = crate::process::run(
+            &[&["kafka-configs", "--bootstrap-server", &server, "--broker", "1"], words].concat(),
+        );
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    };
+    let described = configs(&["--describe", "--all"]);
+    for line in [" num.partitions=7 ", " broker.rack=north ", " log.retention.hours=5 "] {
+        assert!(described.contains(line), "{line}");
+    }
+    let refused =
+        configs(&["--alter", "--add-config", "listener.name.plaintext.ssl.keystore.type=${env:HOME}"]);
+    assert!(refused.contains("refers to a config provider"), "{refused}");
+}

@@ -23,7 +23,8 @@ pub use security::{check_security, properties_of_variables};
 pub use signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, forward_signals};
 
 // Used by the `klamm` program, which depends on this crate and the server only.
-pub use klamm_base::rng::Rng;
+pub use klamm_base::rng::{Rng, random_uuid};
+pub use klamm_client_core::properties::Resolved;
 pub use klamm_config::environment::{EnvironmentFault, text_variables};
 pub use klamm_config::jvm::ignored_options;
 pub use klamm_config::properties::MalformedEscape;

@@ -52,6 +52,10 @@ pub enum ConfigFault {
     NotDynamic {
         name: String,
     },
+    /// The value refers to a config provider where none is asked.
+    Unresolved {
+        name: String,
+    },
     /// Conflicting listeners.
     Listener(ListenerFault),
     Quorum(QuorumFault),
@@ -112,6 +116,12 @@ impl fmt::Display for ConfigFault {
                 write!(f, "Configuration '{name}' values must not be empty.")
             }
             ConfigFault::NotDynamic { name } => write!(f, "{name} cannot be set dynamically at this level"),
+            ConfigFault::Unresolved { name } => {
+                write!(
+                    f,
+                    "{name} refers to a config provider, which works only in the settings of klamm serve"
+                )
+            }
             ConfigFault::Listener(fault) => fault.fmt(f),
             ConfigFault::Quorum(fault) => fault.fmt(f),
             ConfigFault::Rule(rule) => rule.fmt(f),

@@ -35,7 +35,7 @@ pub mod zookeeper;
 
 pub use fault::ConfigFault;
 pub use nearest::nearest;
-pub use properties::{Properties, parse_properties};
+pub use properties::{Properties, parse_properties, with_variables};
 pub use replica_selector::ReplicaSelector;
 pub use settings::topic::{self, TopicConfig};
 pub use settings::{

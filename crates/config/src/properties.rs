@@ -27,6 +27,16 @@ fn without_mark(text: &[u8]) -> Cow<'_, [u8]> {
     Cow::Owned(bytes.collect())
 }
 
+/// The names of the properties whose values refer to one of `config.providers`.
+pub fn with_variables(properties: &Properties) -> impl Iterator<Item = &String> {
+    let providers = properties.get("config.providers").map_or("", String::as_str).split(',').map(str::trim);
+    let starts: Vec<String> = providers.filter(|it| !it.is_empty()).map(|it| format!("${{{it}:")).collect();
+    properties
+        .iter()
+        .filter(move |(_, value)| starts.iter().any(|start| value.contains(start)))
+        .map(|(name, _)| name)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -24,25 +24,15 @@ pub enum NotApplied {
     /// Host names with connection quotas.
     ClientQuotas(Counted),
     /// The metadata has ACLs, but the node has no authorizer.
-    Acls {
-        count: usize,
-    },
+    Acls { count: usize },
     /// The metadata has SCRAM credentials, but the broker has no SASL.
-    ScramCredentials {
-        count: usize,
-    },
+    ScramCredentials { count: usize },
     /// The metadata has delegation tokens, but the node does not have their key.
-    DelegationTokens {
-        count: usize,
-    },
+    DelegationTokens { count: usize },
+    /// Only from [`tiered_topics`].
     TieredTopics(Counted),
     /// Kafka does not have this limit. What exceeds it is served; requests for more are refused.
-    AboveLimit {
-        count: usize,
-        what: &'static str,
-        max: usize,
-        setting: &'static str,
-    },
+    AboveLimit { count: usize, what: &'static str, max: usize, setting: &'static str },
 }
 
 /// Examines an image. Reads only settings, quotas and numbers, so that it does not delay a start.
@@ -63,18 +53,30 @@ pub fn not_applied(image: &MetadataImage, settings: &Settings) -> Vec<NotApplied
     let quotas = image.client_quotas.host_names().map(str::to_owned);
     let mut found: Vec<NotApplied> = counted(quotas).map(NotApplied::ClientQuotas).into_iter().collect();
     found.extend(security.into_iter().filter_map(|(is_lost, found)| is_lost.then_some(found)));
-    found.extend(counted(tiered_topics(image)).map(NotApplied::TieredTopics));
     found.extend(above_limits(image, &settings.limits));
     found
 }
 
-fn tiered_topics(image: &MetadataImage) -> impl Iterator<Item = String> {
-    let is_tiered = |value: &String| value.trim().eq_ignore_ascii_case("true");
-    let topics = image.configs.iter().filter(move |(resource, configs)| {
-        resource.resource_type == ConfigResourceType::Topic
-            && configs.get("remote.storage.enable").is_some_and(is_tiered)
-    });
-    topics.map(|(resource, _)| resource.name.clone())
+/// Whether a topic has tiered storage, and a replica on a broker.
+pub fn is_tiered_on(image: &MetadataImage, topic: &str, broker: i32) -> bool {
+    let is_enabled = image
+        .configs
+        .topic(topic)
+        .get("remote.storage.enable")
+        .is_some_and(|it| it.trim().eq_ignore_ascii_case("true"));
+    is_enabled
+        && image
+            .topics
+            .by_name(topic)
+            .is_some_and(|it| it.partitions().any(|(_, it)| it.replicas.contains(&broker)))
+}
+
+/// The tiered topics of a broker, which must not open their logs: it would take the first local offset for the log start, and
+/// Kafka would then delete all remote segments.
+pub fn tiered_topics(image: &MetadataImage, broker: i32) -> Option<NotApplied> {
+    let topics = image.configs.iter().filter(|(it, _)| it.resource_type == ConfigResourceType::Topic);
+    let names = topics.map(|(it, _)| &it.name).filter(|name| is_tiered_on(image, name, broker));
+    counted(names.cloned()).map(NotApplied::TieredTopics)
 }
 
 /// The limits of the controller. See `create_topics` and `configs`.
@@ -134,7 +136,10 @@ impl fmt::Display for NotApplied {
                 write!(f, "delegation tokens are not accepted (stored: {count})")
             }
             NotApplied::TieredTopics(topics) => {
-                write!(f, "records in remote storage cannot be read: remote.storage.enable=true for {topics}")
+                write!(
+                    f,
+                    "tiered storage is not supported, and this broker has replicas of {topics} (remote.storage.enable=true)"
+                )
             }
             NotApplied::AboveLimit { count, what, max, setting } => {
                 write!(f, "{count} {what} are more than {max}, the limit of {setting}: no more can be added")
@@ -159,7 +164,7 @@ impl NotApplied {
                 "set delegation.token.secret.key as on the nodes that issued them"
             }
             NotApplied::TieredTopics(_) => {
-                "copy the records that are still needed to another topic before leaving Kafka"
+                "run Kafka on this node, or reassign these replicas to brokers of Kafka: Klamm does not start with them"
             }
             NotApplied::AboveLimit { setting, .. } => return format!("raise {setting}"),
         }
@@ -219,8 +224,6 @@ mod tests {
             AccessControlEntryRecord { id: Uuid::ONE, ..Default::default() }.into(),
             UserScramCredentialRecord { name: "anna".to_owned(), mechanism: 1, ..Default::default() }.into(),
             DelegationTokenRecord { token_id: "t".to_owned(), ..Default::default() }.into(),
-            config("archive", "remote.storage.enable", "true"),
-            config("orders", "remote.storage.enable", "false"),
         ]);
         let told: Vec<String> = not_applied(&image, &settings(&[])).iter().map(ToString::to_string).collect();
         assert_eq!(
@@ -230,12 +233,31 @@ mod tests {
                 "ACLs are not enforced (stored: 1)",
                 "SCRAM users cannot log in (stored credentials: 1)",
                 "delegation tokens are not accepted (stored: 1)",
-                "records in remote storage cannot be read: remote.storage.enable=true for archive",
             ]
         );
         let secured =
             settings(&[("authorizer.class.name", STANDARD_AUTHORIZER), ("delegation.token.secret.key", "k")]);
         assert_eq!(not_applied(&image, &secured).len(), told.len() - 2);
+    }
+
+    #[test]
+    fn tiered_topics_concern_only_the_brokers_of_their_replicas() {
+        let topic_id = Uuid::ONE;
+        let partition = crate::records::PartitionRecord {
+            topic_id,
+            replicas: vec![1],
+            isr: vec![1],
+            leader: 1,
+            ..Default::default()
+        };
+        let with = |value| {
+            let topic = TopicRecord { name: "archive".to_owned(), topic_id }.into();
+            image(vec![topic, partition.clone().into(), config("archive", "remote.storage.enable", value)])
+        };
+        assert!(
+            tiered_topics(&with(" TRUE"), 1).is_some_and(|it| it.to_string().contains("replicas of archive"))
+        );
+        assert_eq!([tiered_topics(&with("true"), 2), tiered_topics(&with("false"), 1)], [None, None]);
     }
 
     #[test]

@@ -1,19 +1,22 @@
-"""Clusters of Kafka 4.4.0 are switched to Klamm node by node, in place, and back, while clients use them.
+"""Clusters of Kafka are switched to Klamm node by node, in place, and back, while clients use them.
 
     run.sh                      the short form of continuous integration
     run.sh --all                every variant
     run.sh combined-static-stopped separate-dynamic-killed
     run.sh --secure             the short form with SASL_SSL on all listeners, and clients that need ACLs
+    run.sh --kafka 3.9.1,4.0.2  other releases than 4.4.0, one after the other; must be the first option
     run.sh --list
 
 A variant is named after its nodes (three `combined` ones, or three brokers and three `separate` controllers), its quorum
 (`static` or `dynamic` voters), and how a node ends (`stopped` or `killed` with SIGKILL). In each of them an idempotent and
 a transactional producer write, a group of each protocol reads, and topics are created and configured. At the end nothing
-that was acknowledged is lost, repeated or out of order, and no group has read again what it had committed.
+that was acknowledged is lost, repeated or out of order, and no group has read again what it had committed, and no feature
+has another level.
 """
 import argparse
 import itertools
 import os
+import re
 import subprocess
 import time
 
@@ -24,7 +27,7 @@ from administration import allow
 from clients import Group, Transactions
 from connection import Connection
 from controllers import FIRST_CONTROLLER, Quorum
-from nodes import KAFKA, KLAMM, Program
+from nodes import KAFKA, KLAMM, OLDER_KAFKA, Program
 from wait import PATIENCE, wait_for
 
 VARIANTS = ["-".join(parts) for parts in itertools.product(
@@ -83,13 +86,25 @@ def give_rights(quorum: Quorum) -> None:
         allow(admin, "reader", f"Read Topic {Records.TOPIC}", "Read Group readers-*")
 
 
-def migrate(variant: str, is_secure: bool) -> None:
+def feature_levels(quorum: Quorum) -> dict[str, str]:
+    line = [os.environ["KLAMM_BIN"], "kafka-features", "--bootstrap-server", quorum.bootstrap, *quorum.command_config(), "describe"]
+    printed = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True).stdout
+    levels = dict(re.findall(r"Feature: (\S+).*FinalizedVersionLevel: (\S+)", printed))
+    assert "metadata.version" in levels, printed
+    return {name: level for name, level in levels.items() if level != "0"}
+
+
+def migrate(variant: str, is_secure: bool, version: str) -> None:
+    """`version` is that of an older Kafka, or empty."""
     nodes, voters, end = variant.split("-")
     controllers = 3 if nodes == "separate" else 0
     first = (FIRST_CONTROLLER if controllers else 1) if voters == "dynamic" else None
     everything = {1, 2, 3, *range(FIRST_CONTROLLER, FIRST_CONTROLLER + controllers)}
     began = time.monotonic()
-    with Quorum(everything, first=first, controllers=controllers, settings=SETTINGS, is_secure=is_secure) as quorum:
+    # Before 4.0, the consumer protocol is off.
+    protocol = "classic" if version.startswith("3.") else "consumer"
+    with Quorum(everything, older=everything if version else (), release=version.rpartition(".")[0], first=first,
+                controllers=controllers, settings=SETTINGS, is_secure=is_secure) as quorum:
         for voter in quorum.controllers if first else ():
             if voter != first:
                 quorum.add(voter)
@@ -101,18 +116,20 @@ def migrate(variant: str, is_secure: bool) -> None:
             give_rights(quorum)
         bootstrap, writer, reader = quorum.bootstrap, quorum.login("writer").librdkafka(), quorum.login("reader").librdkafka()
         with (Changes(bootstrap, writer) as changes, Transactions(bootstrap, writer) as transactions,
-              Group(bootstrap, "classic", reader) as old, Group(bootstrap, "consumer", reader) as new):
+              Group(bootstrap, "old", "classic", reader) as old, Group(bootstrap, "new", protocol, reader) as new):
             with Records(bootstrap, PARTITIONS, writer) as records:
-                for program in (KLAMM, KAFKA):
+                levels = feature_levels(quorum)
+                for program in (KLAMM, OLDER_KAFKA if version else KAFKA):
                     switch(quorum, program, end == "killed")
                     changes.wait_for(5)
+                    assert feature_levels(quorum) == levels, (levels, feature_levels(quorum))
             for group in (old, new):
                 group.wait_until_read(records.acknowledged)
         assert not old.errors + new.errors, old.errors + new.errors
         records.check()
         transactions.check()
         check(quorum, changes.answered)
-        print(f"{variant}: to Klamm and back in {time.monotonic() - began:.0f} s; {records.count} records, "
+        print(f"{version or '4.4.0'} {variant}: to Klamm and back in {time.monotonic() - began:.0f} s; {records.count} records, "
               f"{transactions.count} transactions and {len(changes.answered)} topics; longest pause of a partition "
               f"{records.longest_s:.1f} s, of the transactions {transactions.longest_s:.1f} s; records that the groups read "
               f"again because they had not committed them: {old.repeated} and {new.repeated}", flush=True)
@@ -123,6 +140,7 @@ def main() -> None:
     parser.add_argument("variants", nargs="*", choices=[[], *VARIANTS], metavar="variant")
     parser.add_argument("--all", action="store_true", help="every variant")
     parser.add_argument("--secure", action="store_true", help="with TLS, SASL and ACLs; for variants with static voters")
+    parser.add_argument("--kafka", default="", metavar="VERSIONS", help="earlier releases of Kafka")
     parser.add_argument("--list", action="store_true", help="print the names of the variants")
     arguments = parser.parse_args()
     if arguments.list:
@@ -132,7 +150,7 @@ def main() -> None:
     if arguments.secure and any("dynamic" in variant for variant in variants):
         parser.error("--secure needs variants with static voters")
     for variant in variants:
-        migrate(variant, arguments.secure)
+        migrate(variant, arguments.secure, arguments.kafka)
 
 
 if __name__ == "__main__":

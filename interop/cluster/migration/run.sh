@@ -3,6 +3,13 @@
 source "$(dirname "$0")/../../lib/env.sh"
 need_python
 need_kafka_tools
-need_kafka_broker
 need_klamm
-python "$interop/cluster/migration/migration.py" "$@"
+if [[ ${1-} == --kafka ]]; then
+  for version in ${2//,/ }; do
+    need_older_broker "$version"
+    python "$interop/cluster/migration/migration.py" --kafka "$version" "${@:3}"
+  done
+else
+  need_kafka_broker
+  python "$interop/cluster/migration/migration.py" "$@"
+fi

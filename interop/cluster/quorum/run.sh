@@ -4,7 +4,6 @@ source "$(dirname "$0")/../../lib/env.sh"
 need_python
 need_kafka_tools
 need_kafka_broker
-export INTEROP_BROKER_4_3=$INTEROP_WORK/broker-4.3
-need_jars "$interop/cluster/quorum/pom.xml" "$INTEROP_BROKER_4_3"
+need_older_broker 4.3.1
 need_klamm
 python "$interop/cluster/quorum/quorum.py" "$@"

@@ -92,10 +92,8 @@ impl File<'_> {
         let servers = self
             .text(BOOTSTRAP)
             .ok_or(format!("{BOOTSTRAP} is missing; set it to the addresses of brokers"))?;
-        let of_client = |(name, value): (&String, &String)| match name.starts_with("config.providers") {
-            true => Some((name.clone(), value.clone())),
-            false => Some((name.strip_prefix(STORE)?.to_owned(), value.clone())),
-        };
+        let of_client =
+            |(name, value): (&String, &String)| Some((name.strip_prefix(STORE)?.to_owned(), value.clone()));
         let mut given: Properties = self.0.iter().filter_map(of_client).collect();
         // Confluent's registry wants the protocol before each address.
         let protocol = servers.split_once("://").map(|(protocol, _)| protocol.to_ascii_uppercase());

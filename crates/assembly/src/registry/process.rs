@@ -1,5 +1,6 @@
 //! Runs a registry in a process of its own, for any Kafka cluster.
 
+use klamm_client_core::properties::Resolved;
 use klamm_config::Properties;
 use klamm_config::settings::security::tls::ClientAuth;
 use klamm_registry::{Options, Registry};
@@ -18,7 +19,8 @@ const LOGGER: &str = "klamm_registry";
 /// One line with the cause: the settings are invalid, or the topic cannot be used at the start.
 pub fn serve_registry(properties: &Properties) -> Result<StoppedBy, String> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(system)?;
-    runtime.block_on(run(&File(properties)))
+    let resolved = Resolved::of(properties)?;
+    runtime.block_on(run(&File(&resolved.properties))).map_err(|line| resolved.hide(&line))
 }
 
 async fn run(file: &File<'_>) -> Result<StoppedBy, String> {

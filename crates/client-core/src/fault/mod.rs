@@ -181,38 +181,7 @@ impl ClientFault {
 
 /// Whether a later attempt may succeed (Kafka: subclasses of `RetriableException`).
 pub fn is_retriable(error: ErrorCode) -> bool {
-    matches!(
-        error,
-        ErrorCode::CorruptMessage
-            | ErrorCode::UnknownTopicOrPartition
-            | ErrorCode::LeaderNotAvailable
-            | ErrorCode::NotLeaderOrFollower
-            | ErrorCode::RequestTimedOut
-            | ErrorCode::ReplicaNotAvailable
-            | ErrorCode::NetworkException
-            | ErrorCode::CoordinatorLoadInProgress
-            | ErrorCode::CoordinatorNotAvailable
-            | ErrorCode::NotCoordinator
-            | ErrorCode::NotEnoughReplicas
-            | ErrorCode::NotEnoughReplicasAfterAppend
-            | ErrorCode::NotController
-            | ErrorCode::ConcurrentTransactions
-            | ErrorCode::KafkaStorageError
-            | ErrorCode::FetchSessionIdNotFound
-            | ErrorCode::InvalidFetchSessionEpoch
-            | ErrorCode::ListenerNotFound
-            | ErrorCode::FencedLeaderEpoch
-            | ErrorCode::UnknownLeaderEpoch
-            | ErrorCode::OffsetNotAvailable
-            | ErrorCode::PreferredLeaderNotAvailable
-            | ErrorCode::EligibleLeadersNotAvailable
-            | ErrorCode::ElectionNotNeeded
-            | ErrorCode::UnstableOffsetCommit
-            | ErrorCode::ThrottlingQuotaExceeded
-            | ErrorCode::UnknownTopicId
-            | ErrorCode::InconsistentTopicId
-            | ErrorCode::FetchSessionTopicIdError
-    )
+    error.is_retriable()
 }
 
 impl fmt::Display for ClientFault {

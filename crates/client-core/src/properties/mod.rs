@@ -27,6 +27,7 @@ use klamm_records::{Compression, CompressionType};
 
 pub use fault::{PropertiesFault, PropertiesNote};
 pub use klamm_config::{Properties, parse_properties};
+pub use providers::Resolved;
 #[cfg(feature = "registry")]
 pub(crate) use providers::resolve;
 pub use table::{Effect, effect};

@@ -55,6 +55,38 @@ struct Variable<'a> {
     length: usize,
 }
 
+/// The properties of a server with the values of their variables. It has no `Debug`, because these are secrets.
+#[derive(Clone, Default)]
+pub struct Resolved {
+    pub properties: Properties,
+    written: Properties,
+}
+
+impl Resolved {
+    /// Replaces the variables by files and the environment of this process.
+    ///
+    /// # Errors
+    /// The message of a provider that has failed, or that a variable has no value: its text would become the password.
+    pub fn of(written: &Properties) -> Result<Resolved, String> {
+        let mut notes = Vec::new();
+        let properties = resolve(written, &|name| std::env::var(name).ok(), &mut notes);
+        let properties = properties.map_err(|fault| format!("{PROVIDERS}: {fault}"))?;
+        let Some(name) = klamm_config::with_variables(&properties).next() else {
+            return Ok(Resolved { properties, written: written.clone() });
+        };
+        let causes: String = notes.iter().map(|note| format!(". {note}")).collect();
+        Err(format!("a variable in {name} has no value; check its name and {PROVIDERS}{causes}"))
+    }
+
+    /// A message with the variables instead of their values. Short values stay, because they may be other words of it.
+    pub fn hide(&self, message: &str) -> String {
+        let changed = self.properties.iter().filter(|(name, value)| self.written[*name] != **value);
+        let long =
+            changed.map(|(name, value)| (&self.written[name], value.trim())).filter(|(_, it)| it.len() >= 4);
+        long.fold(message.to_owned(), |message, (written, value)| message.replace(value, written))
+    }
+}
+
 /// Replaces the variables in all values.
 ///
 /// # Errors
@@ -66,13 +98,13 @@ pub fn resolve(
 ) -> Result<Properties, PropertiesFault> {
     let mut providers = Vec::new();
     let names = properties.get(PROVIDERS).map_or("", String::as_str);
-    for name in names.split(',').filter(|name| !name.is_empty()) {
+    for name in names.split(',').map(str::trim).filter(|name| !name.is_empty()) {
         let class_name = format!("{PROVIDERS}.{name}.class");
         // Kafka ignores a name without a class.
         if let Some(class) = properties.get(&class_name) {
             let parameter =
                 |parameter: &str| properties.get(&format!("{PROVIDERS}.{name}.param.{parameter}"));
-            providers.push((name, Provider::new(class_name, class, parameter)?));
+            providers.push((name, Provider::new(class_name, class.trim(), parameter)?));
         }
     }
     let mut resolved = Properties::new();

@@ -113,6 +113,10 @@ impl Settings {
             DynamicLevel::Cluster => layers.cluster = proposed.clone(),
             DynamicLevel::Broker => layers.own = proposed.clone(),
         }
+        // Otherwise a client could read the files and variables of the node.
+        if let Some(name) = crate::with_variables(&layers.merged()).next() {
+            return Err(ConfigFault::Unresolved { name: name.clone() });
+        }
         let then = Settings::resolve(layers.merged(), layers)?;
         super::reconfigure::check(self, &then)?;
         check_served(proposed)?;

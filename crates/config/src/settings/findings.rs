@@ -96,7 +96,6 @@ mod tests {
         let file = [
             ("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:SSL"),
             ("authorizer.class.name", "com.example.Authorizer"),
-            ("config.providers", "file"),
             ("client.quota.callback.class", "com.example.Quotas"),
             ("create.topic.policy.class.name", "com.example.Policy"),
             ("principal.builder.class", "com.example.Principals"),
@@ -114,12 +113,17 @@ mod tests {
             ("num.partitions", "many"),
             ("controller.quorum.voters", "me"),
             ("log.retention.ms", "0"),
-            ("config.providers", "file"),
+            ("client.quota.callback.class", "com.example.Quotas"),
             ("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:SSL"),
         ];
         assert_named(
             &file,
-            &["num.partitions", "controller.quorum.voters", "config.providers", "listener PLAINTEXT"],
+            &[
+                "num.partitions",
+                "controller.quorum.voters",
+                "client.quota.callback.class",
+                "listener PLAINTEXT",
+            ],
         );
     }
 

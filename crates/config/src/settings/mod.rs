@@ -228,7 +228,7 @@ impl Settings {
         own: &Properties,
     ) -> (Settings, Vec<ConfigFault>) {
         let mut faults = Vec::new();
-        let layers = Layers {
+        let mut layers = Layers {
             machine: self.layers.machine.clone(),
             file: self.layers.file.clone(),
             cluster: dynamic::layer(cluster_default, DynamicLevel::Cluster, &mut faults),
@@ -237,6 +237,10 @@ impl Settings {
         // Also at every start of a broker without dynamic settings.
         if layers == self.layers {
             return (self.clone(), faults);
+        }
+        for name in crate::with_variables(&layers.merged()) {
+            layers.own.remove(name).or_else(|| layers.cluster.remove(name));
+            faults.push(ConfigFault::Unresolved { name: name.clone() });
         }
         let mut originals = layers.merged();
         group_rules::clamp(&mut originals);
@@ -328,6 +332,7 @@ fn unknown_names(file: &Properties) -> Vec<String> {
 fn names_without_effect(file: &Properties, values: &Values) -> Vec<String> {
     let without_effect = |name: &str| match table::broker().get(name) {
         Some(row) => row.status == Status::NoEffectYet && *values.get(name) != Value::default_of(row),
+        None if name.starts_with("config.providers.") => false,
         None if sockets::is_limit_of_a_listener(name) || security::authorization::is_read(name, values) => {
             false
         }

@@ -193,5 +193,12 @@ pub(super) fn refused_values(values: &Values) -> Vec<ConfigFault> {
         }
         _ => None,
     });
-    selector.into_iter().chain(super::security::authorization::refused(values)).chain(refused).collect()
+    let unresolved =
+        crate::with_variables(values.originals()).map(|name| ConfigFault::Unresolved { name: name.clone() });
+    selector
+        .into_iter()
+        .chain(super::security::authorization::refused(values))
+        .chain(refused)
+        .chain(unresolved)
+        .collect()
 }

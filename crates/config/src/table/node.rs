@@ -11,13 +11,9 @@ pub(super) const ROWS: &[Definition] = &[
         .works("Time without a heartbeat after which the controller fences a broker."),
     boolean("klamm.fast.failover.enable", true)
         .works("Whether the controller fences a broker as soon as its address refuses connections."),
-    list("config.providers", "")
-        .cluster()
-        .refused(
-            "references to other files and variables are not resolved yet",
-            "write the values themselves into the file, or set them with KAFKA_* variables",
-        )
-        .doc("Names of the config providers that resolve variables in values."),
+    list("config.providers", "").cluster().works(
+        "Names of the config providers that resolve variables in the values of the file, at the start.",
+    ),
     boolean("controlled.shutdown.enable", true)
         .doc("Whether a broker hands over its leaderships before it stops."),
     required("controller.listener.names", Kind::List)

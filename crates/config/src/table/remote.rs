@@ -99,7 +99,7 @@ pub(super) const ROWS: &[Definition] = &[
     boolean("remote.log.storage.system.enable", false)
         .refused(
             "tiered storage is not supported",
-            "remove the line; records that are only in remote storage can no longer be read",
+            "keep Kafka on brokers with replicas of tiered topics; on other nodes, remove the line",
         )
         .doc("Whether tiered storage is enabled."),
     // Internal: described only when set.

@@ -7,12 +7,11 @@ use klamm_base::owned::RwLock;
 use klamm_base::{ErrorCode, Uuid};
 use klamm_config::{Settings, TopicConfig};
 use klamm_metadata::MetadataImage;
-use klamm_wire::ApiKey;
 
 use super::authorizer::{AuthorizationContext, Authorizer, Operation, Resource};
 use super::quotas::Quotas;
 use crate::host::clock::WallClock;
-use crate::host::events::{AuthorizerEvent, EventLog, LogEvent};
+use crate::host::events::{EventLog, LogEvent};
 use crate::host::loggers::Loggers;
 use crate::host::peers::Peers;
 use crate::host::random::SharedRng;
@@ -84,11 +83,6 @@ impl Common {
     /// Has the host write a line to its log.
     pub fn log(&self, event: impl Into<LogEvent>) {
         self.host.events.add(event);
-    }
-
-    /// Logs an error in the response to a request of this node if it says that the node lacks a right.
-    pub fn log_if_denied(&self, request: ApiKey, error: ErrorCode) {
-        AuthorizerEvent::of_response(request, error).into_iter().for_each(|event| self.log(event));
     }
 
     /// The current settings.

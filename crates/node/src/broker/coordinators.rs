@@ -59,7 +59,13 @@ impl Coordinators {
             };
             let (broker_id, broker_epoch) = (self.common.node_id, self.common.epoch());
             let request = AllocateProducerIdsRequest { broker_id, broker_epoch };
-            match self.common.controller_channel.call(Channel::ProducerIds, request, context.now).await {
+            let response =
+                self.common.controller_channel.call(Channel::ProducerIds, request, context.now).await;
+            self.common
+                .host
+                .events
+                .check(klamm_wire::ApiKey::AllocateProducerIds, response.as_ref().map(|it| it.error_code));
+            match response {
                 Ok(block) if block.error_code == 0 => {
                     allocation.complete(block.producer_id_start, block.producer_id_len);
                 }

@@ -10,7 +10,7 @@ use klamm_wire::{AlterPartitionRequest, AlterPartitionResponse};
 
 use super::common::Common;
 use super::coordinators::Coordinators;
-use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, read};
+use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::metadata::image::ImageView;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
@@ -112,6 +112,10 @@ impl ReplicaManager {
         let mut wakes = Wakes::default();
         for (id, proposal, answer) in self.isr_changes.answered(response, now.mono) {
             let Some(partition) = self.partitions.by_id(id.topic_id, id.partition) else { continue };
+            self.common.host.events.check_error(
+                klamm_wire::ApiKey::AlterPartition,
+                answer.as_ref().err().copied().unwrap_or(ErrorCode::None),
+            );
             self.isr_changes.count(partition.isr_len(), &answer);
             let change = partition.isr_answered(&proposal, answer, &mut wakes);
             self.leader_changed(&partition, change, now, &mut wakes);
@@ -142,7 +146,8 @@ impl ReplicaManager {
     }
 
     pub fn deliver_isr_changes(&self, response: PeerResponse, now: Now) {
-        let response = read::<AlterPartitionRequest>(response).ok();
+        let response =
+            self.common.host.events.read::<AlterPartitionRequest>(response, |it| it.error_code).ok();
         self.isr_changes_answered(response.as_ref(), now);
         self.isr_turn(now);
     }

@@ -25,10 +25,8 @@ use klamm_wire::{ApiKey, WriteTxnMarkersRequest};
 use super::groups::{GROUP_METADATA_TOPIC, GroupCoordinators};
 use super::shard::{HostedShard, ShardContext};
 use super::waiting::{ResponseFuture, WaitingRequest};
-use crate::host::events::{AuthorizerEvent, EventLog};
-use crate::host::peers::{
-    Channel, Peer, PeerFault, PeerResponse, Peers, REQUEST_TIMEOUT_MS, Recipient, read,
-};
+use crate::host::events::EventLog;
+use crate::host::peers::{Channel, Peer, PeerFault, PeerResponse, Peers, REQUEST_TIMEOUT_MS, Recipient};
 use crate::metadata::image::ImageCell;
 use crate::partitions::{Partition, Partitions, TransactionCheck};
 use crate::waiting::gather::Wakes;
@@ -286,15 +284,14 @@ impl WrittenMarker {
     /// Another leader has responded, or has not: then all its partitions may lack the marker.
     fn responded(&mut self, request: u64, response: &PeerResponse, events: &EventLog) {
         let Some(partitions) = self.sent.remove(&request) else { return };
-        match read::<WriteTxnMarkersRequest>(response.clone()) {
+        match events.read::<WriteTxnMarkersRequest>(response.clone(), |_| 0) {
             Ok(response) => {
                 let topics = response.markers.iter().flat_map(|marker| &marker.topics);
                 let results = topics
                     .flat_map(|topic| topic.partitions.iter().map(|partition| (&topic.name, partition)));
                 for (topic, partition) in results.filter(|(_, partition)| partition.error_code != 0) {
                     let error = ErrorCode::from_code(partition.error_code);
-                    let denied = AuthorizerEvent::of_response(ApiKey::WriteTxnMarkers, error);
-                    denied.into_iter().for_each(|event| events.add(event));
+                    events.check_error(ApiKey::WriteTxnMarkers, error);
                     self.take(topic, partition.partition_index, Err(error));
                 }
             }

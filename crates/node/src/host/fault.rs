@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, TopicPartition};
 use klamm_log::{DiskFault, LogFault, SnapshotId};
+use klamm_metadata::NotApplied;
 use klamm_metadata::ReplayFault;
 use klamm_metadata::batch::MetadataBatchFault;
 use klamm_metadata::controller::ActivationFault;
@@ -42,6 +43,8 @@ pub enum StartFault {
     MetadataElsewhere { dir: PathBuf },
     /// Two directories contain the same partition. The operator must remove one of them.
     PartitionTwice { partition: TopicPartition, dirs: [PathBuf; 2] },
+    /// The broker has replicas of topics with tiered storage.
+    Tiered(NotApplied),
     /// The broker has not registered within `initial.broker.registration.timeout.ms`.
     NotRegistered { timeout_ms: i32, why: RegistrationFault },
 }
@@ -206,6 +209,7 @@ impl fmt::Display for StartFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             StartFault::Locked { dir } => write!(f, "{} is in use by another process", dir.display()),
+            StartFault::Tiered(topics) => topics.fmt(f),
             StartFault::Unformatted { dir } => write!(f, "{} is not formatted", dir.display()),
             StartFault::Unreadable { dir, fault } => write!(f, "{} cannot be used: {fault}", dir.display()),
             StartFault::WrongClusterId { dir, expected, found } => {

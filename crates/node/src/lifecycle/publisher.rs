@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::{Now, SortedMap, SortedSet, Uuid};
 use klamm_metadata::image::ConfigResourceType;
-use klamm_metadata::{MetadataImage, Published};
+use klamm_metadata::{MetadataImage, Published, is_tiered_on, tiered_topics};
 
 use crate::broker::Broker;
 use crate::host::events::MetadataEvent;
@@ -57,6 +57,7 @@ impl Publisher {
         pending_actions.must_tell |= broker.common.settings().log.cordoned_dirs != cordoned;
         apply_configs(broker, image, (!is_broker_level).then(|| changed_topics(broker, step)), now, wakes);
         end_doubt(broker);
+        warn_about_tiering(broker, step);
         pending_actions
     }
 
@@ -122,6 +123,19 @@ fn apply_configs(
         partition.set_config(config, log_config, wakes);
         // With a lower min.insync.replicas, more records may be committed.
         broker.replicas.high_watermark_moved(&partition, now, wakes);
+    }
+}
+
+/// Kafka's controller may enable tiered storage at any time. The logs that are open stay complete, but the next start fails.
+fn warn_about_tiering(broker: &Broker, step: &Published) {
+    let node_id = broker.common.node_id;
+    let placed = step.changes.topics.keys().filter_map(|id| Some(&*step.image.topics.by_id(*id)?.name));
+    let mut names = placed.chain(step.changes.configs.iter().map(|it| &*it.name));
+    if names
+        .any(|name| is_tiered_on(&step.image, name, node_id) && !is_tiered_on(&step.before, name, node_id))
+        && let Some(topics) = tiered_topics(&step.image, node_id)
+    {
+        broker.common.log(MetadataEvent::NotApplied(topics));
     }
 }
 

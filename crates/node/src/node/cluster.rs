@@ -9,14 +9,14 @@ use klamm_base::{ErrorCode, Now};
 use klamm_log::{SnapshotId, Writes};
 use klamm_raft::{Event, OffsetAndEpoch};
 use klamm_wire::fetch::PartitionData;
-use klamm_wire::{ApiKey, FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse};
+use klamm_wire::{FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse};
 
 use super::Node;
 use crate::api::auto_topic_creation;
 use crate::broker::MetadataManager;
 use crate::host::events::MetadataEvent;
 use crate::host::fault::{LoadFault, NodeFault};
-use crate::host::peers::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic, read};
+use crate::host::peers::{Channel, Outgoing, Peer, PeerFault, PeerResponse, Recipient, Traffic};
 use crate::lifecycle::registration::Phase;
 use crate::metadata::fetcher::LogRequest;
 use crate::metadata::raft_client::replica::is_about_leader;
@@ -147,11 +147,20 @@ impl Node {
         }
         let is_snapshot = fetcher.lock().is_copying_snapshot();
         let applied = match is_snapshot {
-            true => read::<FetchSnapshotRequest>(response)
+            true => self
+                .broker
+                .common
+                .host
+                .events
+                .read::<FetchSnapshotRequest>(response, |it| it.error_code)
                 .map_or(Ok(false), |response| self.apply_fetch_snapshot(response, now)),
-            false => {
-                read::<FetchRequest>(response).map_or(Ok(false), |response| self.apply_fetch(response, now))
-            }
+            false => self
+                .broker
+                .common
+                .host
+                .events
+                .read::<FetchRequest>(response, |it| it.error_code)
+                .map_or(Ok(false), |response| self.apply_fetch(response, now)),
         };
         let followed = applied.map_err(|fault| NodeFault::Metadata(fault.into())).and_then(|is_leader| {
             self.follow_metadata_log(now)?;
@@ -195,7 +204,6 @@ impl Node {
     fn apply_fetch(&self, response: FetchResponse, now: Now) -> Result<bool, LoadFault> {
         let refusal = ErrorCode::from_code(response.error_code);
         if !refusal.is_none() {
-            self.broker.common.log_if_denied(ApiKey::Fetch, refusal);
             self.broker.metadata.fetcher.lock().refused(refusal);
             return Ok(false);
         }

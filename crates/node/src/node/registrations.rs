@@ -9,7 +9,7 @@ use klamm_wire::{
 };
 
 use super::Node;
-use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, read};
+use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::lifecycle::hand_over::Replica;
 use crate::lifecycle::registration::{LifecycleRequest, requests};
 
@@ -28,15 +28,29 @@ impl Node {
         let request = lifecycle.in_flight();
         match request {
             Some(LifecycleRequest::Registration { .. }) => {
-                match read::<BrokerRegistrationRequest>(response) {
+                match self
+                    .broker
+                    .common
+                    .host
+                    .events
+                    .read::<BrokerRegistrationRequest>(response, |it| it.error_code)
+                {
                     Ok(response) => lifecycle.apply_registration(&response, now.mono),
                     Err(_) => lifecycle.request_failed(now.mono),
                 }
             }
-            Some(LifecycleRequest::Heartbeat { .. }) => match read::<BrokerHeartbeatRequest>(response) {
-                Ok(response) => lifecycle.apply_heartbeat(&response, now.mono),
-                Err(_) => lifecycle.request_failed(now.mono),
-            },
+            Some(LifecycleRequest::Heartbeat { .. }) => {
+                match self
+                    .broker
+                    .common
+                    .host
+                    .events
+                    .read::<BrokerHeartbeatRequest>(response, |it| it.error_code)
+                {
+                    Ok(response) => lifecycle.apply_heartbeat(&response, now.mono),
+                    Err(_) => lifecycle.request_failed(now.mono),
+                }
+            }
             None => {}
         }
         drop(lifecycle);
@@ -120,7 +134,12 @@ impl Node {
     }
 
     pub(super) fn deliver_controller_registration(&self, response: PeerResponse, now: Now) {
-        let response = read::<ControllerRegistrationRequest>(response);
+        let response = self
+            .broker
+            .common
+            .host
+            .events
+            .read::<ControllerRegistrationRequest>(response, |it| it.error_code);
         let is_confirmed = response.is_ok_and(|response| response.error_code == ErrorCode::None.code());
         self.controller_registration.answered(is_confirmed, now.mono);
     }
@@ -155,7 +174,16 @@ impl Node {
     }
 
     pub(super) fn deliver_assignments(&self, response: PeerResponse, now: Now) {
-        self.assignments.answered(read::<AssignReplicasToDirsRequest>(response).ok().as_ref(), now.mono);
+        self.assignments.answered(
+            self.broker
+                .common
+                .host
+                .events
+                .read::<AssignReplicasToDirsRequest>(response, |it| it.error_code)
+                .ok()
+                .as_ref(),
+            now.mono,
+        );
         self.assignments_turn(now);
     }
 }

@@ -6,7 +6,7 @@ use klamm_base::{Now, SortedMap};
 use klamm_log::{AppendOrigin, Checkpoint};
 use klamm_metadata::LogState;
 use klamm_replica::LeaderResponse;
-use klamm_wire::ApiKey;
+use klamm_wire::{ApiKey, FetchRequest, ListOffsetsRequest};
 
 use super::Node;
 use crate::host::events::StorageEvent;
@@ -22,9 +22,12 @@ impl Node {
         let broker = &self.broker;
         let backoff_ms = i64::from(broker.common.settings().replication.fetch_backoff_ms);
         let retry_at = now.mono.plus_ms(backoff_ms);
+        let (fetchers, events) = (&broker.replicas.fetchers, &broker.common.host.events);
         let parts = match is_fetch {
-            true => broker.replicas.fetchers.fetched(id, response, retry_at),
-            false => broker.replicas.fetchers.listed_offsets(id, response, retry_at),
+            true => fetchers.fetched(id, events.read::<FetchRequest>(response, |it| it.error_code), retry_at),
+            false => {
+                fetchers.listed_offsets(id, events.read::<ListOffsetsRequest>(response, |_| 0), retry_at)
+            }
         };
         let ids: Vec<_> = parts.iter().map(|part| part.partition.id).collect();
         let origin = if id.catches_up { AppendOrigin::CatchUp } else { AppendOrigin::Replication };
@@ -39,7 +42,9 @@ impl Node {
             if let FromLeader::Response(LeaderResponse::Failed(error)) = answer {
                 broker
                     .common
-                    .log_if_denied(if is_fetch { ApiKey::Fetch } else { ApiKey::ListOffsets }, error);
+                    .host
+                    .events
+                    .check_error(if is_fetch { ApiKey::Fetch } else { ApiKey::ListOffsets }, error);
             }
             match partition.copy(step, answer, copying, &mut wakes) {
                 Ok(truncation) => truncations.extend(truncation),

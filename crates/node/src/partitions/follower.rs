@@ -513,4 +513,13 @@ mod tests {
         truncation.carry_out(false, NOW, &mut Wakes::default()).expect("a good disk");
         assert_eq!(follower.log_ends().assigned.offset, 2);
     }
+
+    #[test]
+    fn a_log_start_inside_the_fetched_records_is_followed_when_they_are_written() {
+        let (leader, follower) = (leader(&[3, 5]), follower(5));
+        let FromLeader::Records { records, .. } = records(&leader, 0) else { panic!("records") };
+        assert!(copy(&follower, FromLeader::Records { records, high_watermark: 2, log_start: 1 }).is_none());
+        write(&follower);
+        assert_eq!(follower.checkpointed().map(|it| it.log_start), Some(1));
+    }
 }

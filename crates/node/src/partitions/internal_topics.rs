@@ -60,3 +60,19 @@ pub fn creatable(name: &str, settings: &Settings) -> CreatableTopic {
         ..topic
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_topic_on_demand_gets_only_the_numbers_that_the_broker_sets() {
+        let numbers = |name: &str| {
+            let settings =
+                Settings::dev("/data".as_ref(), 0, 0, &[(name.to_owned(), "5".to_owned())]).unwrap();
+            let topic = creatable("orders", &settings);
+            (topic.num_partitions, topic.replication_factor)
+        };
+        assert_eq!([numbers("num.partitions"), numbers("default.replication.factor")], [(5, -1), (-1, 5)]);
+    }
+}

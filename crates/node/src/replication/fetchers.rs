@@ -20,12 +20,11 @@ use klamm_base::{ErrorCode, Mono, Now, SortedMap, SortedSet, TopicIdPartition};
 use klamm_config::Settings;
 use klamm_config::settings::ReplicationSettings;
 use klamm_replica::{LeaderResponse, Step};
-use klamm_wire::{FetchRequest, ListOffsetsRequest};
 
 use super::fetcher::{Fetcher, FetcherRequest};
 use super::requests::{self, FetchLimits, Replica};
 use super::throttles::Throttles;
-use crate::host::peers::{FetcherId, Peer, PeerResponse, Peers, Recipient, read};
+use crate::host::peers::{FetcherId, Peer, PeerFault, Peers, Recipient};
 use crate::metadata::image::ImageView;
 use crate::partitions::{FromLeader, Partition};
 
@@ -155,8 +154,12 @@ impl Fetchers {
     }
 
     /// Splits the response to a Fetch into its parts. The caller applies them, then calls [`Fetchers::applied`].
-    pub fn fetched(&self, id: FetcherId, response: PeerResponse, retry_at: Mono) -> Vec<Part> {
-        let response = read::<FetchRequest>(response);
+    pub fn fetched(
+        &self,
+        id: FetcherId,
+        response: Result<klamm_wire::FetchResponse, PeerFault>,
+        retry_at: Mono,
+    ) -> Vec<Part> {
         let mut table = self.table.lock();
         let Some(fetcher) = table.fetchers.get_mut(&id) else { return Vec::new() };
         let Ok(response) = response else {
@@ -181,8 +184,12 @@ impl Fetchers {
     }
 
     /// Pairs the partitions of a fetcher's ListOffsets request with their answers in `response`.
-    pub fn listed_offsets(&self, id: FetcherId, response: PeerResponse, retry_at: Mono) -> Vec<Part> {
-        let response = read::<ListOffsetsRequest>(response);
+    pub fn listed_offsets(
+        &self,
+        id: FetcherId,
+        response: Result<klamm_wire::ListOffsetsResponse, PeerFault>,
+        retry_at: Mono,
+    ) -> Vec<Part> {
         let mut table = self.table.lock();
         let Some(fetcher) = table.fetchers.get_mut(&id) else { return Vec::new() };
         let Ok(response) = response else {

@@ -130,3 +130,17 @@ fn an_append_is_acknowledged_although_its_topic_requires_syncs_since_then() {
     let response: ProduceResponse = other.receive(&mut sim, pending).expect("answered").expect("open");
     assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
 }
+
+#[test]
+fn with_one_durable_topic_the_schemas_are_durable_too_randomized() {
+    for seed in seeds(0..16) {
+        let mut script = with_settings(seed, &[], &[]);
+        create_topic(&mut script.sim, &mut script.client, "_schemas", 1, &[]);
+        klamm_sim::calls::set_topic_config(&mut script.sim, &mut script.client, "t", "flush.messages", "1");
+        script.produce(&produce("_schemas", &[(0, batch(&["a"]))]));
+        script.sim.power_cut();
+        script.sim.start().expect("starts after a power cut");
+        let response = script.fetch(&FetchRequest { max_wait_ms: 0, ..fetch("_schemas", &[(0, 0)]) });
+        assert_eq!(response.responses[0].partitions[0].high_watermark, 1, "seed {seed}");
+    }
+}

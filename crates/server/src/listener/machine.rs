@@ -6,12 +6,16 @@ use tracing::warn;
 
 const LOGGER: &str = "kafka.server.KafkaConfig";
 
+/// The name that the kernel has.
+pub fn host_name() -> String {
+    rustix::system::uname().nodename().to_string_lossy().into_owned()
+}
+
 /// The host name if it leads anywhere, else `localhost`.
 pub fn machine_name() -> String {
-    let system = rustix::system::uname();
-    let name = system.nodename().to_string_lossy();
+    let name = host_name();
     if !name.is_empty() && (&*name, 0).to_socket_addrs().is_ok_and(|mut found| found.next().is_some()) {
-        return name.into_owned();
+        return name;
     }
     warn!(
         target: LOGGER,

@@ -14,7 +14,7 @@ pub use crate::connection::handshake::TlsListener;
 pub use accept::{Acceptor, accept};
 pub(crate) use bind::has_address;
 pub use bind::{BindFault, Bound, bind};
-pub use machine::machine_name;
+pub use machine::{host_name, machine_name};
 
 /// One listener of this node.
 #[derive(Clone)]

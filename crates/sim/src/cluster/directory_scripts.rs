@@ -204,6 +204,24 @@ fn a_follower_on_a_full_disk_leaves_the_isr_and_returns() {
 }
 
 #[test]
+fn leaders_on_full_disks_hand_over_while_the_other_replicas_suffice() {
+    let mut cluster = Cluster::busy(1);
+    let mut fill_leader = || {
+        let leader = cluster.registration(0).leader;
+        cluster.machine(leader).disk.set_faults(Faults { space_left: Some(1 << 29), ..Faults::default() });
+        cluster.let_pass(4_000);
+        (leader, cluster.registration(0))
+    };
+    let (first, after) = fill_leader();
+    assert!(after.has_leader() && !after.isr.contains(&first), "{after:?}");
+    let (second, after) = fill_leader();
+    assert_eq!((after.leader, after.isr.len()), (second, 2));
+    [first, second].into_iter().for_each(|id| cluster.machine(id).disk.set_faults(Faults::default()));
+    cluster.wait_for_full_isr();
+    cluster.recover();
+}
+
+#[test]
 fn a_damaged_leader_hands_over_and_is_copied_again() {
     let mut cluster = Cluster::idle(1);
     let damaged = cluster.damage_leader();

@@ -3,8 +3,11 @@
 use klamm_base::Mono;
 use klamm_base::rng::SeededRng;
 
-use super::Cluster;
-use super::network::Delays;
+use klamm_wire::{ProduceRequest, ProduceResponse};
+
+use super::clients::Goal;
+use super::network::{Caller, Delays, End};
+use super::{Cluster, requests};
 
 /// Maximum time in milliseconds from a kill until the broker is fenced, or until its next process is registered. The
 /// session timeout has 3000 ms.
@@ -103,4 +106,43 @@ fn without_fast_failover_a_killed_broker_is_fenced_after_its_session_timeout() {
     cluster.kill_until(standby, Mono::NEVER);
     let ms = cluster.ms_until_fenced(standby);
     assert!((2_300..4_000).contains(&ms), "fenced after {ms} ms");
+}
+
+#[test]
+fn a_broker_that_may_have_been_fenced_acknowledges_only_copied_records() {
+    let mut cluster = Cluster::with_roles(1, 3, false, SeededRng::new(1), false);
+    cluster.network.delays = Delays::default();
+    cluster.recover();
+    cluster.clients[0].set_goal(Goal::CreateReplicated { name: "t".to_owned(), min_isr: 1, partitions: 1 });
+    cluster.run_until(|cluster| cluster.clients[0].goal.is_none());
+    cluster.run_for(500);
+    let image = cluster.images.newest().expect("started");
+    let leader = image.topics.by_name("t").and_then(|it| it.partition(0)).expect("created").leader;
+    // Whether a record with acks=1 is acknowledged while the followers get nothing, and afterwards.
+    let produce = |cluster: &mut Cluster| {
+        for follower in (2..=4).filter(|id| *id != leader) {
+            cluster.network.cut(End::Node(leader), End::Node(follower), cluster.now.mono.plus_ms(100));
+        }
+        let request = requests::produce("t", 0, requests::batch(Default::default(), 0..1));
+        let (sender, responses) = std::sync::mpsc::channel();
+        cluster.send_for_client(
+            Caller::Script(sender),
+            requests::send(leader, 9, ProduceRequest { acks: 1, ..request }),
+        );
+        [50, 200].map(|ms| {
+            cluster.run_for(ms);
+            responses.try_recv().is_ok_and(|response| {
+                let response: ProduceResponse = requests::read(response.expect("connected").0, 9);
+                response.responses[0].partition_responses[0].error_code == 0
+            })
+        })
+    };
+    assert_eq!(produce(&mut cluster), [true, false]);
+    for returns_after_ms in [1_000, 60_000] {
+        cluster.kill_until(1, cluster.now.mono.plus_ms(returns_after_ms));
+        cluster.run_for(10);
+        assert_eq!(produce(&mut cluster), [false, true]);
+        cluster.run_for(returns_after_ms.min(3_000) + 500);
+        assert_eq!(produce(&mut cluster), [true, false], "with the controller, or after the session timeout");
+    }
 }

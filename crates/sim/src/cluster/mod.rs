@@ -464,6 +464,8 @@ impl Cluster {
                 self.machine(id).deliver(recipient, response, now);
                 self.look_after(id);
             }
+            #[cfg(test)]
+            Caller::Script(script) => drop(script.send(response)),
             Caller::Stream(id, ask) => self.answer_stream(id, ask, response),
             Caller::Administrator => self.answer_administrator(response),
             Caller::Client(id) => {

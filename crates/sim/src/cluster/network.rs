@@ -44,6 +44,9 @@ pub enum Caller {
     Client(usize),
     Stream(usize, Ask),
     Administrator,
+    /// A script, which takes the response from this channel.
+    #[cfg(test)]
+    Script(std::sync::mpsc::Sender<PeerResponse>),
 }
 
 impl Caller {
@@ -53,6 +56,8 @@ impl Caller {
             Caller::Client(id) => End::Client(*id),
             Caller::Stream(id, _) => End::Stream(*id),
             Caller::Administrator => End::Administrator,
+            #[cfg(test)]
+            Caller::Script(_) => End::Client(usize::MAX),
         }
     }
 }

@@ -12,6 +12,7 @@ use klamm_wire::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, ApiKey};
 
 use crate::broker::Coordinators;
 use crate::coordinators::TRANSACTION_STATE_TOPIC;
+use crate::host::events::AuthorizerEvent;
 use crate::host::peers::{Channel, Peer, REQUEST_TIMEOUT_MS};
 use crate::waiting::gather::Gather;
 
@@ -199,7 +200,9 @@ impl Membership {
             let errors = match response {
                 Ok(response) => {
                     let error = ErrorCode::from_code(response.error_code);
-                    coordinators.common.log_if_denied(ApiKey::AddPartitionsToTxn, error);
+                    AuthorizerEvent::of_response(ApiKey::AddPartitionsToTxn, error)
+                        .into_iter()
+                        .for_each(|it| coordinators.common.log(it));
                     MembershipErrors::of_message(response)
                 }
                 Err(_) => MembershipErrors::Same(ErrorCode::NetworkException),

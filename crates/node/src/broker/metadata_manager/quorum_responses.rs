@@ -5,18 +5,19 @@ use std::sync::atomic::Ordering;
 use klamm_base::{ErrorCode, SortedMap};
 use klamm_config::Settings;
 use klamm_raft::{Event, VoterEndpoint, VoterNode};
-use klamm_wire::{ApiKey, BeginQuorumEpochRequest, UpdateRaftVoterRequest, VoteRequest};
+use klamm_wire::{BeginQuorumEpochRequest, UpdateRaftVoterRequest, VoteRequest};
 
 use super::MetadataManager;
-use crate::host::peers::{Peer, PeerFault, PeerResponse, read};
+use crate::host::peers::{Peer, PeerFault, PeerResponse};
 
 impl MetadataManager {
     pub fn deliver_reported_voter(&self, epoch: i32, response: PeerResponse) {
-        let is_done = match read::<UpdateRaftVoterRequest>(response) {
-            Ok(response) => response.error_code == ErrorCode::None.code(),
-            // A leader before Kafka 3.9 does not need the report.
-            Err(fault) => fault == PeerFault::UnsupportedVersion,
-        };
+        let is_done =
+            match self.common.host.events.read::<UpdateRaftVoterRequest>(response, |it| it.error_code) {
+                Ok(response) => response.error_code == ErrorCode::None.code(),
+                // A leader before Kafka 3.9 does not need the report.
+                Err(fault) => fault == PeerFault::UnsupportedVersion,
+            };
         self.raft.answered(is_done.then_some(Event::Reported { epoch }));
     }
 
@@ -29,9 +30,8 @@ impl MetadataManager {
     pub fn deliver_vote(&self, (voter_id, epoch, is_pre_vote): (i32, i32, bool), response: PeerResponse) {
         let voted = |is_granted| Event::Voted { voter_id, epoch, is_pre_vote, is_granted };
         let raft = &self.raft;
-        match read::<VoteRequest>(response) {
+        match self.common.host.events.read::<VoteRequest>(response, |it| it.error_code) {
             Ok(response) => {
-                self.common.log_if_denied(ApiKey::Vote, ErrorCode::from_code(response.error_code));
                 let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
                 let Some(partition) = partition else { return };
                 let (leader_epoch, leader_id) = (partition.leader_epoch, partition.leader_id);
@@ -64,8 +64,11 @@ impl MetadataManager {
 
     /// The response to BeginQuorumEpoch may contain a later epoch.
     pub fn deliver_quorum_epoch(&self, response: PeerResponse) {
-        let Ok(response) = read::<BeginQuorumEpochRequest>(response) else { return };
-        self.common.log_if_denied(ApiKey::BeginQuorumEpoch, ErrorCode::from_code(response.error_code));
+        let Ok(response) =
+            self.common.host.events.read::<BeginQuorumEpochRequest>(response, |it| it.error_code)
+        else {
+            return;
+        };
         let partitions = response.topics.into_iter().flat_map(|topic| topic.partitions);
         let seen = partitions.map(|partition| Event::LeaderSeen {
             epoch: partition.leader_epoch,

@@ -6,6 +6,7 @@ use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
 use klamm_metadata::{DeadBroker, NotApplied, UncleanElection};
 use klamm_raft::ReplicaKey;
+use klamm_wire::ApiKey;
 
 use super::line::{PARTITIONS_SHOWN, Severity};
 use crate::host::fault::RegistrationFault;
@@ -33,7 +34,9 @@ pub enum MetadataEvent {
     WithoutVoters { own: ReplicaKey },
     /// The active controller no longer responds, or refuses this broker.
     ControllerLost { why: RegistrationFault },
-    /// The metadata contains something that this node does not apply. Logged at the start.
+    /// Another node has refused a request of this one, or its response cannot be decoded.
+    RequestFailed { request: ApiKey, why: String },
+    /// The metadata contains something that this node does not apply.
     NotApplied(NotApplied),
     /// A stored broker setting is invalid, or contradicts other settings.
     SettingLeftOut { fault: ConfigFault },
@@ -48,6 +51,7 @@ impl MetadataEvent {
             | MetadataEvent::WithoutVote { .. }
             | MetadataEvent::WithoutVoters { .. }
             | MetadataEvent::ControllerLost { .. }
+            | MetadataEvent::RequestFailed { .. }
             | MetadataEvent::NotApplied(_) => Severity::Warn,
             MetadataEvent::SnapshotWritten { .. }
             | MetadataEvent::MetadataCleaned { .. }
@@ -63,7 +67,9 @@ impl MetadataEvent {
                 "org.apache.kafka.image.publisher.SnapshotGenerator"
             }
             MetadataEvent::MetadataCleaned { .. } => "kafka.raft.KafkaMetadataLog",
-            MetadataEvent::NotApplied(_) => "kafka.server.KafkaRaftServer",
+            MetadataEvent::NotApplied(_) | MetadataEvent::RequestFailed { .. } => {
+                "kafka.server.KafkaRaftServer"
+            }
             MetadataEvent::ControllerNotAmongVoters { .. }
             | MetadataEvent::WithoutVote { .. }
             | MetadataEvent::WithoutVoters { .. }
@@ -118,12 +124,18 @@ impl fmt::Display for MetadataEvent {
             }
             MetadataEvent::WithoutVoters { own } => write!(
                 f,
-                "this controller, {own}, has no vote: controller.quorum.voters is not set, and its metadata log, at kraft.version=0, does not contain the voters. If no controller becomes active, set it again on all controllers; `kafka-features upgrade --feature kraft.version=1` must come first"
+                "this controller, {own}, has no vote: controller.quorum.voters is not set, and its metadata log, at kraft.version=0, does not contain the voters. If no controller becomes active: in a new cluster, format one of them with --standalone; otherwise set it again on all controllers, because `kafka-features upgrade --feature kraft.version=1` must come first"
             ),
             MetadataEvent::ControllerLost { why } => {
                 write!(
                     f,
                     "there is no active controller: {why}; requests that change the cluster have to wait"
+                )
+            }
+            MetadataEvent::RequestFailed { request, why } => {
+                write!(
+                    f,
+                    "{request} of this node has failed: {why}; see the log of the node that has received it"
                 )
             }
             MetadataEvent::NotApplied(found) => write!(f, "{found}; {}", found.advice()),

@@ -15,8 +15,11 @@ use std::collections::HashSet;
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use klamm_base::Mono;
 use klamm_base::owned::Mutex;
+use klamm_base::{ErrorCode, Mono};
+use klamm_wire::{ApiKey, Request};
+
+use super::peers::{PeerFault, PeerResponse, read};
 
 pub use authorizer::AuthorizerEvent;
 pub use coordinators::CoordinatorEvent;
@@ -66,6 +69,7 @@ impl LogEvent {
             self,
             LogEvent::Request(_)
                 | LogEvent::Disk(DiskEvent::Postponed { .. })
+                | LogEvent::Metadata(MetadataEvent::RequestFailed { .. })
                 | LogEvent::Authorizer(AuthorizerEvent::OwnRequestDenied { .. })
         )
     }
@@ -146,6 +150,50 @@ impl EventLog {
         }
         state.waiting.push(event);
         self.has_some.store(true, Ordering::Release);
+    }
+
+    /// Logs the error in the response to a request of this node, unless it is part of normal operation.
+    pub fn check_error(&self, request: ApiKey, error: ErrorCode) {
+        use ErrorCode as E;
+        let is_normal = error.is_none()
+            || error.is_retriable()
+            || matches!(error, E::OffsetOutOfRange | E::OperationNotAttempted | E::DuplicateBrokerRegistration)
+            // A newer leader, coordinator or producer has taken over.
+            || matches!(error, E::InvalidUpdateVersion | E::IneligibleReplica | E::NewLeaderElected)
+            || matches!(error, E::InvalidProducerEpoch | E::ProducerFenced | E::TransactionCoordinatorFenced);
+        match AuthorizerEvent::of_response(request, error) {
+            Some(denied) => self.add(denied),
+            None if is_normal => {}
+            None => self.add(MetadataEvent::RequestFailed { request, why: error.name().to_owned() }),
+        }
+    }
+
+    /// Decodes the response to a request of this node, and logs why that fails or what its `error_code` says.
+    ///
+    /// # Errors
+    /// [`PeerFault`]
+    pub fn read<Q: Request>(
+        &self,
+        response: PeerResponse,
+        error_code: fn(&Q::Response) -> i16,
+    ) -> Result<Q::Response, PeerFault> {
+        let response = read::<Q>(response);
+        self.check(Q::KEY, response.as_ref().map(error_code));
+        response
+    }
+
+    /// Logs the outcome of a request of this node. The host logs the faults of connections and versions.
+    pub fn check(&self, request: ApiKey, outcome: Result<i16, &PeerFault>) {
+        match outcome {
+            Ok(code) => self.check_error(request, ErrorCode::from_code(code)),
+            Err(PeerFault::Malformed(error)) => {
+                self.add(MetadataEvent::RequestFailed {
+                    request,
+                    why: format!("malformed response: {error}"),
+                });
+            }
+            Err(_) => {}
+        }
     }
 
     /// When [`EventLog::advance`] has something to do.

@@ -61,6 +61,9 @@ pub fn open(
     now: Now,
 ) -> Result<Findings, StartFault> {
     let (mut failed, mut short, image) = (Vec::new(), Vec::new(), broker.common.image.get());
+    if let Some(topics) = klamm_metadata::tiered_topics(&image, broker.common.node_id) {
+        return Err(StartFault::Tiered(topics));
+    }
     for (directory, clean) in directories.data().iter().zip(&markers.clean) {
         let opening = Opening { directory, clean: *clean, broker, image: &image, deletion_queue, now };
         match opening.open_all(markers.previous_broker_epoch, workers) {

@@ -86,6 +86,8 @@ pub fn heartbeat(
     requested: RequestedState,
 ) -> BrokerHeartbeatRequest {
     let settings = broker.common.settings();
+    let has_cordons =
+        broker.common.image.get().record_options().metadata_version.is_cordoned_log_dirs_supported();
     let ReplicaManager { log_states, partitions, .. } = &*broker.replicas;
     let offline = broker.replicas.directories.iter().filter(|directory| directory.is_offline());
     let cordoned = broker.replicas.directories.iter().filter(|directory| is_cordoned(directory, &settings));
@@ -98,8 +100,8 @@ pub fn heartbeat(
         // All directories that have failed since the start; each heartbeat repeats them (KIP-858).
         offline_log_dirs: sorted_ids(offline),
         // Directories in which the controller must place no new replicas (KIP-1066). Unknown until the broker has the
-        // newest settings.
-        cordoned_log_dirs: (phase >= Phase::Recovery).then(|| sorted_ids(cordoned)),
+        // newest settings, and to a controller before Kafka 4.3.
+        cordoned_log_dirs: (phase >= Phase::Recovery && has_cordons).then(|| sorted_ids(cordoned)),
         klamm_logs: Some(match requested {
             RequestedState::Unfenced => log_states.reports(
                 partitions,

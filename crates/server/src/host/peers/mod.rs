@@ -28,6 +28,9 @@ const LOGGER: &str = "org.apache.kafka.common.network.Selector";
 /// Rate of the lines about failed authentications. Every channel tries again and again.
 static LINES: RateLimit = RateLimit::per_second(1);
 
+/// Minimum time between two lines about requests of one channel and API that cannot be encoded.
+const REPETITION: Duration = Duration::from_secs(60);
+
 /// How this node presents itself to others.
 #[derive(Clone)]
 pub struct Caller {
@@ -157,6 +160,7 @@ async fn run_channel(
 ) {
     let mut connection: Option<Connection> = None;
     let mut responses = JoinSet::new();
+    let mut logged = SortedMap::<i16, Instant>::new();
     while let Some((taken_at, outgoing)) = requests.recv().await {
         while responses.try_join_next().is_some() {}
         let timeout = Duration::from_millis(outgoing.timeout_ms.into()).saturating_sub(taken_at.elapsed());
@@ -172,6 +176,13 @@ async fn run_channel(
             let encode = |writer: &mut _, version| outgoing.encode(writer, version);
             let begun = open.begin_encoded(outgoing.key, &encode, timeout);
             connection = Some(open);
+            let api = outgoing.key as i16;
+            if let Err(fault @ ClientFault::UnsupportedVersion { .. }) = &begun
+                && logged.get(&api).is_none_or(|at| at.elapsed() >= REPETITION)
+            {
+                logged.insert(api, Instant::now());
+                warn!(target: LOGGER, "cannot send a request to {}, whose version is too old: {fault}", route.address);
+            }
             begun.map_err(peer_fault)
         });
         let (deliver, recipient) = (deliver.clone(), outgoing.recipient);

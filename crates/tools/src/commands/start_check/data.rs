@@ -11,16 +11,30 @@ use super::groups::{self, GroupsFound};
 use super::metadata;
 use super::report::{Report, Section};
 use crate::commands::storage::directories::{Directories, names};
+use crate::commands::storage::fresh::FirstStart;
+
+/// The oldest release with which the migration is tested, and its metadata.version.
+const OLDEST_KAFKA: &str = "3.9";
+const OLDEST_METADATA_VERSION: i16 = 21;
 
 /// Examines the directories of `settings`. If the start `formats` them, they may be empty.
-pub fn examine(settings: &Settings, formats: bool, report: &mut Report, env: &mut Environment<'_>) {
+pub fn examine(
+    settings: &Settings,
+    formats: Option<FirstStart<'_>>,
+    report: &mut Report,
+    env: &mut Environment<'_>,
+) {
     let disk = env.disk.as_ref();
     let directories = Directories::load(disk, &names(settings));
     for (dir, fault) in &directories.broken {
         report.add(Section::Unreadable, &format!("{dir}: {fault}"), None);
     }
     let is_new = directories.formatted.is_empty() && directories.broken.is_empty();
-    if !(is_new && formats) {
+    if let Some(first_start) = formats.filter(|_| is_new) {
+        if let Err(fault) = first_start.plan(settings, disk) {
+            report.add(Section::Refused, &fault, Some(fault.advice()));
+        }
+    } else {
         for dir in &directories.empty {
             let advice =
                 "format it with klamm kafka-storage format, or correct log.dirs and metadata.log.dir";
@@ -57,6 +71,22 @@ fn described(cluster_id: &str, image: &MetadataImage) -> String {
 }
 
 fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Report) {
+    if let Some(found) = klamm_metadata::tiered_topics(image, settings.identity.node_id) {
+        report.add(Section::Refused, &found, Some(&found.advice()));
+    }
+    let version = image.record_options().metadata_version;
+    report.note(format!(
+        "metadata.version is {}. Klamm shares a cluster with Kafka {OLDEST_KAFKA} to 4.4, and raises no feature level.",
+        version.name()
+    ));
+    if version.level() < OLDEST_METADATA_VERSION {
+        let what = format!(
+            "metadata.version {} allows nodes before Kafka {OLDEST_KAFKA}, the oldest supported version",
+            version.name()
+        );
+        let advice = format!("upgrade all nodes, then run kafka-features upgrade --metadata {OLDEST_KAFKA}");
+        report.add(Section::Data, &what, Some(&advice));
+    }
     for found in not_applied(image, settings) {
         report.add(Section::Data, &found, Some(&found.advice()));
     }

@@ -30,10 +30,9 @@ pub struct Configuration<'a> {
     /// The file, or what replaces it, for messages.
     pub name: String,
     pub properties: &'a Properties,
-    pub overrides: &'a [(String, String)],
     pub variables: &'a BTreeMap<String, String>,
-    /// Whether the start formats directories that are not formatted.
-    pub formats: bool,
+    /// How the start formats directories that are not formatted, if it does.
+    pub formats: Option<crate::commands::storage::fresh::FirstStart<'a>>,
     /// Reads key stores and logins as a start does, and returns why they cannot be used.
     pub check_security: &'a dyn Fn(&Settings) -> Vec<String>,
 }
@@ -44,19 +43,19 @@ pub struct Configuration<'a> {
 /// The output cannot be written.
 pub fn run(configuration: &Configuration<'_>, env: &mut Environment<'_>) -> io::Result<u8> {
     let mut report = Report::new(&configuration.name);
-    let findings = SettingsFindings::of(configuration.properties, configuration.overrides);
+    let findings = SettingsFindings::of(configuration.properties, &[]);
     for fault in &findings.refused {
         report.add(Section::Refused, fault, fault.advice());
     }
-    if let Ok(settings) = Settings::from_properties(configuration.properties, configuration.overrides) {
+    if let Ok(settings) = Settings::from_properties(configuration.properties, &[]) {
         for cause in (configuration.check_security)(&settings) {
             report.add(Section::Refused, &cause, None);
         }
     }
-    let mut file = configuration.properties.clone();
-    file.extend(configuration.overrides.iter().cloned());
+
+    let file = configuration.properties;
     // Accepts what only Kafka supports, because the directories are of interest then too.
-    match Settings::for_tool(&file) {
+    match Settings::for_tool(file) {
         Ok(settings) => data::examine(&settings, configuration.formats, &mut report, env),
         Err(_) => report.note("The data directories are examined when the settings are valid."),
     }

@@ -12,6 +12,7 @@ use klamm_metadata::bootstrap::FormatFault;
 use klamm_tool_base::command_line::files::unreadable;
 use klamm_tool_base::exception::{CONFIG, ILLEGAL_ARGUMENT};
 
+use super::fresh::Ambiguity;
 use super::scram::ScramFault;
 
 #[derive(Debug)]
@@ -32,6 +33,9 @@ pub enum StorageFault {
         dir: String,
     },
     NoDirectory,
+    Ambiguous(Ambiguity),
+    /// A reference to a config provider cannot be resolved.
+    Provider(String),
     Disk(DiskFault),
     Log(LogFault),
     /// The output was closed.
@@ -46,7 +50,7 @@ impl StorageFault {
             StorageFault::Settings(fault) if fault.to_string().starts_with("requirement failed") => {
                 ILLEGAL_ARGUMENT.into()
             }
-            StorageFault::Settings(_) => CONFIG.into(),
+            StorageFault::Settings(_) | StorageFault::Provider(_) => CONFIG.into(),
             StorageFault::Identity(_)
             | StorageFault::Flag(FlagFault::FeatureWithoutLevel { .. } | FlagFault::FeatureLevel { .. }) => {
                 "java.lang.RuntimeException".into()
@@ -71,8 +75,6 @@ pub enum IdentityFault {
 pub enum FlagFault {
     DynamicVotersBesideStatic,
     NoVoters,
-    /// Neither a flag nor `controller.quorum.voters` says which controllers the quorum begins with.
-    NoStaticVoters,
     StandaloneOnBroker,
     /// metadata.version is older than SCRAM in it.
     ScramUnsupported,
@@ -149,6 +151,8 @@ impl fmt::Display for StorageFault {
                 "Log directory {dir} is already formatted. Use --ignore-formatted to ignore this directory and \
                  format the others."
             ),
+            StorageFault::Ambiguous(why) => why.fmt(f),
+            StorageFault::Provider(text) => f.write_str(text),
             StorageFault::NoDirectory => f.write_str("No available log directories to format."),
             StorageFault::Disk(fault) => fault.fmt(f),
             StorageFault::Log(fault) => fault.fmt(f),
@@ -190,11 +194,6 @@ impl fmt::Display for FlagFault {
                  --standalone. If you want to use dynamic quorum, please remove controller.quorum.voters and \
                  specify controller.quorum.bootstrap.servers instead.",
             ),
-            FlagFault::NoStaticVoters => {
-                f.write_str(
-                    "controller.quorum.voters is not set, so the node must be formatted with kafka-storage \
-                     format")
-            }
             FlagFault::NoVoters => f.write_str(
                 "Because controller.quorum.voters is not set on this controller, you must specify one of the \
                  following: --standalone, --initial-controllers, or --no-initial-controllers.",

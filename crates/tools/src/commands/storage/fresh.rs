@@ -1,128 +1,263 @@
-//! Formatting in process, before a node's first start: for development, and as Kafka's image does it.
+//! Formats a node's directories before its first start.
+//!
+//! An empty directory may also be a new or unmounted disk of a node in a running cluster. So a node founds a quorum only if its
+//! settings name no other controller, and chooses a cluster id only then.
+//!
+//! | The settings name | New cluster | Default id | Given id |
+//! |---|---|---|---|
+//! | only this controller | founds | founds | founds |
+//! | other static voters; other bootstrap servers, on a broker | refused | joins | joins |
+//! | other bootstrap servers, on a controller | refused | joins with `controller.quorum.auto.join.enable` | joins |
+
+use std::fmt;
+use std::net::IpAddr;
+use std::path::Path;
 
 use klamm_base::rng::random_uuid;
 use klamm_config::Settings;
+use klamm_log::disk::Disk;
+use klamm_log::files::log_files::replace_file;
 use klamm_metadata::bootstrap::{Format, FormatQuorum};
+use klamm_raft::VoterSet;
 use klamm_tool_base::Environment;
 
 use super::directories::{Directories, names};
-use super::fault::{FlagFault, StorageFault};
+use super::fault::StorageFault;
 use super::format::{Request, format, only_me};
 
-/// Formats the directories of `settings` for a new cluster of the newest release, with the voters in the settings or
-/// this node alone. Returns the cluster's id; `None` if a directory is formatted already. Prints the same to
-/// `env.out` as [`format`].
-pub fn format_fresh(settings: &Settings, env: &mut Environment<'_>) -> Result<Option<String>, StorageFault> {
-    fresh(settings, &[], env)
+/// The cluster for which directories are formatted.
+#[derive(Clone, Copy, Debug)]
+pub enum Cluster<'a> {
+    /// Formatted directories must belong to it.
+    Given(&'a str),
+    /// Formatted directories may belong to another one.
+    Default(&'a str),
+    /// One with a random id.
+    New,
 }
 
-/// [`format_first_start`] if there is a `cluster_id`, otherwise [`format_fresh`]. `users` are values of `--add-scram`.
-pub fn format_for_development(
-    settings: &Settings,
-    cluster_id: Option<&str>,
-    users: &[String],
-    env: &mut Environment<'_>,
-) -> Result<(), StorageFault> {
-    match cluster_id {
-        Some(cluster_id) => first_start(settings, cluster_id, true, users, env).map(drop),
-        None => fresh(settings, users, env).map(drop),
-    }
+/// How a start formats directories, unless one of them is formatted.
+#[derive(Clone, Copy, Debug)]
+pub struct FirstStart<'a> {
+    pub cluster: Cluster<'a>,
+    /// The host name of this machine.
+    pub machine: &'a str,
+    /// A file outside the log directories that shows that they have been formatted before.
+    pub marker: Option<&'a Path>,
 }
 
-fn fresh(
-    settings: &Settings,
-    users: &[String],
-    env: &mut Environment<'_>,
-) -> Result<Option<String>, StorageFault> {
-    let directories = Directories::load(env.disk.as_ref(), &names(settings));
-    if !directories.formatted.is_empty() || !directories.broken.is_empty() {
-        return Ok(None);
-    }
-    let quorum = match settings.quorum.voters.is_empty() {
-        true => FormatQuorum::Dynamic(only_me(settings, random_uuid(env.rng))?),
-        false => FormatQuorum::Static,
-    };
-    let cluster_id = random_uuid(env.rng).to_string();
-    let request = Request {
-        settings,
-        cluster_id: &cluster_id,
-        format: Format::latest(quorum),
-        users,
-        ignore_formatted: false,
-    };
-    format(&request, env)?;
-    Ok(Some(cluster_id))
+/// Why a start does not format empty directories.
+#[derive(Debug)]
+pub enum Ambiguity {
+    NoClusterId,
+    NoVoters,
+    /// The directory has no `meta.properties`, but a log with records.
+    HasRecords {
+        dir: String,
+    },
+    FormattedBefore {
+        marker: String,
+    },
 }
 
-/// Formats the directories of `settings` for the cluster `cluster_id` and the newest release, unless one of them is
-/// formatted already; that one must be of that cluster if `is_expected`. True if it did. Only static voters: a quorum
-/// that may grow is begun by hand. Kafka: its image, before each start.
-pub fn format_first_start(
-    settings: &Settings,
-    cluster_id: &str,
-    is_expected: bool,
-    env: &mut Environment<'_>,
-) -> Result<bool, StorageFault> {
-    first_start(settings, cluster_id, is_expected, &[], env)
-}
-
-fn first_start(
-    settings: &Settings,
-    cluster_id: &str,
-    is_expected: bool,
-    users: &[String],
-    env: &mut Environment<'_>,
-) -> Result<bool, StorageFault> {
-    let directories = Directories::load(env.disk.as_ref(), &names(settings));
-    if !directories.formatted.is_empty() {
-        if is_expected {
-            directories.check(cluster_id, settings.identity.node_id)?;
+impl FirstStart<'_> {
+    /// Whether the node founds a quorum; otherwise it joins one.
+    ///
+    /// # Errors
+    /// [`Ambiguity`]
+    pub fn plan(&self, settings: &Settings, disk: &dyn Disk) -> Result<bool, Ambiguity> {
+        if let Some(dir) = names(settings).into_iter().find(|dir| has_records(disk, Path::new(dir))) {
+            return Err(Ambiguity::HasRecords { dir });
         }
-        return Ok(false);
+        if let Some(marker) = self.marker.filter(|marker| disk.stat(marker).is_ok()) {
+            return Err(Ambiguity::FormattedBefore { marker: marker.display().to_string() });
+        }
+        let needs_voters = settings.identity.is_controller && settings.quorum.voters.is_empty();
+        match self.cluster {
+            _ if is_only_controller(settings, self.machine) => Ok(true),
+            Cluster::New => Err(Ambiguity::NoClusterId),
+            Cluster::Default(_) if needs_voters && !settings.quorum.auto_join => Err(Ambiguity::NoVoters),
+            Cluster::Default(_) | Cluster::Given(_) => Ok(false),
+        }
     }
-    if settings.quorum.voters.is_empty() {
-        return Err(FlagFault::NoStaticVoters.into());
+
+    /// Returns the id of the cluster if it has formatted the directories. `users` are values of `--add-scram`.
+    pub fn format(
+        &self,
+        settings: &Settings,
+        users: &[String],
+        env: &mut Environment<'_>,
+    ) -> Result<Option<String>, StorageFault> {
+        let directories = Directories::load(env.disk.as_ref(), &names(settings));
+        if let Cluster::Given(id) = self.cluster {
+            directories.check(id, settings.identity.node_id)?;
+        }
+        if !directories.formatted.is_empty() || !directories.broken.is_empty() {
+            self.mark(env.disk.as_ref())?;
+            return Ok(None);
+        }
+        let founds = self.plan(settings, env.disk.as_ref()).map_err(StorageFault::Ambiguous)?;
+        let quorum = match settings.quorum.voters.is_empty() {
+            true if founds => FormatQuorum::Dynamic(only_me(settings, random_uuid(env.rng))?),
+            true => FormatQuorum::Dynamic(VoterSet::default()),
+            false => FormatQuorum::Static,
+        };
+        let cluster_id = match self.cluster {
+            Cluster::Given(id) | Cluster::Default(id) => id.to_owned(),
+            Cluster::New => random_uuid(env.rng).to_string(),
+        };
+        format(
+            &Request {
+                settings,
+                cluster_id: &cluster_id,
+                format: Format::latest(quorum),
+                users,
+                ignore_formatted: false,
+            },
+            env,
+        )?;
+        self.mark(env.disk.as_ref())?;
+        Ok(Some(cluster_id))
     }
-    let request = Request {
-        settings,
-        cluster_id,
-        format: Format::latest(FormatQuorum::Static),
-        users,
-        ignore_formatted: false,
+
+    fn mark(&self, disk: &dyn Disk) -> Result<(), StorageFault> {
+        let Some(marker) = self.marker.filter(|marker| disk.stat(marker).is_err()) else { return Ok(()) };
+        let text = b"The log directories have been formatted. Delete this file to let the next start format empty ones.\n";
+        Ok(replace_file(disk, &Path::new(".").join(marker), text)?)
+    }
+}
+
+/// Whether the settings name no other controller than this node, which runs on the host `machine`.
+pub fn is_only_controller(settings: &Settings, machine: &str) -> bool {
+    let is_own = |(host, port): &(String, u16)| {
+        let is_local = host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+            || ["localhost", machine].iter().any(|name| host.eq_ignore_ascii_case(name));
+        // An address that is only bound, such as 127.0.0.2, does not stand for the other local ones.
+        let is_wide = |own: &str| ["", "0.0.0.0", "::", "localhost", "127.0.0.1", "::1"].contains(&own);
+        let mut own = settings.listeners.advertised_controller.iter().chain(&settings.listeners.controller);
+        own.any(|own| {
+            own.port == *port && (own.host.eq_ignore_ascii_case(host) || (is_local && is_wide(&own.host)))
+        })
     };
-    format(&request, env)?;
-    Ok(true)
+    let quorum = &settings.quorum;
+    settings.identity.is_controller
+        && match quorum.voters.is_empty() {
+            true => quorum.bootstrap_servers.iter().all(is_own),
+            false => quorum.voters.iter().all(|voter| voter.id == settings.identity.node_id),
+        }
+}
+
+/// Whether a subdirectory has a segment. An interrupted format leaves none.
+fn has_records(disk: &dyn Disk, dir: &Path) -> bool {
+    let entries = |dir: &Path| disk.list(dir).unwrap_or_default().into_iter();
+    let is_segment = |name: &str| name.strip_suffix(".log").is_some_and(|it| it.parse::<u64>().is_ok());
+    entries(dir).any(|log| entries(&dir.join(log.name)).any(|file| is_segment(&file.name)))
+}
+
+impl fmt::Display for Ambiguity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Ambiguity::NoClusterId => {
+                f.write_str("the log directories are empty, and the settings name other controllers")
+            }
+            Ambiguity::NoVoters => {
+                f.write_str("the log directories are empty, and the first voters of the quorum are unknown")
+            }
+            Ambiguity::HasRecords { dir } => write!(f, "{dir} has records, but no meta.properties"),
+            Ambiguity::FormattedBefore { marker } => {
+                write!(f, "the log directories are empty, but {marker} shows that this node has run before")
+            }
+        }
+    }
+}
+
+impl Ambiguity {
+    /// What to do about it.
+    pub fn advice(&self) -> &'static str {
+        match self {
+            Ambiguity::NoClusterId => {
+                "if a disk is not mounted, mount it; otherwise set CLUSTER_ID to the id of the cluster, or run klamm \
+                 kafka-storage format"
+            }
+            Ambiguity::NoVoters => {
+                "set CLUSTER_ID to join a cluster; for a new one, set controller.quorum.voters \
+                 (KAFKA_CONTROLLER_QUORUM_VOTERS), or run klamm kafka-storage format --standalone first"
+            }
+            Ambiguity::HasRecords { .. } => {
+                "restore that file, or run klamm kafka-storage format with the id of the cluster"
+            }
+            Ambiguity::FormattedBefore { .. } => {
+                "if a disk is not mounted, mount it; if it is new, delete that file"
+            }
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::commands::storage::directories::meta_properties_path;
-    use crate::commands::storage::directories::read_identity;
     use klamm_base::rng::SeededRng;
+    use klamm_config::settings::dev_properties;
     use klamm_log::disk::real::RealDisk;
 
+    use super::*;
+    use crate::commands::storage::directories::{meta_properties_path, read_identity};
+
+    const ID: &str = "5L6g3nShT-eMCtK--X86sw";
+
+    fn first_start(cluster: Cluster<'_>) -> FirstStart<'_> {
+        FirstStart { cluster, machine: "here", marker: None }
+    }
+
     #[test]
-    fn a_fresh_folder_is_formatted_once_and_again_after_a_break() {
+    fn a_node_founds_a_quorum_only_if_it_knows_no_other_controller() {
+        let plans = |changes: &[(&str, &str)]| {
+            let mut properties = dev_properties(Path::new("/missing"), 9092, 9093);
+            properties.remove("controller.quorum.voters");
+            properties.insert("listeners".to_owned(), "PLAINTEXT://:9092,CONTROLLER://:9093".to_owned());
+            properties.extend(changes.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+            let settings = Settings::for_tool(&properties).unwrap();
+            [Cluster::New, Cluster::Default(ID), Cluster::Given(ID)]
+                .map(|it| first_start(it).plan(&settings, &RealDisk).ok())
+        };
+        let (voters, servers) = ("controller.quorum.voters", "controller.quorum.bootstrap.servers");
+        for own in [(voters, "1@any:9093"), (servers, "localhost:9093"), (servers, "HERE:9093")] {
+            assert_eq!(plans(&[own]), [Some(true); 3], "{own:?}");
+        }
+        for others in ["there:9093", "here:9093,there:9093", "localhost:9094"] {
+            assert_eq!(plans(&[(servers, others)]), [None, None, Some(false)], "{others}");
+        }
+        let broker =
+            [(servers, "localhost:9093"), ("process.roles", "broker"), ("listeners", "PLAINTEXT://:9092")];
+        let joining = [(servers, "there:9093"), ("controller.quorum.auto.join.enable", "true")];
+        for joins in [&broker[..], &joining, &[(voters, "1@here:9093,2@there:9093")]] {
+            assert_eq!(plans(joins), [None, Some(false), Some(false)], "{joins:?}");
+        }
+    }
+
+    #[test]
+    fn a_folder_is_formatted_once_and_again_after_a_break_but_not_over_records() {
         let directory = tempfile::tempdir().expect("a temporary folder");
         let dir = directory.path().join("data");
         let settings = Settings::dev(&dir, 9092, 9093, &[]).expect("valid settings");
         let disk = RealDisk::shared();
         let (out, err, rng) = (&mut std::io::sink(), &mut std::io::sink(), &mut SeededRng::new(1));
         let mut env = Environment::new(out, err, disk.clone(), rng, 0);
+        let mut format = || first_start(Cluster::New).format(&settings, &[], &mut env);
         let name = dir.display().to_string();
-        let first = format_fresh(&settings, &mut env).expect("writable").expect("empty");
+        let first = format().expect("writable").expect("empty");
         let identity = read_identity(disk.as_ref(), &name).expect("readable").expect("formatted");
         assert_eq!(identity.cluster_id.as_ref(), Some(&first));
         assert_eq!(identity.node_id, Some(1));
-        assert_eq!(format_fresh(&settings, &mut env).expect("readable"), None);
+        assert_eq!(format().expect("readable"), None);
         // Without its last file, the format is incomplete.
         std::fs::remove_file(meta_properties_path(&name)).expect("there is one");
-        let second = format_fresh(&settings, &mut env).expect("writable").expect("not done");
-        assert_ne!(first, second);
+        assert_ne!(first, format().expect("writable").expect("not done"));
         let partition = dir.join("__cluster_metadata-0");
         let files: Vec<_> =
-            std::fs::read_dir(partition).expect("there").map(|f| f.expect("listed").file_name()).collect();
+            std::fs::read_dir(&partition).expect("there").map(|f| f.expect("listed").file_name()).collect();
         assert_eq!(files, ["00000000000000000000-0000000000.checkpoint"]);
+        std::fs::remove_file(meta_properties_path(&name)).expect("there is one");
+        std::fs::write(partition.join("00000000000000000000.log"), "records").expect("writable");
+        assert!(matches!(format(), Err(StorageFault::Ambiguous(Ambiguity::HasRecords { .. }))));
     }
 }

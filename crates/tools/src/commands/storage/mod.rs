@@ -98,5 +98,7 @@ fn settings(matches: &Matches) -> Result<Settings, StorageFault> {
     let path = matches.value(CONFIG.long).unwrap_or_default();
     let text =
         std::fs::read(path).map_err(|source| StorageFault::Config { path: path.to_string(), source })?;
-    Ok(Settings::for_tool(&parse_properties(&text)?)?)
+    let resolved = klamm_client_core::properties::Resolved::of(&parse_properties(&text)?)
+        .map_err(StorageFault::Provider)?;
+    Ok(Settings::for_tool(&resolved.properties)?)
 }

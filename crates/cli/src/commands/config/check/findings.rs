@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_base::CollectByInserting;
+use klamm_client_core::properties::Resolved;
 use klamm_config::definition::Status as Support;
 use klamm_config::properties::MalformedEscape;
 use klamm_config::settings::is_secret;
@@ -57,11 +58,22 @@ impl Findings {
     pub fn of(file: &[u8], check_files: fn(&Settings) -> Vec<String>) -> Result<Findings, MalformedEscape> {
         let (properties, entries) = (parse_properties(file)?, entries(file));
         let lines: Lines = entries.iter().map(|entry| (&*entry.name, entry.line)).collect_by_inserting();
-        let found = SettingsFindings::of(&properties, &[]);
+        let (resolved, unresolved) = match Resolved::of(&properties) {
+            Ok(resolved) => (resolved, None),
+            Err(message) => (Resolved::default(), Some(message)),
+        };
+        let properties = if unresolved.is_none() { resolved.properties.clone() } else { properties };
+        let mut found = SettingsFindings::of(&properties, &[]);
+        found.refused.retain(|fault| !matches!(fault, ConfigFault::Unresolved { .. }));
         let mut problems: Vec<_> = found.refused.iter().map(|fault| problem(fault, &lines)).collect();
         let of_files =
             Settings::from_properties(&properties, &[]).iter().flat_map(check_files).collect::<Vec<_>>();
-        problems.extend(of_files.into_iter().map(|message| Problem { line: None, message, remedy: None }));
+        problems.extend(of_files.into_iter().chain(unresolved).map(|message| Problem {
+            line: None,
+            message,
+            remedy: None,
+        }));
+        problems.iter_mut().for_each(|problem| problem.message = resolved.hide(&problem.message));
         let setting = |entry: &Entry| {
             let (status, note) = classify(entry, &lines, &found, &problems);
             let value = (!is_secret(&entry.name)).then(|| without_login(&entry.value));
