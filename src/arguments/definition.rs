@@ -18,8 +18,8 @@ const SERVE_NOTES: &str = "\
 Settings can also be environment variables, as in Kafka's container image: capitals, and _ for dots, such as
 KAFKA_NODE_ID=1. Without FILE and variables, the node serves clients on this machine.
 
-CLUSTER_ID=ID formats the log directories for this cluster before the first start; with FILE, they are otherwise not
-formatted.";
+CLUSTER_ID=ID formats the log directories for this cluster before the first start; with FILE, they are otherwise
+formatted only with an option.";
 
 const REGISTRY_NOTES: &str = "\
 FILE is Confluent's schema-registry.properties; kafkastore.bootstrap.servers is required. Settings can also be environment

@@ -112,11 +112,11 @@ class Transactions(Client):
 class Group(Client):
     """The only member of a consumer group. It reads the topic of `Records` and commits its position."""
 
-    def __init__(self, bootstrap: str, protocol: str, security: Mapping[str, str]) -> None:
+    def __init__(self, bootstrap: str, name: str, protocol: str, security: Mapping[str, str]) -> None:
         super().__init__()
         self.protocol = protocol
         self.consumer = Consumer({
-            "bootstrap.servers": bootstrap, "group.id": f"readers-{protocol}", "group.protocol": protocol, "log_level": 0,
+            "bootstrap.servers": bootstrap, "group.id": f"readers-{name}", "group.protocol": protocol, "log_level": 0,
             "enable.auto.commit": False, "auto.offset.reset": "earliest", **security})
         self.consumer.subscribe([Records.TOPIC])
         self.seen: dict[int, set[int]] = {}

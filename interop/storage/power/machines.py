@@ -51,9 +51,9 @@ class Machines(Cluster):
             node.program = program
             node.properties.write_text(self.common[number] + "".join(f"{line}\n" for line in lines))
 
-    def switch_on(self) -> None:
-        """Starts the nodes that are down, and does not wait for them."""
-        for number in self.nodes.keys() - self.running:
+    def switch_on(self, *numbers: int) -> None:
+        """Starts these or all nodes if they are down, and does not wait for them."""
+        for number in set(numbers or self.nodes) - self.running:
             self.nodes[number].launch()
             self.running.add(number)
 

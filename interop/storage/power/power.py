@@ -16,6 +16,7 @@ import tempfile
 import time
 from collections.abc import Iterator, Mapping
 
+from damage import damage_one
 from kafka_visits import check_kafka_refuses, prepare_for_kafka, visit_kafka
 from load import Load
 from loop_disk import LoopDisk, run
@@ -58,7 +59,7 @@ def test(machines: Machines, options: argparse.Namespace) -> None:
     load = Load(machines)
     load.wait_until_served()
     for number in range(1, options.cycles + 1):
-        cycle(machines, load, chance)
+        (damage_one if chance.random() < 0.2 else cycle)(machines, load, chance)
         if number % 10 == 0:
             print(f"{time.monotonic() - began:.0f} s, cycle {number}: {load.summary()}", flush=True)
     failures = machines.outages
