@@ -228,6 +228,9 @@ fn format_way_out(fault: &StorageFault, origin: &Origin) -> String {
         StorageFault::Identity(IdentityFault::ClusterId { .. }) => {
             format!("set CLUSTER_ID to the id of its cluster, or change {}", origin.setting("log.dirs"))
         }
+        StorageFault::Identity(IdentityFault::NodeId { read, .. }) => {
+            format!("to keep the data, set {} to {read}", origin.setting("node.id"))
+        }
         _ => format!("check its owner and permissions, or change {}", origin.setting("log.dirs")),
     }
 }
@@ -260,6 +263,7 @@ fn start_way_out(fault: &StartFault, started_as: &StartedAs, settings: &Settings
         StartFault::MetadataElsewhere { dir } => {
             format!("set metadata.log.dir={}, or choose {directory_setting}", dir.display())
         }
+        StartFault::Unidentified { .. } => "restore meta.properties from a backup".to_owned(),
         StartFault::Tiered(topics) => topics.advice(),
         StartFault::NotRegistered { why, .. } => why.advice().to_owned(),
         _ => format!("check its owner and permissions, or choose {directory_setting}"),

@@ -29,7 +29,13 @@ pub fn run(arguments: SettingsArguments) -> ExitCode {
 /// Accepts settings that only Kafka supports, because the file may be meant for it already.
 fn settings(SettingsArguments { file, overrides }: SettingsArguments) -> Result<Settings, CommandFault> {
     let arguments = ServeArguments { file, overrides, ..ServeArguments::default() };
-    let (properties, origin) = serve::properties(&arguments, &text_variables(std::env::vars_os()))?;
+    let (properties, origin, unresolved) =
+        serve::properties(&arguments, &text_variables(std::env::vars_os()))?;
+    // The operator may lack the node's secrets.
+    let is_needed = |name| properties.get(name).is_some_and(|value| value.contains("${"));
+    if let Some(text) = unresolved.filter(|_| ["log.dirs", "log.dir"].into_iter().any(is_needed)) {
+        return Err(CommandFault::Provider { origin, text });
+    }
     Settings::for_tool(&properties).map_err(|fault| CommandFault::Settings { origin, faults: vec![fault] })
 }
 

@@ -27,7 +27,7 @@ use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::print_stream::print;
 use klamm_tools::commands::start_check::{self, Configuration};
 use klamm_tools::commands::storage::fault::StorageFault;
-use klamm_tools::commands::storage::fresh::{Cluster, FirstStart};
+use klamm_tools::commands::storage::fresh::{Cluster, FirstStart, is_only_controller};
 
 use crate::arguments::ServeArguments;
 use crate::dev::DEV_NODE_VARIABLE;
@@ -78,6 +78,14 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
             "kafka.tools.StorageTool",
             format_args!("formatted {} for cluster {id}", dirs.join(", ")),
         );
+        if matches!(first_start.cluster, Cluster::Given(_))
+            && settings.quorum.voters.is_empty()
+            && is_only_controller(&settings, &machine)
+        {
+            let text = "this node founds a quorum, because it is the only bootstrap server. If the cluster exists already, stop it \
+                        now: empty its directories, and add the other controllers to controller.quorum.bootstrap.servers";
+            logging::warn("kafka.tools.StorageTool", format_args!("{text}"));
+        }
     }
     let faulted = settings.clone();
     klamm_assembly::serve(settings, |_| {}).map_err(|fault| CommandFault::Server {
@@ -94,7 +102,7 @@ fn first_start<'a>(
     machine: &'a str,
 ) -> Option<FirstStart<'a>> {
     let marker = arguments.format_once.as_deref();
-    let cluster = match variables.get("CLUSTER_ID").filter(|id| !id.is_empty()) {
+    let cluster = match variables.get("CLUSTER_ID").map(|id| id.trim()).filter(|id| !id.is_empty()) {
         Some(id) => Cluster::Given(id),
         None if arguments.file.is_none() || arguments.default_cluster_id => {
             Cluster::Default(DEFAULT_CLUSTER_ID)
@@ -108,17 +116,12 @@ fn first_start<'a>(
 /// Examines settings and data directories without a start (`--check`). Returns the exit code.
 pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
     let variables = text_variables(std::env::vars_os());
-    let (properties, origin) = match properties(arguments, &variables) {
-        Err(fault @ CommandFault::Provider { .. }) => {
-            print(format_args!("The node would not start: {fault}\n"));
-            return Ok(ExitCode::from(2));
-        }
-        read => read?,
-    };
+    let (properties, origin, unresolved) = properties(arguments, &variables)?;
     let machine = host_name();
     let configuration = Configuration {
         name: origin.to_string(),
         properties: &properties,
+        unresolved: unresolved.as_deref(),
         variables: &variables,
         formats: first_start(arguments, &variables, &machine),
         check_security: &check_files,
@@ -145,7 +148,10 @@ fn read(
     arguments: &ServeArguments,
     variables: &BTreeMap<String, String>,
 ) -> Result<(Settings, Origin), CommandFault> {
-    let (properties, origin) = properties(arguments, variables)?;
+    let (properties, origin, unresolved) = properties(arguments, variables)?;
+    if let Some(text) = unresolved {
+        return Err(CommandFault::Provider { origin, text });
+    }
     Settings::from_properties(&properties, &[]).map(|settings| (settings, origin.clone())).map_err(|first| {
         let faults = SettingsFindings::of(&properties, &[]).refused;
         CommandFault::Settings { origin, faults: if faults.is_empty() { vec![first] } else { faults } }
@@ -153,10 +159,11 @@ fn read(
 }
 
 /// The properties of the file, the variables and the command line, or the default ones, with the values of config providers.
+/// Also returns why some of these are missing.
 pub fn properties(
     arguments: &ServeArguments,
     variables: &BTreeMap<String, String>,
-) -> Result<(Properties, Origin), CommandFault> {
+) -> Result<(Properties, Origin, Option<String>), CommandFault> {
     let mut properties = match &arguments.file {
         Some(file) => read_file(file)?,
         None => Properties::new(),
@@ -172,10 +179,8 @@ pub fn properties(
         properties.extend(DEFAULTS.map(|(name, value)| (name.to_owned(), value.to_owned())));
     }
     properties.extend(arguments.overrides.iter().cloned());
-    match Resolved::of(&properties) {
-        Ok(resolved) => Ok((resolved.properties.clone(), Origin { hidden: Box::new(resolved), ..origin })),
-        Err(text) => Err(CommandFault::Provider { origin, text }),
-    }
+    let (resolved, unresolved) = Resolved::as_far_as_possible(&properties);
+    Ok((resolved.properties.clone(), Origin { hidden: Box::new(resolved), ..origin }, unresolved))
 }
 
 pub fn read_file(file: &Path) -> Result<Properties, CommandFault> {

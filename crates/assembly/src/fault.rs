@@ -44,7 +44,8 @@ impl ServerFault {
                 fault.remedy()
             }
             ServerFault::Start(StartFault::Unreadable {
-                fault: fault @ LogFault::Malformed { .. }, ..
+                fault: fault @ (LogFault::Malformed { .. } | LogFault::DamagedTopicId { .. }),
+                ..
             }) => fault.remedy(),
             _ => return None,
         };

@@ -205,9 +205,22 @@ impl LogFault {
             LogFault::Malformed { why: Malformed::BadGroup { .. }, .. } => {
                 "to continue without the records that only this file has, move it out of the log directory"
             }
-            LogFault::Malformed { .. } => {
+            LogFault::Malformed { why: Malformed::BadName, .. } => {
+                "move it away, or use a subdirectory as the log directory, which may contain only partitions"
+            }
+            LogFault::Malformed { path, .. } if path.ends_with("log-start-offset-checkpoint") => {
+                "restore the file from a backup, or delete it, which may bring deleted records back"
+            }
+            LogFault::Malformed { path, .. } if path.ends_with("quorum-state") => {
+                "delete the file while the other controllers, if any, have a leader"
+            }
+            LogFault::Malformed { path, .. }
+                if !path.to_string_lossy().contains("__cluster_metadata")
+                    && path.extension().is_some_and(|it| it == "log") =>
+            {
                 "restore the file from a backup, or move its partition away if other brokers have replicas"
             }
+            LogFault::Malformed { .. } => "restore the file from a backup",
             LogFault::DamagedTopicId { .. } => {
                 "write these lines to it, or move its directory away to continue without its records"
             }

@@ -188,9 +188,8 @@ impl<T> PartitionState<T> {
         if acks != Acks::All {
             self.local_appends.remove(required_offset, &is_mine);
         }
-        if matches!(acks, Acks::All | Acks::LeaderInDoubt) {
-            self.replicated_appends.remove(required_offset, &is_mine);
-        }
+        // A doubt may have ended since the append.
+        self.replicated_appends.remove(required_offset, &is_mine);
     }
 
     /// Whether an append may wait for other brokers, and so needs a deadline.

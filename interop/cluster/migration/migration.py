@@ -15,6 +15,7 @@ has another level.
 """
 import argparse
 import itertools
+import json
 import os
 import re
 import subprocess
@@ -68,7 +69,21 @@ def switch(quorum: Quorum, program: Program, is_killed: bool) -> None:
         node.kill() if is_killed else node.stop()
         node.program = program
         node.start()
+        if program is KLAMM and number in quorum.brokers:
+            reassign(quorum, number)
     wait_until_in_sync(quorum)
+
+
+def reassign(quorum: Quorum, broker: int) -> None:
+    """The broker forwards the request in a version that the controller has, which may be older."""
+    plan = quorum.home / "plan.json"
+    replicas = sorted(quorum.brokers, key=lambda node: node != broker)
+    plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": Records.TOPIC, "partition": 0, "replicas": replicas}]}))
+    # Clients send the request to any broker.
+    for _ in range(4):
+        subprocess.run([os.environ["KLAMM_BIN"], "kafka-reassign-partitions", "--bootstrap-server", quorum.nodes[broker].bootstrap,
+                        *quorum.command_config(), "--execute", "--additional", "--reassignment-json-file", plan],
+                       stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True)
 
 
 def check_files(quorum: Quorum, node: int) -> None:

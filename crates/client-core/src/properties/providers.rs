@@ -75,15 +75,31 @@ impl Resolved {
             return Ok(Resolved { properties, written: written.clone() });
         };
         let causes: String = notes.iter().map(|note| format!(". {note}")).collect();
-        Err(format!("a variable in {name} has no value; check its name and {PROVIDERS}{causes}"))
+        Err(format!(
+            "a variable in {name} has no value; check its name, and the classes and allowlists of {PROVIDERS}{causes}"
+        ))
+    }
+
+    /// Like [`Resolved::of`], for examining a file: after an error, the variables stay.
+    pub fn as_far_as_possible(written: &Properties) -> (Resolved, Option<String>) {
+        match Resolved::of(written) {
+            Ok(resolved) => (resolved, None),
+            Err(why) => (Resolved { properties: written.clone(), written: written.clone() }, Some(why)),
+        }
     }
 
     /// A message with the variables instead of their values. Short values stay, because they may be other words of it.
     pub fn hide(&self, message: &str) -> String {
-        let changed = self.properties.iter().filter(|(name, value)| self.written[*name] != **value);
-        let long =
-            changed.map(|(name, value)| (&self.written[name], value.trim())).filter(|(_, it)| it.len() >= 4);
-        long.fold(message.to_owned(), |message, (written, value)| message.replace(value, written))
+        let mut message = message.to_owned();
+        for (name, value) in &self.properties {
+            let written = &self.written[name];
+            // Messages show the elements of lists one by one.
+            let parts = std::iter::once(value.as_str()).chain(value.split(',')).map(str::trim);
+            for part in parts.filter(|part| part.len() >= 4 && !written.contains(part)) {
+                message = message.replace(part, written);
+            }
+        }
+        message
     }
 }
 

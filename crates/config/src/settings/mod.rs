@@ -285,7 +285,10 @@ impl Settings {
         existing: &Properties,
         proposed: &Properties,
     ) -> Result<(), ConfigFault> {
-        self.check_topic_configs(proposed)?;
+        let mut checked = proposed.clone();
+        // Brokers of Kafka may serve a tiered topic under this controller.
+        checked.retain(|name, value| name != "remote.storage.enable" || existing.get(name) != Some(value));
+        self.check_topic_configs(&checked)?;
         topic::check_remote_storage_kept(existing, proposed)
     }
 

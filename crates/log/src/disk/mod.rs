@@ -150,8 +150,8 @@ pub trait DiskFile: Send + Sync {
         Ok(())
     }
 
-    /// Drops the cached pages that need not be written. After a failed sync, these include bytes that the disk lacks.
-    fn drop_clean_pages(&self) -> io::Result<()> {
+    /// Writes the cached bytes again that the disk lacks since a failed sync.
+    fn write_lost_pages(&self) -> io::Result<()> {
         Ok(())
     }
 

@@ -4,6 +4,7 @@ mod fcntl;
 mod file_system;
 mod removal;
 #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+mod unwritten;
 mod write_back;
 
 use std::fs::{self, File, OpenOptions};
@@ -168,8 +169,8 @@ impl DiskFile for RealFile {
         self.1.run(|| write_back::in_steps(&self.0, len))
     }
 
-    fn drop_clean_pages(&self) -> io::Result<()> {
-        Ok(rustix::fs::fadvise(&self.0, 0, None, rustix::fs::Advice::DontNeed)?)
+    fn write_lost_pages(&self) -> io::Result<()> {
+        unwritten::write_again(&self.0)
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {

@@ -251,16 +251,21 @@ impl Loading {
         let path = self.home.dir().join(leader_epoch_checkpoint::FILE_NAME);
         let bytes = read_counted_file(&**self.home.disk(), &path, text_checkpoint::BYTES_MAX)?;
         match leader_epoch_checkpoint::decode(&bytes.unwrap_or_default()) {
-            Ok(entries) => {
+            Ok(entries) if !entries.is_empty() || !self.has_records() => {
                 self.epochs = EpochCache::new(entries);
                 self.epochs_on_disk = Some(self.epochs.clone());
                 Ok(())
             }
-            Err(_) => {
+            _ => {
                 self.epochs_on_disk = None;
                 self.rebuild_epochs()
             }
         }
+    }
+
+    /// Whether there are records that a scan will not read.
+    fn has_records(&self) -> bool {
+        self.known_synced > 0 && self.segments.iter().any(|segment| segment.size() > 0)
     }
 
     /// All epochs from the batches' headers.

@@ -230,7 +230,7 @@ impl Loading {
     fn check_segment(&mut self, segment: &Arc<Segment>, end: &mut i64) -> Result<Verdict, LogFault> {
         let file = segment.file(OpenMode::Read)?;
         // The last process may have ended after a failed sync. The next sync would not write these pages either.
-        file.drop_clean_pages()
+        file.write_lost_pages()
             .map_err(|source| DiskFault::new(DiskOp::Read, segment.path(FileKind::Log), source))?;
         let mut window = Window::new(&*file, segment.size());
         let mut state = IndexState::new(segment.base_offset());

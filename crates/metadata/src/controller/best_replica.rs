@@ -7,13 +7,17 @@
 //! |---|---|
 //! | an eligible replica has not crashed; a trusted one sends no reports | that replica, as in Kafka |
 //! | a trusted replica has crashed without a loss; two are torn | the best log |
-//! | all replicas are back; the election is unclean | the best log |
-//! | [`PATIENCE_MS`] have passed: a trusted replica is torn; all trusted ones are back, and some replica has no loss | the best log |
+//! | all replicas are back; an operator forces it | the best log |
+//! | unclean elections are enabled, and some replica has no loss | the best log |
+//! | [`PATIENCE_MS`] have passed: unclean elections are enabled; a trusted replica is torn; all trusted ones are back, and there are records | the best log |
 //! | otherwise | none yet |
 //!
-//! The best log has the highest last epoch, then the highest end: it has all committed records of the others.
+//! The best log has the highest last epoch, then the highest end. But a leader also commits records of earlier epochs without
+//! writing one of its own, so a later epoch may belong to a log that has diverged. An intact trusted log therefore yields only
+//! to logs that continue it.
 
 use super::log_reports::{LogState, Report, ReportedLog};
+use super::partition_change::Election;
 
 /// Time for which missing replicas are awaited when those that are back may lack committed records.
 const PATIENCE_MS: i64 = 300_000;
@@ -28,7 +32,7 @@ pub(super) struct Candidates<'a> {
     pub eligible: &'a [i32],
     /// Only without eligible replicas.
     pub last_known_leader: Option<i32>,
-    pub is_unclean: bool,
+    pub election: Election,
 }
 
 impl Candidates<'_> {
@@ -46,8 +50,9 @@ impl Candidates<'_> {
         if waited_ms < REPORT_MS && self.first_with(Report::Pending).is_some() {
             return None;
         }
+        let may_elect = self.may_elect(waited_ms);
         let best = self.best();
-        if self.is_unclean
+        if (may_elect || self.election.is_unclean())
             && best.is_none_or(|(_, log)| log.state == LogState::Lost)
             && let Some(unknown) = self.first_with(Report::Never)
         {
@@ -55,20 +60,32 @@ impl Candidates<'_> {
         }
         let is_whole =
             |(id, log): (i32, ReportedLog)| self.eligible.contains(&id) && log.state != LogState::Lost;
-        let (leader, _) = best.filter(|_| self.is_unclean || self.may_elect(waited_ms))?;
+        let (leader, _) = best.filter(|_| may_elect)?;
         Some((leader, !self.logs().any(is_whole)))
     }
 
     fn may_elect(&self, waited_ms: i64) -> bool {
-        let trusted =
-            |worst| self.logs().filter(|(id, log)| self.is_trusted(*id) && log.state <= worst).count();
         let all_trusted = self.eligible.len() + usize::from(self.last_known_leader.is_some());
+        let are_back = all_trusted > 0 && self.trusted(LogState::Lost) == all_trusted;
         let has_intact = self.logs().any(|(_, log)| log.state != LogState::Lost);
-        let are_lost = all_trusted > 0 && trusted(LogState::Lost) == all_trusted;
-        trusted(LogState::Crashed) > 0
-            || trusted(LogState::Torn) > 1
-            || self.logs().count() == self.replicas
-            || (waited_ms >= PATIENCE_MS && (trusted(LogState::Torn) > 0 || (are_lost && has_intact)))
+        let has_records = self.logs().any(|(_, log)| log.last_epoch >= 0);
+        let is_unclean = self.election.is_unclean();
+        let may_give_up =
+            is_unclean || self.trusted(LogState::Torn) > 0 || (are_back && (has_intact || has_records));
+        self.has_intact_trusted()
+            || self.active.iter().filter(|(_, report)| *report != Report::Pending).count() == self.replicas
+            || self.election == Election::Forced
+            || (is_unclean && has_intact)
+            || (waited_ms >= PATIENCE_MS && may_give_up)
+    }
+
+    fn has_intact_trusted(&self) -> bool {
+        self.trusted(LogState::Crashed) > 0 || self.trusted(LogState::Torn) > 1
+    }
+
+    /// Number of trusted replicas whose state is not worse than `worst`.
+    fn trusted(&self, worst: LogState) -> usize {
+        self.logs().filter(|(id, log)| self.is_trusted(*id) && log.state <= worst).count()
     }
 
     fn best(&self) -> Option<(i32, ReportedLog)> {
@@ -81,10 +98,15 @@ impl Candidates<'_> {
             _ if log.end_offset > 0 => (newest, log.end_offset),
             _ => (-1, 0),
         };
+        let trusted = self.logs().filter(|(id, _)| self.is_trusted(*id)).map(|(_, log)| position(&log)).max();
+        let (epoch, end) = trusted.filter(|_| self.trusted(LogState::Torn) > 0).unwrap_or((-1, -1));
+        // A single torn log may have lost whole epochs.
+        let may_win = |(_, log): &(i32, ReportedLog)| {
+            epoch < 0 || position(log).0 <= epoch || (!self.has_intact_trusted() && log.end_offset > end)
+        };
         // Of equal ones, the last is the maximum.
-        self.logs()
-            .rev()
-            .max_by_key(|(id, log)| (position(log), log.state != LogState::Lost, self.is_trusted(*id)))
+        let logs = self.logs().rev().filter(may_win);
+        logs.max_by_key(|(id, log)| (position(log), log.state != LogState::Lost, self.is_trusted(*id)))
     }
 
     fn logs(&self) -> impl DoubleEndedIterator<Item = (i32, ReportedLog)> {
@@ -112,18 +134,20 @@ mod tests {
         Report::Log(ReportedLog { last_epoch, end_offset, state, waited_ms: 0 })
     }
 
-    /// The choices among three replicas at once, after the patience, and in an unclean election. Without eligible replicas, 3 is
+    /// The choices among three replicas at once, after the patience, and in a forced election. Without eligible replicas, 3 is
     /// the last known leader.
     fn choices(eligible: &[i32], active: &[(i32, Report)]) -> [Option<(i32, bool)>; 3] {
-        [(0, false), (PATIENCE_MS, false), (0, true)].map(|(waited_ms, is_unclean)| {
-            let later = |&(id, report): &(i32, Report)| match report {
-                Report::Log(log) => (id, Report::Log(ReportedLog { waited_ms, ..log })),
-                other => (id, other),
-            };
-            let active: Vec<_> = active.iter().map(later).collect();
-            let last_known_leader = eligible.is_empty().then_some(3);
-            Candidates { active: &active, replicas: 3, eligible, last_known_leader, is_unclean }.choose()
-        })
+        [(0, Election::Online), (PATIENCE_MS, Election::Online), (0, Election::Forced)].map(
+            |(waited_ms, election)| {
+                let later = |&(id, report): &(i32, Report)| match report {
+                    Report::Log(log) => (id, Report::Log(ReportedLog { waited_ms, ..log })),
+                    other => (id, other),
+                };
+                let active: Vec<_> = active.iter().map(later).collect();
+                let last_known_leader = eligible.is_empty().then_some(3);
+                Candidates { active: &active, replicas: 3, eligible, last_known_leader, election }.choose()
+            },
+        )
     }
 
     #[test]
@@ -154,10 +178,18 @@ mod tests {
     fn a_replica_with_a_loss_waits_for_the_others() {
         let active = [(3, log(4, 10, Lost)), (1, log(4, 50, Crashed)), (2, log(4, 60, Crashed))];
         for eligible in [&[3][..], &[]] {
-            assert_eq!(choices(eligible, &active[..1]), [None, None, Some((3, true))]);
+            assert_eq!(choices(eligible, &active[..1]), [None, Some((3, true)), Some((3, true))]);
+            assert_eq!(choices(eligible, &[(3, log(-1, 0, Lost))]), [None, None, Some((3, true))]);
             assert_eq!(choices(eligible, &active[..2]), [None, Some((1, true)), Some((1, true))]);
             assert_eq!(choices(eligible, &active), [Some((2, true)); 3]);
-            assert_eq!(choices(eligible, &[active[0], (1, Report::Never)]), [None, None, Some((1, true))]);
+            assert_eq!(
+                choices(eligible, &[active[0], (1, Report::Never)]),
+                [None, Some((1, true)), Some((1, true))]
+            );
+            assert_eq!(
+                choices(eligible, &[active[0], (1, Report::Never), (2, Report::Never)]),
+                [Some((1, true)); 3]
+            );
         }
         assert_eq!(choices(&[], &[(3, log(4, 50, Lost)), active[1]])[2], Some((1, true)), "of equal logs");
     }
@@ -181,5 +213,30 @@ mod tests {
             |third| choices(&[2], &[(1, log(-1, 0, Crashed)), (2, log(4, 50, Crashed)), (3, third)])[0];
         assert_eq!(with(log(-1, 60, Crashed)), Some((3, false)));
         assert_eq!([with(log(-1, 40, Crashed)), with(log(-1, 60, Lost))], [Some((2, false)); 2]);
+    }
+
+    #[test]
+    fn a_later_epoch_does_not_replace_an_intact_trusted_log() {
+        let with = |state, end| {
+            choices(&[3], &[(1, log(4, 16, Crashed)), (2, log(5, end, Crashed)), (3, log(4, 16, state))])[0]
+        };
+        assert_eq!([with(Crashed, 7), with(Crashed, 20), with(Torn, 7)], [Some((3, false)); 3]);
+        assert_eq!([with(Torn, 20), with(Lost, 7)], [Some((2, false)), Some((2, true))]);
+    }
+
+    #[test]
+    fn an_empty_disk_waits_although_unclean_elections_are_enabled() {
+        let choose = |active: &[(i32, Report)]| {
+            Candidates {
+                active,
+                replicas: 3,
+                eligible: &[],
+                last_known_leader: Some(3),
+                election: Election::Unclean,
+            }
+            .choose()
+        };
+        let active = [(3, log(-1, 0, Lost)), (1, log(4, 50, Crashed))];
+        assert_eq!([choose(&active[..1]), choose(&active)], [None, Some((1, true))]);
     }
 }

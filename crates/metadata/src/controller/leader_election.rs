@@ -32,7 +32,7 @@ fn decide(
     view.check_named(named.map(|topic| topic.partitions.len()).sum())?;
     let election = match request.election_type {
         0 => Election::Preferred,
-        1 => Election::Unclean,
+        1 => Election::Forced,
         other => {
             let message = format!("Unknown election type {other}");
             return Err(ApiError::new(ErrorCode::InvalidRequest, message));
@@ -113,7 +113,7 @@ fn elect(
 fn is_needed(partition: &PartitionRegistration, election: Election) -> bool {
     match election {
         Election::Preferred => !partition.has_preferred_leader(),
-        Election::Online | Election::Unclean => !partition.has_leader(),
+        Election::Online | Election::Unclean | Election::Forced => !partition.has_leader(),
     }
 }
 

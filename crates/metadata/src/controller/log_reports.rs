@@ -14,7 +14,7 @@ pub enum LogState {
     Complete = 0,
     /// Its process has crashed, and the recovery has found no loss.
     Crashed = 1,
-    /// The end of a durable log was incomplete. A crash explains that, but so does damage.
+    /// The end of its log is incomplete. A crash explains that, but so does damage.
     Torn = 2,
     /// It lacks records that it had: it was damaged, or is missing.
     Lost = 3,

@@ -30,6 +30,14 @@ pub(crate) enum Election {
     Online,
     /// unclean.leader.election.enable holds for the topic.
     Unclean,
+    /// Unclean, at the request of an operator.
+    Forced,
+}
+
+impl Election {
+    pub(super) fn is_unclean(self) -> bool {
+        matches!(self, Election::Unclean | Election::Forced)
+    }
 }
 
 /// The replicas that a partition will have, including those that are being added and removed.
@@ -155,7 +163,8 @@ impl Builder<'_> {
         }
         if leader != NO_LEADER && !unclean && !self.isr.contains(&leader) {
             self.isr = vec![leader];
-            self.elr.retain(|&id| id != leader);
+            // A leader that commits alone leaves the others behind.
+            self.elr.retain(|&id| id != leader && self.input.min_isr > 1);
         }
         self.record.leader = leader;
         if unclean {
@@ -185,7 +194,7 @@ impl Builder<'_> {
         {
             return (last_known, true);
         }
-        if self.input.election == Election::Unclean {
+        if self.input.election.is_unclean() {
             let alive = |id: &&i32| (self.input.is_acceptable_leader)(**id);
             if let Some(&replica) = self.replicas.iter().find(alive) {
                 return (replica, true);
@@ -213,7 +222,7 @@ impl Builder<'_> {
             replicas: self.replicas.len(),
             eligible: if self.isr.is_empty() { &self.elr } else { &self.isr },
             last_known_leader: self.last_known_leader(),
-            is_unclean: self.input.election == Election::Unclean,
+            election: self.input.election,
         };
         candidates.choose()
     }

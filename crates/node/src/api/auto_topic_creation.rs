@@ -10,7 +10,7 @@ use super::forward;
 use super::mutations::Mutations;
 use crate::broker::{Common, MetadataManager};
 use crate::host::events::RequestEvent;
-use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, RequestedTopics, read};
+use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, RequestedTopics};
 use crate::host::request::RequestContext;
 use crate::partitions::internal_topics::creatable;
 
@@ -78,11 +78,13 @@ pub fn deliver(metadata: &MetadataManager, requested: &RequestedTopics, response
         let mut all = metadata.requested_topics.lock();
         requested.names.iter().for_each(|name| _ = all.remove(name));
     }
+    let events = &metadata.common.host.events;
     let response = match requested.is_forwarded {
-        true => read::<EnvelopeRequest>(response)
+        true => events
+            .read::<EnvelopeRequest>(response, |it| it.error_code)
             .ok()
             .and_then(|envelope| forward::decode::<CreateTopicsRequest>(envelope.response_data?, version())),
-        false => read::<CreateTopicsRequest>(response).ok(),
+        false => events.read::<CreateTopicsRequest>(response, |_| 0).ok(),
     };
     response.into_iter().for_each(|response| log_refused(&metadata.common, response));
 }

@@ -110,6 +110,11 @@ async fn send_envelope(metadata: &MetadataManager, context: &RequestContext, fra
         if let Some(controller) = metadata.controller_address() {
             let to = (controller, Channel::Forwarding);
             let sent = metadata.common.host.peers.call(to, REQUEST_TIMEOUT_MS, envelope.clone()).await;
+            metadata
+                .common
+                .host
+                .events
+                .check(klamm_wire::ApiKey::Envelope, sent.as_ref().map(|it| it.error_code));
             match sent {
                 Ok(response) if response.error_code == 0 => return response.response_data,
                 Ok(response) if ErrorCode::from_code(response.error_code) != ErrorCode::NotController => {

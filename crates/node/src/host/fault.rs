@@ -126,6 +126,8 @@ pub enum LoadFault {
     },
     /// The file `bootstrap.checkpoint` of an older release is malformed.
     BootstrapCheckpoint(SnapshotFault),
+    /// The log of the only voter is empty, but its node has partitions.
+    Missing,
     /// `bootstrap.checkpoint` contains no metadata.version that this release supports.
     NoMetadataVersion,
     /// The log does not start at 0, and no snapshot contains the records before its start.
@@ -170,6 +172,9 @@ impl fmt::Display for LoadFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             LoadFault::Log(fault) => fault.fmt(f),
+            LoadFault::Missing => {
+                f.write_str("the log is missing or empty, although this node has partitions")
+            }
             LoadFault::Offline => f.write_str("the disk of the metadata log has failed"),
             LoadFault::Snapshot { id, fault } => write!(f, "metadata snapshot {}: {fault}", id.file_name()),
             LoadFault::BootstrapCheckpoint(fault) => write!(f, "bootstrap.checkpoint: {fault}"),

@@ -166,6 +166,9 @@ pub enum Recipient {
     CreatedTopics(RequestedTopics),
     /// The caller of [`Peers::call`].
     Caller(ResponseSlot),
+    /// Logs errors of a controller that joins the voters by itself.
+    VoterAdded,
+    VoterRemoved,
     /// The response is ignored.
     Discard,
 }

@@ -13,7 +13,7 @@
 //! | is not stalled, and the metadata has another directory | its directory; it joins the ISR as any follower does |
 //! | has just got its directory back, and there is no leader | its directory again |
 //!
-//! The last row is for a replica that was the last member after all. The controller elects before it applies the new
+//! The last row is for a replica that was the last member after all, or whose directory has a new id. The controller elects before it applies the new
 //! directory, so only the second report makes it the leader.
 
 use klamm_base::Uuid;
@@ -37,7 +37,9 @@ impl Replica<'_> {
         if self.partition.is_stalled() {
             return self.may_leave().then_some(LOST);
         }
-        let was_lost = before.is_some_and(|before| before.directory(self.node_id) == Some(LOST));
+        let was_lost = before.is_some_and(|before| {
+            before.directory(self.node_id).is_some_and(|it| it != self.partition.directory.id)
+        });
         let is_due = !self.is_known() || (was_lost && !self.registration.has_leader());
         is_due.then_some(self.partition.directory.id)
     }

@@ -187,6 +187,7 @@ impl MetadataFetcher {
         let is_possible = self.leader.is_some() && !self.has_reconnected;
         if is_possible {
             (self.has_reconnected, self.is_in_flight, self.next) = (true, false, now);
+            self.leader_high_watermark = None;
         }
         is_possible
     }
@@ -255,7 +256,7 @@ impl MetadataFetcher {
     /// The request has no response, or an error: the next one goes to another controller after the backoff.
     pub fn failed(&mut self, now: Mono) {
         (self.has_reconnected, self.is_in_flight) = (false, false);
-        self.leader = None;
+        (self.leader, self.leader_high_watermark) = (None, None);
         self.snapshot = None;
         self.next_controller = (self.next_controller + 1) % self.controllers.len().max(1);
         self.next = now.plus_ms(self.retry_backoff_ms);

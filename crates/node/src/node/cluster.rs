@@ -36,6 +36,7 @@ impl Node {
     /// Passes a response to its recipient. Blocks only for replication, when logs have to be truncated.
     /// The caller must check for pending work afterwards, as after every call.
     pub fn deliver(&self, recipient: Recipient, response: PeerResponse, now: Now) {
+        let events = &self.broker.common.host.events;
         match recipient {
             Recipient::Caller(slot) => slot.fill(response),
             Recipient::Lifecycle => self.deliver_to_lifecycle(response, now),
@@ -44,6 +45,12 @@ impl Node {
             Recipient::IsrChanges => self.broker.replicas.deliver_isr_changes(response, now),
             Recipient::Marker(request) => {
                 self.broker.coordinators.transactions.markers.responded(request, response);
+            }
+            Recipient::VoterAdded => {
+                drop(events.read::<klamm_wire::AddRaftVoterRequest>(response, |it| it.error_code))
+            }
+            Recipient::VoterRemoved => {
+                drop(events.read::<klamm_wire::RemoveRaftVoterRequest>(response, |it| it.error_code))
             }
             Recipient::Discard => {}
             Recipient::CreatedTopics(requested) => {
@@ -66,7 +73,10 @@ impl Node {
             Recipient::ReportedVoter { epoch } => {
                 self.broker.metadata.deliver_reported_voter(epoch, response)
             }
-            Recipient::Resignation => self.broker.metadata.deliver_resignation(),
+            Recipient::Resignation => {
+                let _ = events.read::<klamm_wire::EndQuorumEpochRequest>(response, |it| it.error_code);
+                self.broker.metadata.deliver_resignation();
+            }
             Recipient::ControllerRegistration => self.deliver_controller_registration(response, now),
             Recipient::Assignments => self.deliver_assignments(response, now),
         }

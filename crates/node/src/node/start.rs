@@ -215,6 +215,13 @@ impl Node {
     }
 
     fn open_partitions(&self, now: Now) {
+        if let Some(topics) =
+            klamm_metadata::tiered_topics(&self.broker.common.image.get(), self.broker.common.node_id)
+        {
+            self.restore_markers(&mut Wakes::default());
+            *self.start_fault.lock() = Some(StartFault::Tiered(topics));
+            return;
+        }
         let Some(Starting { directories, markers, workers, .. }) = self.starting.lock().take() else {
             return;
         };

@@ -108,7 +108,7 @@ impl Node {
 
     /// Writes the clean-shutdown markers again that the start has removed, if the broker stops before it opens the logs.
     /// Otherwise the next start would have to recover all of them.
-    fn restore_markers(&self, wakes: &mut Wakes) {
+    pub(super) fn restore_markers(&self, wakes: &mut Wakes) {
         let Some(starting) = self.starting.lock().take() else { return };
         let Some(epoch) = self.registered_epoch() else { return };
         for (directory, is_clean) in self.broker.replicas.directories.iter().zip(starting.markers.clean) {

@@ -26,10 +26,11 @@ impl Doubt {
     }
 
     pub fn has_begun(&self) -> bool {
-        self.holds(Mono::ZERO)
+        self.until() > Mono::ZERO
     }
 
-    pub fn holds(&self, now: Mono) -> bool {
-        now.0 < self.0.load(Ordering::Acquire)
+    /// When the doubt ends at the latest; in the past if there is none.
+    pub fn until(&self) -> Mono {
+        Mono(self.0.load(Ordering::Acquire))
     }
 }

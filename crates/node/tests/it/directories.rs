@@ -314,3 +314,16 @@ fn a_cordoned_directory_gets_no_new_partitions() {
     create_topic(&mut sim, &mut client, "t", 2, &[]);
     assert_eq!(places(&sim), [vec![], vec!["t-0", "t-1"], vec![]] as [Vec<&str>; 3]);
 }
+
+#[test]
+fn the_only_controller_does_not_begin_a_new_cluster_over_its_partitions() {
+    let klamm_sim::Script { mut sim, .. } = klamm_sim::Script::with_configs("t", 1, &[]);
+    sim.kill();
+    let disk = sim.machine.disk.clone();
+    let files = disk.image(Path::new("/data/__cluster_metadata-0")).into_keys();
+    files
+        .filter(|file| file.extension().is_some_and(|it| it == "log"))
+        .for_each(|file| disk.remove_file(&file).unwrap());
+    let fault = sim.start().expect_err("the topic would be unknown").to_string();
+    assert!(fault.contains("although this node has partitions"), "{fault}");
+}

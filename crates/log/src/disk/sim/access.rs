@@ -299,10 +299,10 @@ impl DiskFile for SimFile {
         self.sync_data()
     }
 
-    fn drop_clean_pages(&self) -> io::Result<()> {
+    fn write_lost_pages(&self) -> io::Result<()> {
         self.with(Access::Look, |state| {
             if state.inodes[self.inode].has_lost_pages {
-                state.inode(self.inode).drop_clean_pages();
+                state.inode(self.inode).write_lost_pages();
             }
             Ok(())
         })

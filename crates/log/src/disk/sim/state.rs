@@ -307,12 +307,9 @@ impl Inode {
         self.pending.clear();
     }
 
-    /// The length stays, with zeros in place of lost bytes.
-    pub(super) fn drop_clean_pages(&mut self) {
-        let mut content = self.durable.clone();
-        self.pending.iter().for_each(|op| apply_file(&mut content, op));
-        set_len(&mut content, self.current.len());
-        (self.current, self.has_lost_pages) = (content, false);
+    pub(super) fn write_lost_pages(&mut self) {
+        (self.durable, self.has_lost_pages) = (self.current.clone(), false);
+        self.pending.clear();
     }
 }
 

@@ -17,6 +17,7 @@ struct Scene {
     unclean_shutdown: Option<i32>,
     level: i16,
     elr_enabled: bool,
+    report: fn(i32) -> Report,
 }
 
 /// Replicas 1, 2, 3, all in sync and alive, led by 1, two of them needed; ELR is on.
@@ -43,6 +44,7 @@ fn scene() -> Scene {
         unclean_shutdown: None,
         level: MetadataVersion::LATEST.level(),
         elr_enabled: true,
+        report: |_| Report::Never,
     }
 }
 
@@ -70,7 +72,7 @@ impl Scene {
                 removing: vec![],
             }),
             is_acceptable_leader: &|id| self.alive.contains(&id),
-            report: &|_| Report::Never,
+            report: &self.report,
             default_directory: &|_| directory_id::UNASSIGNED,
         }
         .build();
@@ -84,6 +86,26 @@ impl Scene {
     fn after(&self) -> PartitionRegistration {
         let record = self.record().expect("something changes");
         self.partition.merge(&record).expect("sound")
+    }
+}
+
+#[test]
+fn a_longer_log_that_commits_alone_leaves_no_replica_eligible() {
+    use crate::controller::log_reports::{LogState, ReportedLog};
+    let partition =
+        PartitionRegistration { isr: vec![], elr: vec![2], leader: NO_LEADER, ..scene().partition };
+    let report = |id: i32| {
+        Report::Log(ReportedLog {
+            last_epoch: 3,
+            end_offset: 9 - i64::from(id),
+            state: LogState::Crashed,
+            waited_ms: 0,
+        })
+    };
+    for (min_isr, elr) in [(1, vec![]), (2, vec![2])] {
+        let after =
+            Scene { partition: partition.clone(), target_isr: vec![], min_isr, report, ..scene() }.after();
+        assert_eq!((after.leader, after.isr, after.elr), (1, vec![1], elr));
     }
 }
 

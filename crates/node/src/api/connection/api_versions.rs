@@ -34,6 +34,13 @@ pub const API: Api = Api {
 /// First version with the client's software and with features.
 const FEATURES: i16 = 3;
 
+/// Versions of forwarded requests since Kafka 3.9, with the first metadata.version of their release: 4.0, 4.1 and 4.2.
+const NEWER_VERSIONS: [(ApiKey, i16, i16); 3] = [
+    (ApiKey::UpdateFeatures, 2, 22),
+    (ApiKey::AlterPartitionReassignments, 1, 26),
+    (ApiKey::AddRaftVoter, 1, 28),
+];
+
 pub fn handle(
     metadata: &MetadataManager,
     context: &RequestContext,
@@ -42,11 +49,13 @@ pub fn handle(
     if let Err(error) = check(&metadata.common, context, &request) {
         return ApiVersionsResponse { error_code: error.code(), ..ApiVersionsResponse::default() };
     }
-    let api_keys = advertised(context.connection.role);
+    let (mut api_keys, image) = (advertised(context.connection.role), metadata.common.image.get());
+    if context.connection.role == ListenerRole::Broker {
+        limit_to_controllers(&mut api_keys, &image);
+    }
     if context.api_version < FEATURES {
         return ApiVersionsResponse { api_keys, ..ApiVersionsResponse::default() };
     }
-    let image = metadata.common.image.get();
     ApiVersionsResponse {
         api_keys,
         supported_features: supported_features(context.api_version),
@@ -98,6 +107,16 @@ fn advertised(role: ListenerRole) -> Vec<ApiVersion> {
     static ROWS: [OnceLock<Vec<ApiVersion>>; 2] = [OnceLock::new(), OnceLock::new()];
     let rows = || TABLE.iter().filter(|api| api.listeners.serve(role)).map(|api| row(api, role)).collect();
     ROWS[usize::from(role == ListenerRole::Broker)].get_or_init(rows).clone()
+}
+
+/// Removes the versions of forwarded requests that some controller lacks. Its highest metadata.version shows its release.
+fn limit_to_controllers(rows: &mut [ApiVersion], image: &ImageView) {
+    let levels =
+        image.cluster.controllers().filter_map(|it| Some(it.supported_features.get("metadata.version")?.1));
+    let oldest = levels.min().unwrap_or(i16::MAX);
+    for (key, version, _) in NEWER_VERSIONS.into_iter().filter(|(_, _, level)| oldest < *level) {
+        rows.iter_mut().filter(|row| row.api_key == key.key()).for_each(|row| row.max_version = version - 1);
+    }
 }
 
 fn row(api: &Api, role: ListenerRole) -> ApiVersion {

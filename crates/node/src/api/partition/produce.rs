@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_base::{ErrorCode, SortedSet, TopicIdPartition};
+use klamm_base::{ErrorCode, Mono, SortedSet, TopicIdPartition};
 use klamm_records::{BatchHeader, RecordErrors, Scratch};
 use klamm_replica::Acks;
 use klamm_wire::produce::{
@@ -84,9 +84,10 @@ pub async fn handle(
     context: &RequestContext,
     request: ProduceRequest,
 ) -> Produced {
+    let doubt_ends = replicas.doubt.until();
     let acks = match request.acks {
         0 => Ok(Acks::None),
-        1 if replicas.doubt.holds(context.now.mono) => Ok(Acks::LeaderInDoubt),
+        1 if context.now.mono < doubt_ends => Ok(Acks::LeaderInDoubt),
         1 => Ok(Acks::Leader),
         -1 => Ok(Acks::All),
         _ => Err(ErrorCode::InvalidRequiredAcks),
@@ -105,7 +106,7 @@ pub async fn handle(
             append.append_slow(acks).await;
             append.settle();
             replicas.partitions.bound_producers_at_once();
-            append.wait(acks, request.timeout_ms).await;
+            append.wait(acks, context.now.mono.plus_ms(request.timeout_ms.into()), doubt_ends).await;
         }
     }
     append.add_current_leaders();
@@ -369,10 +370,17 @@ impl<'a> Appending<'a> {
     }
 
     /// Waits until all appends have ended, and writes the errors of failed ones into the response.
-    async fn wait(&mut self, acks: Acks, timeout_ms: i32) {
+    async fn wait(&mut self, acks: Acks, timeout: Mono, doubt_ends: Mono) {
         let timed_out = match self.gather.is_complete() {
             true => Vec::new(),
-            false => self.wait_for_parts(acks, timeout_ms).await,
+            // When the doubt ends, it suffices that the leader has the records.
+            false if acks == Acks::LeaderInDoubt && doubt_ends < timeout => {
+                self.wait_for_parts(Acks::Leader, Some(doubt_ends)).await
+            }
+            false => {
+                self.wait_for_parts(acks, matches!(acks, Acks::All | Acks::LeaderInDoubt).then_some(timeout))
+                    .await
+            }
         };
         // Also without a wait: another thread may have failed an append since it was made.
         for (part, error) in self.gather.take_failed().into_iter().chain(timed_out) {
@@ -387,14 +395,10 @@ impl<'a> Appending<'a> {
     }
 
     /// Returns the appends that have not ended in time, with their errors.
-    async fn wait_for_parts(&self, acks: Acks, timeout_ms: i32) -> Vec<(u32, ErrorCode)> {
+    async fn wait_for_parts(&self, acks: Acks, deadline: Option<Mono>) -> Vec<(u32, ErrorCode)> {
         let places = Places { acks, gather: &self.gather, parts: &self.parts };
-        let is_slow = matches!(acks, Acks::All | Acks::LeaderInDoubt)
-            && self.parts.iter().any(|part| part.target.has_followers());
-        let deadline = is_slow.then(|| {
-            let at = self.context.now.mono.plus_ms(timeout_ms.into());
-            self.replicas.common.host.timers.arm(at, self.gather.clone())
-        });
+        let deadline = deadline.filter(|_| self.parts.iter().any(|part| part.target.has_followers()));
+        let deadline = deadline.map(|at| self.replicas.common.host.timers.arm(at, self.gather.clone()));
         self.gather.wait().await;
         drop(deadline);
         places.take_back()

@@ -12,7 +12,6 @@ use klamm_wire::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, ApiKey};
 
 use crate::broker::Coordinators;
 use crate::coordinators::TRANSACTION_STATE_TOPIC;
-use crate::host::events::AuthorizerEvent;
 use crate::host::peers::{Channel, Peer, REQUEST_TIMEOUT_MS};
 use crate::waiting::gather::Gather;
 
@@ -197,14 +196,13 @@ impl Membership {
                 .peers
                 .call(to.clone(), REQUEST_TIMEOUT_MS, self.request(protocol))
                 .await;
+            coordinators
+                .common
+                .host
+                .events
+                .check(ApiKey::AddPartitionsToTxn, response.as_ref().map(|it| it.error_code));
             let errors = match response {
-                Ok(response) => {
-                    let error = ErrorCode::from_code(response.error_code);
-                    AuthorizerEvent::of_response(ApiKey::AddPartitionsToTxn, error)
-                        .into_iter()
-                        .for_each(|it| coordinators.common.log(it));
-                    MembershipErrors::of_message(response)
-                }
+                Ok(response) => MembershipErrors::of_message(response),
                 Err(_) => MembershipErrors::Same(ErrorCode::NetworkException),
             };
             // A coordinator of Kafka does not wait.

@@ -131,7 +131,7 @@ impl MetadataManager {
                     // This voter has to copy the record before it is committed.
                     ack_when_committed: false,
                 };
-                self.common.host.peers.send(to, timeout_ms, request, Recipient::Discard);
+                self.common.host.peers.send(to, timeout_ms, request, Recipient::VoterAdded);
             }
             VoterChange::Remove(old) => {
                 let request = RemoveRaftVoterRequest {
@@ -139,7 +139,7 @@ impl MetadataManager {
                     voter_id: old.id,
                     voter_directory_id: old.directory_id_or_zero(),
                 };
-                self.common.host.peers.send(to, timeout_ms, request, Recipient::Discard);
+                self.common.host.peers.send(to, timeout_ms, request, Recipient::VoterRemoved);
             }
             VoterChange::Update(node) => {
                 let listener = |(name, host, port)| update_raft_voter::Listener { name, host, port };

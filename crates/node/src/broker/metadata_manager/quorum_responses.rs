@@ -12,12 +12,17 @@ use crate::host::peers::{Peer, PeerFault, PeerResponse};
 
 impl MetadataManager {
     pub fn deliver_reported_voter(&self, epoch: i32, response: PeerResponse) {
-        let is_done =
-            match self.common.host.events.read::<UpdateRaftVoterRequest>(response, |it| it.error_code) {
-                Ok(response) => response.error_code == ErrorCode::None.code(),
-                // A leader before Kafka 3.9 does not need the report.
-                Err(fault) => fault == PeerFault::UnsupportedVersion,
-            };
+        // With static voters, leaders before Kafka 4.1 do not need the report.
+        let error_code = |it: &klamm_wire::UpdateRaftVoterResponse| match ErrorCode::from_code(it.error_code)
+        {
+            ErrorCode::UnsupportedVersion => 0,
+            _ => it.error_code,
+        };
+        let is_done = match self.common.host.events.read::<UpdateRaftVoterRequest>(response, error_code) {
+            Ok(response) => error_code(&response) == 0,
+            // A leader before Kafka 3.9 does not need the report.
+            Err(fault) => fault == PeerFault::UnsupportedVersion,
+        };
         self.raft.answered(is_done.then_some(Event::Reported { epoch }));
     }
 
@@ -34,6 +39,7 @@ impl MetadataManager {
             Ok(response) => {
                 let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
                 let Some(partition) = partition else { return };
+                self.common.host.events.check(klamm_wire::ApiKey::Vote, Ok(partition.error_code));
                 let (leader_epoch, leader_id) = (partition.leader_epoch, partition.leader_id);
                 let seen = Event::LeaderSeen {
                     epoch: leader_epoch,
@@ -70,6 +76,9 @@ impl MetadataManager {
             return;
         };
         let partitions = response.topics.into_iter().flat_map(|topic| topic.partitions);
+        let partitions = partitions.inspect(|it| {
+            self.common.host.events.check(klamm_wire::ApiKey::BeginQuorumEpoch, Ok(it.error_code))
+        });
         let seen = partitions.map(|partition| Event::LeaderSeen {
             epoch: partition.leader_epoch,
             leader_id: (partition.leader_id >= 0).then_some(partition.leader_id),

@@ -114,6 +114,10 @@ impl fmt::Display for MetadataEvent {
                 f,
                 "the active controller is node {controller}, but controller.quorum.voters contains only {voters:?}"
             ),
+            MetadataEvent::WithoutVote { own, voters } if voters.is_empty() => write!(
+                f,
+                "this controller, {own}, has no vote in the quorum until it is added; known voters: []. It waits for a running controller; in a new cluster, empty the directories of one and format them with --standalone"
+            ),
             MetadataEvent::WithoutVote { own, voters } => {
                 let voters: Vec<String> = voters.iter().map(ToString::to_string).collect();
                 write!(
@@ -124,7 +128,7 @@ impl fmt::Display for MetadataEvent {
             }
             MetadataEvent::WithoutVoters { own } => write!(
                 f,
-                "this controller, {own}, has no vote: controller.quorum.voters is not set, and its metadata log, at kraft.version=0, does not contain the voters. If no controller becomes active: in a new cluster, format one of them with --standalone; otherwise set it again on all controllers, because `kafka-features upgrade --feature kraft.version=1` must come first"
+                "this controller, {own}, has no vote: controller.quorum.voters is not set, and its metadata log, at kraft.version=0, does not contain the voters. If no controller becomes active, set it again on all controllers; `kafka-features upgrade --feature kraft.version=1` must come first"
             ),
             MetadataEvent::ControllerLost { why } => {
                 write!(

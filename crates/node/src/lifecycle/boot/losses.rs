@@ -16,8 +16,10 @@ pub struct Found<'a> {
     pub recovery: &'a Recovery,
     pub is_clean: bool,
     pub is_durable: bool,
-    /// The log ends before its recovery point or high watermark.
-    pub is_short: bool,
+    pub end: i64,
+    /// From the checkpoints.
+    pub recovery_point: i64,
+    pub high_watermark: i64,
     /// Segments of its log directory that the write-ahead log knows are missing.
     pub has_removed_segments: bool,
 }
@@ -28,18 +30,30 @@ impl Found<'_> {
         let why = truncated.as_ref().map(|cut| cut.why);
         let is_torn = matches!(why, Some(Malformed::BadBatch { why: BatchFault::Truncated { .. }, .. }));
         let is_damaged = *dropped_segments > 0 || (why.is_some() && !is_torn);
+        let was_synced = if self.is_durable || self.is_clean { self.high_watermark } else { 0 };
+        let is_short = self.end < was_synced.max(self.recovery_point);
         match () {
-            () if self.is_short || *restarted_at_log_start || (self.is_durable && is_damaged) => {
-                LogState::Lost
-            }
+            () if is_short || *restarted_at_log_start || (self.is_durable && is_damaged) => LogState::Lost,
             () if self.is_durable && (is_torn || self.has_removed_segments) => LogState::Torn,
+            // As after most power failures.
+            () if self.end < self.high_watermark => LogState::Torn,
             () if self.is_clean => LogState::Complete,
             () => LogState::Crashed,
         }
     }
 }
 
-/// Adds the missing replicas and the losses of earlier starts, and stores all before the controller learns of them. If
+/// Reads the losses of earlier starts.
+pub fn begin(directories: &Directories, broker: &Broker, image: &MetadataImage) -> Result<(), StartFault> {
+    let log_dir = &directories.metadata.log_dir;
+    match broker.replicas.log_states.read(log_dir, image) {
+        Err(fault @ LogFault::Malformed { .. }) => broker.common.log(StorageEvent::CheckpointReset { fault }),
+        read => read.map_err(|fault| start_fault(log_dir.path(), fault))?,
+    }
+    Ok(())
+}
+
+/// Adds the missing replicas, and stores all before the controller learns of them. If
 /// some directory has failed, it may have the missing replicas.
 pub fn finish(
     directories: &Directories,
@@ -48,10 +62,6 @@ pub fn finish(
     some_failed: bool,
 ) -> Result<(), StartFault> {
     let (states, log_dir) = (&broker.replicas.log_states, &directories.metadata.log_dir);
-    match states.read(log_dir, image) {
-        Err(fault @ LogFault::Malformed { .. }) => broker.common.log(StorageEvent::CheckpointReset { fault }),
-        read => read.map_err(|fault| start_fault(log_dir.path(), fault))?,
-    }
     let (node_id, mut replicas) = (broker.common.node_id, Vec::new());
     for topic in image.topics.iter() {
         for (index, it) in

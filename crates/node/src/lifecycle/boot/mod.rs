@@ -33,7 +33,26 @@ pub fn load_metadata(
     now: Now,
 ) -> Result<load::Loaded, StartFault> {
     let directory = &directories.metadata;
-    load::load(&Load { directory, settings, now }).map_err(|fault| metadata_fault(directory, fault))
+    let loaded =
+        load::load(&Load { directory, settings, now }).map_err(|fault| metadata_fault(directory, fault))?;
+    let is_only_voter =
+        settings.identity.is_controller && loaded.raft.has_vote() && loaded.raft.other_voters().is_empty();
+    // It would begin a new cluster, in which all partitions are unknown.
+    if is_only_voter
+        && loaded.raft.position().end.offset == 0
+        && directories.data().iter().any(|it| has_partitions(it))
+    {
+        return Err(metadata_fault(directory, LoadFault::Missing));
+    }
+    Ok(loaded)
+}
+
+fn has_partitions(directory: &Directory) -> bool {
+    let found = directory.log_dir.partition_names().unwrap_or_default();
+    found.iter().any(|it| {
+        it.kind == klamm_log::DirKind::Live
+            && &*it.topic_partition.topic != crate::metadata::raft_client::metadata_log::METADATA_TOPIC
+    })
 }
 
 pub fn metadata_fault(directory: &Directory, fault: LoadFault) -> StartFault {

@@ -61,12 +61,13 @@ pub fn open(
     now: Now,
 ) -> Result<Findings, StartFault> {
     let (mut failed, mut short, image) = (Vec::new(), Vec::new(), broker.common.image.get());
-    if let Some(topics) = klamm_metadata::tiered_topics(&image, broker.common.node_id) {
-        return Err(StartFault::Tiered(topics));
-    }
+    losses::begin(directories, broker, &image)?;
     for (directory, clean) in directories.data().iter().zip(&markers.clean) {
         let opening = Opening { directory, clean: *clean, broker, image: &image, deletion_queue, now };
-        match opening.open_all(markers.previous_broker_epoch, workers) {
+        let opened = opening.open_all(markers.previous_broker_epoch, workers);
+        // The next start would not find what this one has cut off. `losses::finish` reports a failure.
+        let _ = broker.replicas.log_states.write(&directories.metadata.log_dir, &image);
+        match opened {
             Ok(found) => short.extend(found),
             Err(Refused::Fault(fault)) if can_go_on(directories, directory, &fault) => {
                 failed.push(DirectoryFault { directory: directory.clone(), fault });
@@ -315,8 +316,9 @@ impl Opening<'_> {
                 recovery: &recovery,
                 is_clean: self.clean && was_here,
                 is_durable: acknowledge(&config) == Acknowledge::Durable,
-                is_short: log.ends().written.offset
-                    < of(recovery_points).max(of(&checkpoints.high_watermarks)),
+                end: log.ends().written.offset,
+                recovery_point: of(recovery_points),
+                high_watermark: of(&checkpoints.high_watermarks),
                 has_removed_segments: self.directory.log_dir.replayed().is_some_and(|it| it.removed > 0),
             };
             broker.replicas.log_states.note(id, found.state());

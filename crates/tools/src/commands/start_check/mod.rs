@@ -30,6 +30,8 @@ pub struct Configuration<'a> {
     /// The file, or what replaces it, for messages.
     pub name: String,
     pub properties: &'a Properties,
+    /// Why some values of config providers are missing from the properties.
+    pub unresolved: Option<&'a str>,
     pub variables: &'a BTreeMap<String, String>,
     /// How the start formats directories that are not formatted, if it does.
     pub formats: Option<crate::commands::storage::fresh::FirstStart<'a>>,
@@ -44,7 +46,10 @@ pub struct Configuration<'a> {
 pub fn run(configuration: &Configuration<'_>, env: &mut Environment<'_>) -> io::Result<u8> {
     let mut report = Report::new(&configuration.name);
     let findings = SettingsFindings::of(configuration.properties, &[]);
-    for fault in &findings.refused {
+    configuration.unresolved.into_iter().for_each(|why| report.add(Section::Refused, &why, None));
+    for fault in
+        findings.refused.iter().filter(|it| !matches!(it, klamm_config::ConfigFault::Unresolved { .. }))
+    {
         report.add(Section::Refused, fault, fault.advice());
     }
     if let Ok(settings) = Settings::from_properties(configuration.properties, &[]) {

@@ -6,8 +6,9 @@
 //! | The settings name | New cluster | Default id | Given id |
 //! |---|---|---|---|
 //! | only this controller | founds | founds | founds |
+//! | the same with `controller.quorum.auto.join.enable`, without a marker | refused | refused | refused |
 //! | other static voters; other bootstrap servers, on a broker | refused | joins | joins |
-//! | other bootstrap servers, on a controller | refused | joins with `controller.quorum.auto.join.enable` | joins |
+//! | other bootstrap servers, on a controller | refused | joins with `controller.quorum.auto.join.enable` | joins, unless the only one may be this node |
 
 use std::fmt;
 use std::net::IpAddr;
@@ -51,6 +52,7 @@ pub struct FirstStart<'a> {
 pub enum Ambiguity {
     NoClusterId,
     NoVoters,
+    MayHaveGrown,
     /// The directory has no `meta.properties`, but a log with records.
     HasRecords {
         dir: String,
@@ -72,11 +74,21 @@ impl FirstStart<'_> {
         if let Some(marker) = self.marker.filter(|marker| disk.stat(marker).is_ok()) {
             return Err(Ambiguity::FormattedBefore { marker: marker.display().to_string() });
         }
-        let needs_voters = settings.identity.is_controller && settings.quorum.voters.is_empty();
+        let (quorum, own) = (&settings.quorum, &settings.listeners.controller);
+        let needs_voters = settings.identity.is_controller && quorum.voters.is_empty() && !quorum.auto_join;
+        // The only bootstrap server may be another name of this machine.
+        let may_be_own =
+            matches!(quorum.bootstrap_servers[..], [(_, port)] if own.iter().any(|it| it.port == port));
         match self.cluster {
-            _ if is_only_controller(settings, self.machine) => Ok(true),
+            _ if is_only_controller(settings, self.machine) => {
+                match quorum.auto_join && self.marker.is_none() {
+                    true => Err(Ambiguity::MayHaveGrown),
+                    false => Ok(true),
+                }
+            }
             Cluster::New => Err(Ambiguity::NoClusterId),
-            Cluster::Default(_) if needs_voters && !settings.quorum.auto_join => Err(Ambiguity::NoVoters),
+            Cluster::Default(_) if needs_voters => Err(Ambiguity::NoVoters),
+            Cluster::Given(_) if needs_voters && may_be_own => Err(Ambiguity::NoVoters),
             Cluster::Default(_) | Cluster::Given(_) => Ok(false),
         }
     }
@@ -163,6 +175,9 @@ impl fmt::Display for Ambiguity {
             Ambiguity::NoVoters => {
                 f.write_str("the log directories are empty, and the first voters of the quorum are unknown")
             }
+            Ambiguity::MayHaveGrown => {
+                f.write_str("the log directories are empty, and other controllers may have joined this one")
+            }
             Ambiguity::HasRecords { dir } => write!(f, "{dir} has records, but no meta.properties"),
             Ambiguity::FormattedBefore { marker } => {
                 write!(f, "the log directories are empty, but {marker} shows that this node has run before")
@@ -177,11 +192,15 @@ impl Ambiguity {
         match self {
             Ambiguity::NoClusterId => {
                 "if a disk is not mounted, mount it; otherwise set CLUSTER_ID to the id of the cluster, or run klamm \
-                 kafka-storage format"
+                 kafka-storage format. If the bootstrap server is this node, put its address into advertised.listeners"
             }
             Ambiguity::NoVoters => {
-                "set CLUSTER_ID to join a cluster; for a new one, set controller.quorum.voters \
-                 (KAFKA_CONTROLLER_QUORUM_VOTERS), or run klamm kafka-storage format --standalone first"
+                "to join a cluster, set controller.quorum.auto.join.enable=true; for a new one, put the only bootstrap server \
+                 into advertised.listeners, set controller.quorum.voters (KAFKA_CONTROLLER_QUORUM_VOTERS), or run klamm \
+                 kafka-storage format --standalone first"
+            }
+            Ambiguity::MayHaveGrown => {
+                "add them to controller.quorum.bootstrap.servers; for a new cluster, run klamm kafka-storage format --standalone"
             }
             Ambiguity::HasRecords { .. } => {
                 "restore that file, or run klamm kafka-storage format with the id of the cluster"
@@ -223,9 +242,14 @@ mod tests {
         for own in [(voters, "1@any:9093"), (servers, "localhost:9093"), (servers, "HERE:9093")] {
             assert_eq!(plans(&[own]), [Some(true); 3], "{own:?}");
         }
-        for others in ["there:9093", "here:9093,there:9093", "localhost:9094"] {
+        for others in ["here:9093,there:9093", "localhost:9094"] {
             assert_eq!(plans(&[(servers, others)]), [None, None, Some(false)], "{others}");
         }
+        assert_eq!(plans(&[(servers, "alias:9093")]), [None; 3]);
+        assert_eq!(
+            plans(&[(servers, "here:9093"), ("controller.quorum.auto.join.enable", "true")]),
+            [None; 3]
+        );
         let broker =
             [(servers, "localhost:9093"), ("process.roles", "broker"), ("listeners", "PLAINTEXT://:9092")];
         let joining = [(servers, "there:9093"), ("controller.quorum.auto.join.enable", "true")];

@@ -100,5 +100,8 @@ fn settings(matches: &Matches) -> Result<Settings, StorageFault> {
         std::fs::read(path).map_err(|source| StorageFault::Config { path: path.to_string(), source })?;
     let resolved = klamm_client_core::properties::Resolved::of(&parse_properties(&text)?)
         .map_err(StorageFault::Provider)?;
-    Ok(Settings::for_tool(&resolved.properties)?)
+    Settings::for_tool(&resolved.properties).map_err(|fault| match resolved.hide(&fault.to_string()) {
+        hidden if hidden != fault.to_string() => StorageFault::Provider(hidden),
+        _ => fault.into(),
+    })
 }

@@ -58,11 +58,8 @@ impl Findings {
     pub fn of(file: &[u8], check_files: fn(&Settings) -> Vec<String>) -> Result<Findings, MalformedEscape> {
         let (properties, entries) = (parse_properties(file)?, entries(file));
         let lines: Lines = entries.iter().map(|entry| (&*entry.name, entry.line)).collect_by_inserting();
-        let (resolved, unresolved) = match Resolved::of(&properties) {
-            Ok(resolved) => (resolved, None),
-            Err(message) => (Resolved::default(), Some(message)),
-        };
-        let properties = if unresolved.is_none() { resolved.properties.clone() } else { properties };
+        let (resolved, unresolved) = Resolved::as_far_as_possible(&properties);
+        let properties = resolved.properties.clone();
         let mut found = SettingsFindings::of(&properties, &[]);
         found.refused.retain(|fault| !matches!(fault, ConfigFault::Unresolved { .. }));
         let mut problems: Vec<_> = found.refused.iter().map(|fault| problem(fault, &lines)).collect();
