@@ -96,6 +96,7 @@ mod tests {
         let file = [
             ("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:SSL"),
             ("authorizer.class.name", "com.example.Authorizer"),
+            ("config.providers", "file"),
             ("client.quota.callback.class", "com.example.Quotas"),
             ("create.topic.policy.class.name", "com.example.Policy"),
             ("principal.builder.class", "com.example.Principals"),
@@ -113,17 +114,12 @@ mod tests {
             ("num.partitions", "many"),
             ("controller.quorum.voters", "me"),
             ("log.retention.ms", "0"),
-            ("client.quota.callback.class", "com.example.Quotas"),
+            ("config.providers", "file"),
             ("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:SSL"),
         ];
         assert_named(
             &file,
-            &[
-                "num.partitions",
-                "controller.quorum.voters",
-                "client.quota.callback.class",
-                "listener PLAINTEXT",
-            ],
+            &["num.partitions", "controller.quorum.voters", "config.providers", "listener PLAINTEXT"],
         );
     }
 

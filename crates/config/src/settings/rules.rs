@@ -193,6 +193,14 @@ pub(super) fn refused_values(values: &Values) -> Vec<ConfigFault> {
         }
         _ => None,
     });
+    let lacks_class = |name: &String| !values.is_set(&format!("config.providers.{name}.class"));
+    let refusal = crate::definition::Refusal {
+        reason: "a provider has no class",
+        advice: "set config.providers.NAME.class for each name, or remove the name",
+    };
+    let classless = values.list("config.providers").iter().any(lacks_class);
+    let refused =
+        refused.chain(classless.then_some(ConfigFault::Refused { name: "config.providers", refusal }));
     let unresolved =
         crate::with_variables(values.originals()).map(|name| ConfigFault::Unresolved { name: name.clone() });
     selector

@@ -312,5 +312,5 @@ fn records_survive_that_are_committed_after_a_failed_sync_and_a_restart() {
     subject.disk.kill();
     let (mut subject, _) = subject.reopen(false);
     commit(&mut subject, "after").unwrap();
-    assert_eq!(surviving(&subject), ["first", "after"]);
+    assert_eq!(surviving(&subject), ["first", &"large".repeat(60_000), "after"]);
 }

@@ -39,7 +39,7 @@ pub fn load_metadata(
         settings.identity.is_controller && loaded.raft.has_vote() && loaded.raft.other_voters().is_empty();
     // It would begin a new cluster, in which all partitions are unknown.
     if is_only_voter
-        && loaded.raft.position().end.offset == 0
+        && loaded.images.latest().provenance.last_contained_offset < 0
         && directories.data().iter().any(|it| has_partitions(it))
     {
         return Err(metadata_fault(directory, LoadFault::Missing));

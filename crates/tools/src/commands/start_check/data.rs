@@ -74,18 +74,8 @@ fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Rep
     if let Some(found) = klamm_metadata::tiered_topics(image, settings.identity.node_id) {
         report.add(Section::Refused, &found, Some(&found.advice()));
     }
-    let version = image.record_options().metadata_version;
-    report.note(format!(
-        "metadata.version is {}. Klamm shares a cluster with Kafka {OLDEST_KAFKA} to 4.4, and raises no feature level.",
-        version.name()
-    ));
-    if version.level() < OLDEST_METADATA_VERSION {
-        let what = format!(
-            "metadata.version {} allows nodes before Kafka {OLDEST_KAFKA}, the oldest supported version",
-            version.name()
-        );
-        let advice = format!("upgrade all nodes, then run kafka-features upgrade --metadata {OLDEST_KAFKA}");
-        report.add(Section::Data, &what, Some(&advice));
+    if image.provenance.last_contained_offset >= 0 {
+        examine_version(image, report);
     }
     for found in not_applied(image, settings) {
         report.add(Section::Data, &found, Some(&found.advice()));
@@ -99,6 +89,22 @@ fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Rep
     }
     let names: Vec<String> = stored.without_effect.iter().map(|name| format!("{name} (stored)")).collect();
     report.names(Section::WithoutEffect, &names);
+}
+
+fn examine_version(image: &MetadataImage, report: &mut Report) {
+    let version = image.record_options().metadata_version;
+    report.note(format!(
+        "metadata.version is {}. Klamm shares a cluster with Kafka {OLDEST_KAFKA} to 4.4, and raises no feature level.",
+        version.name()
+    ));
+    if version.level() < OLDEST_METADATA_VERSION {
+        let what = format!(
+            "metadata.version {} allows nodes before Kafka {OLDEST_KAFKA}, the oldest supported version",
+            version.name()
+        );
+        let advice = format!("upgrade all nodes, then run kafka-features upgrade --metadata {OLDEST_KAFKA}");
+        report.add(Section::Data, &what, Some(&advice));
+    }
 }
 
 fn examine_groups(
