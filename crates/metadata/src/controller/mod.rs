@@ -17,7 +17,7 @@
 //!   `periodic_elections`, `producer_ids`, `reassignments`, `configs`: one concern each
 //! - [`security`]: ACLs, quotas, SCRAM users and delegation tokens
 //! - [`elections_outside_isr`]: finds the elections that may have lost records
-//! - `log_reports`, `best_replica`: elections after all replicas have failed
+//! - `log_reports`: what brokers know about partitions without a leader
 //! - `fencing`, `leadership`, `partition_change`, `reassignment`, `assignment`: code that several of them use
 //!
 //! Kafka: `QuorumController` and its control managers.
@@ -25,7 +25,6 @@
 mod activation;
 mod alter_partition;
 mod assignment;
-mod best_replica;
 mod broker_registration;
 mod configs;
 mod controller_registration;

@@ -47,9 +47,7 @@ pub fn work_off(
                     (directory.clone(), fault)
                 })?;
             }
-            let directory = broker.metadata.raft.directory();
-            let written = broker.replicas.log_states.write(&directory.log_dir, &broker.common.image.get());
-            written.map_err(|fault| (directory, fault))?;
+            write_log_states(broker)?;
         }
         Job::CheckpointWal => {
             for directory in good().filter(|it| !it.is_slow(now.mono)) {
@@ -87,20 +85,25 @@ pub fn work_off(
             }
         }
         Job::Scrub => has_more = scrubber.turn(broker, now),
-        Job::RemoveDeleted => {
-            deletion_queue.begin(now.mono);
-            for _ in 0..AT_A_TIME {
-                if broker.common.is_stopping.load(Ordering::Relaxed) {
-                    return Ok(false);
-                }
-                let removed = deletion_queue.turn(now.mono, FILES_AT_A_TIME).transpose()?;
-                if removed != Some(true) {
-                    break;
-                }
-            }
-        }
+        Job::RemoveDeleted => remove_deleted(broker, deletion_queue, now)?,
     }
     Ok(has_more)
+}
+
+fn remove_deleted(broker: &Broker, deletion_queue: &DeletionQueue, now: Now) -> Result<(), Failed> {
+    deletion_queue.begin(now.mono);
+    for _ in (0..AT_A_TIME).take_while(|_| !broker.common.is_stopping.load(Ordering::Relaxed)) {
+        if deletion_queue.turn(now.mono, FILES_AT_A_TIME).transpose()? != Some(true) {
+            break;
+        }
+    }
+    Ok(())
+}
+
+fn write_log_states(broker: &Broker) -> Result<(), Failed> {
+    let directory = broker.metadata.raft.directory();
+    let written = broker.replicas.log_states.write(&directory.log_dir, &broker.common.image.get());
+    written.map_err(|fault| (directory, fault))
 }
 
 /// Applies retention to the logs that `is_due` selects.

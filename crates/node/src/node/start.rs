@@ -107,7 +107,7 @@ impl Node {
             let markers = markers::take(&directories, node.registered_epoch())?;
             node.lifecycle.lock().set_previous_epoch(markers.previous_broker_epoch);
             let durable_topics = match markers.previous_broker_epoch {
-                -1 => node.durable_topics(),
+                -1 => durable_topics(&node.broker),
                 _ => Vec::new(),
             };
             *node.starting.lock() = Some(Starting { directories, markers, durable_topics, workers });
@@ -266,21 +266,6 @@ impl Node {
         loader.with_images(|images| images.latest().cluster.broker(node_id).map(|broker| broker.epoch))
     }
 
-    /// The topics with replicas on this and other brokers that were durable by the metadata of the last process.
-    fn durable_topics(&self) -> Vec<Uuid> {
-        let Common { node_id, static_settings, .. } = &*self.broker.common;
-        let image = self.broker.metadata.loader.with_images(|images| images.latest().clone());
-        let (settings, _) =
-            static_settings.with_dynamic(image.configs.cluster(), image.configs.broker(*node_id));
-        let shared = image.topics.iter().filter(|topic| {
-            topic.partitions().any(|(_, it)| it.replicas.len() > 1 && it.replicas.contains(node_id))
-        });
-        let durable = shared.filter(|topic| {
-            internal_topics::topic_config(&settings, &image, &topic.name).durability == Durability::Commit
-        });
-        durable.map(|topic| topic.id).collect()
-    }
-
     /// Current phase of the broker's start or stop.
     pub fn phase(&self) -> Phase {
         self.lifecycle.lock().phase()
@@ -389,4 +374,18 @@ fn authorizer(settings: &Settings, events: &Arc<EventLog>) -> OnceLock<Box<dyn A
 
 fn request_memory(limits: &LimitSettings) -> RequestMemory {
     RequestMemory::new(limits.decoded_requests, fetch::waiting_max(limits), limits.decoded_request)
+}
+
+/// The topics with replicas on this and other brokers that were durable by the metadata of the last process.
+fn durable_topics(broker: &Broker) -> Vec<Uuid> {
+    let Common { node_id, static_settings, .. } = &*broker.common;
+    let image = broker.metadata.loader.with_images(|images| images.latest().clone());
+    let (settings, _) = static_settings.with_dynamic(image.configs.cluster(), image.configs.broker(*node_id));
+    let shared = image.topics.iter().filter(|topic| {
+        topic.partitions().any(|(_, it)| it.replicas.len() > 1 && it.replicas.contains(node_id))
+    });
+    let durable = shared.filter(|topic| {
+        internal_topics::topic_config(&settings, &image, &topic.name).durability == Durability::Commit
+    });
+    durable.map(|topic| topic.id).collect()
 }

@@ -6,21 +6,13 @@
 use klamm_base::Mono;
 use klamm_metadata::image::PartitionRegistration;
 
-use super::partition::State;
+use super::partition::{LackOfSpace, State};
 use super::{Claim, Partition};
 
 /// Time after a hand-over without fetches. The next leader may be full too, and must not hand the partition back.
 const STAYS_OUT_MS: i64 = 10_000;
 /// Minimum time between two hand-overs by one replica.
 const PAUSE_MS: i64 = 60_000;
-
-/// What lack of space has done to a replica.
-#[derive(Default)]
-pub(super) struct LackOfSpace {
-    /// It has refused records since the last check.
-    pub has_refused: bool,
-    handed_over: Option<Mono>,
-}
 
 impl LackOfSpace {
     pub(super) fn fetches_from(&self) -> Mono {

@@ -14,7 +14,6 @@ use klamm_replica::{
 };
 
 use super::directory::Directory;
-use super::full_disk::LackOfSpace;
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::idle_partitions::Watch;
 
@@ -72,6 +71,15 @@ pub(super) struct State {
     pub watch: Option<Box<Watch>>,
     pub repair: Repair,
     pub space: LackOfSpace,
+}
+
+/// What lack of space has done to a replica.
+#[derive(Default)]
+pub(super) struct LackOfSpace {
+    /// It has refused records since the last check.
+    pub has_refused: bool,
+    /// When it last gave up the leadership.
+    pub handed_over: Option<Mono>,
 }
 
 /// How far a damaged replica has left the ISR; see `lifecycle/repairs`. It fetches only with `None`.

@@ -62,7 +62,6 @@ pub use self::outcome::Outcome;
 use self::probes::Probes;
 use self::promises::Promises;
 use self::replicas::Replicas;
-use self::requests::ClientRequest;
 use self::streams::Streams;
 use self::voters::Administrator;
 use crate::machine::{Machine, Turn, WALL_MS};
@@ -509,24 +508,5 @@ impl Cluster {
         if let Some(request) = self.clients[id].request(any, &mut self.promises) {
             self.send_for_client(Caller::Client(id), request);
         }
-    }
-
-    fn send_for_client(&mut self, caller: Caller, request: ClientRequest) {
-        // UpdateRaftVoter is not served to clients of brokers.
-        let role = match caller {
-            Caller::Administrator => ListenerRole::Controller,
-            _ => ListenerRole::Broker,
-        };
-        let send = Send {
-            caller,
-            to: request.to,
-            role,
-            channel: None,
-            key: request.key,
-            version: request.version,
-            timeout_ms: CLIENT_TIMEOUT_MS,
-            body: request.body,
-        };
-        self.network.send(send, self.now.mono, &mut self.rng);
     }
 }

@@ -30,6 +30,25 @@ impl Cluster {
         Cluster::with_roles(3, 0, true, SeededRng::new(seed), is_shown).replicate()
     }
 
+    pub(super) fn send_for_client(&mut self, caller: Caller, request: super::requests::ClientRequest) {
+        // UpdateRaftVoter is not served to clients of brokers.
+        let role = match caller {
+            Caller::Administrator => klamm_node::ListenerRole::Controller,
+            _ => klamm_node::ListenerRole::Broker,
+        };
+        let send = super::network::Send {
+            caller,
+            to: request.to,
+            role,
+            channel: None,
+            key: request.key,
+            version: request.version,
+            timeout_ms: super::CLIENT_TIMEOUT_MS,
+            body: request.body,
+        };
+        self.network.send(send, self.now.mono, &mut self.rng);
+    }
+
     /// Creates the topic, and lets its clients begin.
     pub(super) fn replicate(self) -> Cluster {
         self.replicate_with(2)

@@ -12,7 +12,7 @@ use klamm_metadata::bootstrap::FormatFault;
 use klamm_tool_base::command_line::files::unreadable;
 use klamm_tool_base::exception::{CONFIG, ILLEGAL_ARGUMENT};
 
-use super::fresh::Ambiguity;
+use super::ambiguity::Ambiguity;
 use super::scram::ScramFault;
 
 #[derive(Debug)]

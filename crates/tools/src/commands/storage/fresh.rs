@@ -10,7 +10,6 @@
 //! | other static voters; other bootstrap servers, on a broker | refused | joins | joins |
 //! | other bootstrap servers, on a controller | refused | joins with `controller.quorum.auto.join.enable` | joins, unless the only one may be this node |
 
-use std::fmt;
 use std::net::IpAddr;
 use std::path::Path;
 
@@ -22,6 +21,7 @@ use klamm_metadata::bootstrap::{Format, FormatQuorum};
 use klamm_raft::VoterSet;
 use klamm_tool_base::Environment;
 
+use super::ambiguity::Ambiguity;
 use super::directories::{Directories, names};
 use super::fault::StorageFault;
 use super::format::{Request, format, only_me};
@@ -45,21 +45,6 @@ pub struct FirstStart<'a> {
     pub machine: &'a str,
     /// A file outside the log directories that shows that they have been formatted before.
     pub marker: Option<&'a Path>,
-}
-
-/// Why a start does not format empty directories.
-#[derive(Debug)]
-pub enum Ambiguity {
-    NoClusterId,
-    NoVoters,
-    MayHaveGrown,
-    /// The directory has no `meta.properties`, but a log with records.
-    HasRecords {
-        dir: String,
-    },
-    FormattedBefore {
-        marker: String,
-    },
 }
 
 impl FirstStart<'_> {
@@ -164,52 +149,6 @@ fn has_records(disk: &dyn Disk, dir: &Path) -> bool {
     let entries = |dir: &Path| disk.list(dir).unwrap_or_default().into_iter();
     let is_segment = |name: &str| name.strip_suffix(".log").is_some_and(|it| it.parse::<u64>().is_ok());
     entries(dir).any(|log| entries(&dir.join(log.name)).any(|file| is_segment(&file.name)))
-}
-
-impl fmt::Display for Ambiguity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Ambiguity::NoClusterId => {
-                f.write_str("the log directories are empty, and the settings name other controllers")
-            }
-            Ambiguity::NoVoters => {
-                f.write_str("the log directories are empty, and the first voters of the quorum are unknown")
-            }
-            Ambiguity::MayHaveGrown => {
-                f.write_str("the log directories are empty, and other controllers may have joined this one")
-            }
-            Ambiguity::HasRecords { dir } => write!(f, "{dir} has records, but no meta.properties"),
-            Ambiguity::FormattedBefore { marker } => {
-                write!(f, "the log directories are empty, but {marker} shows that this node has run before")
-            }
-        }
-    }
-}
-
-impl Ambiguity {
-    /// What to do about it.
-    pub fn advice(&self) -> &'static str {
-        match self {
-            Ambiguity::NoClusterId => {
-                "if a disk is not mounted, mount it; otherwise set CLUSTER_ID to the id of the cluster, or run klamm \
-                 kafka-storage format. If the bootstrap server is this node, put its address into advertised.listeners"
-            }
-            Ambiguity::NoVoters => {
-                "to join a cluster, set controller.quorum.auto.join.enable=true; for a new one, put the only bootstrap server \
-                 into advertised.listeners, set controller.quorum.voters (KAFKA_CONTROLLER_QUORUM_VOTERS), or run klamm \
-                 kafka-storage format --standalone first"
-            }
-            Ambiguity::MayHaveGrown => {
-                "add them to controller.quorum.bootstrap.servers; for a new cluster, run klamm kafka-storage format --standalone"
-            }
-            Ambiguity::HasRecords { .. } => {
-                "restore that file, or run klamm kafka-storage format with the id of the cluster"
-            }
-            Ambiguity::FormattedBefore { .. } => {
-                "if a disk is not mounted, mount it; if it is new, delete that file"
-            }
-        }
-    }
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 //! not in that of a hash map; `format` does not know levels that are not ready for production; of a Java stack trace, only
 //! the message is printed.
 
+pub mod ambiguity;
 pub mod directories;
 pub mod fault;
 pub mod format;

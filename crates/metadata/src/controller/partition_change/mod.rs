@@ -9,14 +9,16 @@
 //! Unclean      the same; else the first replica that is alive, which may lose records
 //! ```
 //!
-//! Outside the ISR, [`best_replica`](super::best_replica) decides instead if brokers report their logs.
+//! Outside the ISR, [`best_replica`] decides instead if brokers report their logs.
 //!
 //! Unlike in Kafka, a broker that is no longer a replica is neither in the ELR nor the last known leader.
+
+mod best_replica;
 
 use klamm_base::Uuid;
 use klamm_base::sorting::sort;
 
-use super::best_replica::Candidates;
+use self::best_replica::Candidates;
 use super::log_reports::Report;
 use super::reassignment;
 use crate::RecordOptions;

@@ -1,4 +1,4 @@
-//! Chooses the leader of a partition that has none in its ISR, by the [logs of its replicas](super::log_reports).
+//! Chooses the leader of a partition that has none in its ISR, by the [logs of its replicas](crate::controller::log_reports).
 //!
 //! *Trusted* replicas are those that Kafka would elect: the *eligible* ones, in the ELR or last in the ISR, and without these
 //! the last known leader. A trusted replica without a loss shows that the best log has all committed records.
@@ -16,8 +16,8 @@
 //! writing one of its own, so a later epoch may belong to a log that has diverged. An intact trusted log therefore yields only
 //! to logs that continue it.
 
-use super::log_reports::{LogState, Report, ReportedLog};
-use super::partition_change::Election;
+use super::Election;
+use crate::controller::log_reports::{LogState, Report, ReportedLog};
 
 /// Time for which missing replicas are awaited when those that are back may lack committed records.
 const PATIENCE_MS: i64 = 300_000;

@@ -1,0 +1,171 @@
+//! A follower copies, and truncates its log.
+
+use klamm_log::Checkpoint;
+use klamm_records::{BatchBuilder, BatchOptions, Scratch};
+use klamm_replica::ReadBound;
+
+use super::super::Read;
+use super::super::test_partition::{self, NOW, follow, lead, partition, write};
+use super::*;
+use crate::partitions::TransactionCheck;
+use crate::partitions::directory::checkpoints;
+
+/// A leader with one batch of one record in each of these epochs.
+fn leader(epochs: &[i32]) -> Arc<Partition> {
+    let leader = partition("t", test_partition::settings().topic_defaults);
+    for (epoch, value) in epochs.iter().zip(b'a'..) {
+        lead(&leader, *epoch);
+        let mut builder = BatchBuilder::new(BatchOptions::default());
+        builder.append(1_000, None, Some(&[value]), &[]).expect("a small record fits");
+        let since = leader.led_since().expect("leads");
+        leader
+            .append_as_coordinator(builder.build(&mut Scratch::new()), TransactionCheck::Nothing, since, NOW)
+            .expect("appended");
+        write(&leader);
+    }
+    leader
+}
+
+/// A message of magic 1 without a key.
+fn old_message(offset: i64, value: &[u8]) -> Vec<u8> {
+    let mut message = offset.to_be_bytes().to_vec();
+    message.extend((22 + value.len() as i32).to_be_bytes());
+    message.extend([0, 0, 0, 0, 1, 0]);
+    message.extend(1_000_i64.to_be_bytes());
+    message.extend((-1_i32).to_be_bytes());
+    message.extend((value.len() as i32).to_be_bytes());
+    message.extend(value);
+    let batch = AnyBatch::parse(&message).expect("a whole message");
+    let Err(BatchFault::BadCrc { computed, .. }) = batch.check_crc() else { panic!("there is no CRC yet") };
+    message[12..16].copy_from_slice(&computed.to_be_bytes());
+    message
+}
+
+fn records(leader: &Partition, fetch_offset: i64) -> FromLeader {
+    let read = Read {
+        fetch_offset,
+        current_leader_epoch: -1,
+        last_fetched_epoch: -1,
+        bound: ReadBound::LogEnd,
+        from_followers: false,
+        max_bytes: 1 << 20,
+        min_one_batch: true,
+    };
+    let found = leader.read(&read, None).expect("the offset exists");
+    let slice = found.slice.as_ref().expect("there are records");
+    let mut records = vec![0; slice.len as usize];
+    let file = slice.source.open().expect("a good disk");
+    file.read_exact_at(&mut records, slice.position).expect("a good disk");
+    let records = records.into();
+    FromLeader::Records { records, high_watermark: found.high_watermark, log_start: 0 }
+}
+
+fn step(follower: &Partition) -> Step {
+    match follower.next_step(NOW.mono) {
+        NextStep::Due { step, .. } => step,
+        other => panic!("{other:?}"),
+    }
+}
+
+fn copy(follower: &Arc<Partition>, response: FromLeader) -> Option<Truncation> {
+    let step = step(follower);
+    follower.copy(step, response, test_partition::COPYING, &mut Wakes::default()).expect("batches fit")
+}
+
+fn follower(leader_epoch: i32) -> Arc<Partition> {
+    let follower = partition("t", test_partition::settings().topic_defaults);
+    follow(&follower, leader_epoch);
+    follower
+}
+
+#[test]
+fn the_next_fetch_waits_until_the_records_are_written() {
+    let (leader, follower) = (leader(&[3, 5]), follower(5));
+    assert!(copy(&follower, records(&leader, 0)).is_none());
+    assert!(matches!(follower.next_step(NOW.mono), NextStep::WhenWritten { .. }));
+    write(&follower);
+    let fetch = Step::Fetch { offset: 2, current_leader_epoch: 5, last_fetched_epoch: 5 };
+    assert_eq!(step(&follower), fetch);
+    assert_eq!(follower.checkpointed().expect("not deleted").high_watermark, 2);
+}
+
+#[test]
+fn messages_of_before_kafka_0_11_stay_as_they_are() {
+    let (follower, messages) = (follower(3), [old_message(0, b"a"), old_message(1, b"bc")].concat());
+    let response = FromLeader::Records { records: messages.clone().into(), high_watermark: 2, log_start: 0 };
+    assert!(copy(&follower, response).is_none());
+    write(&follower);
+    let fetch = Step::Fetch { offset: 2, current_leader_epoch: 3, last_fetched_epoch: -1 };
+    assert_eq!(step(&follower), fetch);
+    lead(&follower, 4);
+    let FromLeader::Records { records, .. } = records(&follower, 0) else { panic!("it has records") };
+    assert_eq!(records, messages);
+}
+
+#[test]
+fn damaged_records_are_fetched_again_after_a_pause() {
+    let (leader, follower) = (leader(&[3]), follower(3));
+    let FromLeader::Records { records, high_watermark, log_start } = records(&leader, 0) else {
+        panic!("a leader has records")
+    };
+    let mut damaged = records.to_vec();
+    *damaged.last_mut().expect("not empty") ^= 1;
+    let response = FromLeader::Records { records: damaged.into(), high_watermark, log_start };
+    assert!(copy(&follower, response).is_none());
+    assert_eq!(follower.next_step(NOW.mono), NextStep::At(NOW.mono.plus_ms(10)));
+    assert_eq!(follower.log_ends().assigned.offset, 0);
+}
+
+#[test]
+fn a_log_that_diverges_is_truncated_after_the_checkpoint_allows_it() {
+    let (old, follower) = (leader(&[3, 3, 3]), follower(3));
+    copy(&follower, records(&old, 0));
+    write(&follower);
+    follow(&follower, 5);
+    let diverging = || FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 1 });
+    {
+        let _kept = follower.keep_segments();
+        assert!(copy(&follower, diverging()).is_none(), "the cleaner works on the log");
+        assert!(follower.must_end_cleaning.load(std::sync::atomic::Ordering::SeqCst));
+    }
+    let later = Now { mono: NOW.mono.plus_ms(CLEANER_PAUSE_MS), ..NOW };
+    let NextStep::Due { step, .. } = follower.next_step(later.mono) else { panic!("the pause is over") };
+    let truncation = follower.copy(
+        step,
+        diverging(),
+        Copying { now: later, ..test_partition::COPYING },
+        &mut Wakes::default(),
+    );
+    let truncation = truncation.expect("no batches").expect("the log diverges");
+    let directory = follower.directory.clone();
+    checkpoints::write(&directory, Checkpoint::RecoveryPoint, std::slice::from_ref(&follower))
+        .expect("a good disk");
+    let truncated = truncation.carry_out(false, later, &mut Wakes::default()).expect("a good disk");
+    assert!(truncated.refused.is_none());
+    let warning = truncated.warning.expect("the records were committed").to_string();
+    assert!(warning.contains("offsets 1 to 2") && warning.contains("*.truncated"), "{warning}");
+    assert_eq!(follower.log_ends().assigned.offset, 1);
+    let fetch = Step::Fetch { offset: 1, current_leader_epoch: 5, last_fetched_epoch: 3 };
+    assert_eq!(self::step(&follower), fetch);
+}
+
+#[test]
+fn a_truncation_is_given_up_when_the_leader_has_changed() {
+    let (old, follower) = (leader(&[3, 3]), follower(3));
+    copy(&follower, records(&old, 0));
+    write(&follower);
+    let diverging = FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 1 });
+    let truncation = copy(&follower, diverging).expect("the log diverges");
+    lead(&follower, 6);
+    truncation.carry_out(false, NOW, &mut Wakes::default()).expect("a good disk");
+    assert_eq!(follower.log_ends().assigned.offset, 2);
+}
+
+#[test]
+fn a_log_start_inside_the_fetched_records_is_followed_when_they_are_written() {
+    let (leader, follower) = (leader(&[3, 5]), follower(5));
+    let FromLeader::Records { records, .. } = records(&leader, 0) else { panic!("records") };
+    assert!(copy(&follower, FromLeader::Records { records, high_watermark: 2, log_start: 1 }).is_none());
+    write(&follower);
+    assert_eq!(follower.checkpointed().map(|it| it.log_start), Some(1));
+}
