@@ -166,6 +166,16 @@ impl Segment {
         limit: u32,
         mut see: impl FnMut(&BatchHead) -> Result<bool, LogFault>,
     ) -> Result<(), LogFault> {
+        self.walk_with(position, limit, &mut see)
+    }
+
+    /// Compiled once for all callers.
+    fn walk_with(
+        &self,
+        position: u32,
+        limit: u32,
+        see: &mut dyn FnMut(&BatchHead) -> Result<bool, LogFault>,
+    ) -> Result<(), LogFault> {
         if position >= limit {
             return Ok(());
         }
