@@ -28,7 +28,7 @@ use std::sync::Arc;
 
 use crate::config::LogConfig;
 use crate::epochs::EpochCache;
-use crate::fault::{LogFault, Malformed};
+use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::files::log_files::{LogFiles, read_counted_file};
 use crate::format::file_name::FileName;
 use crate::format::leader_epoch_checkpoint;
@@ -209,6 +209,9 @@ impl Loading {
             return Ok(end);
         }
         let names = temp_files::clean(&self.home)?;
+        if self.open.sync_recovered && self.known_synced == 0 {
+            self.write_lost_topic_id()?;
+        }
         self.find_segments(names.iter().filter_map(|name| FileName::parse(name)).collect())?;
         if promised > 0 {
             self.check_promised(promised)?;
@@ -238,6 +241,22 @@ impl Loading {
             self.load_producers(end)?;
         }
         Ok(end)
+    }
+
+    /// The last process may have ended because the sync of `partition.metadata` has failed.
+    fn write_lost_topic_id(&self) -> Result<(), DiskFault> {
+        let path = self.home.dir().join(crate::format::partition_metadata::FILE_NAME);
+        match self
+            .home
+            .disk()
+            .open(&path, crate::disk::OpenMode::Read)
+            .and_then(|file| file.write_lost_pages())
+        {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                Err(DiskFault::new(DiskOp::Write, path, error))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Whether the log ends where it did before the stop.

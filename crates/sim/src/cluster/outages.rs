@@ -36,6 +36,8 @@ pub fn run_outages(seed: u64, is_shown: bool) -> Outcome {
     }
     let mut cluster = cluster.replicate_with(min_isr);
     cluster.is_durable = true;
+    // Their topics have one replica.
+    cluster.clients.clear();
     (0..ROUNDS).for_each(|_| cluster.outage());
     cluster.finish()
 }
@@ -46,10 +48,12 @@ impl Cluster {
         self.fail_an_operation();
         let load_ms = 300 + self.rng.below(2_000) as i64;
         self.run_for(load_ms);
-        // Otherwise one replica may have the only copy of a record.
+        // Otherwise one replica may have the only copy of a record. A slow one may never catch up under load.
+        let slow_follower = self.network.delays.slow_follower.take();
         self.run_until(|cluster| {
             cluster.are_in_sync(|_| true) && cluster.machines.values().all(|it| it.node().is_some())
         });
+        self.network.delays.slow_follower = slow_follower;
         let ids: Vec<i32> = self.machines.keys().copied().collect();
         for id in ids {
             if self.machines[&id].is_broker() || self.rng.below(2) == 0 {
