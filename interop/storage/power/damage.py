@@ -36,10 +36,10 @@ def fill_disk(machines: Machines, node: int, chance: random.Random) -> None:
                     size += step
         filler.unlink()
         time.sleep(chance.uniform(0.05, 0.5))
-    time.sleep(0.3)
-    if not machines.nodes[node].is_running():
-        machines.kill_one(node)
-        machines.switch_on()
+    # The node may need a moment to end, and is restarted in any case.
+    time.sleep(chance.uniform(0, 1))
+    machines.kill_one(node)
+    machines.switch_on()
 
 
 def damage_one(machines: Machines, load: Load, chance: random.Random) -> None:
