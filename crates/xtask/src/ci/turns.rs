@@ -10,7 +10,7 @@ pub const TURNS: [&[&str]; 8] = [
     &["fuzz", "golden", "configs", "metrics", "hostile", "dumplog", "kafkapython", "logdirs"],
     &["properties", "bench", "kafkatests", "clients", "faults", "serializers", "sarama"],
     &["cli", "kerberos", "migration", "history", "compaction", "librdkafka-consumer", "power"],
-    &["client", "console", "quorum", "security-clusters", "streams", "franzgo"],
+    &["client", "console", "quorum", "security-clusters", "streams", "franzgo", "migration-oldest"],
     &["seeds", "librdkafka-cluster", "rustclient", "connect", "registry", "soak", "exactlyonce"],
     &[
         "package",

@@ -52,6 +52,14 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "cluster/migration", arguments: &[], variables: &[] },
     },
     Step {
+        name: "migration-oldest",
+        meaning: "the same with the oldest supported release of Kafka",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 120,
+        covers: &["crates/node/src/lifecycle/registration", "crates/node/src/api/forward.rs"],
+        run: Run::Suite { folder: "cluster/migration", arguments: &["--kafka", "3.9.1"], variables: &[] },
+    },
+    Step {
         name: "history",
         meaning: "what clients see of topics on brokers of Klamm and Kafka while nodes and links fail",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
