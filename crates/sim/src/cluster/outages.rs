@@ -10,6 +10,7 @@ use klamm_config::topic::Durability;
 use klamm_log::Disk;
 use klamm_log::disk::sim::{Faults, SimDisk};
 use klamm_metadata::bootstrap::FormatQuorum;
+use klamm_node::Phase;
 
 use super::streams::{PARTITIONS, TOPIC};
 use super::{Cluster, Outcome};
@@ -62,7 +63,15 @@ impl Cluster {
             }
         }
         let victim = self.any_broker();
-        self.lose_records(victim);
+        let segment = self.lose_records(victim);
+        self.is_ending = true;
+        self.run_until(|cluster| {
+            cluster.machines[&victim].node().is_some_and(|it| it.phase() == Phase::Running)
+        });
+        // A start does not read batches before the recovery point. Scrubbing has tests of its own.
+        if self.machines[&victim].disk.stat(&segment).is_ok() {
+            self.machines[&victim].disk.corrupt(&segment, |bytes| flip_back(bytes));
+        }
         self.recover();
         self.replicas.damaged = None;
     }
@@ -99,7 +108,8 @@ impl Cluster {
         is_planned
     }
 
-    fn lose_records(&mut self, id: i32) {
+    /// Returns the segment in which a bit may have flipped.
+    fn lose_records(&mut self, id: i32) -> PathBuf {
         self.replicas.damaged = Some(id);
         let dir = Path::new(DIR).join(format!("{TOPIC}-{}", self.rng.below(PARTITIONS as u64)));
         let (segment, disk) = (dir.join(format!("{:020}.log", 0)), self.machines[&id].disk.clone());
@@ -119,6 +129,7 @@ impl Cluster {
             }
             _ => {}
         }
+        segment
     }
 }
 
@@ -127,6 +138,17 @@ fn remove(disk: &SimDisk, dir: &Path) {
     files.iter().for_each(|file| disk.remove_file(file).expect("it was listed"));
     let _may_be_missing = disk.remove_dir(dir);
     disk.sync_file_system(Path::new("/")).expect("the disk works");
+}
+
+fn flip_back(segment: &mut [u8]) {
+    let mut end = 0;
+    let mut batches = klamm_records::Batches::new(segment).map_while(Result::ok);
+    if batches.any(|batch| {
+        end += batch.bytes().len();
+        batch.check_crc().is_err()
+    }) {
+        segment[end - 1] ^= 1;
+    }
 }
 
 /// Flips a bit in the last byte of some batch, which its checksum covers.
