@@ -3,8 +3,8 @@
 mod fcntl;
 mod file_system;
 mod removal;
-#[cfg(all(target_os = "linux", target_pointer_width = "64"))]
 mod unwritten;
+#[cfg(all(target_os = "linux", target_pointer_width = "64"))]
 mod write_back;
 
 use std::fs::{self, File, OpenOptions};
