@@ -13,8 +13,8 @@
 //! | is not stalled, and the metadata has another directory | its directory; it joins the ISR as any follower does |
 //! | has just got its directory back, and there is no leader | its directory again |
 //!
-//! The last row is for a replica that was the last member after all, or whose directory has a new id. The controller elects before it applies the new
-//! directory, so only the second report makes it the leader.
+//! The last row is for a replica that was the last member after all, or whose directory has a new id. The controller
+//! elects before it applies the new directory, so only the second report makes it the leader.
 
 use klamm_base::Uuid;
 use klamm_metadata::directory_id::LOST;
