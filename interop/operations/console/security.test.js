@@ -76,7 +76,8 @@ secure('a session that has ended leads to the login', async ({ page, cluster }) 
   await logIn(page, 'admin', cluster.password('admin'));
   await settled(page);
   await page.context().clearCookies();
-  await page.getByRole('link', { name: 'Groups' }).click();
+  // The page also refreshes itself, so the login may have replaced the menu already.
+  await page.getByRole('link', { name: 'Groups' }).evaluateAll((links) => links[0]?.click());
   await page.getByRole('heading', { name: 'Log in' }).waitFor();
 });
 
