@@ -128,8 +128,8 @@ pub struct Quorum {
     /// No connection to the leader could be opened since its last response. It may still lead: a firewall refuses
     /// connections, too.
     is_unreachable: bool,
-    /// This follower has received a response of its leader.
-    has_fetched: bool,
+    /// When this follower has received the last response of its leader.
+    fetched_at: Option<Mono>,
     /// This follower has sent its leader its directory and versions.
     has_reported: bool,
     /// When this follower compares its own entry in the voter set next.
@@ -173,7 +173,7 @@ impl Quorum {
             votes: Votes::default(),
             lost_leader: None,
             is_unreachable: false,
-            has_fetched: false,
+            fetched_at: None,
             has_reported: false,
             report_at: Mono::NEVER,
             followers: Followers::default(),
@@ -418,7 +418,7 @@ impl Quorum {
             self.voted = None;
         }
         self.role = follower_role(epoch, leader_id);
-        (self.has_fetched, self.has_reported, self.is_unreachable) = (false, false, false);
+        (self.fetched_at, self.has_reported, self.is_unreachable) = (None, false, false);
         self.report_at = now.plus_ms(self.timeouts.fetch_ms);
         if !keeps_deadline || leader_id.is_some() || !self.is_voter() {
             self.deadline = self.role_deadline(now);

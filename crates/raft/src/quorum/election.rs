@@ -69,7 +69,7 @@ impl Quorum {
         }
         let mut actions = self.leader_seen(request.epoch, None, now);
         let has_newer_log = (request.end.epoch, request.end.offset) >= (end.epoch, end.offset);
-        let is_granted = self.would_vote(request, has_newer_log);
+        let is_granted = self.would_vote(request, has_newer_log, now);
         if is_granted && !request.is_pre_vote {
             if self.voted.is_none() {
                 self.voted = Some(request.candidate);
@@ -83,11 +83,13 @@ impl Quorum {
         (actions, Ok(is_granted))
     }
 
-    fn would_vote(&self, request: &VoteRequest, has_newer_log: bool) -> bool {
+    fn would_vote(&self, request: &VoteRequest, has_newer_log: bool, now: Mono) -> bool {
+        // An observer has no fetch timeout, and may be a voter without having the record that says so.
+        let has_leader = self.fetched_at.is_some_and(|at| now < at.plus_ms(self.timeouts.fetch_ms));
         match self.role {
             Role::Leader { .. } | Role::Loading => false,
             // While the leader responds to this follower, no other voter may replace it.
-            Role::Follower { .. } => request.is_pre_vote && !self.has_fetched && has_newer_log,
+            Role::Follower { .. } => request.is_pre_vote && !has_leader && has_newer_log,
             _ if request.is_pre_vote => has_newer_log,
             Role::Candidate { .. } | Role::Resigned { .. } => false,
             Role::Unattached { .. } | Role::Prospective { .. } => match self.voted {
@@ -273,7 +275,7 @@ impl Quorum {
     fn lose_pre_vote(&mut self, now: Mono) -> Vec<Action> {
         let leader_id = self.lost_leader.take();
         self.role = follower_role(self.epoch(), leader_id);
-        (self.has_fetched, self.is_unreachable) = (false, false);
+        (self.fetched_at, self.is_unreachable) = (None, false);
         self.deadline = self.role_deadline(now);
         Vec::new()
     }
@@ -285,7 +287,7 @@ impl Quorum {
             Role::Follower { leader_id, .. }
                 if leader_id == voter_id && self.is_voter() && !self.is_unreachable =>
             {
-                (self.has_fetched, self.is_unreachable) = (false, true);
+                (self.fetched_at, self.is_unreachable) = (None, true);
                 let soon = now.plus_ms(self.rng.below(UNREACHABLE_MS) as i64);
                 self.deadline = self.deadline.min(soon);
                 Vec::new()
@@ -315,7 +317,7 @@ impl Quorum {
             self.lose_pre_vote(now);
         }
         if let Role::Follower { .. } = self.role {
-            (self.has_fetched, self.is_unreachable) = (true, false);
+            (self.fetched_at, self.is_unreachable) = (Some(now), false);
             self.deadline = self.role_deadline(now);
         }
     }

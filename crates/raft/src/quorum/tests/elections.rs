@@ -55,6 +55,18 @@ fn a_follower_in_contact_with_its_leader_grants_no_vote() {
     assert_eq!(ask(&mut quorum, 3, 5, END, false), Ok(false));
 }
 
+#[test]
+fn a_controller_that_has_not_learned_of_its_vote_grants_it_when_the_leader_is_silent() {
+    let voter = |id| VoterNode { key: ReplicaKey::new(id, DIRECTORY), ..node(DIRECTORY, 9093) };
+    let mut quorum = dynamic_quorum(voter(1), VoterSet::new([2, 3].map(voter)), 0);
+    quorum.tell(start(Some(election(4, Some(2), None)), 10, 4)).expect("served");
+    quorum.tell(Event::LeaderResponded).expect("served");
+    let request =
+        VoteRequest { candidate: ReplicaKey::new(3, DIRECTORY), epoch: 4, end: END, is_pre_vote: true };
+    assert_eq!(quorum.vote(&request, END, Mono::ZERO.plus_ms(1_999)).1, Ok(false));
+    assert_eq!(quorum.vote(&request, END, Mono::ZERO.plus_ms(2_000)).1, Ok(true));
+}
+
 /// A follower that could not reach its leader, voter 2, and has asked all voters whether they would vote for it.
 fn without_leader() -> Quorum {
     let mut quorum = one_of_three();
