@@ -242,6 +242,10 @@ impl Settings {
             layers.own.remove(name).or_else(|| layers.cluster.remove(name));
             faults.push(ConfigFault::Unresolved { name: name.clone() });
         }
+        // Those of the cluster that a value of the broker has hidden.
+        for name in crate::with_variables(&layers.merged()) {
+            layers.cluster.remove(name);
+        }
         let mut originals = layers.merged();
         group_rules::clamp(&mut originals);
         match Settings::resolve(originals, layers.clone()) {
