@@ -220,6 +220,9 @@ impl LogFault {
             {
                 "restore the file from a backup, or move its partition away if other brokers have replicas"
             }
+            LogFault::Malformed { path, .. } if path.extension().is_some_and(|it| it == "log") => {
+                "restore the file from a backup; the manual describes other ways under \"Damage to a stopped node\""
+            }
             LogFault::Malformed { .. } => "restore the file from a backup",
             LogFault::DamagedTopicId { .. } => {
                 "write these lines to it, or move its directory away to continue without its records"

@@ -47,6 +47,7 @@ pub use cleaner::{CleanRules, Cleanable, Cleaned, Cleaning, Groups, MapSize};
 pub use config::LogConfig;
 pub use directory::log_dir::{Checkpoint, LogDir, PartitionDir, Shutdown};
 pub use directory::metadata_dir::MetadataDir;
+pub use directory::topic_id::topic_id_entry;
 pub use disk::{Disk, DiskFile, DiskSpace};
 pub use fault::{DiskFault, DiskOp, LogFault, Malformed};
 pub use files::cache::FileSource;

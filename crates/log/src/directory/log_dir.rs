@@ -56,6 +56,8 @@ pub enum Checkpoint {
     Cleaner,
     /// The replicas of the broker that may lack records, with a state instead of an offset. Kafka ignores the file.
     Incomplete,
+    /// The partitions of the directory, with a part of their topic ids instead of offsets. Kafka ignores the file.
+    TopicIds,
 }
 
 impl Checkpoint {
@@ -66,6 +68,7 @@ impl Checkpoint {
             Checkpoint::HighWatermark => "replication-offset-checkpoint",
             Checkpoint::Cleaner => "cleaner-offset-checkpoint",
             Checkpoint::Incomplete => "klamm-incomplete-replicas",
+            Checkpoint::TopicIds => "klamm-topic-ids",
         }
     }
 }
@@ -78,8 +81,7 @@ pub struct PartitionDir {
     pub topic_partition: TopicPartition,
     pub kind: DirKind,
     /// The topic id in `partition.metadata`. `None` when that file is absent (directories from before KIP-516) or
-    /// unreadable (it is synced with the log's first sync only): the metadata then decides by name, and
-    /// [`Log::set_topic_id`] repairs it.
+    /// unreadable (it is synced with the log's first sync only); see [`LogDir::restore_topic_id`].
     pub topic_id: Option<Uuid>,
 }
 

@@ -6,4 +6,4 @@
 pub mod log_dir;
 pub mod metadata_dir;
 pub mod summaries;
-mod topic_id;
+pub mod topic_id;

@@ -1,16 +1,39 @@
 //! `partition.metadata` of a directory whose topic id is missing or damaged.
 
-use klamm_base::Uuid;
+use klamm_base::{SortedMap, TopicPartition, Uuid};
 
 use crate::directory::log_dir::{LogDir, PartitionDir};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
-use crate::files::log_files::{read_file, sync_dir};
+use crate::files::log_files::{read_file, replace_file, sync_dir};
 use crate::format::partition_metadata;
 
 /// Minimum number of equal bytes in two topic ids that cannot be chance.
 const SAME_BYTES_MIN: usize = 12;
 
+/// The half of a topic id that [`TopicIds`](crate::Checkpoint::TopicIds) has.
+pub fn topic_id_entry(id: Uuid) -> i64 {
+    u128::from_be_bytes(id.0) as i64
+}
+
 impl LogDir {
+    /// Writes the id `expected` to a directory without a readable one, if `listed`, the content of
+    /// [`TopicIds`](crate::Checkpoint::TopicIds), shows that it belongs to this topic and not to an earlier one of the name. Returns whether
+    /// it has.
+    pub fn restore_topic_id(
+        &self,
+        dir: &mut PartitionDir,
+        expected: Uuid,
+        listed: &SortedMap<TopicPartition, i64>,
+    ) -> Result<bool, LogFault> {
+        if dir.topic_id.is_some() || listed.get(&dir.topic_partition) != Some(&topic_id_entry(expected)) {
+            return Ok(false);
+        }
+        let path = self.path().join(&dir.name).join(partition_metadata::FILE_NAME);
+        replace_file(&**self.disk(), &path, &partition_metadata::encode(expected))?;
+        dir.topic_id = Some(expected);
+        Ok(true)
+    }
+
     /// Checks a directory that has the name of a replica of the topic `expected`, but not its id. `was_synced` is whether
     /// the checkpoints show synced records; the id is synced with the first ones.
     ///

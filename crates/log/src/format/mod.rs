@@ -16,6 +16,7 @@ pub mod partition_metadata;
 pub mod producer_snapshot;
 pub mod quorum_state;
 pub mod snapshot_name;
+pub mod synced_end;
 pub mod text_checkpoint;
 pub mod time_index;
 pub mod transaction_index;

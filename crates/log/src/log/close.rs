@@ -9,8 +9,6 @@ use super::Log;
 use crate::disk::OpenMode;
 use crate::epochs::EpochEntry;
 use crate::fault::{DiskFault, DiskOp, LogFault};
-use crate::files::log_files::replace_file;
-use crate::format::partition_metadata;
 use crate::writer::LogQueue;
 
 /// The directory of a log whose partition was deleted.
@@ -86,15 +84,6 @@ impl Log {
             topic_partition: self.topic_partition().clone(),
             topic_id: self.topic_id(),
         }
-    }
-
-    /// Writes `partition.metadata` of a directory that has none.
-    pub fn set_topic_id(&mut self, topic_id: Uuid) -> Result<(), LogFault> {
-        let home = self.log_queue.home();
-        let path = home.dir().join(partition_metadata::FILE_NAME);
-        replace_file(&**home.disk(), &path, &partition_metadata::encode(topic_id))?;
-        self.topic_id = Some(topic_id);
-        Ok(())
     }
 
     /// Collects state that is only in memory, and passes it to `write`.

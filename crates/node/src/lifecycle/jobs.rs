@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
 use klamm_config::TopicConfig;
-use klamm_log::{LogFault, MapSize};
+use klamm_log::{Checkpoint, LogFault, MapSize};
 
 use crate::broker::Broker;
 use crate::host::events::StorageEvent;
@@ -42,7 +42,8 @@ pub fn work_off(
     match job {
         Job::Checkpoint(which) => {
             for directory in good().filter(|it| !it.is_slow(now.mono) && it.take_moved(which)) {
-                checkpoints::write(directory, which, &partitions).map_err(|fault| {
+                let written = checkpoints::write(directory, which, &partitions);
+                written.and_then(|()| write_topic_ids(broker, directory)).map_err(|fault| {
                     directory.offsets_moved();
                     (directory.clone(), fault)
                 })?;
@@ -161,4 +162,13 @@ pub fn move_claimed_starts(broker: &Broker, wakes: &mut Wakes) -> Result<bool, F
         }
     }
     Ok(worked)
+}
+
+/// Writes the checkpoint of topic ids if the directory has new partitions.
+fn write_topic_ids(broker: &Broker, directory: &Arc<Directory>) -> Result<(), LogFault> {
+    if !directory.has_new_logs.swap(false, Ordering::AcqRel) {
+        return Ok(());
+    }
+    checkpoints::write(directory, Checkpoint::TopicIds, &broker.replicas.partitions.all())
+        .inspect_err(|_| directory.has_new_logs.store(true, Ordering::Release))
 }

@@ -187,13 +187,68 @@ fn folders_of_topics_that_were_deleted_meanwhile_are_set_aside() {
     assert_eq!(folders(&sim, "/two"), strays);
 }
 
-#[test]
-fn a_folder_without_its_topic_id_is_set_aside() {
+/// A running node with one record in the topic `t`.
+fn with_one_record() -> SimNode {
     let mut sim = three(1);
     sim.start().expect("starts");
     let mut client = Client::new(&sim);
     create_topic(&mut sim, &mut client, "t", 1, &[]);
     assert_eq!(produce_to(&mut sim, &mut client, "t", 0, &["a"]), 0);
+    sim
+}
+
+fn assert_starts_with_record(sim: &mut SimNode) {
+    sim.start().expect("starts");
+    let mut client = Client::new(sim);
+    assert_eq!(read_all(sim, &mut client, "t", 0), (0, vec![(0, "a".to_owned())]));
+}
+
+#[test]
+fn a_lost_topic_id_is_restored_after_a_crash() {
+    let path = Path::new("/data/t-0/partition.metadata");
+    let mut sim = with_one_record();
+    sim.advance(10_000);
+    sim.background();
+    for is_removed in [false, true] {
+        sim.kill();
+        match is_removed {
+            true => sim.machine.disk.remove_file(path).expect("there"),
+            false => sim.machine.disk.corrupt(path, Vec::clear),
+        }
+        assert_starts_with_record(&mut sim);
+    }
+}
+
+#[test]
+fn the_only_controller_refuses_a_metadata_log_that_is_damaged_after_a_crash() {
+    let path = Path::new("/data/__cluster_metadata-0/00000000000000000000.log");
+    let mut sim = with_one_record();
+    sim.kill();
+    let whole = sim.machine.disk.image(Path::new("/data"))[path].clone();
+    // The length of the first batch, a batch in the middle, and the last one.
+    for position in [9, whole.len() / 2, whole.len() - 1] {
+        sim.machine.disk.corrupt(path, |bytes| bytes[position] ^= 1);
+        assert!(fault_of(&sim).to_string().contains("00000000000000000000.log"), "{position}");
+        sim.machine.disk.corrupt(path, |bytes| bytes[position] ^= 1);
+    }
+    assert_starts_with_record(&mut sim);
+}
+
+#[test]
+fn missing_leader_epochs_are_rebuilt() {
+    let path = Path::new("/data/t-0/leader-epoch-checkpoint");
+    let mut sim = with_one_record();
+    sim.stop();
+    sim.machine.disk.remove_file(path).expect("there");
+    assert_starts_with_record(&mut sim);
+    sim.stop();
+    let epochs = String::from_utf8(sim.machine.disk.image(Path::new("/data"))[path].clone()).expect("text");
+    assert_eq!(epochs.lines().nth(2), Some("0 0"));
+}
+
+#[test]
+fn a_new_folder_without_its_topic_id_is_set_aside() {
+    let mut sim = with_one_record();
     sim.kill();
     let disk: Arc<dyn Disk> = Arc::new(sim.machine.disk.clone());
     disk.remove_file(Path::new("/data/t-0/partition.metadata")).expect("there");
@@ -203,11 +258,7 @@ fn a_folder_without_its_topic_id_is_set_aside() {
 
 #[test]
 fn a_damaged_topic_id_stops_the_start_with_the_name_of_the_file() {
-    let mut sim = three(1);
-    sim.start().expect("starts");
-    let mut client = Client::new(&sim);
-    create_topic(&mut sim, &mut client, "t", 1, &[]);
-    assert_eq!(produce_to(&mut sim, &mut client, "t", 0, &["a"]), 0);
+    let mut sim = with_one_record();
     sim.stop();
     let path = Path::new("/data/t-0/partition.metadata");
     let whole = sim.machine.disk.image(Path::new("/data"))[path].clone();
@@ -221,24 +272,17 @@ fn a_damaged_topic_id_stops_the_start_with_the_name_of_the_file() {
         assert!(fault.contains("/data/t-0/partition.metadata") && fault.contains(&*line), "{fault}");
     }
     sim.machine.disk.corrupt(path, |bytes| *bytes = whole);
-    sim.start().expect("starts");
-    assert_eq!(read_all(&mut sim, &mut client, "t", 0), (0, vec![(0, "a".to_owned())]));
+    assert_starts_with_record(&mut sim);
 }
 
 #[test]
 fn a_log_start_behind_the_end_of_a_complete_log_is_ignored() {
-    let mut sim = three(1);
-    sim.start().expect("starts");
-    let mut client = Client::new(&sim);
-    create_topic(&mut sim, &mut client, "t", 1, &[]);
-    assert_eq!(produce_to(&mut sim, &mut client, "t", 0, &["a"]), 0);
+    let mut sim = with_one_record();
     sim.stop();
     let path = Path::new("/data/log-start-offset-checkpoint");
     sim.machine.disk.corrupt(path, |bytes| *bytes = b"0\n1\nt 0 900\n".into());
     for _ in 0..2 {
-        sim.start().expect("starts");
-        let mut client = Client::new(&sim);
-        assert_eq!(read_all(&mut sim, &mut client, "t", 0), (0, vec![(0, "a".to_owned())]));
+        assert_starts_with_record(&mut sim);
         sim.power_cut();
     }
 }

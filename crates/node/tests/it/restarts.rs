@@ -6,7 +6,11 @@ use std::sync::Arc;
 use klamm_base::SortedMap;
 use klamm_base::rng::SeededRng;
 use klamm_log::{Disk, LogDir, MetaProperties};
+use klamm_metadata::VersionedRecord;
+use klamm_metadata::batch::{Stamp, encode_data};
+use klamm_metadata::records::ConfigRecord;
 use klamm_node::{Node, NodeOptions, Phase, StartFault, Workers};
+use klamm_records::BatchHeader;
 use klamm_sim::Script;
 use klamm_sim::calls::{create_topic, produce_to, read_all};
 use klamm_sim::machine::DIR;
@@ -71,6 +75,30 @@ fn a_stop_before_the_logs_are_open_leaves_marker_and_checkpoints() {
     assert_eq!(files.len(), 4, "{:?}", Vec::from_iter(files.keys()));
     open_and_stop(&mut script.sim, |_| true);
     assert_eq!(offset_files(&script.sim), files);
+}
+
+#[test]
+fn a_broker_with_a_tiered_topic_is_refused_and_leaves_its_files_to_kafka() {
+    let mut script = Script::with_topic("t", 1);
+    script.produce(&produce("t", &[(0, batch(&["a"]))]));
+    script.sim.stop();
+    let files = offset_files(&script.sim);
+    // The record that Kafka writes; Klamm's controller refuses the setting.
+    let log = Path::new(DIR).join("__cluster_metadata-0/00000000000000000000.log");
+    script.sim.machine.disk.corrupt(&log, |bytes| {
+        let (mut position, mut stamp) = (0, Stamp { base_offset: 0, epoch: 0, append_time_ms: 0 });
+        while let Ok(header) = BatchHeader::parse(&bytes[position..]) {
+            position += header.size_in_bytes();
+            (stamp.base_offset, stamp.epoch) = (header.last_offset() + 1, header.partition_leader_epoch);
+        }
+        let (name, value) = ("remote.storage.enable".into(), Some("true".into()));
+        let record = ConfigRecord { resource_type: 2, resource_name: "t".into(), name, value };
+        bytes.extend(encode_data(stamp, &[VersionedRecord::new(record, 0)]));
+    });
+    assert!(matches!(fault_of(&script.sim), StartFault::Tiered(_)));
+    // The marker has the epoch of the last registration.
+    let after = offset_files(&script.sim);
+    assert!(files.iter().all(|(path, bytes)| after[path] == *bytes || path.ends_with(MARKER)));
 }
 
 #[test]

@@ -30,6 +30,8 @@ pub enum StorageEvent {
     Incomplete { replicas: Vec<TopicPartition> },
     /// The checkpoint has a log start behind the end of a complete log.
     LogStartIgnored { dir: PathBuf, partition: TopicPartition },
+    /// `partition.metadata` was missing or unreadable, and has been written again.
+    TopicIdRestored { dir: PathBuf, partition: TopicPartition },
     /// A follower has removed records that were committed, or that may have been before a crash.
     Truncated { partition: TopicPartition, offsets: Range<i64>, high_watermark: i64, are_kept: bool },
     /// Retention has taken old segments out of logs of this directory; their files go soon.
@@ -58,6 +60,7 @@ impl StorageEvent {
             | StorageEvent::LostRecords { .. }
             | StorageEvent::Incomplete { .. }
             | StorageEvent::LogStartIgnored { .. }
+            | StorageEvent::TopicIdRestored { .. }
             | StorageEvent::Truncated { .. }
             | StorageEvent::Uncleanable { .. }
             | StorageEvent::NotCopied { .. }
@@ -83,6 +86,7 @@ impl StorageEvent {
             | StorageEvent::LostRecords { .. }
             | StorageEvent::Incomplete { .. }
             | StorageEvent::LogStartIgnored { .. }
+            | StorageEvent::TopicIdRestored { .. }
             | StorageEvent::Replayed { .. }
             | StorageEvent::Retained { .. } => "kafka.log.LogManager",
             StorageEvent::Cut { .. } | StorageEvent::Dropped { .. } => "kafka.log.LogLoader",
@@ -107,6 +111,13 @@ impl fmt::Display for StorageEvent {
                     f,
                     "{} is renamed to {now}: another log directory has the log of this partition that is in use",
                     path.display()
+                )
+            }
+            StorageEvent::TopicIdRestored { dir, partition } => {
+                write!(
+                    f,
+                    "{partition} in {}: restored its missing or damaged partition.metadata",
+                    dir.display()
                 )
             }
             StorageEvent::CheckpointReset { fault } => {

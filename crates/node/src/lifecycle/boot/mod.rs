@@ -19,10 +19,11 @@ use std::sync::Arc;
 
 use klamm_base::Now;
 use klamm_config::Settings;
-use klamm_log::LogFault;
+use klamm_log::{DirKind, LogFault};
 
 use crate::host::fault::{LoadFault, StartFault};
 use crate::metadata::loader::load::{self, Load};
+use crate::metadata::raft_client::metadata_log::metadata_partition;
 use crate::partitions::Directory;
 use directories::Directories;
 
@@ -38,21 +39,15 @@ pub fn load_metadata(
     let is_only_voter =
         settings.identity.is_controller && loaded.raft.has_vote() && loaded.raft.other_voters().is_empty();
     // It would begin a new cluster, in which all partitions are unknown.
-    if is_only_voter
-        && loaded.images.latest().provenance.last_contained_offset < 0
-        && directories.data().iter().any(|it| has_partitions(it))
-    {
-        return Err(metadata_fault(directory, LoadFault::Missing));
+    if is_only_voter && loaded.images.latest().provenance.last_contained_offset < 0 {
+        for data in directories.data() {
+            let found = data.log_dir.partition_names().map_err(|fault| start_fault(data.path(), fault))?;
+            if found.iter().any(|it| it.kind == DirKind::Live && it.topic_partition != metadata_partition()) {
+                return Err(metadata_fault(directory, LoadFault::Missing));
+            }
+        }
     }
     Ok(loaded)
-}
-
-fn has_partitions(directory: &Directory) -> bool {
-    let found = directory.log_dir.partition_names().unwrap_or_default();
-    found.iter().any(|it| {
-        it.kind == klamm_log::DirKind::Live
-            && &*it.topic_partition.topic != crate::metadata::raft_client::metadata_log::METADATA_TOPIC
-    })
 }
 
 pub fn metadata_fault(directory: &Directory, fault: LoadFault) -> StartFault {

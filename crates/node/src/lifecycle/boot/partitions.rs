@@ -4,7 +4,7 @@
 //! |---|---|
 //! | of a partition that the image places here | opened, and recovered after an unclean stop |
 //! | whose topic id the image does not know, or that never had one | renamed to `-stray` and kept |
-//! | whose topic id is damaged | no start |
+//! | whose topic id is missing or damaged | restored if the checkpoint of topic ids has it; otherwise no start |
 //! | `-delete` | removed |
 //! | `-stray` | left alone |
 //! | `-future` | removed; its move begins again |
@@ -13,8 +13,8 @@
 //! | the same, but the metadata names neither of the two | no start, because the right one is unknown |
 //! | in which the disk fails | its directory offline, the others are served |
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
@@ -123,6 +123,8 @@ struct Checkpoints {
     recovery_points: SortedMap<TopicPartition, i64>,
     log_starts: SortedMap<TopicPartition, i64>,
     high_watermarks: SortedMap<TopicPartition, i64>,
+    /// Read when a directory lacks its id.
+    topic_ids: OnceLock<SortedMap<TopicPartition, i64>>,
 }
 
 /// An opened log that has no `Partition` yet.
@@ -244,7 +246,7 @@ impl Opening<'_> {
     fn drop_old_names(&self, found: &Checkpoints) -> Result<(), LogFault> {
         let partitions = self.broker.replicas.partitions.all();
         let here = checkpoints::names_in(self.directory, &partitions);
-        let Checkpoints { recovery_points, log_starts, high_watermarks } = found;
+        let Checkpoints { recovery_points, log_starts, high_watermarks, .. } = found;
         let mut named = recovery_points.keys().chain(log_starts.keys()).chain(high_watermarks.keys());
         match named.any(|name| !here.contains(name)) || self.directory.has_old_names.load(Ordering::Acquire) {
             true => checkpoints::rewrite(self.directory, &partitions),
@@ -267,6 +269,7 @@ impl Opening<'_> {
             recovery_points: or_reset(log_dir.read_checkpoint(Checkpoint::RecoveryPoint))?,
             log_starts: log_dir.read_checkpoint(Checkpoint::LogStart)?,
             high_watermarks: or_reset(log_dir.read_checkpoint(Checkpoint::HighWatermark))?,
+            topic_ids: OnceLock::new(),
         })
     }
 
@@ -278,6 +281,7 @@ impl Opening<'_> {
         configs: &mut TopicConfigs<'_>,
     ) -> Result<Option<Opened>, Refused> {
         let summary = self.directory.log_dir.identify(&mut dir, summaries)?;
+        self.restore_topic_id(&mut dir, checkpoints)?;
         let (broker, dir, name) = (self.broker, &dir, &dir.topic_partition);
         let Some(topic) = known_topic(dir, self.image, broker.common.node_id) else {
             // Both fail for a damaged topic id: setting the directory aside would remove its records.
@@ -327,6 +331,22 @@ impl Opening<'_> {
         // A crash may have left the high watermark behind the log start, which has another checkpoint.
         let high_watermark = of(&checkpoints.high_watermarks).max(log.ends().log_start);
         Ok(Some(Opened { topic: topic.name.clone(), id, config, log, high_watermark }))
+    }
+
+    fn restore_topic_id(&self, dir: &mut PartitionDir, checkpoints: &Checkpoints) -> Result<(), LogFault> {
+        let (log_dir, partition) = (&self.directory.log_dir, dir.topic_partition.clone());
+        let Some(topic) = self.image.topics.by_name(&partition.topic).filter(|_| dir.topic_id.is_none())
+        else {
+            return Ok(());
+        };
+        // Without the checkpoint, the directory is set aside or the start is refused, and both are logged.
+        let read = || log_dir.read_checkpoint(Checkpoint::TopicIds).unwrap_or_default();
+        if log_dir.restore_topic_id(dir, topic.id, checkpoints.topic_ids.get_or_init(read))? {
+            self.broker
+                .common
+                .log(StorageEvent::TopicIdRestored { dir: log_dir.path().to_owned(), partition });
+        }
+        Ok(())
     }
 
     fn check_other_topic_id(

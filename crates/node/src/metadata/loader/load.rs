@@ -220,7 +220,8 @@ fn end_of(log: &Log) -> Option<OffsetAndEpoch> {
 }
 
 /// Offset up to which the log was synced: that of the newest producer snapshot, which is written at rolls and at a clean
-/// stop after a sync. If records below it are missing, the log is damaged; a power cut cannot remove them.
+/// stop after a sync. If records below it are missing, the log is damaged; a power cut cannot remove them. The only voter
+/// also notes the end after each sync.
 fn promised_end(load: &Load<'_>, dir: &PartitionDir) -> Result<i64, LoadFault> {
     let log_dir = &load.directory.log_dir;
     let path = log_dir.path().join(&dir.name);
@@ -228,7 +229,8 @@ fn promised_end(load: &Load<'_>, dir: &PartitionDir) -> Result<i64, LoadFault> {
     let entries = entries.map_err(|source| LogFault::from(DiskFault::new(DiskOp::List, path, source)))?;
     let files = entries.iter().filter_map(|entry| FileName::parse(&entry.name));
     let snapshots = files.filter(|file| file.kind == FileKind::ProducerSnapshot && file.suffix.is_none());
-    Ok(snapshots.map(|file| file.base_offset).max().unwrap_or(0))
+    let noted = MetadataDir::open(log_dir.disk().clone(), log_dir.path())?.synced_end();
+    Ok(snapshots.map(|file| file.base_offset).chain(noted).max().unwrap_or(0))
 }
 
 /// Applies the records of the log from `from` on, and returns their size.

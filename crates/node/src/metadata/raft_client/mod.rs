@@ -149,6 +149,12 @@ impl RaftClient {
         if let Some(fault) = &progress.fault {
             return Err(NodeFault::MetadataLog(fault.clone()));
         }
+        if let Some(end) =
+            progress.durable.filter(|_| state.quorum.is_leader() && state.quorum.voters().len() == 1)
+        {
+            // Without it, the next start checks fewer records. If the disk fails, the next append reports that.
+            let _ = state.log.files().note_synced_end(end);
+        }
         let event = Event::Durable { end_offset: state.log.durable_end() };
         state.step(event, now).map_err(|fault| NodeFault::Metadata(fault.into()))
     }

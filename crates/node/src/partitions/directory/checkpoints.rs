@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use klamm_base::TopicPartition;
-use klamm_log::{Checkpoint, LogFault};
+use klamm_log::{Checkpoint, LogFault, topic_id_entry};
 
 use super::CHECKPOINTS;
 use crate::partitions::partition::in_directory;
@@ -33,6 +33,7 @@ pub fn write(
             // remove the name of a new segment, and the log start must survive that.
             Checkpoint::LogStart => Some(known.log_start).filter(|offset| *offset > 0),
             Checkpoint::HighWatermark => Some(known.high_watermark),
+            Checkpoint::TopicIds => Some(topic_id_entry(partition.id.topic_id)),
             Checkpoint::Cleaner | Checkpoint::Incomplete => None,
         };
         if let Some(offset) = offset {

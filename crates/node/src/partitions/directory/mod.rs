@@ -51,6 +51,8 @@ pub struct Directory {
     pub failed_reads: Mutex<SortedMap<TopicIdPartition, LogFault>>,
     /// The checkpoints may name deleted partitions, because they could not be written.
     pub has_old_names: AtomicBool,
+    /// The checkpoint of topic ids may lack partitions.
+    pub has_new_logs: AtomicBool,
     /// Number of logs in the directory: new logs are created where there are fewest.
     logs: AtomicUsize,
     /// DeleteRecords wants log starts of its partitions to move.
@@ -78,6 +80,7 @@ impl Directory {
             waiting_bytes_max: AtomicU64::new(u64::MAX),
             failed_reads: Mutex::default(),
             has_old_names: AtomicBool::new(false),
+            has_new_logs: AtomicBool::new(false),
             logs: AtomicUsize::new(0),
             starts_claimed: AtomicBool::new(false),
             moves: AtomicU64::new(0),
@@ -128,6 +131,7 @@ impl Directory {
     /// A partition of this directory has come into the table.
     pub fn log_added(&self) {
         self.logs.fetch_add(1, Ordering::Relaxed);
+        self.has_new_logs.store(true, Ordering::Release);
     }
 
     /// A partition of this directory has left the table.
