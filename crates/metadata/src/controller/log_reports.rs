@@ -34,6 +34,8 @@ pub(crate) struct ReportedLog {
     /// Leader epoch of the last record; -1 without one.
     pub last_epoch: i32,
     pub end_offset: i64,
+    /// The epoch before `last_epoch`, and its end. The epoch is -1 if its records were deleted.
+    pub prior: (i32, i64),
     pub state: LogState,
     /// Time since it was first reported.
     pub waited_ms: i64,
@@ -84,6 +86,7 @@ impl LogReports {
             let log = ReportedLog {
                 last_epoch,
                 end_offset: report.end_offset,
+                prior: (report.prior_epoch, report.last_epoch_start),
                 state,
                 waited_ms: now.ms_since(since),
             };

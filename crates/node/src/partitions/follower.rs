@@ -231,7 +231,7 @@ impl Partition {
 
 impl Truncation {
     /// Truncates the log, unless the partition has another leader by now. Blocks on the disk with the partition's lock held.
-    /// Committed records are kept aside. If the replica `has_crashed`, its high watermark is outdated, so a durable one keeps all.
+    /// Committed records are kept aside. If the replica `has_crashed`, its high watermark is outdated, so it keeps all.
     ///
     /// # Errors
     /// The disk; the log is offline then.
@@ -245,8 +245,7 @@ impl Truncation {
             return Ok(Truncated::default());
         }
         let (high_watermark, end) = (state.replica.high_watermark().offset, state.log.ends().assigned.offset);
-        let committed =
-            if has_crashed && state.acknowledge == Acknowledge::Durable { end } else { high_watermark };
+        let committed = if has_crashed { end } else { high_watermark };
         let mut warning = None;
         let (deleted, batches) = match cut {
             Cut::End(offset) if offset < committed && state.log.ends().log_start < end => {

@@ -78,19 +78,18 @@ impl LogStates {
         }
         let report = |id: TopicIdPartition| {
             let leader_epoch = leaderless(&id)?.leader_epoch;
-            let (last_epoch, end_offset, state) = match partitions.by_id(id.topic_id, id.partition) {
-                Some(partition) => {
-                    partition.last_record(leader_epoch).map(|(epoch, end)| (epoch, end, self.get(id)))?
+            let (log, state) = match partitions.by_id(id.topic_id, id.partition) {
+                Some(partition) => (partition.last_epochs(leader_epoch)?, self.get(id)),
+                None => {
+                    (LogReport { last_epoch: -1, prior_epoch: -1, ..LogReport::default() }, LogState::Lost)
                 }
-                None => (-1, 0, LogState::Lost),
             };
             Some(LogReport {
                 topic_id: id.topic_id,
                 partition: id.partition,
                 leader_epoch,
-                last_epoch,
-                end_offset,
                 state: state as i8,
+                ..log
             })
         };
         ids.into_iter().filter_map(report).collect()
@@ -138,8 +137,8 @@ impl LogStates {
 }
 
 impl Partition {
-    /// The epoch of the last record and the end of the log; `None` while the log may still change in an earlier leader epoch.
-    fn last_record(&self, leader_epoch: i32) -> Option<(i32, i64)> {
+    /// The last epochs and the end of the log; `None` while the log may still change in an earlier leader epoch.
+    fn last_epochs(&self, leader_epoch: i32) -> Option<LogReport> {
         let state = self.lock();
         let is_final = match state.replica.role() {
             Role::NoRole | Role::Offline => true,
@@ -148,7 +147,18 @@ impl Partition {
         };
         let ends = state.log.ends();
         let end = if state.log.is_offline() { ends.written.offset } else { ends.assigned.offset };
-        let epoch = state.log.epoch_for_offset(end - 1).filter(|_| end > ends.log_start);
-        is_final.then_some((epoch.unwrap_or(-1), end))
+        let epoch_before =
+            |end: i64| state.log.epoch_for_offset(end - 1).filter(|_| end > ends.log_start).unwrap_or(-1);
+        let last_epoch = epoch_before(end);
+        let last_epoch_start =
+            if last_epoch > 0 { state.log.end_offset_for_epoch(last_epoch - 1).1 } else { 0 };
+        let prior_epoch = epoch_before(last_epoch_start);
+        is_final.then(|| LogReport {
+            last_epoch,
+            end_offset: end,
+            prior_epoch,
+            last_epoch_start,
+            ..LogReport::default()
+        })
     }
 }

@@ -32,6 +32,10 @@ pub struct LogReport {
     /// Leader epoch of the last record; -1 without one.
     pub last_epoch: i32,
     pub end_offset: i64,
+    /// Leader epoch of the record before `last_epoch_start`; -1 without one.
+    pub prior_epoch: i32,
+    /// Offset of the first record of `last_epoch`.
+    pub last_epoch_start: i64,
     /// A `LogState` of `klamm-metadata`.
     pub state: i8,
 }

@@ -14,7 +14,7 @@
 //!
 //! The best log has the highest last epoch, then the highest end. But a leader also commits records of earlier epochs without
 //! writing one of its own, so a later epoch may belong to a log that has diverged. An intact trusted log therefore yields only
-//! to logs that continue it.
+//! to logs that continue it: longer ones of its epoch, and those whose last epoch begins after the longest of these.
 
 use super::Election;
 use crate::controller::log_reports::{LogState, Report, ReportedLog};
@@ -54,6 +54,7 @@ impl Candidates<'_> {
         let best = self.best();
         if (may_elect || self.election.is_unclean())
             && best.is_none_or(|(_, log)| log.state == LogState::Lost)
+            && self.trusted(LogState::Torn) == 0
             && let Some(unknown) = self.first_with(Report::Never)
         {
             return Some((unknown, true));
@@ -99,10 +100,14 @@ impl Candidates<'_> {
             _ => (-1, 0),
         };
         let trusted = self.logs().filter(|(id, _)| self.is_trusted(*id)).map(|(_, log)| position(&log)).max();
-        let (epoch, end) = trusted.filter(|_| self.trusted(LogState::Torn) > 0).unwrap_or((-1, -1));
-        // A single torn log may have lost whole epochs.
+        let (epoch, _) = trusted.filter(|_| self.trusted(LogState::Torn) > 0).unwrap_or((-1, -1));
+        let of_epoch = self.logs().map(|(_, log)| position(&log)).filter(|(last, _)| *last == epoch);
+        let (_, end) = of_epoch.max().unwrap_or_default();
         let may_win = |(_, log): &(i32, ReportedLog)| {
-            epoch < 0 || position(log).0 <= epoch || (!self.has_intact_trusted() && log.end_offset > end)
+            let continues = [epoch, -1].contains(&log.prior.0) && log.prior.1 >= end;
+            // A single torn log may have lost whole epochs.
+            let is_longer = !self.has_intact_trusted() && log.end_offset > end;
+            epoch < 0 || position(log).0 <= epoch || continues || is_longer
         };
         // Of equal ones, the last is the maximum.
         let logs = self.logs().rev().filter(may_win);
@@ -131,7 +136,7 @@ mod tests {
     use super::*;
 
     fn log(last_epoch: i32, end_offset: i64, state: LogState) -> Report {
-        Report::Log(ReportedLog { last_epoch, end_offset, state, waited_ms: 0 })
+        Report::Log(ReportedLog { last_epoch, end_offset, prior: (0, 0), state, waited_ms: 0 })
     }
 
     /// The choices among three replicas at once, after the patience, and in a forced election. Without eligible replicas, 3 is
@@ -222,6 +227,24 @@ mod tests {
         };
         assert_eq!([with(Crashed, 7), with(Crashed, 20), with(Torn, 7)], [Some((3, false)); 3]);
         assert_eq!([with(Torn, 20), with(Lost, 7)], [Some((2, false)), Some((2, true))]);
+    }
+
+    #[test]
+    fn a_later_epoch_wins_if_it_continues_the_longest_log_of_the_trusted_epoch() {
+        let with = |prior, other_end, state| {
+            let later = ReportedLog { last_epoch: 5, end_offset: 20, prior, state: Crashed, waited_ms: 0 };
+            choices(&[3], &[(1, log(4, other_end, Crashed)), (2, Report::Log(later)), (3, log(4, 16, state))])
+                [0]
+        };
+        assert_eq!([with((4, 16), 16, Crashed), with((-1, 18), 16, Crashed)], [Some((2, false)); 2]);
+        assert_eq!([with((4, 15), 16, Crashed), with((3, 16), 16, Crashed)], [Some((3, false)); 2]);
+        assert_eq!([with((4, 16), 30, Crashed), with((4, 7), 30, Torn)], [Some((1, false)); 2]);
+    }
+
+    #[test]
+    fn an_unknown_log_does_not_replace_a_trusted_one() {
+        let active = [(1, Report::Never), (2, log(4, 60, Crashed)), (3, log(4, 61, Lost))];
+        assert_eq!(choices(&[2, 3], &active), [Some((3, false)); 3]);
     }
 
     #[test]

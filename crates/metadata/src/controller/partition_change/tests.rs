@@ -97,6 +97,7 @@ fn a_longer_log_that_commits_alone_leaves_no_replica_eligible() {
     let report = |id: i32| {
         Report::Log(ReportedLog {
             last_epoch: 3,
+            prior: (0, 0),
             end_offset: 9 - i64::from(id),
             state: LogState::Crashed,
             waited_ms: 0,
