@@ -13,7 +13,7 @@ use klamm_server::listener::BindFault;
 use klamm_server::listener::host_name;
 use klamm_tools::commands::storage::directories::cluster_id;
 use klamm_tools::commands::storage::fault::{IdentityFault, StorageFault};
-use klamm_tools::commands::storage::fresh::is_only_controller;
+use klamm_tools::commands::storage::fresh::{has_records, is_only_controller};
 
 use crate::arguments::UsageFault;
 
@@ -275,6 +275,11 @@ fn format_first(settings: &Settings, dir: &Path, file: &Path) -> String {
     let is_dynamic = settings.quorum.voters.is_empty();
     let file = file.display();
     match cluster_id(RealDisk::shared().as_ref(), settings) {
+        None if has_records(RealDisk::shared().as_ref(), dir) => {
+            "it has records, so its meta.properties is lost: restore that file, or write it with version=1, node.id and the \
+             cluster.id and directory.id that it had"
+                .to_owned()
+        }
         None if !is_only_controller(settings, &host_name()) => {
             let voters = if is_dynamic { " --no-initial-controllers" } else { "" };
             format!(

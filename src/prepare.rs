@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use klamm_assembly::{LogDir, LogFault, RealDisk, Replayed, Settings, text_variables};
+use klamm_assembly::{Checkpoint, DirKind, LogDir, LogFault, RealDisk, Replayed, Settings, text_variables};
 use klamm_tool_base::command_line::print_stream::{print, print_error};
 
 use crate::arguments::{ServeArguments, SettingsArguments};
@@ -47,15 +47,26 @@ fn prepare(dir: &Path) -> Result<String, String> {
         ));
     }
     match repair(dir) {
-        Ok(Some(replayed)) => Ok(format!("{name} is ready for Kafka: {replayed}")),
-        Ok(None) => Ok(format!("{name} is ready for Kafka: it has no write-ahead log")),
+        Ok((_, Some(partition))) => Err(format!(
+            "{name} is not ready for Kafka: partition.metadata of {partition} is missing or damaged; start Klamm once, \
+             which restores it"
+        )),
+        Ok((Some(replayed), None)) => Ok(format!("{name} is ready for Kafka: {replayed}")),
+        Ok((None, None)) => Ok(format!("{name} is ready for Kafka: it has no write-ahead log")),
         Err(fault @ LogFault::Locked { .. }) => Err(format!("{fault}; stop the node first")),
         Err(fault) => Err(format!("{name} is not ready for Kafka: {fault}")),
     }
 }
 
-fn repair(dir: &Path) -> Result<Option<Replayed>, LogFault> {
+/// Also returns the name of a partition whose topic id only Klamm can restore.
+fn repair(dir: &Path) -> Result<(Option<Replayed>, Option<String>), LogFault> {
     let log_dir = LogDir::open(RealDisk::shared(), dir)?;
-    log_dir.partition_dirs()?.iter().try_for_each(|partition| log_dir.remove_unsynced_topic_id(partition))?;
-    Ok(log_dir.replayed())
+    let listed = log_dir.read_checkpoint(Checkpoint::TopicIds).unwrap_or_default();
+    for partition in log_dir.partition_dirs()?.into_iter().filter(|partition| partition.topic_id.is_none()) {
+        if partition.kind == DirKind::Live && listed.contains_key(&partition.topic_partition) {
+            return Ok((log_dir.replayed(), Some(partition.name)));
+        }
+        log_dir.remove_unsynced_topic_id(&partition)?;
+    }
+    Ok((log_dir.replayed(), None))
 }

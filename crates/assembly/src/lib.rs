@@ -32,6 +32,6 @@ pub use klamm_config::settings::{ConsoleSettings, RegistrySettings, dev_properti
 pub use klamm_config::{ConfigFault, Properties, Settings, SettingsFindings, nearest, parse_properties};
 pub use klamm_log::disk::real::RealDisk;
 pub use klamm_log::disk::{Disk, DiskLock};
-pub use klamm_log::{LogDir, LogFault, Replayed};
+pub use klamm_log::{Checkpoint, DirKind, LogDir, LogFault, Replayed};
 pub use klamm_node::StartFault;
 pub use klamm_transport::tls::{Issued, Profile};

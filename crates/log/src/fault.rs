@@ -220,8 +220,12 @@ impl LogFault {
             {
                 "restore the file from a backup, or move its partition away if other brokers have replicas"
             }
-            LogFault::Malformed { path, .. } if path.extension().is_some_and(|it| it == "log") => {
-                "restore the file from a backup; the manual describes other ways under \"Damage to a stopped node\""
+            LogFault::Malformed { path, .. }
+                if path.ends_with("__cluster_metadata-0")
+                    || path.extension().is_some_and(|it| it == "log") =>
+            {
+                "restore the whole directory from a backup, or remove klamm-synced-end and the *.snapshot files next to it to \
+                 continue without the later changes"
             }
             LogFault::Malformed { .. } => "restore the file from a backup",
             LogFault::DamagedTopicId { .. } => {

@@ -80,11 +80,21 @@ impl Resolved {
         ))
     }
 
-    /// Like [`Resolved::of`], for examining a file: after an error, the variables stay.
+    /// Like [`Resolved::of`], for examining a file: the variables without a value stay.
     pub fn as_far_as_possible(written: &Properties) -> (Resolved, Option<String>) {
         match Resolved::of(written) {
             Ok(resolved) => (resolved, None),
-            Err(why) => (Resolved { properties: written.clone(), written: written.clone() }, Some(why)),
+            Err(why) => {
+                let mut properties = written.clone();
+                for name in klamm_config::with_variables(written) {
+                    let mut alone = written.clone();
+                    alone.retain(|other, _| other == name || other.starts_with(PROVIDERS));
+                    if let Ok(mut resolved) = Resolved::of(&alone) {
+                        properties.extend(resolved.properties.remove_entry(name));
+                    }
+                }
+                (Resolved { properties, written: written.clone() }, Some(why))
+            }
         }
     }
 

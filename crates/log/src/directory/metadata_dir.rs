@@ -10,11 +10,9 @@ use crate::disk::{Disk, DiskFile, EntryKind, OpenMode};
 use crate::fault::{DiskFault, DiskOp, LogFault, Malformed};
 use crate::files::cache::FileSource;
 use crate::files::log_files::{dir_exists, names_of, read_file, replace_file, write_file};
-use crate::format::file_name::{FileKind, FileName};
 use crate::format::quorum_state::{self, QuorumState};
 use crate::format::snapshot_name::{SnapshotFile, SnapshotId};
 use crate::format::synced_end;
-use crate::offset::LogOffset;
 use crate::view::read::FileSlice;
 
 /// Name of the metadata partition's directory.
@@ -65,17 +63,16 @@ impl MetadataDir {
     }
 
     /// Notes the end of records that are synced and committed. The file is not synced, because an earlier end is true too.
-    pub fn note_synced_end(&self, end: LogOffset) -> std::io::Result<()> {
+    pub fn note_synced_end(&self, end: i64) -> std::io::Result<()> {
         let file = self.disk.open(&self.path.join(synced_end::FILE_NAME), OpenMode::CreateOrOpen)?;
         file.write_at(&synced_end::encode(end), 0)
     }
 
-    /// The offset of [`MetadataDir::note_synced_end`]. `None` also if its segment is shorter, as in a copy of a running node.
+    /// The offset of [`MetadataDir::note_synced_end`].
     pub fn synced_end(&self) -> Option<i64> {
-        let bytes = read_file(&*self.disk, &self.path.join(synced_end::FILE_NAME), synced_end::BYTES as u64);
-        let end = synced_end::decode(&bytes.ok()??)?;
-        let segment = FileName::new(end.segment_base_offset, FileKind::Log).to_string();
-        (self.disk.stat(&self.path.join(segment)).ok()?.len >= end.position.into()).then_some(end.offset)
+        synced_end::decode(
+            &read_file(&*self.disk, &self.path.join(synced_end::FILE_NAME), synced_end::BYTES).ok()??,
+        )
     }
 
     /// Complete snapshots, oldest first. Files of interrupted writes and deletions are removed.

@@ -28,10 +28,14 @@ impl LogDir {
         if dir.topic_id.is_some() || listed.get(&dir.topic_partition) != Some(&topic_id_entry(expected)) {
             return Ok(false);
         }
+        self.write_topic_id(dir, expected).map(|()| true)
+    }
+
+    pub fn write_topic_id(&self, dir: &mut PartitionDir, id: Uuid) -> Result<(), LogFault> {
         let path = self.path().join(&dir.name).join(partition_metadata::FILE_NAME);
-        replace_file(&**self.disk(), &path, &partition_metadata::encode(expected))?;
-        dir.topic_id = Some(expected);
-        Ok(true)
+        replace_file(&**self.disk(), &path, &partition_metadata::encode(id))?;
+        dir.topic_id = Some(id);
+        Ok(())
     }
 
     /// Checks a directory that has the name of a replica of the topic `expected`, but not its id. `was_synced` is whether

@@ -1,33 +1,19 @@
 //! `klamm-synced-end` in the directory of the metadata log: how far the only voter has synced it. Kafka ignores the file.
 //!
-//! | Bytes | Field |
-//! |--:|---|
-//! | 8 | offset |
-//! | 8 | base offset of its segment |
-//! | 4 | position in that segment |
-//! | 4 | CRC-32C of the fields before |
+//! It has the offset in eight bytes, and their CRC-32C in four.
 
 use klamm_records::crc::crc32c;
 
-use super::field;
-use crate::offset::LogOffset;
-
 pub const FILE_NAME: &str = "klamm-synced-end";
-pub const BYTES: usize = 24;
+pub const BYTES: u64 = 12;
 
-pub fn encode(end: LogOffset) -> Vec<u8> {
-    let mut bytes = [end.offset.to_be_bytes(), end.segment_base_offset.to_be_bytes()].concat();
-    bytes.extend(end.position.to_be_bytes());
-    bytes.extend(crc32c(&bytes).to_be_bytes());
-    bytes
+pub fn encode(offset: i64) -> Vec<u8> {
+    let offset = offset.to_be_bytes();
+    [&offset[..], &crc32c(&offset).to_be_bytes()].concat()
 }
 
 /// `None` for a file that is incomplete or damaged.
-pub fn decode(bytes: &[u8]) -> Option<LogOffset> {
-    let is_whole = bytes.len() == BYTES && u32::from_be_bytes(field(bytes, 20)) == crc32c(&bytes[..20]);
-    is_whole.then(|| LogOffset {
-        offset: i64::from_be_bytes(field(bytes, 0)),
-        segment_base_offset: i64::from_be_bytes(field(bytes, 8)),
-        position: u32::from_be_bytes(field(bytes, 16)),
-    })
+pub fn decode(bytes: &[u8]) -> Option<i64> {
+    let offset = i64::from_be_bytes(*bytes.first_chunk()?);
+    (encode(offset) == bytes).then_some(offset)
 }

@@ -231,6 +231,10 @@ fn the_only_controller_refuses_a_metadata_log_that_is_damaged_after_a_crash() {
         assert!(fault_of(&sim).to_string().contains("00000000000000000000.log"), "{position}");
         sim.machine.disk.corrupt(path, |bytes| bytes[position] ^= 1);
     }
+    sim.machine.disk.corrupt(&path.with_file_name("partition.metadata"), Vec::clear);
+    sim.machine.disk.corrupt(path, |bytes| bytes.truncate(whole.len() / 2));
+    assert!(fault_of(&sim).to_string().contains("00000000000000000000.log"));
+    sim.machine.disk.corrupt(path, |bytes| *bytes = whole);
     assert_starts_with_record(&mut sim);
 }
 
@@ -368,6 +372,8 @@ fn the_only_controller_does_not_begin_a_new_cluster_over_its_partitions() {
     files
         .filter(|file| file.extension().is_some_and(|it| it == "log"))
         .for_each(|file| disk.remove_file(&file).unwrap());
+    assert!(fault_of(&sim).to_string().contains("Truncated"));
+    disk.remove_file(Path::new("/data/__cluster_metadata-0/klamm-synced-end")).unwrap();
     let fault = sim.start().expect_err("the topic would be unknown").to_string();
     assert!(fault.contains("although this node has partitions"), "{fault}");
 }

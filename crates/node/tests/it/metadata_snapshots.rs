@@ -222,6 +222,7 @@ fn the_log_continues_at_a_snapshot_beyond_its_end() {
     let fault = fault_of(&sim);
     assert!(matches!(fault, StartFault::Unreadable { .. }), "{fault}");
     remove(".snapshot");
+    remove("klamm-synced-end");
     for _ in 0..2 {
         sim.start().expect("starts");
         assert_eq!(topics(&mut sim, &mut client), names(&["a"]));

@@ -27,11 +27,12 @@ impl fmt::Display for QuorumFault {
                     "node {local} is a controller, but controller.quorum.voters contains only {voters:?}"
                 )
             }
-            QuorumFault::UnknownDirectory { local, .. } => write!(
+            QuorumFault::UnknownDirectory { local, voters } => write!(
                 f,
-                "node {} is a voter of the controller quorum, but with another directory id than {}",
+                "node {} is a voter of the controller quorum, but with another directory id than {}: {}",
                 local.id,
-                local.directory_id_or_zero()
+                local.directory_id_or_zero(),
+                voters.get(local.id).map(|voter| voter.key.directory_id_or_zero()).unwrap_or_default()
             ),
             QuorumFault::UnsupportedKRaftVersion { version } => {
                 write!(

@@ -18,6 +18,8 @@ pub enum StorageEvent {
     Replaced { dir: PathBuf, name: String, now: String },
     /// A checkpoint could not be read; its offsets are taken from the logs.
     CheckpointReset { fault: LogFault },
+    /// A checkpoint that the clean stop has written is missing or empty.
+    CheckpointMissing { dir: PathBuf, which: Checkpoint },
     /// The write-ahead log was written to the segments after a crash.
     Replayed { dir: PathBuf, replayed: Replayed },
     /// A log was cut at its first bad batch.
@@ -55,6 +57,7 @@ impl StorageEvent {
             StorageEvent::Stray { .. }
             | StorageEvent::Replaced { .. }
             | StorageEvent::CheckpointReset { .. }
+            | StorageEvent::CheckpointMissing { .. }
             | StorageEvent::Cut { .. }
             | StorageEvent::Dropped { .. }
             | StorageEvent::LostRecords { .. }
@@ -87,6 +90,7 @@ impl StorageEvent {
             | StorageEvent::Incomplete { .. }
             | StorageEvent::LogStartIgnored { .. }
             | StorageEvent::TopicIdRestored { .. }
+            | StorageEvent::CheckpointMissing { .. }
             | StorageEvent::Replayed { .. }
             | StorageEvent::Retained { .. } => "kafka.log.LogManager",
             StorageEvent::Cut { .. } | StorageEvent::Dropped { .. } => "kafka.log.LogLoader",
@@ -99,10 +103,11 @@ impl fmt::Display for StorageEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             StorageEvent::Stray { dir, name, now } => {
+                let path = dir.join(name);
                 write!(
                     f,
                     "{} belongs to no partition of this broker and was renamed to {now}",
-                    dir.join(name).display()
+                    path.display()
                 )
             }
             StorageEvent::Replaced { dir, name, now } => {
@@ -113,13 +118,8 @@ impl fmt::Display for StorageEvent {
                     path.display()
                 )
             }
-            StorageEvent::TopicIdRestored { dir, partition } => {
-                write!(
-                    f,
-                    "{partition} in {}: restored its missing or damaged partition.metadata",
-                    dir.display()
-                )
-            }
+            StorageEvent::TopicIdRestored { dir, partition } => write_restored(f, dir, partition),
+            StorageEvent::CheckpointMissing { dir, which } => write_missing(f, dir, *which),
             StorageEvent::CheckpointReset { fault } => {
                 write!(f, "{fault}; the offsets were recovered from the logs")
             }
@@ -177,6 +177,15 @@ impl fmt::Display for StorageEvent {
 
 const NOT_CREATED: &str = "replicas are not created, because no log directory is left for them or their logs may be in one that is offline:";
 const INCOMPLETE: &str = "replicas are damaged or missing, and their partitions have no leader; start the brokers of the other replicas:";
+
+fn write_missing(f: &mut fmt::Formatter<'_>, dir: &Path, which: Checkpoint) -> fmt::Result {
+    let risk = if which == Checkpoint::LogStart { "; deleted records may be served again" } else { "" };
+    write!(f, "{} is missing or empty{risk}", dir.join(which.file_name()).display())
+}
+
+fn write_restored(f: &mut fmt::Formatter<'_>, dir: &Path, partition: &TopicPartition) -> fmt::Result {
+    write!(f, "{partition} in {}: restored its missing or damaged partition.metadata", dir.display())
+}
 
 fn write_log_start_ignored(
     f: &mut fmt::Formatter<'_>,

@@ -36,8 +36,10 @@ pub fn load_metadata(
     let directory = &directories.metadata;
     let loaded =
         load::load(&Load { directory, settings, now }).map_err(|fault| metadata_fault(directory, fault))?;
-    let is_only_voter =
-        settings.identity.is_controller && loaded.raft.has_vote() && loaded.raft.other_voters().is_empty();
+    // The voters of a dynamic quorum are lost with the log.
+    let is_alone =
+        loaded.raft.has_vote() || (settings.identity.is_controller && has_only_own_address(settings));
+    let is_only_voter = settings.identity.is_controller && is_alone && loaded.raft.other_voters().is_empty();
     // It would begin a new cluster, in which all partitions are unknown.
     if is_only_voter && loaded.images.latest().provenance.last_contained_offset < 0 {
         for data in directories.data() {
@@ -48,6 +50,13 @@ pub fn load_metadata(
         }
     }
     Ok(loaded)
+}
+
+/// Whether all bootstrap servers are addresses of this controller.
+fn has_only_own_address(settings: &Settings) -> bool {
+    let own = || settings.listeners.advertised_controller.iter().chain(&settings.listeners.controller);
+    let is_own = |(host, port): &(String, u16)| own().any(|own| own.host == *host && own.port == *port);
+    settings.quorum.bootstrap_servers.iter().all(is_own)
 }
 
 pub fn metadata_fault(directory: &Directory, fault: LoadFault) -> StartFault {

@@ -37,7 +37,7 @@ use crate::lifecycle::replicas::DirectoryFault;
 use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
-use crate::partitions::directory::{checkpoints, placement};
+use crate::partitions::directory::{CHECKPOINTS, checkpoints, placement};
 use crate::partitions::{Directory, Partition, acknowledge, log_config};
 
 /// Number of logs for each thread of a recovery, and the maximum number of these threads.
@@ -265,6 +265,16 @@ impl Opening<'_> {
             }
             read => read,
         };
+        let has = |which: Checkpoint| {
+            log_dir.disk().stat(&log_dir.path().join(which.file_name())).is_ok_and(|it| it.len > 0)
+        };
+        // A clean stop writes all of them.
+        for which in CHECKPOINTS
+            .into_iter()
+            .filter(|which| self.clean && !has(*which) && CHECKPOINTS.into_iter().any(has))
+        {
+            self.broker.common.log(StorageEvent::CheckpointMissing { dir: log_dir.path().to_owned(), which });
+        }
         Ok(Checkpoints {
             recovery_points: or_reset(log_dir.read_checkpoint(Checkpoint::RecoveryPoint))?,
             log_starts: log_dir.read_checkpoint(Checkpoint::LogStart)?,

@@ -197,16 +197,22 @@ fn open_log(load: &Load<'_>, newest: OffsetAndEpoch) -> Result<(Log, Option<Trun
         sync_recovered: true,
     };
     let found = log_dir.partition_dir(&metadata_partition())?;
-    let existing = found.filter(|dir| dir.topic_id == Some(Uuid::METADATA_TOPIC_ID));
-    let Some(dir) = existing else {
-        let open = OpenLog { log_start: snapshot_end, ..open };
-        let (log, _) = log_dir.create_log(metadata_partition(), Uuid::METADATA_TOPIC_ID, open)?;
-        return Ok((log, None));
+    let promised = match &found {
+        // A node without the controller role copies missing records again.
+        Some(dir) if load.settings.identity.is_controller => promised_end(load, dir)?,
+        _ => 0,
     };
-    // A node without the controller role copies missing records again.
-    let promised = if load.settings.identity.is_controller { promised_end(load, &dir)? } else { 0 };
     // Records that the snapshot contains may be missing.
     let promised = if promised > snapshot_end { promised } else { 0 };
+    let existing = found.map(|mut dir| match dir.topic_id {
+        None if promised > 0 => log_dir.write_topic_id(&mut dir, Uuid::METADATA_TOPIC_ID).map(|()| dir),
+        _ => Ok(dir),
+    });
+    let Some(dir) = existing.transpose()?.filter(|dir| dir.topic_id == Some(Uuid::METADATA_TOPIC_ID)) else {
+        let open = OpenLog { log_start: snapshot_end, ..open };
+        let (log, recovery) = log_dir.create_log(metadata_partition(), Uuid::METADATA_TOPIC_ID, open)?;
+        return Ok((log, recovery.truncated));
+    };
     let (mut log, recovery) = log_dir.open_promised_log(&dir, open, promised)?;
     if is_replaced(end_of(&log).unwrap_or_default(), newest) {
         log.truncate_fully_and_start_at(snapshot_end, None, load.now.wall_ms)?.remove()?;

@@ -153,7 +153,7 @@ impl RaftClient {
             progress.durable.filter(|_| state.quorum.is_leader() && state.quorum.voters().len() == 1)
         {
             // Without it, the next start checks fewer records. If the disk fails, the next append reports that.
-            let _ = state.log.files().note_synced_end(end);
+            let _ = state.log.files().note_synced_end(end.offset);
         }
         let event = Event::Durable { end_offset: state.log.durable_end() };
         state.step(event, now).map_err(|fault| NodeFault::Metadata(fault.into()))

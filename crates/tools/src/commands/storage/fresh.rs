@@ -26,6 +26,8 @@ use super::directories::{Directories, names};
 use super::fault::StorageFault;
 use super::format::{Request, format, only_me};
 
+const LOCAL: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
+
 /// The cluster for which directories are formatted.
 #[derive(Clone, Copy, Debug)]
 pub enum Cluster<'a> {
@@ -66,7 +68,7 @@ impl FirstStart<'_> {
             matches!(quorum.bootstrap_servers[..], [(_, port)] if own.iter().any(|it| it.port == port));
         match self.cluster {
             _ if is_only_controller(settings, self.machine) => {
-                match quorum.auto_join && self.marker.is_none() {
+                match quorum.auto_join && quorum.voters.is_empty() && self.marker.is_none() {
                     true => Err(Ambiguity::MayHaveGrown),
                     false => Ok(true),
                 }
@@ -127,10 +129,12 @@ impl FirstStart<'_> {
 /// Whether the settings name no other controller than this node, which runs on the host `machine`.
 pub fn is_only_controller(settings: &Settings, machine: &str) -> bool {
     let is_own = |(host, port): &(String, u16)| {
-        let is_local = host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
-            || ["localhost", machine].iter().any(|name| host.eq_ignore_ascii_case(name));
-        // An address that is only bound, such as 127.0.0.2, does not stand for the other local ones.
-        let is_wide = |own: &str| ["", "0.0.0.0", "::", "localhost", "127.0.0.1", "::1"].contains(&own);
+        let is_usual =
+            |host: &str| LOCAL.iter().chain([&machine]).any(|name| host.eq_ignore_ascii_case(name));
+        let is_local = is_usual(host) || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+        // Another address of loopback, such as 127.0.0.2, may be that of another node.
+        let is_wide =
+            |own: &str| ["", "0.0.0.0", "::"].contains(&own) || (LOCAL.contains(&own) && is_usual(host));
         let mut own = settings.listeners.advertised_controller.iter().chain(&settings.listeners.controller);
         own.any(|own| {
             own.port == *port && (own.host.eq_ignore_ascii_case(host) || (is_local && is_wide(&own.host)))
@@ -145,7 +149,7 @@ pub fn is_only_controller(settings: &Settings, machine: &str) -> bool {
 }
 
 /// Whether a subdirectory has a segment. An interrupted format leaves none.
-fn has_records(disk: &dyn Disk, dir: &Path) -> bool {
+pub fn has_records(disk: &dyn Disk, dir: &Path) -> bool {
     let entries = |dir: &Path| disk.list(dir).unwrap_or_default().into_iter();
     let is_segment = |name: &str| name.strip_suffix(".log").is_some_and(|it| it.parse::<u64>().is_ok());
     entries(dir).any(|log| entries(&dir.join(log.name)).any(|file| is_segment(&file.name)))
