@@ -43,9 +43,10 @@ impl Banner<'_> {
 
   data       {dirs} ({kept})
 {services}
-  write      {program} kafka-console-producer --bootstrap-server {address} --topic truck_gps
-  read       {program} kafka-console-consumer --bootstrap-server {address} --topic truck_gps --from-beginning
-  topics     {program} kafka-topics --bootstrap-server {address} --describe
+  create     {program} topic create greetings{target}
+  write      {program} record produce greetings hello{target}
+  read       {program} record consume greetings{target}
+  as Kafka   {program} kafka-topics --bootstrap-server {address} --describe
 
   stop       Ctrl-C
   configure  {program} serve --format server.properties
@@ -54,6 +55,7 @@ impl Banner<'_> {
 ",
             version = env!("CARGO_PKG_VERSION"),
             services = self.urls.lines("", ""),
+            target = format!(" -b {address}"),
         )
     }
 }
@@ -85,11 +87,10 @@ impl ClusterBanner<'_> {
 {nodes}{services}  data       {dir} ({kept})
              node N: data in N/, settings in N.properties, log in N.log
 
-  write      {program} kafka-console-producer --topic truck_gps \\
-               --bootstrap-server {addresses}
-  read       {program} kafka-console-consumer --topic truck_gps --from-beginning \\
-               --bootstrap-server {addresses}
-  topics     {program} kafka-topics --describe --bootstrap-server {addresses}
+  create     {program} topic create greetings -b {addresses}
+  write      {program} record produce greetings hello -b {addresses}
+  read       {program} record consume greetings -b {addresses}
+  as Kafka   {program} kafka-topics --describe --bootstrap-server {addresses}
   stop       Ctrl-C
 
 ",
@@ -122,9 +123,6 @@ impl SecureBanner<'_> {
         let file = |name: &str| quoted(&dir.join(name).to_string_lossy());
         let (all, first) = (addresses.join(","), addresses.first().map_or("", String::as_str));
         let client = file("client.properties");
-        let options = format!(
-            "\\\n               --bootstrap-server {first} \\\n               --command-config {client}"
-        );
         format!(
             "
   Klamm {version} is running with TLS, SCRAM and ACLs: Kafka on {all}
@@ -135,10 +133,12 @@ impl SecureBanner<'_> {
              These log in as the super user admin. app.properties and app.librdkafka log in as app,
              which has no rights until you allow it something.
 {services}
-  write      {program} kafka-console-producer --topic truck_gps {options}
-  read       {program} kafka-console-consumer --topic truck_gps --from-beginning {options}
-  allow      {program} kafka-acls --add --allow-principal User:app --producer --consumer \\
-               --topic truck_gps --group '*' {options}
+  log in     {program} profile create secure --use -b {first} \\
+               --command-config {client}
+  create     {program} topic create greetings
+  write      {program} record produce greetings hello
+  read       {program} record consume greetings
+  allow      {program} acl create --principal app --preset consumer --topic greetings --group '*'
   stop       Ctrl-C
 
 ",
@@ -187,9 +187,7 @@ mod tests {
         .text();
         assert!(text.lines().count() <= 24);
         assert!(text.lines().all(|line| line.chars().count() <= 110));
-        assert!(
-            text.contains("klamm kafka-console-consumer --bootstrap-server localhost:9092 --topic truck_gps")
-        );
+        assert!(text.contains("klamm record consume greetings -b localhost:9092"));
         assert!(text.contains("\n  console    http://localhost:8080\n"));
         assert!(text.contains("/home/me/.local/share/klamm (kept)"));
     }
@@ -222,7 +220,7 @@ mod tests {
         let three = text(3, 3);
         assert!(three.lines().all(|line| line.chars().count() <= 110));
         let addresses = "localhost:9092,localhost:9093,localhost:9094\n";
-        assert_eq!(three.matches(addresses).count(), 4, "the headline and three commands");
+        assert_eq!(three.matches(addresses).count(), 5, "the headline and four commands");
         assert_eq!(three.matches(", broker and controller\n").count(), 3);
         assert!(text(1, 2).contains("node 2     localhost:9093, broker\n"));
         // The most nodes that there may be.

@@ -27,7 +27,6 @@ use klamm_tools::commands::storage::fresh::{Cluster, FirstStart};
 use crate::arguments::DevArguments;
 use crate::banner::{Banner, SecureBanner, Urls};
 use crate::fault::{CommandFault, StartedAs};
-pub use console::DEV_NODE_VARIABLE;
 use secure::Secure;
 
 /// File in the data directory with the port of the node that runs there.

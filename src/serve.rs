@@ -30,7 +30,6 @@ use klamm_tools::commands::storage::fault::StorageFault;
 use klamm_tools::commands::storage::fresh::{Cluster, FirstStart, is_only_controller};
 
 use crate::arguments::ServeArguments;
-use crate::dev::DEV_NODE_VARIABLE;
 use crate::fault::{CommandFault, Origin, StartedAs};
 
 /// The cluster id of containers without `CLUSTER_ID`, as in Kafka's image.
@@ -58,9 +57,7 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
         true => text_variables(std::env::vars_os()),
         false => BTreeMap::new(),
     };
-    let (mut settings, origin) = read(arguments, &variables)?;
-    settings.console.is_for_development =
-        !arguments.variables && std::env::var_os(DEV_NODE_VARIABLE).is_some();
+    let (settings, origin) = read(arguments, &variables)?;
     logging::init(Levels::of_variables(|name| variables.get(name).map(String::as_str)));
     logging::adopt(&settings.observing);
     for option in ignored_options(&text_variables(std::env::vars_os()), settings.observing.http.is_some()) {

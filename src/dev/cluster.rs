@@ -33,7 +33,7 @@ use klamm_tools::commands::storage::directories::cluster_id;
 use crate::arguments::DevArguments;
 use crate::banner::ClusterBanner;
 use crate::dev;
-use crate::dev::console::{self, DEV_NODE_VARIABLE};
+use crate::dev::console;
 use crate::dev::files::{at, properties_text, write_private};
 use crate::dev::registry;
 use crate::dev::secure::Secure;
@@ -232,10 +232,8 @@ fn start_node(
     let mut command = Command::new(std::env::current_exe().map_err(CommandFault::System)?);
     command.arg(SERVER_START).arg(&file).process_group(0);
     command.env_remove("LOG_DIR").env(INPUT_END_VARIABLE, "1");
-    command.envs(settings.console.is_for_development.then_some((DEV_NODE_VARIABLE, "1")));
-    // Not in the file, with which users may start the node themselves: that console would need a listener with SASL.
-    command
-        .args(console::url(&settings).map(|url| format!("--override={}={url}", ConsoleSettings::LISTENER)));
+    // Not in the file, with which users may start the node themselves: its console would be open to everyone.
+    command.args(console::overrides(&settings));
     let process = command.stdin(Stdio::piped()).stdout(output).stderr(errors).spawn();
     let process = process.map_err(CommandFault::System)?;
     Ok(Node { id, port, settings, process, log, has_ended: false })

@@ -7,9 +7,6 @@ use crate::arguments::{DevArguments, ServicePort};
 
 const USUAL_PORT: u16 = 8080;
 
-/// Set for the nodes of a cluster, whose consoles need no login either.
-pub const DEV_NODE_VARIABLE: &str = "KLAMM_DEV_NODE";
-
 /// The port to try for the node with this index; 0 = any, `None` = no console. The ports after the usual one are those
 /// of the Schema Registries.
 pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
@@ -41,11 +38,31 @@ pub fn settings(
     let own = port.map(|port| (ConsoleSettings::LISTENER.to_owned(), format!("{scheme}://localhost:{port}")));
     let overrides: Vec<_> = own.into_iter().chain(arguments.overrides.iter().cloned()).collect();
     let mut settings = Settings::from_properties(properties, &overrides)?;
-    settings.console.is_for_development = !arguments.secure;
+    let is_on_loopback = settings.console.listener.as_ref().is_some_and(|it| it.is_loopback());
+    if is_on_loopback && !arguments.secure {
+        let open = Settings::from_properties(properties, &[&without_login()[..], &overrides].concat())?;
+        settings = if check_console(&open).is_none() { open } else { settings };
+        settings.console.is_for_development = true;
+    }
     match port.is_some() && arguments.console.is_none() && check_console(&settings).is_some() {
         true => self::settings(properties, arguments, None),
         false => Ok(settings),
     }
+}
+
+fn without_login() -> [(String, String); 2] {
+    [ConsoleSettings::ANONYMOUS, ConsoleSettings::ANONYMOUS_CHANGES]
+        .map(|name| (name.to_owned(), "true".to_owned()))
+}
+
+/// The arguments that give the process of a node this console.
+pub fn overrides(settings: &Settings) -> Vec<String> {
+    let own = url(settings).map(|url| (ConsoleSettings::LISTENER.to_owned(), url));
+    let open = without_login()
+        .into_iter()
+        .take(if settings.console.is_read_only { 1 } else { 2 })
+        .filter(|_| settings.console.allows_anonymous);
+    own.into_iter().chain(open).map(|(name, value)| format!("--override={name}={value}")).collect()
 }
 
 pub fn url(settings: &Settings) -> Option<String> {

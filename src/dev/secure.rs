@@ -124,6 +124,7 @@ impl Secure {
         set(TOKEN_KEY, self.secret(TOKEN_KEY));
         set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
         set("super.users", &format!("User:admin;User:{NODE};User:CN={NODE}"));
+        set("klamm.schema.registry.reserved", "true");
     }
 
     /// Writes the files of the clients; `servers` once the ports are known.

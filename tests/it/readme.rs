@@ -12,12 +12,13 @@ fn the_readmes_commands_write_and_read_a_record() {
     let directory = TempDir::new().expect("a folder");
     let node = Node::dev(directory.path());
     let readme = include_str!("../../README.md");
-    let commands: Vec<_> = readme.lines().filter(|line| line.contains("klamm kafka-console-")).collect();
-    assert_eq!(commands.len(), 2, "{commands:?}");
-    let script = commands.join("\n").replace("localhost:9092", &format!("localhost:{}", node.port));
+    let commands: Vec<_> = readme.lines().filter(|line| line.starts_with("    klamm ")).collect();
+    assert_eq!(commands.len(), 3, "{commands:?}");
+    let script = commands.join("\n");
     let programs = Path::new(env!("CARGO_BIN_EXE_klamm")).parent().expect("a folder");
     let mut shell = Command::new("sh");
     shell.args(["-ec", &script]).env("PATH", format!("{}:/usr/bin:/bin", programs.display()));
+    shell.env("KLAMM_BOOTSTRAP", format!("localhost:{}", node.port));
     let output = shell.output().expect("the shell runs");
-    assert_eq!(String::from_utf8_lossy(&output.stdout), "hello\n", "{output:?}");
+    assert!(output.stdout.ends_with(b"  hello\n") && output.stderr.is_empty(), "{output:?}");
 }

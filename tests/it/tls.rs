@@ -110,6 +110,41 @@ fn assert_has(text: &str, expected: &str) {
 }
 
 #[test]
+fn a_protection_that_cannot_be_given_stops_the_start_and_the_check() {
+    let files = Files::new();
+    let registry = "klamm.schema.registry.listeners=http://127.0.0.1:0\nlistener.name.schema_registry.ssl.client.auth=required";
+    let console = "klamm.console.listener=https://127.0.0.1:0\nklamm.console.allow.anonymous=true";
+    for (more, options, cause) in [
+        ("", "-Djdk.tls.namedGroups=x448", "jdk.tls.namedGroups"),
+        ("", "-Dcom.sun.net.ssl.checkRevocation=true", "OCSP"),
+        ("listener.name.ssl.principal.builder.class=a.Builder", "", "principal.builder.class"),
+        ("listener.name.ssl.ssl.provider=BCJSSE", "", "ssl.provider"),
+        (registry, "", "client certificate"),
+        (
+            &format!("{console}\nlistener.name.klamm_console.ssl.client.auth=required")
+                .replace("https", "http"),
+            "",
+            "http has none",
+        ),
+        (
+            &format!(
+                "{console}\nauthorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+            ),
+            "",
+            "rights of the node's certificate",
+        ),
+    ] {
+        assert_has(&refusal_of(files.serve(more).env("KAFKA_OPTS", options)), cause);
+        let check =
+            files.serve(more).env("KAFKA_OPTS", options).arg("--check").output().expect("the program runs");
+        assert!(!check.status.success(), "{check:?}");
+        assert_has(&String::from_utf8_lossy(&[check.stdout, check.stderr].concat()), cause);
+    }
+    let lines = Node::serve(&mut files.serve("listener.name.sls.ssl.client.auth=required")).stop_and_read();
+    assert_has(&lines.concat(), "listener.name.sls.ssl.client.auth has no effect");
+}
+
+#[test]
 fn the_certificate_names_the_principal() {
     let files = Files::new();
     let mut node = Node::serve(&mut files.serve(
@@ -182,7 +217,7 @@ fn a_new_file_is_used_only_if_it_is_good() {
         [(expired("broker"), "expired"), (profile("other"), "DistinguishedName does not match")]
     {
         files.issue("node.pem", &profile);
-        assert_has(&node.line_with("the old certificates stay in use"), expected);
+        assert_has(&node.line_with("the old key stays in use"), expected);
         files.tool(&node, "ann.pem", &["kafka-topics", "--list"]).expect("the old certificate");
     }
     files.issue("node.pem", &lasting(1));

@@ -5,6 +5,7 @@ use klamm_operations::change::perform;
 use klamm_operations::{Change, Changed, Fault, Mode, Result};
 use serde::Serialize;
 
+use crate::client::{BOOTSTRAP, REGISTRY};
 use crate::context::Context;
 use crate::exit::Done;
 use crate::input;
@@ -71,27 +72,44 @@ impl Context {
             let changed = run(if question.is_some() { Mode::DryRun } else { flags.mode() }).await?;
             let describe = |page: &mut Page| describe(page, &changed.outcome);
             match question.take() {
-                Some(question) => preview(&describe, question)?,
-                None => return self.show_change(&changed, changed.dry_run, &describe),
+                Some(question) => preview(&describe, &self.place(&changed.command), question)?,
+                None => {
+                    return self.show_change(
+                        &changed,
+                        changed.dry_run.then_some(&changed.command),
+                        &describe,
+                    );
+                }
             }
         }
     }
 
-    fn show_change(&self, changed: &dyn Json, is_dry_run: bool, describe: &dyn Fn(&mut Page)) -> Done {
-        let mut page = Page::new(self.format, is_dry_run);
+    /// The cluster or registry that a command changes.
+    fn place(&self, command: &str) -> String {
+        let (kind, property) = if command.starts_with("klamm schema ") {
+            ("registry", REGISTRY)
+        } else {
+            ("cluster", BOOTSTRAP)
+        };
+        format!("the {kind} at {}", self.target().map(|target| target.name(property)).unwrap_or_default())
+    }
+
+    /// `tried` is the command of a dry run.
+    fn show_change(&self, changed: &dyn Json, tried: Option<&String>, describe: &dyn Fn(&mut Page)) -> Done {
+        let mut page = Page::new(self.format, tried.is_some());
         describe(&mut page);
-        if is_dry_run {
-            page.note("this was a dry run; nothing has changed");
+        if let Some(command) = tried {
+            page.note(format_args!("this was a dry run; nothing has changed in {}", self.place(command)));
         }
         self.print(changed, &page)
     }
 }
 
 /// Shows the outcome of a dry run, and succeeds if the user agrees to the change.
-fn preview(describe: &dyn Fn(&mut Page), question: &str) -> Done {
+fn preview(describe: &dyn Fn(&mut Page), place: &str, question: &str) -> Done {
     let mut page = Page::new(Format::Table, true);
     describe(&mut page);
-    page.print_preview();
+    page.line(format_args!("This changes {place}.")).print_preview();
     confirm(question)
 }
 

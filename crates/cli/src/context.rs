@@ -5,12 +5,15 @@ use std::io;
 
 use klamm_client_core::Cluster;
 use klamm_client_core::registry::Registry;
-use klamm_operations::{Fault, Result};
+use klamm_operations::brokers::layout::Layout;
+use klamm_operations::{Fault, FaultKind, Result};
 
 use crate::client::{Target, TargetFlags};
 use crate::exit::{Done, Exit};
 use crate::output::{self, Format, Json, Page};
 use crate::program::Program;
+
+const SCHEMAS_TOPIC: &str = "_schemas";
 
 pub struct Context {
     pub flags: TargetFlags,
@@ -41,6 +44,16 @@ impl Context {
             Fault::invalid("the address of the Schema Registry is unknown")
                 .with_remedy("add --registry URL, or set schema.registry.url in the profile")
         })
+    }
+
+    /// The registry, unless it is a local one that has no topic yet. A request would start that of `klamm dev`.
+    pub async fn registry_in_use(&self) -> Result<Option<Registry>> {
+        let Some(registry) = self.target()?.registry()? else { return Ok(None) };
+        if !registry.urls().contains("://localhost:") {
+            return Ok(Some(registry));
+        }
+        let topic = Layout::of(&self.cluster().await?, [SCHEMAS_TOPIC]).await?.topic(SCHEMAS_TOPIC).map(drop);
+        Ok((!topic.is_err_and(|fault| fault.kind == FaultKind::NotFound)).then_some(registry))
     }
 
     /// Prints the value as JSON, or else the page that `describe` fills.

@@ -11,7 +11,8 @@
 //!
 //! Not in this crate: Kafka's tools, and the commands that start a node.
 //!
-//! - [`commands`]: one module for each noun; `tree`: the whole command line; `manual`: completions and man pages
+//! - [`commands`]: one module for each noun; `tree`: the whole command line; `habits`: the words of rpk and kcat;
+//!   `manual`: completions and man pages
 //! - [`context`]: what a command works with; [`client`]: which cluster it uses; [`change`]: dry runs and confirmations
 //! - [`output`]: tables and formats; [`input`]: files and prompts; [`parse`]: values of flags; [`exit`]: errors
 
@@ -20,6 +21,7 @@ pub mod client;
 pub mod commands;
 pub mod context;
 pub mod exit;
+mod habits;
 pub mod input;
 mod manual;
 pub mod output;

@@ -21,19 +21,41 @@ pub fn pair(text: &str) -> Result<(String, String), String> {
     }
 }
 
-/// Milliseconds since 1970, from that number, `now`, a duration before now (`2h`, `-2h`, `2h ago`), RFC 3339, or a
-/// local date, time of today, or both.
+/// Milliseconds since 1970, from a number, `now`, a duration before now (`2h`, `-2h`, `2h ago`), RFC 3339, or a local
+/// date, time of today, or both.
 pub fn time(text: &str) -> Result<i64, String> {
     let (text, now) = (text.trim(), Utc::now().timestamp_millis());
+    // kcat and rpk write `s@` and `@` before a time.
+    let text = ["s@", "@"].iter().find_map(|start| text.strip_prefix(start)).unwrap_or(text);
+    if let Ok(number @ 0..) = text.parse() {
+        return since_1970(number);
+    }
+    let local = local(text).map(|time| time.and_local_timezone(Local));
+    if local.is_some_and(|time| time.single().is_none()) {
+        return Err("the clocks change at this local time; add the offset, as in 2026-10-25T02:30:00+02:00"
+            .to_owned());
+    }
     let ago = || duration(text.trim_start_matches('-').trim_end_matches("ago")).ok();
-    let time = (text.parse().ok())
-        .or_else(|| (text == "now").then_some(now))
+    let time = ((text == "now").then_some(now))
         .or_else(|| ago().map(|ago| (now - ago.as_millis() as i64).max(0)))
         .or_else(|| DateTime::parse_from_rfc3339(text).ok().map(|time| time.timestamp_millis()))
-        .or_else(|| Some(local(text)?.and_local_timezone(Local).earliest()?.timestamp_millis()));
+        .or_else(|| Some(local?.single()?.timestamp_millis()));
     let expected = "expected a time such as 2026-03-01, '2026-03-01 14:30', 2026-03-01T14:30:00Z, 2h (ago), now, or \
                     milliseconds since 1970";
     time.filter(|time| *time >= 0).ok_or_else(|| expected.to_owned())
+}
+
+/// The number of digits tells seconds, microseconds and nanoseconds of this century from milliseconds.
+fn since_1970(number: i64) -> Result<i64, String> {
+    match (number.to_string().len(), number.to_string().starts_with("20")) {
+        (4 | 8 | 12 | 14, true) => {
+            Err("this number may be a date; write it like 2026-03-01T14:30".to_owned())
+        }
+        (10, _) => Ok(number * 1000),
+        (16, _) => Ok(number / 1000),
+        (19, _) if number < i64::MAX => Ok(number / 1_000_000),
+        _ => Ok(number),
+    }
 }
 
 fn local(text: &str) -> Option<NaiveDateTime> {
@@ -57,6 +79,11 @@ mod tests {
             let earlier = time(ago).unwrap();
             assert!(time("now").unwrap() - earlier >= 7_200_000, "{ago}");
         }
-        assert!(time("-5").is_err() && time("2026-13-01").is_err());
+        for number in ["1790000000", "s@1790000000000", "@1790000000000000", "1790000000000000000"] {
+            assert_eq!(time(number), Ok(1_790_000_000_000), "{number}");
+        }
+        for wrong in ["-5", "2026-13-01", "2026", "20260301", "01/03/2026", "1M"] {
+            assert!(time(wrong).is_err(), "{wrong}");
+        }
     }
 }

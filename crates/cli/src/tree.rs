@@ -4,19 +4,29 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
+use klamm_operations::similar;
 
 use crate::client::TargetFlags;
 use crate::commands::{self, Noun};
 use crate::context::Context;
-use crate::exit::Done;
+use crate::exit::{Done, Exit};
+use crate::habits;
 use crate::manual::{self, Manual};
 use crate::output::Format;
 use crate::program::Program;
 
 /// The global flags, which may also precede the noun.
 const SHORT_FLAGS: [&str; 3] = ["-b", "-X", "-o"];
-const LONG_FLAGS: [&str; 7] =
-    ["bootstrap-server", "profile", "command-config", "client-property", "registry", "timeout", "output"];
+const LONG_FLAGS: [&str; 8] = [
+    "brokers",
+    "bootstrap-server",
+    "profile",
+    "command-config",
+    "client-property",
+    "registry",
+    "timeout",
+    "output",
+];
 
 /// Apache Kafka in one binary
 #[derive(Parser)]
@@ -59,11 +69,21 @@ pub fn nouns() -> Vec<(String, String)> {
 
 /// Runs the command with these words after the program's name.
 pub fn run(words: &[OsString], program: Program) -> ExitCode {
-    let arguments =
-        Arguments::parse_from([OsString::from("klamm")].into_iter().chain(with_properties_together(words)));
+    let arguments = Arguments::parse_from(
+        [OsString::from("klamm")]
+            .into_iter()
+            .chain(with_properties_together(&habits::translate(words.to_vec()))),
+    );
     let context = Context::new(arguments.target, arguments.output, program);
     let done = match arguments.command {
-        Command::Noun(noun) => block_on(commands::run(*noun, &context)),
+        Command::Noun(noun) => block_on(async {
+            match commands::run(*noun, &context).await {
+                Err(Exit::Fault(fault)) if fault.absent.is_some() => {
+                    Err(similar::suggest(&context.cluster().await?, fault).await.into())
+                }
+                done => done,
+            }
+        }),
         Command::Manual(manual) => block_on(manual::run(manual, Arguments::command(), &context)),
     };
     done.map_or_else(|exit| exit.report(context.format), |()| ExitCode::SUCCESS)

@@ -164,6 +164,13 @@ pub fn hash_order<T: AsRef<str>>(keys: &mut [T]) {
     hash_order_from(keys, CAPACITY);
 }
 
+/// The place of a key in the order of Kafka's `TimelineHashMap`, in which coordinators keep groups and members. Keys that share a
+/// slot of a small table are in the order of their arrival there, which this ignores.
+pub fn timeline_place(key: &str) -> u64 {
+    const GOLDEN_RATIO: i64 = -7_046_029_254_386_353_131;
+    i64::from(java_string_hash(key)).wrapping_mul(GOLDEN_RATIO).cast_unsigned()
+}
+
 /// Like [`hash_order`], for a map that was made for `capacity` keys.
 pub fn hash_order_from<T: AsRef<str>>(keys: &mut [T], capacity: usize) {
     let mut map = JavaHashMap::with_capacity(capacity);

@@ -15,7 +15,7 @@ pub mod text;
 pub mod uuid;
 
 pub use hash::{java_abs, java_string_hash};
-pub use hash_map::{JavaHash, JavaHashMap, hash_order, hash_order_from};
+pub use hash_map::{JavaHash, JavaHashMap, hash_order, hash_order_from, timeline_place};
 pub use splittable_random::SplittableRandom;
-pub use text::{JavaDouble, JavaFloat, PrintableBytes, java_array, java_list, java_set};
+pub use text::{JavaDouble, JavaFloat, PrintableBytes, java_array, java_list, java_set, java_trim};
 pub use uuid::{java_uuid, kafka_uuid};

@@ -13,7 +13,7 @@ pub fn is_java_pattern(text: &str) -> bool {
     scan.alternatives() && scan.depth == 0
 }
 
-/// Java's expression in the syntax of Rust's engines, which lack `\Q` and `\E`, and whose `\w`, `\d` and `\s` also match
+/// Java's expression in the syntax of Rust's engines, which lack `\Q` and `\E`, and whose `\w`, `\d`, `\s` and `\p{Alpha}` also match
 /// characters outside ASCII.
 pub fn in_rust_syntax(text: &str) -> String {
     let (mut translated, mut rest) = (String::with_capacity(text.len()), text);
@@ -33,10 +33,21 @@ pub fn in_rust_syntax(text: &str) -> String {
             "S" => translated.push_str(r"[^\x20\t-\r]"),
             "w" => translated.push_str("[0-9A-Za-z_]"),
             "W" => translated.push_str("[^0-9A-Za-z_]"),
+            "p" | "P" if let Some((name, after)) = posix_class(rest) => {
+                translated.extend(["[[:", if escaped == "P" { "^" } else { "" }, &name, ":]]"]);
+                rest = after;
+            }
             _ => translated.extend(["\\", escaped]),
         }
     }
     translated + rest
+}
+
+/// The name in lower case of a class such as `{Alnum}`, which has only ASCII in Java, and the text after it.
+fn posix_class(text: &str) -> Option<(String, &str)> {
+    const NAMES: &str = "Lower Upper ASCII Alpha Digit Alnum Punct Graph Print Blank Cntrl XDigit Space";
+    let (name, after) = text.strip_prefix('{')?.split_once('}')?;
+    NAMES.split(' ').any(|known| known == name).then(|| (name.to_ascii_lowercase(), after))
 }
 
 struct Scan {

@@ -105,6 +105,11 @@ pub fn java_date(now_ms: i64) -> String {
     )
 }
 
+/// `String.trim`, which keeps spaces outside ASCII.
+pub fn java_trim(text: &str) -> &str {
+    text.trim_matches(|c| c <= ' ')
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -38,7 +38,7 @@ pub trait Change {
 pub struct Changed<T> {
     /// If true, nothing has changed, and `outcome` describes what would.
     pub dry_run: bool,
-    /// The command that makes the same change, quoted for a POSIX shell.
+    /// The command that makes the same change in the same cluster, quoted for a POSIX shell.
     pub command: String,
     pub outcome: T,
 }
@@ -49,5 +49,5 @@ pub struct Changed<T> {
 /// The faults of [`Change::run`].
 pub async fn perform<C: Change>(change: &C, cluster: &Cluster, mode: Mode) -> Result<Changed<C::Outcome>> {
     let outcome = change.run(cluster, mode).await?;
-    Ok(Changed { dry_run: mode.is_dry_run(), command: change.command().to_string(), outcome })
+    Ok(Changed { dry_run: mode.is_dry_run(), command: change.command().for_cluster(cluster), outcome })
 }

@@ -2,6 +2,8 @@
 
 use std::fmt::{self, Display};
 
+use klamm_client_core::Cluster;
+
 /// The arguments of `klamm`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandLine {
@@ -42,6 +44,13 @@ impl CommandLine {
     pub fn flag(mut self, name: &'static str, is_set: bool) -> CommandLine {
         self.options.extend(is_set.then(|| format!("--{name}")));
         self
+    }
+
+    /// The command with the cluster's addresses, so that it cannot change the cluster of the current profile instead.
+    pub fn for_cluster(mut self, cluster: &Cluster) -> String {
+        let addresses = Vec::from_iter(cluster.options().bootstrap.iter().map(ToString::to_string));
+        self.options.extend(["-b".to_owned(), addresses.join(",")]);
+        self.to_string()
     }
 
     /// The arguments after the program's name, without quotes.

@@ -20,6 +20,15 @@ pub struct Fault {
     pub remedy: Option<String>,
     /// Kafka's name of the error, if the cluster has sent one.
     pub code: Option<&'static str>,
+    /// What does not exist, for [`suggest`](crate::similar::suggest).
+    #[serde(skip)]
+    pub absent: Option<Box<Absent>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Absent {
+    Topic(String),
+    Group(String),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -42,7 +51,7 @@ pub enum FaultKind {
 
 impl Fault {
     pub fn new(kind: FaultKind, message: impl fmt::Display) -> Fault {
-        Fault { kind, message: message.to_string(), remedy: None, code: None }
+        Fault { kind, message: message.to_string(), remedy: None, code: None, absent: None }
     }
 
     pub fn invalid(message: impl fmt::Display) -> Fault {
@@ -51,6 +60,16 @@ impl Fault {
 
     pub fn not_found(message: impl fmt::Display) -> Fault {
         Fault::new(FaultKind::NotFound, message)
+    }
+
+    pub fn absent(absent: Absent) -> Fault {
+        let (Absent::Topic(name) | Absent::Group(name)) = &absent;
+        let kind = if matches!(absent, Absent::Topic(_)) { "topic" } else { "group" };
+        let fault = Fault::not_found(format!("{kind} {name} does not exist"));
+        Fault {
+            absent: Some(Box::new(absent)),
+            ..fault.with_remedy(format!("`klamm {kind} list` shows the {kind}s."))
+        }
     }
 
     #[must_use]

@@ -24,6 +24,7 @@ pub mod groups;
 pub mod page;
 pub mod reassignments;
 pub mod schemas;
+pub mod similar;
 pub mod topics;
 pub mod transactions;
 pub mod units;

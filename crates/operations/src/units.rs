@@ -1,9 +1,12 @@
-//! Durations and sizes as people type them. An error says what was expected.
+//! Durations, sizes and times as people type them. An error says what was expected.
 
 use std::time::Duration;
 
 /// `500ms`, `30s`, `1h30m`, `1.5d`, `2w`
 pub fn duration(text: &str) -> Result<Duration, String> {
+    if text.split(|c: char| !c.is_alphabetic()).any(|unit| unit == "M") {
+        return Err("M can mean minutes or months; write 5min or 30d".to_owned());
+    }
     let millis = sum(text, |unit| match unit {
         "ms" => Some(1),
         "s" | "sec" | "second" | "seconds" => Some(1000),
@@ -23,12 +26,22 @@ pub fn size(text: &str) -> Result<u64, String> {
     let bytes = sum(text, |unit| {
         let power = unit.chars().next().and_then(|prefix| "kmgtp".find(prefix)).map_or(0, |at| at + 1);
         match &unit[power.min(1)..] {
-            "" | "ib" => Some(1024_u64.pow(power as u32)),
+            "" | "i" | "ib" => Some(1024_u64.pow(power as u32)),
             "b" => Some(1000_u64.pow(power as u32)),
             _ => None,
         }
     });
-    bytes.ok_or_else(|| "expected a size such as 4096, 10MB or 1.5GiB".to_owned())
+    // `1 000` and `1.000` are a thousand in some languages.
+    let is_one_number = !text.trim_end_matches(|c: char| c.is_alphabetic() || c == ' ').trim().contains(' ');
+    let has_unit = text.trim().ends_with(char::is_alphabetic);
+    let is_clear = (has_unit && is_one_number) || text.trim().parse::<u64>().is_ok();
+    bytes.filter(|_| is_clear).ok_or_else(|| "expected a size such as 4096, 10MB or 1.5GiB".to_owned())
+}
+
+/// Milliseconds since 1970 in UTC, as commands read them.
+pub fn time_text(ms: i64) -> String {
+    let time = chrono::DateTime::from_timestamp_millis(ms);
+    time.map_or_else(|| ms.to_string(), |time| time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true))
 }
 
 /// Adds numbers with units. The sum fits into an `i64`.
@@ -59,7 +72,7 @@ mod tests {
     fn durations_need_a_unit() {
         let millis = ["0", "500ms", " 1h 30m", "1.5S"].map(|text| duration(text).unwrap().as_millis());
         assert_eq!(millis, [0, 500, 5_400_000, 1500]);
-        for wrong in ["", "5", "s", "-1s", "1h30", "1y", "1..2s", "99999999999999999999d"] {
+        for wrong in ["", "5", "s", "-1s", "1h30", "1y", "1M", "1M1d", "1..2s", "99999999999999999999d"] {
             assert!(duration(wrong).is_err(), "{wrong}");
         }
     }
@@ -68,7 +81,7 @@ mod tests {
     fn sizes_are_decimal_or_binary() {
         let sizes = ["7", "7B", "10 MB", "1.5KiB", "1g"].map(|text| size(text).unwrap());
         assert_eq!(sizes, [7, 7, 10_000_000, 1536, 1 << 30]);
-        for wrong in ["", "MB", "-1", "1é", "1XB", "9999999PB"] {
+        for wrong in ["", "MB", "-1", "1é", "1XB", "1 000", "10 000 MB", "1.000", "1,000", "9999999PB"] {
             assert!(size(wrong).is_err(), "{wrong}");
         }
     }

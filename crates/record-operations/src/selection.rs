@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::content::decode::{FormatChoice, Formats};
-use super::write::encode::Encoding;
+use super::content::encode::Encoding;
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -22,6 +22,8 @@ pub struct Selection {
     pub offset: Option<i64>,
     /// Begins at this time, in ms since 1970.
     pub time: Option<i64>,
+    /// Each partition ends before its first record with this time or a later one.
+    pub until: Option<i64>,
     /// Continues from an earlier response. The other parameters must be the same as then.
     pub cursor: Option<String>,
     /// Selects only records with exactly this key. The partitions to which it hashes are read first.
@@ -37,6 +39,8 @@ pub struct Selection {
     pub key_format: FormatChoice,
     #[serde(default)]
     pub value_format: FormatChoice,
+    /// Fields that are shown on their own, such as `value.total,header.source`.
+    pub columns: Option<String>,
     /// Maximum number of records. For a page 50 by default and at most 500; for a download all by default.
     pub limit: Option<usize>,
 }

@@ -28,6 +28,7 @@ pub mod subjects;
 mod thread;
 
 pub use access::{AccessOptions, Authority, Broker, UserOfCertificate};
+pub use election::CLIENT_ID_PREFIX;
 pub use handle::Handle;
 pub use launch::Registry;
 pub use options::{ClusterAccess, Options};

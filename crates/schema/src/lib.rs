@@ -15,6 +15,9 @@ mod json;
 mod parsed;
 #[cfg(feature = "protobuf")]
 mod protobuf;
+#[cfg(feature = "avro")]
+mod readable;
+mod rules;
 mod schema;
 mod sorting;
 
@@ -24,4 +27,7 @@ pub use format::Format;
 pub use parsed::Dependency;
 #[cfg(feature = "protobuf")]
 pub use protobuf::Protobuf;
+#[cfg(feature = "avro")]
+pub use readable::readable_connect_json;
+pub use rules::Rules;
 pub use schema::Schema;

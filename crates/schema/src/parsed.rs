@@ -4,6 +4,7 @@ use std::any::Any;
 use std::fmt::Debug;
 
 use crate::fault::{Incompatibility, SchemaFault};
+use crate::rules::Rules;
 
 /// A schema to which another one refers, directly or not.
 #[derive(Clone, Copy, Debug)]
@@ -17,6 +18,9 @@ pub struct Dependency<'a> {
 pub(crate) trait Parsed: Any + Debug + Send + Sync {
     fn canonical(&self) -> &str;
     fn normalized(&self) -> String;
+    fn resolved(&self) -> Option<String> {
+        None
+    }
     fn name(&self) -> Option<String>;
     fn check_without_defaults(&self) -> Result<(), SchemaFault> {
         Ok(())
@@ -25,7 +29,10 @@ pub(crate) trait Parsed: Any + Debug + Send + Sync {
         self.check_without_defaults()
     }
     /// `writer` has the same format.
-    fn incompatibilities(&self, writer: &dyn Any) -> Vec<Incompatibility>;
+    fn incompatibilities(&self, writer: &dyn Any, rules: Rules) -> Vec<Incompatibility>;
     fn encode(&self, json: &str) -> Result<Vec<u8>, SchemaFault>;
     fn decode(&self, payload: &[u8]) -> Result<String, SchemaFault>;
+    fn decode_readable(&self, payload: &[u8]) -> Result<String, SchemaFault> {
+        self.decode(payload)
+    }
 }

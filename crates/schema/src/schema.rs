@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::fault::{Incompatibility, SchemaFault};
 use crate::format::Format;
 use crate::parsed::{Dependency, Parsed};
+use crate::rules::Rules;
 
 #[derive(Clone, Debug)]
 pub struct Schema {
@@ -40,13 +41,32 @@ impl Schema {
         self.parsed.normalized()
     }
 
+    /// The text of an Avro schema in which the types of its references are written out.
+    pub fn resolved(&self) -> Option<String> {
+        self.parsed.resolved()
+    }
+
+    /// A text that is equal for schemas which differ only in layout and the order of keys. It needs only valid syntax.
+    pub fn spelling(format: Format, text: &str) -> Option<String> {
+        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        match format {
+            #[cfg(feature = "protobuf")]
+            Format::Protobuf => crate::protobuf::Protobuf::layout(text),
+            _ => {
+                let mut json = crate::Document::parse_relaxed(text).ok()?;
+                json.sort_keys();
+                Some(json.to_string())
+            }
+        }
+    }
+
     /// The full name of the Avro type, the title of the JSON Schema, or the full name of the first Protobuf message.
     pub fn name(&self) -> Option<String> {
         self.parsed.name()
     }
 
     /// What a registry demands only of schemas that it does not have yet: valid names and defaults in Avro, the rules of
-    /// protoc in Protobuf. `parse` accepts more, because older registries did.
+    /// protoc in Protobuf, the meta-schema in JSON Schema. `parse` accepts more, because older registries did.
     pub fn check_as_new(&self) -> Result<(), SchemaFault> {
         self.parsed.check_as_new()
     }
@@ -58,8 +78,17 @@ impl Schema {
 
     /// The reasons why this schema cannot read data that was written with `writer`. There are none if it can.
     pub fn incompatibilities(&self, writer: &Schema) -> Vec<Incompatibility> {
+        self.incompatibilities_by(writer, Rules::Exact)
+    }
+
+    /// Like [`Schema::incompatibilities`], by rules that may accept more.
+    pub fn incompatibilities_by(&self, writer: &Schema, rules: Rules) -> Vec<Incompatibility> {
         if self.format == writer.format {
-            return self.parsed.incompatibilities(&*writer.parsed);
+            let found = self.parsed.incompatibilities(&*writer.parsed, Rules::Exact);
+            return match found.is_empty() || rules == Rules::Exact {
+                true => found,
+                false => self.parsed.incompatibilities(&*writer.parsed, rules),
+            };
         }
         let description =
             format!("the reader's schema is {}, and the writer's schema is {}", self.format, writer.format);
@@ -75,6 +104,11 @@ impl Schema {
     /// Converts what follows the schema id in a record to JSON, as the console consumers print it.
     pub fn decode(&self, payload: &[u8]) -> Result<String, SchemaFault> {
         self.parsed.decode(payload)
+    }
+
+    /// Like [`Schema::decode`], with Avro's decimals as numbers and its times as text. `encode` does not read this form.
+    pub fn decode_readable(&self, payload: &[u8]) -> Result<String, SchemaFault> {
+        self.parsed.decode_readable(payload)
     }
 }
 

@@ -62,6 +62,7 @@ impl<'a> Set<'a> {
                 let policy = Policy {
                     super_users: [super_user.to_owned()].into(),
                     allows_without_acl: allows == "true",
+                    reserved: Vec::new(),
                 };
                 *self = Set { policy, ..Set::default() };
             }

@@ -53,7 +53,7 @@ struct Client {
     peer: Peer,
     limits: ConnectionLimits,
     /// Dropped before `live` is decremented.
-    _ticket: Ticket,
+    ticket: Ticket,
     _live: Live,
 }
 
@@ -217,7 +217,7 @@ async fn run<S: Service>(arrival: Arrival, state: Rc<State<S>>) {
         connection.stay();
     };
     drop(connection);
-    closed::report(&client.peer, &end);
+    closed::report(&client.peer, &client.ticket, &end);
     state.service.closed(&client.peer);
 }
 
@@ -239,13 +239,13 @@ impl<S: Service> State<S> {
     async fn accept(&self, accepted: Accepted) -> Option<(Connection<S>, Client)> {
         self.counts.given.fetch_sub(1, Ordering::Relaxed);
         let Accepted { socket, peer, tls, ticket, limits } = accepted;
-        let client = Client { peer: peer.clone(), limits, _ticket: ticket, _live: Live(self.counts.clone()) };
+        let client = Client { peer: peer.clone(), limits, ticket, _live: Live(self.counts.clone()) };
         let deadline = Instant::now() + limits.authentication_max;
         let mut socket = socket.attach().inspect_err(|error| closed::report_lost(&peer, error)).ok()?;
         if let Some(tls) = tls {
             let queue = &self.handshakes[usize::from(peer.connection.role == ListenerRole::Controller)];
             // Boxed, so that the task of a connection does not keep the size of a handshake.
-            socket = Box::pin(tls.accept(socket, &peer, queue, deadline)).await?;
+            socket = Box::pin(tls.accept(socket, (&peer, &client.ticket), queue, deadline)).await?;
         }
         let connection = Connection::new(socket, peer, self.service.clone(), &self.shared, limits);
         Some((connection.authenticated_by(deadline), client))

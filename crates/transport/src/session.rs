@@ -10,6 +10,7 @@ use std::task::{Context, Poll, ready};
 
 use rustix::net::{SendAncillaryBuffer, SendFlags};
 use rustls::Connection;
+use rustls::pki_types::CertificateDer;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
 use tokio::net::TcpStream;
 
@@ -78,6 +79,10 @@ impl Session {
     /// The distinguished name in the other side's certificate, if it has presented one.
     pub fn peer_name(&self) -> Option<String> {
         Certificate::parse(self.tls.peer_certificates()?.first()?)?.subject.rfc_2253()
+    }
+
+    pub fn peer_certificates(&self) -> Vec<CertificateDer<'static>> {
+        self.tls.peer_certificates().unwrap_or_default().to_vec()
     }
 
     /// Whether a read may return something without the socket.

@@ -8,6 +8,7 @@ use std::task::{Context, Poll, ready};
 
 use klamm_base::lock::Mutex;
 use rustix::net::{SendAncillaryBuffer, SendFlags};
+use rustls::pki_types::CertificateDer;
 use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
 use tokio::net::{TcpSocket, TcpStream};
@@ -93,6 +94,10 @@ impl Stream {
     /// The distinguished name (RFC 2253) in the certificate of the other side, if it has presented one.
     pub fn peer_name(&self) -> Option<String> {
         self.session()?.lock().peer_name()
+    }
+
+    pub(crate) fn peer_certificates(&self) -> Vec<CertificateDer<'static>> {
+        self.session().map(|session| session.lock().peer_certificates()).unwrap_or_default()
     }
 
     /// # Errors

@@ -34,6 +34,7 @@ def parse() -> argparse.Namespace:
     part.add_argument("--ci", action="store_true", help="run the part that the number of commits selects")
     parser.add_argument("--list", action="store_true", help="print the tests instead of running them")
     parser.add_argument("--kafka", action="store_true", help="run the tests against Kafka; no failure is expected")
+    parser.add_argument("--gssapi", action="store_true", help="also run the tests with Kerberos; KLAMM_BIN must have that feature")
     parser.add_argument("--jobs", type=int, help="number of classes that run at the same time (4, with --kafka 1)")
     parser.add_argument("--timeout", type=int, default=180, help="maximum number of seconds for one test (180)")
     parser.add_argument("--keep", type=pathlib.Path, metavar="FOLDER", help="write results and logs to this new folder")
@@ -59,7 +60,7 @@ def run_adapter(options: argparse.Namespace, out: pathlib.Path, only: list[str] 
     out.mkdir(parents=True)
     settings = {"out": out, "excluded": HERE / "excluded.txt", "filter": options.filter, "part": options.part or 1,
                 "parts": PARTS if options.part else 1, "jobs": options.jobs, "timeout": options.timeout,
-                "list": options.list, "log.level": options.log_level}
+                "list": options.list, "gssapi": options.gssapi, "log.level": options.log_level}
     if not options.kafka:
         settings["klamm"] = os.path.abspath(os.environ["KLAMM_BIN"])
     if only:

@@ -26,6 +26,7 @@ def main() -> int:
         parser.error(f"unknown format: {', '.join(unknown)}")
     failures = 0
     with running_registry() as registry:
+        registry.call("PUT", "/config", {"compatibilityPolicy": "EXACT"})
         for name in arguments.formats or FORMATS:
             tally, start = Tally(), time.monotonic()
             FORMATS[name](registry, random.Random(arguments.seed), arguments.pairs, tally)

@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::cli::harness::Dev;
 
 /// A producer whose open transaction has one record in `orders`.
-async fn open_transaction(dev: &Dev, id: &str) -> KafkaProducer<(), ()> {
+pub async fn open_transaction(dev: &Dev, id: &str) -> KafkaProducer<(), ()> {
     let mut producer = KafkaProducer::new(&Config::new(&dev.address).set("transactional.id", id)).unwrap();
     producer.init_transactions().await.unwrap();
     producer.begin_transaction().unwrap();

@@ -32,7 +32,7 @@ fn acls_are_listed_checked_and_deleted_as_previewed() {
     assert_eq!(admin.send("DELETE", "/acls?dry_run=true", all(2)).ok()["outcome"]["count"], 2);
     admin.post("/acls", json!({"acls": on_topic("other", "literal", &["read"])})).ok();
     delete(all(2)).fault(409);
-    assert_eq!(delete(all(3)).ok()["command"], "klamm acl delete --principal app --all-matching");
+    assert!(delete(all(3)).text().contains("klamm acl delete --principal app --all-matching -b "));
     assert_eq!(admin.get("/acls").ok()["total"], 0);
 }
 
@@ -41,7 +41,7 @@ fn a_user_sees_the_part_that_their_rights_allow() {
     let dev = Dev::start(&["--secure"]);
     let admin = dev.api();
     let created = admin.post("/users", json!({"name": "a/b", "password": "first secret"}));
-    assert!(created.ok()["command"] == "klamm user create a/b" && !created.text().contains("secret"));
+    assert!(created.text().contains("klamm user create a/b -b ") && !created.text().contains("secret"));
     admin.post("/users", json!({"name": "a/b", "password": "other"})).fault(409);
     admin.send("PUT", "/users/a%2Fb/password", json!({"password": "second secret"})).ok();
     let cluster = json!([{"type": "cluster", "name": "kafka-cluster"}]);

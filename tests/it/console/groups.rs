@@ -76,7 +76,9 @@ fn a_reset_sets_what_was_previewed() {
     produce(&dev, "t", 10);
     commit(&dev, &[("g", "t", 4)]);
     let preview = api.post("/groups/g/reset?dry_run=true", json!({"to": "latest"})).ok();
-    assert_eq!(preview["command"], "klamm group reset g --to latest");
+    assert!(
+        preview["command"].as_str().unwrap().starts_with("klamm group reset g --to latest -b localhost:")
+    );
     assert_eq!((&preview["outcome"]["skipped"], &preview["outcome"]["read_again"]), (&json!(6), &json!(0)));
 
     produce(&dev, "t", 3);

@@ -2,8 +2,8 @@
 
 use std::net::TcpListener;
 
-use crate::console::harness::Dev;
-use crate::process::{Node, klamm, refusal, refusal_of};
+use crate::console::harness::{Api, Dev, eventually};
+use crate::process::{Node, free_port, klamm, refusal, refusal_of};
 
 const DEV: [&str; 4] = ["dev", "--ephemeral", "--port", "0"];
 
@@ -36,10 +36,38 @@ fn a_taken_port_is_refused_and_off_starts_no_console() {
 }
 
 #[test]
+fn a_console_without_logins_is_a_choice_with_a_warning_and_changes_are_another() {
+    for (changes, status) in [(false, 403), (true, 200)] {
+        let dir = tempfile::tempdir().expect("a directory");
+        let port = free_port();
+        let settings = [
+            &format!("advertised.listeners=PLAINTEXT://localhost:{port}"),
+            &format!("log.dirs={}", dir.path().display()),
+            &format!("listeners=PLAINTEXT://localhost:{port},CONTROLLER://localhost:0"),
+            "klamm.console.listener=http://127.0.0.1:0",
+            "klamm.console.allow.anonymous=true",
+            &format!("klamm.console.allow.anonymous.changes={changes}"),
+        ];
+        let overrides = settings.into_iter().flat_map(|setting| ["--override", setting]);
+        let mut node = Node::spawn(klamm().args(["serve", "--format"]).args(overrides));
+        let warning = node.line_with("the console needs no login");
+        let api = Api::new(warning.split(' ').find(|word| word.starts_with("http://")).expect("a URL"), None);
+        eventually("the topics are listed", || api.get("/topics").status == 200);
+        assert_eq!(api.post("/topics", serde_json::json!({"name": "t"})).status, status);
+    }
+}
+
+#[test]
 fn a_console_must_not_admit_more_clients_than_the_broker() {
     let line = refusal(&[&DEV[..], &["--override", "klamm.console.listener=http://0.0.0.0:0"]].concat());
     assert!(line.contains("add a listener with SASL"), "{line}");
-    let with_certificates = ["--secure", "--override", "listener.name.sasl_ssl.ssl.client.auth=required"];
+    let with_certificates = [
+        "--secure",
+        "--registry-port",
+        "off",
+        "--override",
+        "listener.name.sasl_ssl.ssl.client.auth=required",
+    ];
     let line = refusal(&[&DEV[..], &with_certificates, &["--console-port", "0"]].concat());
     assert!(line.contains("listener SASL_SSL requires certificates"), "{line}");
     let dir = tempfile::tempdir().expect("a directory");

@@ -3,7 +3,8 @@
 use serde_json::json;
 use tempfile::TempDir;
 
-use super::support::{Api, registry};
+use super::support::{Api, registry, wait_until};
+use crate::cli::harness::Shell;
 use crate::process::{Node, klamm, refusal};
 
 const JAAS: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a" user_admin="a" user_app="b";"#;
@@ -44,6 +45,31 @@ fn users_and_acls_of_the_cluster_apply_in_a_broker_and_beside_it() {
         assert_eq!(api.with(APP).get("/subjects"), json!([]));
         assert_ne!(api.with(APP).call("GET", &format!("/schemas/ids/{id}"), "").0, 200);
     }
+}
+
+#[test]
+fn wildcards_do_not_include_the_group_and_the_topic_of_the_registry_or_the_import_of_ids() {
+    let dir = TempDir::new().expect("a directory");
+    let mut broker = secured(&dir, &[]);
+    let api = Api::of(&mut broker);
+    api.with(ADMIN).register("a-value");
+    let run = |user: &str, password: &str, line: &str| {
+        let login = format!(
+            "-X security.protocol=SASL_PLAINTEXT -X sasl.mechanisms=PLAIN -X user={user} -X pass={password}"
+        );
+        Shell::new().run(&format!("--brokers localhost:{} {login} {line}", broker.port))
+    };
+    assert_eq!(run("admin", "a", "acl create --principal app --operation all --topic * --group *").status, 0);
+    wait_until("the ACLs apply", || run("app", "b", "topic create own").status == 0);
+    for line in ["record consume _schemas", "record produce _schemas x", "group delete schema-registry --yes"]
+    {
+        let ran = run("app", "b", line);
+        assert!(ran.status == 1 && ran.stderr.contains("needs"), "{line}: {ran:?}");
+    }
+    assert_eq!(api.with(APP).call("PUT", "/mode/own-value", r#"{"mode": "IMPORT"}"#).0, 200);
+    let import = json!({"schema": r#""int""#, "id": i32::MAX}).to_string();
+    let status = |user| api.with(user).call("POST", "/subjects/own-value/versions", &import).0;
+    assert_eq!([APP, ADMIN].map(status), [403, 200]);
 }
 
 #[test]

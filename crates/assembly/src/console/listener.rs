@@ -30,13 +30,24 @@ fn check_certificates(settings: &Settings, broker: &Endpoint) -> Result<(), Stri
         let tls = settings.security.tls.of_listener(name, *protocol);
         protocol.uses_tls() && tls.is_ok_and(|tls| tls.options.client_auth == ClientAuth::Required)
     };
+    let registry = (RegistrySettings::LISTENER_NAME, settings.registry.protocol(&settings.listeners));
+    let used = [Some((&*broker.name, broker.protocol)), settings.registry.uses_tls().then_some(registry)];
+    let names_users = |(name, protocol): &(&str, SecurityProtocol)| {
+        let tls = settings.security.tls.of_listener(name, *protocol);
+        protocol.uses_tls() && tls.is_ok_and(|tls| tls.options.client_auth != ClientAuth::None)
+    };
+    let has_node_rights = settings.console.allows_anonymous && settings.security.authorization.is_enabled;
+    if let Some((name, _)) = used.into_iter().flatten().find(names_users).filter(|_| has_node_rights) {
+        return Err(format!(
+            "a console without logins would have the rights of the node's certificate on listener {name}; use SASL, or a \
+             listener with ssl.client.auth=none"
+        ));
+    }
     if settings.console.uses_tls()
         && are_required(&(ConsoleSettings::LISTENER_NAME, ConsoleSettings::PROTOCOL))
     {
         return Ok(());
     }
-    let registry = (RegistrySettings::LISTENER_NAME, settings.registry.protocol(&settings.listeners));
-    let used = [Some((&*broker.name, broker.protocol)), settings.registry.uses_tls().then_some(registry)];
     used.into_iter().flatten().find(are_required).map_or(Ok(()), |(name, _)| {
         Err(format!(
             "listener {name} requires certificates of its clients, but the console, which uses it, does not; use https \

@@ -135,8 +135,16 @@ fn logins(
     Ok(Some(Logins { mechanisms, accounts: Arc::new(NodeAccounts(broker)) }))
 }
 
-fn announce(Options { listener, .. }: &Options) {
+fn announce(Options { listener, settings, .. }: &Options) {
     info!(target: LOGGER, "the console is at {listener}");
+    if settings.allows_anonymous && !settings.is_for_development {
+        let what = if settings.is_read_only {
+            "read all records"
+        } else {
+            "read all records, and change the cluster"
+        };
+        warn!(target: LOGGER, "the console needs no login ({}): everyone who reaches {listener} can {what}", ConsoleSettings::ANONYMOUS);
+    }
     if !listener.is_https && !listener.is_loopback() {
         warn!(target: LOGGER, "passwords, tokens and records pass to and from the console unencrypted; use https");
     }

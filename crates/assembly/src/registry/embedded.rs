@@ -7,7 +7,7 @@ use klamm_config::Settings;
 use klamm_config::settings::RegistrySettings;
 use klamm_config::settings::security::tls::ClientAuth;
 use klamm_node::Node;
-use klamm_registry::{AccessOptions, Authority, ClusterAccess, Handle, Options, Registry};
+use klamm_registry::{AccessOptions, Authority, CLIENT_ID_PREFIX, ClusterAccess, Handle, Options, Registry};
 use klamm_security::sasl::Mechanism;
 use klamm_server::clock::Clock;
 use klamm_server::listener::machine_name;
@@ -52,7 +52,7 @@ impl Embedded {
             return Ok(());
         }
         let broker = own_address(settings);
-        let client_id = format!("klamm-registry-{}", settings.identity.node_id);
+        let client_id = format!("{CLIENT_ID_PREFIX}{}", settings.identity.node_id);
         let options = Options {
             settings: settings.registry.clone(),
             connections_max: sockets::connections_max(),

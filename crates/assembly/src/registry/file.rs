@@ -7,11 +7,13 @@ use klamm_client_core::{Security, properties};
 use klamm_config::settings::security::tls::{ClientAuth, TlsOptions};
 use klamm_config::settings::{HttpListener, RegistrySettings};
 use klamm_config::{ConfigFault, Properties, nearest};
+use klamm_http::client::credentials;
+use klamm_java::java_trim;
 use klamm_registry::{AccessOptions, Authority, ClusterAccess};
 use klamm_security::acl::Policy;
 use klamm_security::sasl::Mechanism;
 use klamm_transport::tls::PrincipalRules;
-use klamm_transport::{TlsAcceptor, TlsConnector};
+use klamm_transport::{TlsAcceptor, TlsConnector, java_options};
 
 const VARIABLES: &str = "SCHEMA_REGISTRY_";
 /// Variables of Confluent's scripts and images, and of Kubernetes for a service of this name, that are no settings.
@@ -26,6 +28,7 @@ const SUBJECT_CLAIM: &str = "sasl.oauthbearer.sub.claim.name";
 const SUPER_USERS: &str = "super.users";
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 const CLIENT_AUTHENTICATION: &str = "ssl.client.authentication";
+const BETWEEN_NODES: [&str; 2] = ["inter.instance.protocol", "schema.registry.inter.instance.protocol"];
 /// Names that are read here, and `debug`, which every sample file has.
 const NAMES: [&str; 9] = [
     BOOTSTRAP,
@@ -45,6 +48,27 @@ const PLUG_INS: [&str; 3] = [
     "rest.servlet.initializor.classes",
 ];
 
+/// Extensions that only add resources to the API.
+const HARMLESS_PLUG_INS: [&str; 2] = [
+    "io.confluent.dekregistry.DekRegistryResourceExtension",
+    "io.confluent.kafka.schemaregistry.rulehandler.RuleSetResourceExtension",
+];
+/// Beginnings of the names of other protections, the values that switch them off, and what replaces them.
+const PROTECTIONS: [(&str, &[&str], &str); 8] = [
+    ("authentication.roles", &["*", "**"], "remove it, and give the users ACLs"),
+    ("confluent.schema.registry.auth", &[], "remove it, and give the users ACLs"),
+    ("oauthbearer.", &[], "remove it, and set authentication.sasl.mechanisms=OAUTHBEARER"),
+    ("listener.name.", &[], "write it without the prefix"),
+    ("ssl.crl", &[], "remove it, and use -Dcom.sun.net.ssl.checkRevocation"),
+    (
+        "csrf.prevention.enable",
+        &["false"],
+        "remove it: changes from pages of other origins are always refused",
+    ),
+    ("dos.filter.enabled", &["false"], "remove it, and limit requests in a proxy"),
+    ("network.traffic.rate.limit.enable", &["false"], "remove it, and limit requests in a proxy"),
+];
+
 /// The properties that `SCHEMA_REGISTRY_*` variables set, as in Confluent's image.
 pub fn registry_properties(variables: &BTreeMap<String, String>) -> Properties {
     let property = |(name, value): (&String, &String)| {
@@ -60,25 +84,49 @@ pub struct File<'a>(pub &'a Properties);
 
 impl File<'_> {
     fn text(&self, name: &str) -> Option<&str> {
-        self.0.get(name).map(|text| text.trim()).filter(|text| !text.is_empty())
+        self.0.get(name).map(|text| java_trim(text)).filter(|text| !text.is_empty())
     }
 
     fn list(&self, name: &str, separator: char) -> impl Iterator<Item = &str> {
-        self.text(name).unwrap_or_default().split(separator).map(str::trim).filter(|entry| !entry.is_empty())
+        self.text(name).unwrap_or_default().split(separator).map(java_trim).filter(|entry| !entry.is_empty())
     }
 
     pub fn settings(&self) -> Result<RegistrySettings, String> {
-        if let Some(name) = PLUG_INS.into_iter().find(|name| self.text(name).is_some()) {
+        if let Some(name) =
+            PLUG_INS.into_iter().find(|name| self.list(name, ',').any(|it| !HARMLESS_PLUG_INS.contains(&it)))
+        {
             return Err(format!(
                 "{name} is refused: Java plug-ins cannot be loaded; remove it, and set {METHOD}=BASIC"
             ));
+        }
+        for (start, switches_off, advice) in PROTECTIONS {
+            let is_on = |name: &&String| {
+                name.starts_with(start) && self.list(name, ',').any(|it| !switches_off.contains(&it))
+            };
+            if let Some(name) = self.0.keys().find(is_on) {
+                return Err(format!("{name} is refused: Klamm does not have this protection; {advice}"));
+            }
         }
         let mut settings = RegistrySettings::of_process(self.0).map_err(with_advice)?;
         if settings.listeners.is_empty() {
             let host = if settings.host_name.is_empty() { "localhost" } else { "" };
             settings.listeners.push(HttpListener { is_https: false, host: host.to_owned(), port: 8081 });
         }
-        Ok(settings)
+        let has_http = settings.listeners.iter().any(|listener| !listener.is_https);
+        let is_set = |name: &&str, values: &[&str]| {
+            self.text(name).is_some_and(|text| values.iter().any(|it| it.eq_ignore_ascii_case(text)))
+        };
+        let of_clients = [CLIENT_AUTHENTICATION, "ssl.client.auth"]
+            .into_iter()
+            .find(|name| has_http && is_set(name, &["required", "true"]));
+        let of_nodes =
+            BETWEEN_NODES.into_iter().find(|name| !settings.uses_tls() && is_set(name, &["https"]));
+        match of_clients.or(of_nodes) {
+            Some(name) => {
+                Err(format!("{name} has no effect on a listener with http; use https in listeners"))
+            }
+            None => Ok(settings),
+        }
     }
 
     /// Maximum time for reading the topic at the start.
@@ -119,7 +167,10 @@ impl File<'_> {
         given.insert("ssl.client.auth".to_owned(), wanted.to_owned());
         let options = TlsOptions::from_properties(&given).map_err(with_advice)?;
         // Otherwise the customers of every public authority would be admitted.
-        match options.client_auth != ClientAuth::None && options.trust_store.is_none() {
+        match options.client_auth != ClientAuth::None
+            && options.trust_store.is_none()
+            && java_options().trust_store.is_none()
+        {
             true => Err(format!("{CLIENT_AUTHENTICATION} needs a trust store; set ssl.truststore.location")),
             false => Ok(options),
         }
@@ -127,7 +178,11 @@ impl File<'_> {
 
     pub fn tls(&self) -> Result<(TlsAcceptor, TlsConnector), String> {
         let (options, named) = (self.tls_options()?, |fault| format!("listener with https: {fault}"));
-        Ok((TlsAcceptor::new(&options).map_err(named)?, TlsConnector::new(&options).map_err(named)?))
+        let credentials = credentials(&options).map_err(named)?;
+        Ok((
+            TlsAcceptor::with(&credentials).map_err(named)?,
+            TlsConnector::with(&credentials).map_err(named)?,
+        ))
     }
 
     pub fn access(&self, settings: &RegistrySettings, security: &Security) -> Result<AccessOptions, String> {
@@ -140,6 +195,7 @@ impl File<'_> {
             allows_without_acl: self
                 .text(ALLOW_EVERYONE)
                 .is_some_and(|text| text.eq_ignore_ascii_case("true")),
+            ..Policy::default()
         };
         Ok(AccessOptions {
             allows_anonymous: mechanisms.is_empty() || settings.allows_anonymous,
@@ -224,6 +280,13 @@ mod tests {
         assert!(fault("authentication.method=DIGEST").contains("none of"));
         assert!(fault("listeners=https://:1\nssl.client.auth=true").contains("trust store"));
         assert!(fault("resource.extension.class=a.B").contains("plug-ins"));
+        assert_eq!(
+            fault(&format!("resource.extension.class={}\nauthentication.roles=**", HARMLESS_PLUG_INS[0])),
+            ""
+        );
+        for line in ["authentication.roles=admin", "ssl.client.auth=true", "inter.instance.protocol=https"] {
+            assert!(fault(line).starts_with(line.split('=').next().unwrap()), "{line}");
+        }
     }
 
     #[test]

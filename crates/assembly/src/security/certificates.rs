@@ -7,8 +7,9 @@ use std::sync::Arc;
 
 use klamm_base::lock::Mutex;
 use klamm_config::Settings;
-use klamm_config::settings::security::tls::ListenerTls;
+use klamm_config::settings::security::tls::{ListenerTls, TlsOptions};
 use klamm_config::settings::{ConsoleSettings, RegistrySettings, SecurityProtocol};
+use klamm_http::client::credentials;
 use klamm_server::clock::Clock;
 use klamm_server::connection::handshake::TlsListener;
 use klamm_transport::tls::{Credentials, PrincipalRules, check_handshake, check_replacement};
@@ -117,7 +118,26 @@ impl Certificates {
 
     /// Reads the stores again, and uses them if they may replace the current ones.
     pub fn reload(&self, wanted: ListenerTls) -> Result<(), String> {
-        self.successor(wanted).map(|loaded| self.switch_to(loaded))
+        let reloaded = self.successor(wanted.clone()).map(|loaded| self.switch_to(loaded));
+        reloaded.map_err(|why| {
+            match self.with_new_trust(wanted.options).map(|loaded| self.switch_to(loaded)) {
+                Some(()) => format!("{why}; only the trust store was reloaded, and the old key stays in use"),
+                None => format!("{why}; the old certificates stay in use"),
+            }
+        })
+    }
+
+    /// The current key with the trust store of `wanted`, so that a removed CA does not stay trusted because of a bad key.
+    fn with_new_trust(&self, wanted: TlsOptions) -> Option<Loaded> {
+        let old = self.current();
+        wanted.trust_store.as_ref().and(old.settings.options.trust_store.as_ref())?;
+        let new =
+            old.credentials.with_trust_of(&credentials(&TlsOptions { key_store: None, ..wanted }).ok()?);
+        if self.usage.is_inter_broker {
+            check_handshake(&new, &new).ok()?;
+        }
+        // Without versions of files, the next look differs, also if the old files come back.
+        self.usage.with(old.settings.clone(), Files::default(), new).ok()
     }
 
     fn successor(&self, wanted: ListenerTls) -> Result<Loaded, String> {
@@ -182,7 +202,16 @@ impl Usage {
 
     fn read(&self, settings: ListenerTls) -> Result<Loaded, TlsSetupFault> {
         let files = Files::of(&settings.options);
-        let credentials = Credentials::load(&settings.options)?;
+        let credentials = credentials(&settings.options)?;
+        self.with(settings, files, credentials)
+    }
+
+    fn with(
+        &self,
+        settings: ListenerTls,
+        files: Files,
+        credentials: Credentials,
+    ) -> Result<Loaded, TlsSetupFault> {
         let mut listener = None;
         if self.is_bound {
             let (acceptor, rules) =

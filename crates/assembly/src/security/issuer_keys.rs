@@ -1,7 +1,8 @@
 //! The public keys of an OAuth issuer, from a URL or a file. Kafka: `RefreshingHttpsJwks`.
 //!
 //! They are fetched at the start, at an interval, and when a token names an unknown key. That token is refused, as in
-//! Kafka; the client's next attempt finds the new key. After a failure, the previous keys stay in use.
+//! Kafka; the client's next attempt finds the new key. After a failure, the previous keys stay in use. A set
+//! without keys is no failure of the fetch: the issuer has withdrawn them.
 
 use std::io::Read;
 use std::path::Path;
@@ -10,7 +11,7 @@ use std::time::Duration;
 
 use klamm_base::lock::RwLock;
 use klamm_config::settings::security::tls::TlsOptions;
-use klamm_http::client::{Fetch, Url};
+use klamm_http::client::{Fetch, Url, connector};
 use klamm_security::sasl::SetupFault;
 use klamm_security::sasl::oauth::{KeyEndpoint, KeySet, KeySource, Location};
 use klamm_transport::TlsConnector;
@@ -56,7 +57,7 @@ impl IssuerKeys {
     /// Replaces the keys. Retries until `sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms` has passed.
     ///
     /// # Errors
-    /// The keys are unchanged.
+    /// The keys cannot be fetched, or none of them can be used.
     pub async fn load(&self) -> Result<(), SetupFault> {
         let end = Instant::now() + millis(self.endpoint.retry_backoff_max_ms);
         let mut backoff = millis(self.endpoint.retry_backoff_ms);
@@ -77,7 +78,11 @@ impl IssuerKeys {
             info!(target: LOGGER, "loaded {} keys from {}", keys.len(), KeyEndpoint::SETTING);
             *self.keys.write() = Arc::new(keys);
         }
-        Ok(())
+        let cause = "it has no signing key of RSA with at least 2048 bits, P-256, P-384 or Ed25519";
+        match self.keys.read().is_empty() {
+            true => Err(SetupFault::new(KeyEndpoint::SETTING, cause, "check the keys of the token issuer")),
+            false => Ok(()),
+        }
     }
 
     /// Loads the keys again and again.
@@ -92,7 +97,12 @@ impl IssuerKeys {
             let is_for_unknown_key = timeout(wait, self.unknown_key.notified()).await.is_ok();
             let fault = self.load().await.err();
             if let Some(fault) = fault.as_ref().filter(|_| fault != last_fault) {
-                warn!(target: LOGGER, "{fault}; the previous keys stay in use");
+                let result = if self.keys().is_empty() {
+                    "all tokens are refused"
+                } else {
+                    "the previous keys stay in use"
+                };
+                warn!(target: LOGGER, "{fault}; {result}");
             }
             last_fault = fault;
             if is_for_unknown_key {
@@ -133,7 +143,7 @@ impl IssuerKeys {
     /// Made for each fetch, so that a new trust store takes effect.
     async fn connector(&self) -> Result<TlsConnector, Failure> {
         let options = TlsOptions::from_properties(&self.endpoint.tls_properties()).map_err(lasting)?;
-        blocking(move || TlsConnector::new(&options)).await
+        blocking(move || connector(&options)).await
     }
 }
 

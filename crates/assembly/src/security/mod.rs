@@ -4,12 +4,14 @@
 //! * `certificates` – the stores of one listener, and their replacement
 //! * `reload` – notices changed settings and `files`
 //! * `sasl` – the mechanisms of the listeners and the logins of this node; `issuer_keys` – public keys of OAuth issuers
+//! * `java` – options of Java that ask for a protection
 //! * `summary` – the log line about each listener
 //! * `variables` – stores and passwords as Kafka's container image names them
 
 mod certificates;
 mod files;
 mod issuer_keys;
+pub mod java;
 mod reload;
 mod sasl;
 mod summary;
@@ -19,14 +21,15 @@ use std::sync::Arc;
 
 use klamm_client_core::Security;
 use klamm_config::Settings;
-use klamm_node::Node;
+use klamm_config::settings::security::warnings::refused_stored;
+use klamm_node::{Node, Services};
 use klamm_security::sasl::Login;
 use klamm_server::connection::handshake::TlsListener;
 use klamm_server::host::peers::Caller;
 use klamm_transport::TlsConnector;
 
 use crate::fault::ServerFault;
-use crate::security::sasl::Sasl;
+use crate::security::sasl::{Sasl, SaslFault};
 use certificates::Certificates;
 pub use variables::properties_of_variables;
 
@@ -44,6 +47,8 @@ pub fn check_security(settings: &Settings) -> Vec<String> {
     let (certificates, sasl) = (Certificates::of_all(settings), Sasl::check(settings));
     let mut faults: Vec<String> =
         certificates.iter().filter_map(|loaded| loaded.as_ref().err().cloned()).collect();
+    let uses_tls = !certificates.is_empty() || sasl.as_ref().is_ok_and(Sasl::has_issuers);
+    faults.extend(java::refusals(&java::variables(), uses_tls));
     match sasl {
         Ok(sasl) => faults.extend(caller(settings, &[], &sasl).err()),
         Err(fault) => faults.push(fault.to_string()),
@@ -55,7 +60,13 @@ impl NodeSecurity {
     pub async fn prepare(settings: &Settings) -> Result<NodeSecurity, ServerFault> {
         let certificates: Result<Arc<[_]>, _> = Certificates::of_all(settings).into_iter().collect();
         let certificates = certificates.map_err(ServerFault::Security)?;
-        let sasl = Sasl::prepare(settings).await.map_err(|fault| ServerFault::Security(fault.to_string()))?;
+        let of_sasl = |fault: SaslFault| ServerFault::Security(fault.to_string());
+        let sasl = Sasl::check(settings).map_err(of_sasl)?;
+        let refusals = java::refusals(&java::variables(), !certificates.is_empty() || sasl.has_issuers());
+        if !refusals.is_empty() {
+            return Err(ServerFault::Security(refusals.join(". ")));
+        }
+        sasl.prepare(settings).await.map_err(of_sasl)?;
         let caller = caller(settings, &certificates, &sasl).map_err(ServerFault::Security)?;
         Ok(NodeSecurity { certificates, sasl, caller })
     }
@@ -67,6 +78,9 @@ impl NodeSecurity {
             ServerFault::Security(format!("with the settings that are stored in the cluster: {fault}"))
         };
         let (settings, all) = (node.settings(), self.certificates.clone());
+        if let Some(line) = refused_stored(Services(node).image().configs.broker(settings.identity.node_id)) {
+            return Err(ServerFault::Security(line));
+        }
         all.iter().try_for_each(|certificates| certificates.adopt(&settings)).map_err(stored)?;
         self.sasl.adopt(&settings).map_err(|fault| stored(fault.to_string()))?;
         let sasl = self.sasl.clone();
@@ -88,6 +102,7 @@ impl NodeSecurity {
             let certificates = find(&self.certificates, &endpoint.name);
             summary::log(endpoint, certificates, self.sasl.listener(&endpoint.name).as_deref(), settings);
         }
+        summary::warn_of(settings);
     }
 
     /// `None` if the listener has no TLS.

@@ -5,7 +5,7 @@
 //! | those in use | none |
 //! | other files than at the last look | none: they may be half written |
 //! | those that have failed | another attempt once a minute: a certificate may have become valid |
-//! | otherwise | reload; after a failure the old certificates stay |
+//! | otherwise | reload; after a failure the old key stays, with the new trust store if that can be used |
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -80,7 +80,7 @@ impl Watch {
                 info!(target: LOGGER, "listener {name}: reloaded the key store and the trust store; {own}");
             }
             Err(why) if failed_at.is_none() => {
-                error!(target: LOGGER, "{why}; the old certificates stay in use")
+                error!(target: LOGGER, "{why}")
             }
             Err(_) => {}
         }

@@ -15,6 +15,7 @@ use tokio::task::JoinSet;
 use tracing::warn;
 
 use crate::security::issuer_keys::IssuerKeys;
+use crate::security::java;
 pub use klamm_security::sasl::SetupFault as SaslFault;
 
 const LOGGER: &str = "org.apache.kafka.common.network.SaslChannelBuilder";
@@ -30,21 +31,22 @@ pub struct Sasl {
 }
 
 impl Sasl {
+    /// Logs warnings, and fetches the keys of issuers.
+    ///
     /// # Errors
-    /// A setting cannot be honoured, or the keys of an issuer cannot be fetched.
-    pub async fn prepare(settings: &Settings) -> Result<Sasl, SaslFault> {
-        let sasl = Sasl::check(settings)?;
-        sasl.listeners.keys().for_each(|name| sasl.warn_of(name));
+    /// They cannot be fetched.
+    pub async fn prepare(&self, settings: &Settings) -> Result<(), SaslFault> {
+        self.listeners.keys().for_each(|name| self.warn_of(name));
         for name in settings.security.sasl.ignored_jaas_names() {
             warn!(target: LOGGER, "{name} has no effect: name it listener.name.LISTENER.MECHANISM.sasl.jaas.config");
         }
-        for issuer in &sasl.issuers {
+        for issuer in &self.issuers {
             issuer.load().await?;
         }
-        Ok(sasl)
+        Ok(())
     }
 
-    /// The part of [`Sasl::prepare`] that uses no network.
+    /// Reads the settings and files, and uses no network.
     ///
     /// # Errors
     /// A setting cannot be honoured.
@@ -71,6 +73,7 @@ impl Sasl {
     }
 
     fn add_listener(&mut self, settings: ListenerSaslSettings) -> Result<(), SaslFault> {
+        settings.mechanisms.iter().try_for_each(java::check_mechanism)?;
         let issuers = &mut self.issuers;
         let mut key_source = |endpoint: KeyEndpoint| -> Arc<dyn KeySource> {
             let known = issuers.iter().find(|issuer| *issuer.endpoint() == endpoint).cloned();
@@ -156,6 +159,10 @@ impl Sasl {
         }
     }
 
+    pub fn has_issuers(&self) -> bool {
+        !self.issuers.is_empty()
+    }
+
     /// The mechanisms of a listener; `None` if it has no SASL.
     pub fn listener(&self, name: &str) -> Option<Arc<SaslListener>> {
         self.listeners.get(name).map(|(_, listener)| listener.clone())
@@ -188,8 +195,7 @@ impl Sasl {
 
 /// The JAAS file that the environment names.
 fn login_file() -> Result<Option<LoginFile>, SaslFault> {
-    let variables = klamm_config::environment::text_variables(std::env::vars_os());
-    let Some(path) = klamm_config::jvm::login_file(&variables) else { return Ok(None) };
+    let Some(path) = klamm_config::jvm::login_file(&java::variables()) else { return Ok(None) };
     let bytes = std::fs::read(&path).map_err(|error| {
         let cause = format!("cannot read {}: {error}", path.display());
         SaslFault::new("-Djava.security.auth.login.config", cause, "correct the path in KAFKA_OPTS")

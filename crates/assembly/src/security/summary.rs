@@ -6,6 +6,7 @@ use klamm_config::settings::Endpoint;
 use klamm_config::settings::security::tls::ClientAuth;
 use klamm_security::sasl::SaslListener;
 use klamm_server::clock::Clock;
+use klamm_transport::java_options;
 use klamm_transport::tls::{Credentials, OwnCertificate};
 use tracing::{info, warn};
 
@@ -36,14 +37,16 @@ pub fn log(
         target: LOGGER,
         "listener {name} ({protocol}): encryption: {encryption}; authentication: {authentication}; authorization: {authorization}"
     );
-    if loaded.as_ref().is_some_and(|loaded| loaded.settings.ignores_client_auth) {
-        let own = format!("listener.name.{}.ssl.client.auth", name.to_lowercase());
-        warn!(target: LOGGER, "listener {name}: ssl.client.auth has no effect on a listener with SASL; set {own}");
-    }
     if let Some(Err(fault)) =
         credentials.map(|credentials| credentials.check_time(Clock::start().now().wall_ms))
     {
         warn!(target: LOGGER, "listener {name}: {fault}; clients will refuse it");
+    }
+}
+
+pub fn warn_of(settings: &Settings) {
+    for line in settings.security_warnings(java_options().trust_store.is_some()) {
+        warn!(target: LOGGER, "{line}");
     }
 }
 

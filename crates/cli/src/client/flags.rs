@@ -7,10 +7,10 @@ use clap::{Args, ValueHint};
 use klamm_config::{Properties, parse_properties};
 use klamm_operations::{Fault, Result};
 
+use super::names;
+pub use super::names::{BOOTSTRAP, REGISTRY};
+use crate::output::{Tone, notify};
 use crate::{input, parse};
-
-pub const BOOTSTRAP: &str = "bootstrap.servers";
-pub const REGISTRY: &str = "schema.registry.url";
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Global options", next_display_order = 200)]
@@ -38,8 +38,20 @@ pub struct TargetFlags {
 impl TargetFlags {
     /// The properties of the file, overridden by `-X`, overridden by the other flags.
     pub fn properties(&self) -> Result<Properties> {
-        let mut properties = self.file()?;
-        properties.extend(self.client_property.iter().cloned());
+        let of_file = names::translated(self.file()?)?;
+        // A file is shared with other clients, so only names that look misspelt are reported.
+        for fault in of_file.keys().filter_map(|name| names::check(name).err()) {
+            notify(
+                Tone::Warning,
+                "warning",
+                &format!("{fault}. {}", fault.remedy.as_deref().unwrap_or_default()),
+            );
+        }
+        for (name, _) in &self.client_property {
+            names::check(name)?.iter().for_each(|warning| notify(Tone::Warning, "warning", warning));
+        }
+        let mut properties =
+            names::layered(of_file, names::translated(self.client_property.iter().cloned().collect())?);
         let timeout = self.timeout.map(|timeout| timeout.as_millis().min(i32::MAX as u128).to_string());
         let flags = [
             (BOOTSTRAP, &self.bootstrap_server),

@@ -8,6 +8,7 @@ use klamm_config::Properties;
 use klamm_operations::Result;
 
 use super::flags::{BOOTSTRAP, REGISTRY, TargetFlags};
+use super::names;
 use super::profiles::Profiles;
 
 const DEFAULT_PORT: u16 = 9092;
@@ -41,17 +42,27 @@ impl Target {
             if named.is_none() && has_brokers { Default::default() } else { profile(named)? };
         let layers =
             if flags.profile.is_some() { [variables, stored, given] } else { [stored, variables, given] };
-        Ok(Target::new(layers.into_iter().flatten().collect(), profile))
+        Target::new(layers.into_iter().fold(Properties::new(), names::layered), profile)
     }
 
-    /// Adds the defaults.
-    pub fn new(mut properties: Properties, profile: Option<String>) -> Target {
+    /// Translates the names of other clients, and adds the defaults.
+    pub fn new(properties: Properties, profile: Option<String>) -> Result<Target> {
+        let mut properties = names::translated(properties)?;
+        names::with_login(&mut properties)?;
         let is_default = !properties.contains_key(BOOTSTRAP);
         for (name, value) in DEFAULTS.into_iter().chain(LOCAL.into_iter().filter(|_| is_default)) {
             properties.entry(name.to_owned()).or_insert_with(|| value.to_owned());
         }
         properties.entry(BOOTSTRAP.to_owned()).and_modify(|servers| *servers = with_ports(servers));
-        Target { properties, profile, is_default }
+        Ok(Target { properties, profile, is_default })
+    }
+
+    /// The addresses in this property, and the profile if one is used.
+    pub fn name(&self, property: &str) -> String {
+        let addresses = crate::output::without_login(self.property(property));
+        self.profile
+            .as_ref()
+            .map_or_else(|| addresses.clone(), |profile| format!("{addresses} (profile {profile})"))
     }
 
     pub fn property(&self, name: &str) -> &str {
@@ -93,9 +104,9 @@ mod tests {
 
     #[test]
     fn the_local_registry_belongs_to_the_local_broker() {
-        let local = Target::new(Properties::new(), None);
+        let local = Target::new(Properties::new(), None).unwrap();
         assert_eq!([BOOTSTRAP, REGISTRY].map(|name| local.property(name)), LOCAL.map(|(_, value)| value));
-        let remote = Target::new([(BOOTSTRAP.into(), "a, b:1,[::1],".into())].into(), None);
+        let remote = Target::new([(BOOTSTRAP.into(), "a, b:1,[::1],".into())].into(), None).unwrap();
         assert_eq!([BOOTSTRAP, REGISTRY].map(|name| remote.property(name)), ["a:9092,b:1,[::1]:9092", ""]);
     }
 }

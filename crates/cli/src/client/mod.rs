@@ -1,10 +1,12 @@
 //! Which cluster a command uses, and how it connects.
 //!
-//! - `flags`: the global flags; [`profiles`]: the file of profiles; `layers`: their precedence; `connect`, `registry`: clients
+//! - `flags`: the global flags; [`profiles`]: the file of profiles; `layers`: their precedence
+//! - `names`: other and wrong names of properties; `connect`, `registry`: clients
 
 mod connect;
 mod flags;
 mod layers;
+mod names;
 pub mod profiles;
 mod registry;
 

@@ -88,7 +88,8 @@ mod tests {
             let jaas = r#"Module required username = 'ann' password="a\"b";"#;
             let properties = [(BOOTSTRAP, "a:9092"), (REGISTRY, url), ("sasl.jaas.config", jaas)];
             let target =
-                Target::new(properties.map(|(name, value)| (name.into(), value.into())).into(), None);
+                Target::new(properties.map(|(name, value)| (name.into(), value.into())).into(), None)
+                    .unwrap();
             target.registry_properties().remove("basic.auth.user.info")
         };
         assert_eq!(user_info("https://a:8081/").as_deref(), Some("ann:a\"b"));

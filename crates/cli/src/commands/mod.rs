@@ -30,7 +30,10 @@ use crate::exit::Done;
 #[derive(Subcommand)]
 pub enum Noun {
     /// List, create, change and delete topics
-    #[command(subcommand)]
+    #[command(
+        subcommand,
+        after_help = "`topic consume` and `topic produce` are the same as `record consume` and `record produce`."
+    )]
     Topic(topic::Verb),
     /// Read, search and write records
     #[command(subcommand)]

@@ -43,6 +43,15 @@ pub fn time(timestamp_ms: i64) -> Cell {
     time.map(|time| Cell::text(time.with_timezone(&Local).format("%Y-%m-%d %H:%M:%S"))).into()
 }
 
+/// Local time with its offset, to show how a time was read.
+pub fn exact_time(timestamp_ms: i64) -> String {
+    let time = DateTime::from_timestamp_millis(timestamp_ms).map(|time| time.with_timezone(&Local));
+    time.map_or_else(
+        || format!("{timestamp_ms} ms after 1970"),
+        |time| time.format("%Y-%m-%d %H:%M:%S%.3f %:z").to_string(),
+    )
+}
+
 /// `1 topic`, `2 topics`
 pub fn count(count: impl Display, noun: &str) -> String {
     let count = count.to_string();

@@ -30,7 +30,7 @@ pub use klamm_config::{Properties, parse_properties};
 pub use providers::Resolved;
 #[cfg(feature = "registry")]
 pub(crate) use providers::resolve;
-pub use table::{Effect, effect};
+pub use table::{Effect, effect, is_of_admin, names};
 
 use crate::cluster::{ClusterOptions, Role};
 use crate::connection::ConnectionOptions;

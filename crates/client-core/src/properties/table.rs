@@ -159,6 +159,23 @@ pub fn effect(name: &str) -> Effect {
     }
 }
 
+/// Whether an admin client applies the property.
+pub fn is_of_admin(name: &str) -> bool {
+    let is_of_others =
+        find(ADMIN, name).is_none() && [PRODUCER, CONSUMER].iter().any(|rows| find(rows, name).is_some());
+    effect(name) == Effect::Applied && !is_of_others
+}
+
+/// The names of all properties.
+pub fn names<'a>() -> impl Iterator<Item = &'a str> {
+    let own = [COMMON, ADMIN, PRODUCER, CONSUMER].into_iter().flatten().map(|row| row.name);
+    let security = klamm_config::table::broker()
+        .keys()
+        .copied()
+        .filter(|name| name.starts_with("ssl.") || name.starts_with("sasl."));
+    own.chain(security).chain(["sasl.mechanism"]).map(|name| -> &'a str { name })
+}
+
 /// The row of this name.
 pub fn find(rows: &'static [Definition], name: &str) -> Option<&'static Definition> {
     rows.iter().chain(COMMON).find(|row| row.name == name)

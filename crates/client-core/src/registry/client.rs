@@ -31,6 +31,12 @@ impl Registry {
         Ok(Registry { rest: Arc::new(Rest::new(&settings)?), normalizes })
     }
 
+    /// The URLs without credentials, separated by commas.
+    #[doc(hidden)]
+    pub fn urls(&self) -> String {
+        self.rest.urls()
+    }
+
     /// A client without retries, for a server that acts for a user. `authorization` is the value of that header field.
     #[doc(hidden)]
     pub fn on_behalf(
@@ -118,7 +124,12 @@ impl Registry {
                 .filter(|reasons| !reasons.is_empty())
                 .or_else(|| Some(vec!["the registry gives no reason".to_owned()])),
         };
-        match self.call(&path, Some(schema), read).await {
+        let mut checked = self.call(&path, Some(schema), read).await;
+        // Only a request without `verbose` gets an error for an invalid schema.
+        if checked.as_ref().is_ok_and(|reasons| reasons.len() == 1) {
+            checked = self.call(&path.replace("?verbose=true&", "?"), Some(schema), read).await.and(checked);
+        }
+        match checked {
             Err(fault) if fault.code == Some(SUBJECT_NOT_FOUND) => Ok(Vec::new()),
             checked => checked.map_err(while_doing(format!("cannot check the schema for subject {subject}"))),
         }

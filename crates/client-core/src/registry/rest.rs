@@ -43,6 +43,10 @@ pub struct Rest {
 }
 
 impl Rest {
+    pub fn urls(&self) -> String {
+        Vec::from_iter(self.nodes.iter().map(|(url, _)| url.as_str())).join(",")
+    }
+
     pub fn new(settings: &Settings) -> Result<Rest, RegistryFault> {
         let locations = locations(settings)?;
         let tls =

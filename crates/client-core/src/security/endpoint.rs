@@ -5,7 +5,6 @@ use std::time::Duration;
 use klamm_config::settings::security::tls::TlsOptions;
 use klamm_http::client::{Fetch, Fetched, Url};
 use klamm_security::sasl::{BearerToken, TokenEndpoint};
-use klamm_transport::TlsConnector;
 use tokio::time::Instant;
 
 use super::fault::SecurityFault;
@@ -38,7 +37,7 @@ impl Endpoint {
         fetch.fields.push(("Authorization", settings.authorization().expose().to_owned()));
         if fetch.url().is_https() {
             let options = TlsOptions::from_properties(&settings.tls_properties())?;
-            fetch.tls = Some(TlsConnector::new(&options).map_err(SecurityFault::tls)?);
+            fetch.tls = Some(klamm_http::client::connector(&options).map_err(SecurityFault::tls)?);
         }
         let millis = |ms: i64| bounded(Duration::from_millis(u64::try_from(ms).unwrap_or(0)));
         let limit = |ms: Option<i64>, default| ms.filter(|ms| *ms > 0).map_or(default, millis);

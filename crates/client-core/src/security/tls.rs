@@ -18,7 +18,7 @@ use crate::fault::authentication::AuthenticationFault;
 
 /// Reads the stores that `ssl.*` name.
 pub fn connector(properties: &Properties) -> Result<TlsConnector, SecurityFault> {
-    TlsConnector::new(&TlsOptions::from_properties(properties)?).map_err(SecurityFault::tls)
+    klamm_http::client::connector(&TlsOptions::from_properties(properties)?).map_err(SecurityFault::tls)
 }
 
 pub async fn on_socket(tls: &TlsConnector, tcp: TcpStream, address: &Address) -> Result<Stream, ClientFault> {

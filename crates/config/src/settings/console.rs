@@ -21,7 +21,15 @@ const NO_HOST: Refusal =
 const NO_BROKER: Refusal = Refusal { reason: "this node is not a broker", advice: "set it on the brokers" };
 const NO_USERS: Refusal = Refusal {
     reason: "users log in to the console with SASL, and no listener of the broker has it",
-    advice: "add a listener with SASL_SSL or SASL_PLAINTEXT; only klamm dev needs no login, and only on loopback",
+    advice: "add a listener with SASL_SSL or SASL_PLAINTEXT, or set klamm.console.allow.anonymous=true for a console without a login",
+};
+const NOT_OPEN: Refusal = Refusal {
+    reason: "all listeners of the broker have SASL, or klamm.console.sasl.listener is set",
+    advice: "remove the line; users then log in",
+};
+const NO_CERTIFICATES: Refusal = Refusal {
+    reason: "the console's users need a client certificate, but http has none",
+    advice: "use https, or remove listener.name.klamm_console.ssl.client.auth",
 };
 const NO_SASL: Refusal = Refusal {
     reason: "the broker has no listener of this name with SASL",
@@ -38,13 +46,17 @@ pub struct ConsoleSettings {
     /// Host names of the console, without scheme and port.
     pub host_names: Vec<String>,
     pub session_lifetime: Duration,
-    /// Set by `klamm dev`, and by no property.
+    /// Whether the console needs no login.
+    pub allows_anonymous: bool,
+    /// Set by `klamm dev`, whose console on loopback is open without a warning.
     pub is_for_development: bool,
 }
 
 impl ConsoleSettings {
     /// The setting that starts a console.
     pub const LISTENER: &str = "klamm.console.listener";
+    pub const ANONYMOUS: &str = "klamm.console.allow.anonymous";
+    pub const ANONYMOUS_CHANGES: &str = "klamm.console.allow.anonymous.changes";
     /// The name by which `listener.name.` gives the console its own `ssl.*` settings.
     pub const LISTENER_NAME: &str = "KLAMM_CONSOLE";
     /// The protocol of a broker's listener that `https` corresponds to.
@@ -54,13 +66,16 @@ impl ConsoleSettings {
         let text = |name| values.text(name).unwrap_or_default().trim();
         let names = values.list(HOST_NAMES).iter().filter(|name| !name.is_empty());
         let host_names: Option<_> = names.map(|name| host_name(name)).collect();
+        let allows_anonymous = values.boolean(ConsoleSettings::ANONYMOUS);
         let lifetime_ms = values.int("klamm.console.session.lifetime.ms");
         Ok(ConsoleSettings {
             listener: listener(text(ConsoleSettings::LISTENER))?,
-            is_read_only: values.boolean("klamm.console.read.only"),
+            is_read_only: values.boolean("klamm.console.read.only")
+                || (allows_anonymous && !values.boolean(ConsoleSettings::ANONYMOUS_CHANGES)),
             sasl_listener: text(SASL_LISTENER).to_uppercase(),
             host_names: host_names.ok_or(ConfigFault::Refused { name: HOST_NAMES, refusal: NO_HOST })?,
             session_lifetime: Duration::from_millis(lifetime_ms.unsigned_abs().into()),
+            allows_anonymous,
             is_for_development: false,
         })
     }
@@ -77,10 +92,19 @@ impl ConsoleSettings {
         &self,
         listeners: &'a ListenerSettings,
     ) -> Result<Option<&'a Endpoint>, ConfigFault> {
-        let Some(own) = &self.listener else { return Ok(None) };
-        let needs_no_login = self.is_for_development && own.is_loopback() && self.sasl_listener.is_empty();
-        let open = listeners.broker.iter().find(|it| it.protocol == SecurityProtocol::Plaintext);
-        let found = open.filter(|_| needs_no_login).or_else(|| listeners.for_logins(&self.sasl_listener));
+        if self.listener.is_none() {
+            return Ok(None);
+        }
+        if self.allows_anonymous {
+            let with = |protocol| {
+                listeners.broker.iter().find(|it| it.protocol == protocol && self.sasl_listener.is_empty())
+            };
+            let open = with(SecurityProtocol::Plaintext).or_else(|| with(SecurityProtocol::Ssl));
+            return open
+                .map(Some)
+                .ok_or(ConfigFault::Refused { name: ConsoleSettings::ANONYMOUS, refusal: NOT_OPEN });
+        }
+        let found = listeners.for_logins(&self.sasl_listener);
         found.map(Some).ok_or(match self.sasl_listener.is_empty() {
             true => ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_USERS },
             false => ConfigFault::Refused { name: SASL_LISTENER, refusal: NO_SASL },
@@ -93,6 +117,12 @@ impl ConsoleSettings {
             Err(ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_BROKER })
         } else if self.uses_tls() {
             Ok(tls.check_bound(ConsoleSettings::LISTENER_NAME, ConsoleSettings::PROTOCOL)?)
+        } else if self.listener.is_some()
+            && tls
+                .own_client_auth(ConsoleSettings::LISTENER_NAME)
+                .is_some_and(|it| it.eq_ignore_ascii_case("required"))
+        {
+            Err(ConfigFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_CERTIFICATES })
         } else {
             Ok(())
         }

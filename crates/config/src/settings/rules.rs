@@ -2,7 +2,7 @@
 
 use crate::ConfigFault;
 use crate::addresses::is_host_char;
-use crate::definition::Status;
+use crate::definition::{Definition, Status};
 use crate::fault::{Conflict, ListenerFault, ListenerRule, Rule};
 use crate::replica_selector::ReplicaSelector;
 use crate::settings::Settings;
@@ -182,13 +182,27 @@ pub(super) fn refused_listeners(settings: &Settings) -> Vec<ConfigFault> {
     faults
 }
 
+/// Whether some listener has another value than the default.
+fn is_set_for_listener(values: &Values, row: &'static Definition) -> bool {
+    let is_of_row = |name: &str| {
+        name.starts_with("listener.name.") && name.strip_suffix(row.name).is_some_and(|it| it.ends_with('.'))
+    };
+    values
+        .originals()
+        .iter()
+        .any(|(name, text)| is_of_row(name) && Value::parse(row, text) != Ok(Value::default_of(row)))
+}
+
 /// Values that only Kafka supports.
 pub(super) fn refused_values(values: &Values) -> Vec<ConfigFault> {
     let class = values.text("replica.selector.class");
     let selector = class.filter(|class| ReplicaSelector::of_class(class).is_none());
     let selector = selector.map(|class| Conflict::ReplicaSelector { class: class.to_owned() }.into());
     let refused = table::broker().iter().filter_map(|(name, definition)| match definition.status {
-        Status::Refused(refusal) if *values.get(name) != Value::default_of(definition) => {
+        Status::Refused(refusal)
+            if *values.get(name) != Value::default_of(definition)
+                || is_set_for_listener(values, definition) =>
+        {
             Some(ConfigFault::Refused { name, refusal })
         }
         _ => None,

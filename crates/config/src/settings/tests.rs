@@ -211,7 +211,7 @@ fn unknown_names_and_those_without_effect_are_collected() {
     let read = settings(&[
         ("zookeeper.connect", "z:2181"),
         ("segment.bytes", "1"),
-        ("listener.name.plaintext.ssl.provider", "SunJSSE"),
+        ("listener.name.plaintext.ssl.secure.random.implementation", "DRBG"),
         ("rsm.config.bucket", "b"),
         ("background.threads", "2"),
         ("num.io.threads", "8"),
@@ -220,7 +220,7 @@ fn unknown_names_and_those_without_effect_are_collected() {
     assert_eq!(read.unknown, ["segment.bytes", "zookeeper.connect"]);
     let told: Vec<&str> = read.without_effect.iter().map(String::as_str).collect();
     assert!(told.contains(&"background.threads") && told.contains(&"rsm.config.bucket"), "{told:?}");
-    assert!(told.contains(&"listener.name.plaintext.ssl.provider"), "{told:?}");
+    assert!(told.contains(&"listener.name.plaintext.ssl.secure.random.implementation"), "{told:?}");
     assert!(!told.contains(&"num.io.threads"), "set to its default: {told:?}");
     assert!(!told.contains(&"num.partitions"), "works: {told:?}");
 }

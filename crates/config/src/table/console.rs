@@ -6,6 +6,9 @@ pub(super) const ROWS: &[Definition] = &[
     string("klamm.console.listener", "")
         .works("Address of the web console, such as https://0.0.0.0:8080; without a host, only on loopback."),
     boolean("klamm.console.read.only", false).works("Whether the console refuses all changes."),
+    boolean("klamm.console.allow.anonymous", false)
+        .works("Whether the console needs no login, and shows everything that a listener without SASL serves."),
+    boolean("klamm.console.allow.anonymous.changes", false).works("Whether a console without a login also makes changes."),
     string("klamm.console.sasl.listener", "")
         .works("Listener whose users log in to the console; by default the first with SASL, that for brokers last."),
     list("klamm.console.host.names", "")

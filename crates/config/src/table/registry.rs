@@ -29,6 +29,11 @@ pub(super) const ROWS: &[Definition] = &[
         .works("Listener whose users log in to the registry; by default the first with SASL, that for brokers last."),
     boolean("klamm.schema.registry.allow.anonymous", false)
         .works("Whether the registry serves clients without credentials or certificate although a listener has SASL."),
+    boolean("klamm.schema.registry.reserved", false).works(
+        "Whether the registry's group and topic need ACLs with their literal names; by default if the node has one.",
+    ),
+    string("klamm.schema.registry.trusted.writers", "")
+        .works("URLs of registries of other products to which changes are forwarded with the client's credentials."),
     boolean("klamm.schema.registry.acls.enable", true)
         .works("Whether the ACLs of a topic also apply to its subjects in the registry."),
 ];

@@ -47,11 +47,11 @@ pub(super) const ROWS: &[Definition] = &[
     string("ssl.principal.mapping.rules", "DEFAULT")
         .works("Rules that map distinguished names of certificates to principals."),
     string("ssl.protocol", "TLSv1.3").per_broker().works("Highest TLS version if ssl.enabled.protocols is empty."),
-    null("ssl.provider", Kind::String).per_broker().doc("Java security provider for TLS."),
+    null("ssl.provider", Kind::String).per_broker().partly("a TLS listener with another provider than Java's own is refused", "Java security provider for TLS."),
     null("ssl.secure.random.implementation", Kind::String)
         .per_broker()
         .doc("Java random number generator for TLS."),
-    string("ssl.trustmanager.algorithm", "PKIX").per_broker().doc("Java algorithm of the trust manager."),
+    string("ssl.trustmanager.algorithm", "PKIX").per_broker().partly("a TLS listener with another algorithm than Java's own is refused", "Java algorithm of the trust manager."),
     null("ssl.truststore.certificates", Kind::Password).per_broker().works("Trusted certificates as PEM text."),
     null("ssl.truststore.location", Kind::String).per_broker().works("File with trusted certificates."),
     null("ssl.truststore.password", Kind::Password).per_broker().works("Password of the trust store."),

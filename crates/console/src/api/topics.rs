@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use klamm_operations::Result;
 use klamm_operations::topics::{
-    self, AddPartitions, Catalog, CreateTopic, DeleteRecords, DeleteTopic, ElectLeaders, TopicBrokers,
-    TopicDetails, TopicList, TopicQuery,
+    self, AddPartitions, Catalog, CreateTopic, DeleteRecords, DeleteTopic, DeleteTopics, ElectLeaders,
+    TopicBrokers, TopicDetails, TopicList, TopicQuery,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -19,6 +19,7 @@ pub fn routes(api: &mut Routes) {
     api.change::<CreateTopic>(Method::Post, "/topics", "Create a topic");
     api.get("/topics/{name}", "Describe a topic and its partitions", describe);
     api.change::<DeleteTopic>(Method::Delete, "/topics/{name}", "Delete a topic");
+    api.change::<DeleteTopics>(Method::Post, "/topic-deletions", "Delete several topics");
     api.change::<AddPartitions>(Method::Post, "/topics/{name}/partitions", "Add partitions");
     api.change::<DeleteRecords>(
         Method::Post,

@@ -25,6 +25,7 @@ pub async fn ask<T: DeserializeOwned>(
     let url = Url::parse(&format!("{console}{PREFIX}{target}")).map_err(unavailable)?;
     check_route(&options.listener, &url)?;
     let mut fetch = Fetch::get(url);
+    fetch.proxy = None;
     fetch.fields.extend(user.account.iter().map(|account| ("Authorization", account.authorization.clone())));
     fetch.tls = options.tls.as_ref().map(|(_, connector)| connector.clone());
     (fetch.connect_timeout, fetch.timeout, fetch.body_bytes_max) = (TIME_MAX, TIME_MAX, RESPONSE_BYTES_MAX);

@@ -10,7 +10,7 @@
 //
 // Each input discards the preview, and only the request of a successful preview can be applied.
 
-import { api } from './api.js';
+import { api, session } from './api.js';
 import { command } from './code.js';
 import { openDialog } from './dialog.js';
 import { h, patch } from './dom.js';
@@ -166,6 +166,7 @@ class ChangeDialog {
     const outcome = this.options.preview?.(this.preview.outcome, this.preview.values);
     return h('div', { class: 'preview stack', key: 'preview', 'aria-busy': this.state === 'checking' },
       outcome && h('div', { class: 'stack', key: 'outcome' }, h('h3', { class: 'label' }, 'Preview'), outcome),
+      (this.options.danger || this.options.confirm !== undefined) && h('p', { class: 'muted small', key: 'cluster' }, `This changes cluster ${session.cluster_id}, through ${location.host}.`),
       h('div', { class: 'stack' }, h('h3', { class: 'label' }, 'Equivalent command'), command(this.preview.command)));
   }
 

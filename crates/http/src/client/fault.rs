@@ -15,6 +15,10 @@ pub enum FetchFault {
     NoTlsSettings,
     /// The connection or its TLS handshake has failed.
     Connection(io::Error),
+    /// The proxy has refused a tunnel.
+    Proxy {
+        status: u16,
+    },
     TimedOut(Duration),
     /// The connection ended before the response was complete.
     Incomplete,
@@ -33,6 +37,7 @@ impl FetchFault {
                 HandshakeFault::of(error).is_none_or(HandshakeFault::is_retriable)
             }
             FetchFault::TimedOut(_) | FetchFault::Incomplete => true,
+            FetchFault::Proxy { status } => *status >= 500,
             _ => false,
         }
     }
@@ -50,6 +55,9 @@ impl fmt::Display for FetchFault {
             FetchFault::InvalidUrl(reason) => write!(f, "invalid URL: {reason}"),
             FetchFault::NoTlsSettings => f.write_str("https needs TLS settings"),
             FetchFault::Connection(error) => error.fmt(f),
+            FetchFault::Proxy { status } => {
+                write!(f, "the proxy of -Dhttps.proxyHost has responded with status {status}")
+            }
             FetchFault::TimedOut(limit) => write!(f, "no response within {} ms", limit.as_millis()),
             FetchFault::Incomplete => f.write_str("the connection ended before the response was complete"),
             FetchFault::Malformed(part) => write!(f, "the response is not valid HTTP: malformed {part}"),

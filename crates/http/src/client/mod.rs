@@ -1,12 +1,14 @@
 //! An HTTP/1.1 client for small documents, such as schemas, and keys and tokens of OAuth. Each request has its own
-//! connection and is limited in time and size. Redirects are not followed, and no proxy is used.
+//! connection and is limited in time and size. Redirects are not followed. The proxy is that of Java's options.
 //!
 //! - `url`: where a request goes; `response`: reads the response; `fault`: why there is none
+//! - `tls`: credentials that download revocation lists
 
 mod fault;
 mod response;
 #[cfg(test)]
 mod tests;
+mod tls;
 mod url;
 
 use std::fmt;
@@ -14,13 +16,14 @@ use std::io;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_transport::{BufferSizes, Stream, TlsConnector};
+use klamm_transport::{BufferSizes, Stream, TlsConnector, java_options};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
 use crate::head::Method;
 pub use fault::FetchFault;
 pub use response::Fetched;
+pub use tls::{connector, credentials};
 pub use url::Url;
 
 /// A request and its limits.
@@ -33,6 +36,8 @@ pub struct Fetch {
     pub fields: Vec<(&'static str, String)>,
     /// Required for `https`.
     pub tls: Option<TlsConnector>,
+    /// Host and port of an HTTP proxy.
+    pub proxy: Option<(String, u16)>,
     /// Maximum time for the connection and its TLS handshake.
     pub connect_timeout: Duration,
     /// Maximum time from then on until the response is complete.
@@ -53,6 +58,7 @@ impl Fetch {
     pub fn new(method: Method, url: Url) -> Fetch {
         Fetch {
             method,
+            proxy: java_options().proxy(url.is_https(), url.host()),
             url,
             body: None,
             fields: Vec::new(),
@@ -115,25 +121,47 @@ impl Fetch {
             return Ok(self.connect_tcp().await?);
         }
         let tls = self.tls.as_ref().ok_or(FetchFault::NoTlsSettings)?;
-        let stream = self.connect_tcp().await?;
+        let mut stream = self.connect_tcp().await?;
+        if self.proxy.is_some() {
+            self.open_tunnel(&mut stream).await?;
+        }
         tls.connect(stream, self.url.host()).await.map_err(|fault| io::Error::from(fault).into())
+    }
+
+    async fn open_tunnel(&self, proxy: &mut Stream) -> Result<(), FetchFault> {
+        let (host, port) = (self.url.host(), self.url.port());
+        let target = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
+        proxy.write_all(format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n\r\n").as_bytes()).await?;
+        // The server sends nothing before the client's handshake, so no byte of it is read here.
+        match response::read_status(proxy).await? {
+            200..300 => Ok(()),
+            status => Err(FetchFault::Proxy { status }),
+        }
     }
 
     async fn connect_tcp(&self) -> io::Result<Stream> {
         let mut last = io::Error::from(io::ErrorKind::AddrNotAvailable);
-        for address in tokio::net::lookup_host((self.url.host(), self.url.port())).await? {
+        let proxy = self.proxy.as_ref().map(|(host, port)| (host.as_str(), *port));
+        for address in tokio::net::lookup_host(proxy.unwrap_or((self.url.host(), self.url.port()))).await? {
             match Stream::connect(address, BufferSizes::default()).await {
                 Ok(stream) => return Ok(stream),
                 Err(error) => last = error,
             }
         }
-        Err(last)
+        Err(proxy.map_or(last, |(host, port)| {
+            io::Error::other(format!("cannot connect to the proxy {host}:{port}"))
+        }))
     }
 
     fn encode(&self) -> Vec<u8> {
         let method = self.method.name();
         let (target, host) = (self.url.target(), self.url.authority());
-        let mut head = format!("{method} {target} HTTP/1.1\r\nHost: {host}\r\n");
+        let origin = if self.proxy.is_some() && !self.url.is_https() {
+            format!("http://{host}")
+        } else {
+            String::new()
+        };
+        let mut head = format!("{method} {origin}{target} HTTP/1.1\r\nHost: {host}\r\n");
         head += "User-Agent: klamm\r\nConnection: close\r\n";
         let length = self.body.as_ref().map(|body| ("Content-Length", body.len().to_string()));
         for (name, value) in self.fields.iter().chain(&length) {

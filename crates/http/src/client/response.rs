@@ -67,6 +67,11 @@ pub async fn read(stream: impl AsyncRead + Unpin, bytes_max: usize) -> Result<Fe
     Ok(Fetched { body: body.freeze(), ..fetched })
 }
 
+/// Reads only the head of a response.
+pub async fn read_status(stream: impl AsyncRead + Unpin) -> Result<u16, FetchFault> {
+    Ok(Input { stream, buffer: BytesMut::new() }.parse(head).await?.status)
+}
+
 /// A value and the number of its bytes; `None` while bytes are missing.
 type Parsed<T> = Result<Option<(usize, T)>, FetchFault>;
 

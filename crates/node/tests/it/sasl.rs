@@ -124,7 +124,7 @@ fn no_other_api_is_served_in_any_state_before_the_authentication() {
         for (key, version, is_exchanging) in
             (0..100i16).flat_map(|key| [(key, 0i16, false), (key, 3, false), (key, 1, true)])
         {
-            let allowed = if is_exchanging { [17, 36] } else { [17, 18] };
+            let allowed = if is_exchanging { &[17, 18, 36][..] } else { &[17, 18] };
             if allowed.contains(&key) {
                 continue;
             }

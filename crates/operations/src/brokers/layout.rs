@@ -10,6 +10,7 @@ use klamm_wire::MetadataRequest;
 use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponsePartition, MetadataResponseTopic};
 
 use super::ask;
+use crate::fault::Absent;
 use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 pub struct Layout {
@@ -136,8 +137,7 @@ impl From<MetadataResponsePartition> for PartitionLayout {
 }
 
 fn no_topic(name: &str) -> Fault {
-    Fault::not_found(format!("topic {name} does not exist"))
-        .with_remedy("`klamm topic list` shows the topics.")
+    Fault::absent(Absent::Topic(name.to_owned()))
 }
 
 fn topic_fault(name: &str, fault: ClientFault) -> Fault {

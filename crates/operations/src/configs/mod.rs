@@ -19,3 +19,4 @@ pub use outcome::{ChangedSetting, ChangedSettings};
 pub use resource::ConfigKind;
 pub use setting::{ConfigOrigin, ConfigType, ConfigUnit, ConfigValue, Setting};
 pub(crate) use values::{parse_values, with_suggestion};
+pub(crate) use warnings::{MIN_INSYNC, too_few_replicas};

@@ -10,6 +10,8 @@ use crate::brokers::layout::Layout;
 use crate::brokers::offsets;
 use crate::now_ms;
 
+pub const MIN_INSYNC: &str = "min.insync.replicas";
+
 const SMALLER: &str = "The oldest records of partitions above the new size will be deleted.";
 const SHORTER: &str = "Records that are older than the new retention will be deleted.";
 const COMPACTS: &str =
@@ -30,11 +32,29 @@ pub async fn of(
         let warning = effect(change);
         warnings.extend(match (warning, kind, limit(after(change))) {
             (Some(SHORTER), ConfigKind::Topic, Some(age)) => expiring(cluster, name, age).await,
+            _ if change.name == MIN_INSYNC => fewest_replicas(cluster, kind, name)
+                .await
+                .and_then(|fewest| too_few_replicas(after(change), fewest)),
             (None, ..) if before.get(&change.name).is_none() => unknown(kind, &change.name),
             _ => warning.map(str::to_owned),
         });
     }
     warnings
+}
+
+/// A warning if `min.insync.replicas` cannot be reached.
+pub fn too_few_replicas(minimum: &str, replicas: usize) -> Option<String> {
+    let minimum = minimum.trim().parse::<usize>().ok().filter(|minimum| *minimum > replicas)?;
+    Some(format!(
+        "{MIN_INSYNC} is {minimum}, but the number of replicas is {replicas}, so records are acknowledged with fewer than {minimum} copies."
+    ))
+}
+
+/// Of the partitions of a topic. A setting of brokers is limited by their number.
+async fn fewest_replicas(cluster: &Cluster, kind: ConfigKind, name: &str) -> Option<usize> {
+    let layout = Layout::of(cluster, (kind == ConfigKind::Topic).then_some(name)).await.ok()?;
+    let partitions = layout.topics.values().flat_map(|topic| &topic.partitions);
+    Some(partitions.map(|partition| partition.replicas.len()).min().unwrap_or(layout.brokers.len()))
 }
 
 fn after(change: &ChangedSetting) -> &str {

@@ -28,8 +28,10 @@ pub struct Group {
     pub members: Option<Vec<Member>>,
     /// The sum over all partitions whose lag is known.
     pub lag: Option<i64>,
-    /// The lag lacks partitions that `missing` names.
+    /// The lag is a lower bound: it lacks `uncommitted`, or partitions that `missing` names.
     pub is_lag_partial: bool,
+    /// The sum of `uncommitted` over the topics.
+    pub uncommitted: i64,
     /// The topics that have offsets or that members read.
     pub topics: Vec<GroupTopic>,
     pub missing: Vec<Missing>,
@@ -82,6 +84,8 @@ pub struct TopicPartitions {
 pub struct GroupTopic {
     pub name: String,
     pub lag: Option<i64>,
+    /// Number of offsets in partitions in which the group has not committed. Its consumers decide whether it reads them.
+    pub uncommitted: i64,
     /// The partitions that have an offset or a member.
     pub partitions: Vec<GroupPartition>,
 }

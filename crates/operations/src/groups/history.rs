@@ -86,7 +86,9 @@ impl History {
 
     /// A lag of which a part is unknown is left out, because the chart would show it as progress.
     fn add(&mut self, group: &Group, now_ms: i64) {
-        if group.lag.is_none() || group.is_lag_partial {
+        if group.lag.is_none()
+            || (group.is_lag_partial && (group.uncommitted == 0 || !group.missing.is_empty()))
+        {
             return;
         }
         let points = self.groups.entry(group.id.clone()).or_default();
@@ -138,9 +140,10 @@ fn sample(topic: &GroupTopic, time_ms: i64) -> Option<Sample> {
     let offsets = || topic.partitions.iter().filter_map(|partition| partition.offset);
     Some(Sample {
         time_ms,
-        lag: topic.lag?,
+        lag: topic.lag.or((topic.uncommitted > 0).then_some(0))?,
+        is_partial: topic.uncommitted > 0,
         offsets: offsets().fold(0, i64::wrapping_add),
-        partitions: offsets().count(),
+        partitions: offsets().count() as u32,
     })
 }
 
@@ -175,6 +178,7 @@ fn sums(points: &[Point], topic: Option<&str>) -> Vec<Sample> {
         lag: a.lag.saturating_add(b.lag),
         offsets: a.offsets.wrapping_add(b.offsets),
         partitions: a.partitions + b.partitions,
+        is_partial: a.is_partial || b.is_partial,
         ..a
     };
     let is_wanted = |point: &&Point| topic.is_none_or(|name| *point.topic == name);
@@ -211,6 +215,7 @@ mod tests {
 
     fn group(id: impl ToString, lags: &[i64]) -> Group {
         let topic = |(n, lag): (usize, &i64)| GroupTopic {
+            uncommitted: 0,
             name: format!("t{n}"),
             lag: Some(*lag),
             partitions: vec![],

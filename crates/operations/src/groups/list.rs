@@ -53,7 +53,7 @@ pub struct GroupSummary {
     pub topics: Vec<TopicLag>,
     /// The sum over `topics`.
     pub lag: Option<i64>,
-    /// The lag lacks partitions that `missing` names.
+    /// The lag is a lower bound: it lacks partitions without a commit, or those that `missing` names.
     pub is_lag_partial: bool,
     /// Only in the console, once it has two samples.
     pub trend: Option<Trend>,
@@ -162,6 +162,7 @@ mod tests {
 
     fn group(id: &str, state: &str, lags: &[(&str, i64)]) -> Group {
         let topic = |(name, lag): &(&str, i64)| GroupTopic {
+            uncommitted: 0,
             name: name.to_string(),
             lag: Some(*lag),
             partitions: vec![],

@@ -19,7 +19,9 @@ pub struct Sample {
     pub lag: i64,
     /// The sum of the committed offsets. It may wrap: only differences are used.
     pub offsets: i64,
-    pub partitions: usize,
+    pub partitions: u32,
+    /// Other partitions have records but no commit, so the lag does not show whether the group catches up.
+    pub is_partial: bool,
 }
 
 /// The last minute of a group.
@@ -72,6 +74,8 @@ fn window(samples: &[Sample]) -> Option<(&Sample, &Sample)> {
     let last = samples.last()?;
     let is_comparable = |pair: &&[Sample]| {
         last.time_ms - pair[0].time_ms <= WINDOW_MS
+            && !pair[0].is_partial
+            && !pair[1].is_partial
             && pair[0].partitions == pair[1].partitions
             && pair[1].offsets.wrapping_sub(pair[0].offsets) >= 0
     };
@@ -90,6 +94,7 @@ mod tests {
             lag,
             offsets,
             partitions: 1,
+            is_partial: false,
         };
         values.iter().map(sample).collect()
     }

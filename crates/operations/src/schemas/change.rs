@@ -27,5 +27,9 @@ pub async fn perform<C: SchemaChange>(
     mode: Mode,
 ) -> Result<Changed<C::Outcome>> {
     let outcome = change.run(registry, mode).await?;
-    Ok(Changed { dry_run: mode.is_dry_run(), command: change.command().to_string(), outcome })
+    Ok(Changed {
+        dry_run: mode.is_dry_run(),
+        command: change.command().option("registry", [registry.urls()]).to_string(),
+        outcome,
+    })
 }

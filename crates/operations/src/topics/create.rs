@@ -42,6 +42,7 @@ pub struct CreatedTopic {
     pub replication_factor: Option<i16>,
     /// The topic's own settings.
     pub config: BTreeMap<String, String>,
+    pub warnings: Vec<String>,
 }
 
 impl Change for CreateTopic {
@@ -69,6 +70,16 @@ impl Change for CreateTopic {
             topic.partitions = Some(created.num_partitions).filter(|count| *count > 0).or(topic.partitions);
             topic.replication_factor =
                 Some(created.replication_factor).filter(|factor| *factor > 0).or(topic.replication_factor);
+            let inherited =
+                created.configs.iter().flatten().find(|config| config.name == configs::MIN_INSYNC);
+            let minimum =
+                topic.config.get(configs::MIN_INSYNC).or(inherited.and_then(|config| config.value.as_ref()));
+            let replicas = topic.replication_factor.and_then(|factor| usize::try_from(factor).ok());
+            topic.warnings.extend(
+                minimum
+                    .zip(replicas)
+                    .and_then(|(minimum, replicas)| configs::too_few_replicas(minimum, replicas)),
+            );
             if let (Mode::Apply, Ok(count)) = (mode, usize::try_from(created.num_partitions)) {
                 visible::partitions(cluster, &topic.name, count).await;
             }
@@ -84,6 +95,7 @@ impl CreateTopic {
             partitions: self.partitions,
             replication_factor: self.replication_factor,
             config: configs::parse_values(ConfigKind::Topic, &self.config)?,
+            warnings: Vec::new(),
         };
         if let Some(model) = &self.like {
             topic.copy_from(cluster, model).await?;

@@ -57,3 +57,34 @@ impl DeleteTopic {
         Ok(())
     }
 }
+
+/// Deletes several topics, or none if one of them does not exist or may not be deleted.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteTopics {
+    pub names: std::collections::BTreeSet<String>,
+}
+
+impl Change for DeleteTopics {
+    type Outcome = Vec<DeletedTopic>;
+
+    fn command(&self) -> CommandLine {
+        self.names.iter().fold(CommandLine::new("topic delete"), CommandLine::operand)
+    }
+
+    fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Vec<DeletedTopic>>> {
+        Box::pin(async move {
+            let mut deleted = Vec::new();
+            for name in &self.names {
+                deleted.push(DeleteTopic { name: name.clone() }.run(cluster, Mode::DryRun).await?);
+            }
+            for (done, name) in self.names.iter().enumerate().filter(|_| mode == Mode::Apply) {
+                let failure =
+                    format!("cannot delete topic {name}, after {done} of {} topics", self.names.len());
+                let result = DeleteTopic { name: name.clone() }.delete(cluster).await;
+                result.map_err(|fault| permission::refusal(fault, failure, "Delete on the topic"))?;
+            }
+            Ok(deleted)
+        })
+    }
+}

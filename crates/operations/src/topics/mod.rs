@@ -18,7 +18,7 @@ mod visible;
 
 pub use add_partitions::{AddPartitions, AddedPartitions};
 pub use create::{CreateTopic, CreatedTopic};
-pub use delete::{DeleteTopic, DeletedTopic};
+pub use delete::{DeleteTopic, DeleteTopics, DeletedTopic};
 pub use delete_records::{DeleteRecords, DeletedRange, DeletedRecords};
 pub use describe::{Movement, PartitionDetails, Replica, ReplicaState, TopicDetails, describe};
 pub use elect_leaders::{ElectLeaders, Election, Elections};

@@ -1,8 +1,8 @@
 //! Detects the format of a key or value, and converts it to text.
 
 use std::borrow::Cow;
+use std::rc::Rc;
 
-use bytes::Bytes;
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_client_core::registry::{self, Framed, SchemaId, header_name};
 use klamm_operations::LocalBoxFuture;
@@ -10,39 +10,29 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::binary::{as_text, to_base64, to_hex};
+use super::columns::Columns;
+pub use super::part::Part;
 use super::schemas::Schemas;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-#[schemars(rename = "RecordPart")]
-pub enum Part {
-    Key,
-    Value,
-}
-
-impl Part {
-    pub fn of(self, record: &ConsumedRecord) -> Option<&Bytes> {
-        if self == Part::Key { record.key.as_ref() } else { record.value.as_ref() }
-    }
-
-    pub fn name(self) -> &'static str {
-        if self == Part::Key { "key" } else { "value" }
-    }
-}
+use super::{internal, protobuf};
 
 /// How a key or value is shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FormatChoice {
-    /// Decodes with a schema of the registry, or else shows text, or else hex.
+    /// Decodes with a schema of the registry, or else shows text, or else hex. Decimals and times of Avro and Kafka Connect
+    /// are made readable, and the records of internal topics are JSON.
     #[default]
     Auto,
+    /// Like `auto`, with everything in the form that can be produced again.
+    Stored,
     /// Bytes that are not UTF-8 are replaced.
     Text,
     Hex,
     Base64,
     /// Signed and big-endian, as Java's serializers write it.
     Integer,
+    /// A message without its schema, with numbers as the names of fields.
+    Protobuf,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -69,7 +59,7 @@ pub enum Format {
 /// A key or value that is not null.
 pub struct Decoded<'a> {
     pub bytes: &'a [u8],
-    /// The format, which is never [`Format::Json`]: only views tell JSON from other text.
+    /// The format. It is [`Format::Json`] only if the text is not the bytes: only views tell JSON from other text.
     pub format: Format,
     /// Empty for hex and base64, which are made when they are needed.
     text: Cow<'a, str>,
@@ -86,10 +76,16 @@ impl<'a> Decoded<'a> {
     pub fn without_schema(bytes: &'a [u8], choice: FormatChoice) -> Decoded<'a> {
         let hex = Decoded::new(bytes, Format::Hex, "");
         match choice {
-            FormatChoice::Auto => as_text(bytes).map_or(hex, |text| Decoded::new(bytes, Format::Text, text)),
+            FormatChoice::Auto | FormatChoice::Stored => {
+                as_text(bytes).map_or(hex, |text| Decoded::new(bytes, Format::Text, text))
+            }
             FormatChoice::Text => Decoded::new(bytes, Format::Text, String::from_utf8_lossy(bytes)),
             FormatChoice::Hex => hex,
             FormatChoice::Base64 => Decoded::new(bytes, Format::Base64, ""),
+            FormatChoice::Protobuf => match protobuf::to_json(bytes) {
+                Some(json) => Decoded::new(bytes, Format::Protobuf, json),
+                None => Decoded { note: Some("the bytes are not a Protobuf message".into()), ..hex },
+            },
             FormatChoice::Integer => match integer(bytes) {
                 Some(number) => Decoded::new(bytes, Format::Integer, number.to_string()),
                 None => Decoded { note: Some("an integer has 1, 2, 4 or 8 bytes".into()), ..hex },
@@ -125,6 +121,7 @@ fn integer(bytes: &[u8]) -> Option<i64> {
 pub struct Decoder {
     pub schemas: Schemas,
     pub formats: Formats,
+    pub columns: Rc<Columns>,
 }
 
 impl Decoder {
@@ -139,14 +136,34 @@ impl Decoder {
 
     /// Like [`Decoder::decode`], without an allocation for the future.
     pub(crate) async fn decoded<'a>(&self, record: &'a ConsumedRecord, part: Part) -> Option<Decoded<'a>> {
-        let bytes = part.of(record)?;
-        let choice = if part == Part::Key { self.formats.key } else { self.formats.value };
+        self.decoded_as(record, part, self.choice(part)).await
+    }
+
+    pub(crate) fn choice(&self, part: Part) -> FormatChoice {
+        if part == Part::Key { self.formats.key } else { self.formats.value }
+    }
+
+    pub(crate) async fn decoded_as<'a>(
+        &self,
+        record: &'a ConsumedRecord,
+        part: Part,
+        choice: FormatChoice,
+    ) -> Option<Decoded<'a>> {
+        let (bytes, is_auto) = (part.of(record)?, choice == FormatChoice::Auto);
+        if is_auto && let Some(json) = internal::to_json(record, part).or_else(|| of_connect(bytes)) {
+            return Some(Decoded::new(bytes, Format::Json, json));
+        }
         let plain = || Decoded::without_schema(bytes, choice);
-        let Some(framed) = frame(record, part).filter(|_| choice == FormatChoice::Auto) else {
+        let Some(framed) = frame(record, part).filter(|_| is_auto || choice == FormatChoice::Stored) else {
             return Some(plain());
         };
         let json = self.schemas.get(framed.id).await.and_then(|schema| {
-            let json = schema.decode(&framed.payload).map_err(|cause| framed.mismatch(cause).to_string())?;
+            let json = if is_auto {
+                schema.decode_readable(&framed.payload)
+            } else {
+                schema.decode(&framed.payload)
+            };
+            let json = json.map_err(|cause| framed.mismatch(cause).to_string())?;
             Ok(Decoded::new(bytes, format_of(schema.format()), json))
         });
         Some(match json {
@@ -154,6 +171,11 @@ impl Decoder {
             Err(cause) => Decoded { note: Some(format!("no schema was applied: {cause}")), ..plain() },
         })
     }
+}
+
+fn of_connect(bytes: &[u8]) -> Option<String> {
+    let text = bytes.starts_with(br#"{"schema":{"#).then(|| str::from_utf8(bytes).ok())??;
+    klamm_schema::readable_connect_json(text)
 }
 
 /// The id and payload, if the bytes or a header may have the registry's wire format.

@@ -1,15 +1,20 @@
-//! Whether a record matches a filter. Searches ignore case; comparisons are exact, and numeric between numbers.
+//! Whether a record matches a filter. Searches ignore case; comparisons are exact, but numbers and times are
+//! compared by their values.
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
 use std::cmp::Ordering;
 
 use bytes::Bytes;
+use chrono::{DateTime, NaiveDate, Utc};
 use klamm_operations::Result;
 use klamm_schema::Document;
 
 use super::decode::{Decoded, Format, FormatChoice, Part};
 use super::terms::{self, Target, Term, Test};
+
+const AVRO_TYPES: [&str; 9] =
+    ["boolean", "int", "long", "float", "double", "bytes", "string", "array", "map"];
 
 pub struct Filter(Vec<Vec<Term>>);
 
@@ -32,12 +37,25 @@ impl Filter {
         terms::parse(text).map(Filter)
     }
 
+    /// The filter in words.
+    pub fn reading(&self) -> String {
+        let all = |terms: &Vec<Term>| Vec::from_iter(terms.iter().map(Term::to_string)).join(" and ");
+        Vec::from_iter(self.0.iter().map(all)).join(", or ")
+    }
+
     pub fn reads(&self, part: Part) -> bool {
         self.0.iter().flatten().any(|term| match &term.target {
             Target::Anywhere => true,
             Target::Part(named, _) => *named == part,
             Target::Header(_) => false,
         })
+    }
+
+    /// Whether the result may be wrong for a part whose schema is not applied. A search for text finds the strings in it.
+    pub fn needs_schema(&self, part: Part) -> bool {
+        self.0.iter().flatten().any(
+            |term| matches!(&term.target, Target::Part(named, path) if *named == part && !path.is_empty()),
+        )
     }
 
     pub fn matches(&self, record: &Candidate<'_>) -> bool {
@@ -101,6 +119,35 @@ impl<'a> Field<'a> {
         self.document.get_or_init(|| Document::parse(&self.decoded.text()).ok()).as_ref()
     }
 
+    /// The text of the field at a path. Strings have no quotes.
+    pub fn text_at(&self, path: &[String]) -> Option<String> {
+        if path.is_empty() {
+            return Some(self.decoded.text().into_owned());
+        }
+        let json = self.at(self.document()?, path).filter(|json| *json != Document::Null)?;
+        Some(json.as_str().map_or_else(|| json.to_string(), str::to_owned))
+    }
+
+    /// Follows a path as [`Field::find`] does. A path through an array gives an array.
+    fn at(&self, json: &Document, path: &[String]) -> Option<Document> {
+        let branch = json
+            .members()
+            .filter(|members| self.decoded.format == Format::Avro && members.len() == 1)
+            .map(|members| &members[0]);
+        let Some((name, rest)) = path.split_first() else {
+            let is_union =
+                |(name, _): &&(String, Document)| name.contains('.') || AVRO_TYPES.contains(&name.as_str());
+            return Some(branch.filter(is_union).map_or(json, |(_, inner)| inner).clone());
+        };
+        match (json.get(name).or_else(|| json.items()?.get(name.parse::<usize>().ok()?)), json.items()) {
+            (Some(child), _) => self.at(child, rest),
+            (None, Some(items)) => {
+                Some(Document::Array(items.iter().filter_map(|item| self.at(item, path)).collect()))
+            }
+            (None, None) => self.at(&branch?.1, path),
+        }
+    }
+
     fn passes_at(&self, path: &[String], test: &Test) -> bool {
         self.document().is_some_and(|json| self.find(json, path, test))
     }
@@ -134,9 +181,62 @@ fn passes(text: &str, test: &Test) -> bool {
     }
 }
 
+/// A date or time, which is in UTC unless it has a zone.
+fn instant(text: &str) -> Option<DateTime<Utc>> {
+    text.as_bytes().get(4).filter(|byte| **byte == b'-')?;
+    let (date, time) = text.split_once(['T', ' ']).unwrap_or((text, "00:00"));
+    let without_zone =
+        || Some(date.parse::<NaiveDate>().ok()?.and_time(time.trim_end_matches('Z').parse().ok()?).and_utc());
+    DateTime::parse_from_rfc3339(text).ok().map(|time| time.to_utc()).or_else(without_zone)
+}
+
+/// The number that Avro stores for a time that is shown as `text`: days, or units of its last digit.
+fn stored_number(text: &str, time: DateTime<Utc>) -> Option<i64> {
+    match text.split_once('.').map(|(_, fraction)| fraction.bytes().take_while(u8::is_ascii_digit).count()) {
+        None if !text.contains(':') => Some(time.timestamp().div_euclid(86_400)),
+        Some(6) => Some(time.timestamp_micros()),
+        Some(9) => time.timestamp_nanos_opt(),
+        _ => Some(time.timestamp_millis()),
+    }
+}
+
+/// The number that Avro stores for a time of day such as `02:00:00.000`.
+fn stored_time_of_day(text: &str) -> Option<i128> {
+    let (time, fraction) =
+        text.split_once('.').filter(|(time, fraction)| time.len() == 8 && fraction.len() <= 9)?;
+    let seconds = time
+        .split(':')
+        .try_fold(0, |sum, part| Some(sum * 60 + part.parse::<i128>().ok().filter(|_| part.len() == 2)?))?;
+    Some(seconds * 10_i128.pow(fraction.len() as u32) + fraction.parse::<i128>().ok()?)
+}
+
+/// Seconds, milliseconds, microseconds or nanoseconds since 1970, by the number of digits.
+fn since_1970(number: i64) -> Option<DateTime<Utc>> {
+    match number.checked_ilog10()? {
+        ..11 => DateTime::from_timestamp(number, 0),
+        11..14 => DateTime::from_timestamp_millis(number),
+        14..17 => DateTime::from_timestamp_micros(number),
+        _ => Some(DateTime::from_timestamp_nanos(number)),
+    }
+}
+
 /// `None` if only the operand is a number.
 fn compare(text: &str, operand: &str) -> Option<Ordering> {
-    if let (Ok(left), Ok(right)) = (text.parse::<i128>(), operand.parse::<i128>()) {
+    if let Some(time) = instant(text) {
+        match (instant(operand), operand.parse::<i64>()) {
+            (Some(other), _) => return Some(time.cmp(&other)),
+            (None, Ok(_year @ 1900..=2200)) => return Some(text[..4].cmp(operand)),
+            (None, Ok(number @ 1_000_000_000..10_000_000_000)) => return Some(time.timestamp().cmp(&number)),
+            (None, Ok(number)) => return Some(stored_number(text, time)?.cmp(&number)),
+            (None, Err(_)) => {}
+        }
+    }
+    if let (Ok(number), Some(time)) = (text.parse(), instant(operand)) {
+        return Some(since_1970(number)?.cmp(&time));
+    }
+    if let (Some(left), Ok(right)) =
+        (text.parse().ok().or_else(|| stored_time_of_day(text)), operand.parse::<i128>())
+    {
         return Some(left.cmp(&right));
     }
     match operand.parse::<f64>().ok().filter(|number| number.is_finite()) {
@@ -181,6 +281,67 @@ mod tests {
         assert!(matches(r#"value=null key="""#, Some(b""), None));
         assert!(!matches("key=null", Some(b""), None) && !matches("value:", None, None));
         assert!(matches("key=00ff4142 key:AB key:ff41", Some(b"\0\xffAB"), None));
+    }
+
+    #[test]
+    fn the_syntax_of_jq_and_sql_is_understood_or_refused() {
+        for (filter, is_expected) in [
+            ("value.total > 12", true),
+            ("value.total >13", false),
+            ("value.city==Köln AND value.total<13", true),
+            ("value.city == 'Köln' && value.total > 13", false),
+            ("value.id=1||key=“user-7”", true),
+            ("value.id = 1 or value.items[0].sku = 'A 1'", true),
+            (".total >= 12.5 and not $.items[*].n > 10", true),
+            ("NOT user", false),
+            ("Value.total <> 1 headers.trace.id = abc", true),
+            (
+                "value.at = '2026-03-01T01:00:00+01:00' value.at < '2026-03-01 00:01' value.at=20513 value.at>2025",
+                true,
+            ),
+            ("user and", false),
+        ] {
+            assert_eq!(matches(filter, Some(b"user-7"), Some(ORDER.as_bytes())), is_expected, "{filter}");
+        }
+        for wrong in [
+            "total > 1",
+            "value.a LIKE x",
+            "(value.a=1 OR b) c",
+            "a AND",
+            "OR a",
+            "value.a>1,000",
+            "value.a =~ x",
+            "value.a=>5",
+            "value.a>1_000",
+            "NOT (key=a OR b)",
+            "(a OR b)",
+            "!key=a",
+        ] {
+            assert!(Filter::parse(wrong).is_err(), "{wrong}");
+        }
+        let reading = Filter::parse("total>1 -key:a OR value.a != 'b' header.h>=2").unwrap().reading();
+        assert_eq!(
+            reading,
+            r#"the record contains "total>1" and not key contains "a", or not value.a = "b" and header h >= 2"#
+        );
+    }
+
+    #[test]
+    fn times_are_compared_with_numbers() {
+        let value =
+            br#"{"ms":1790000000000,"at":"2020-01-01T00:00:00Z","day":"1983-09-10","time":"02:00:00.000"}"#;
+        let filter =
+            "value.ms>2026-01-01 value.ms<2027-01-01 value.at<1772000000 value.day=5000 value.time=7200000";
+        assert!(matches(filter, None, Some(value)));
+    }
+
+    #[test]
+    fn columns_follow_paths() {
+        let field = Field::new(Decoded::without_schema(ORDER.as_bytes(), FormatChoice::Auto));
+        let at = |path: &str| field.text_at(&Vec::from_iter(path.split('.').map(str::to_owned)));
+        let found = ["city", "total", "items.n", "items.1.sku"].map(|path| at(path).unwrap());
+        assert_eq!(found, ["Köln", "12.50", "[2,10]", "B-2"]);
+        assert_eq!((at("note"), at("none")), (None, None));
     }
 
     #[test]

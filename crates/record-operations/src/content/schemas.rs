@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use klamm_client_core::registry::{Registry, Schema, SchemaId};
+use klamm_client_core::registry::{Cause, Registry, Schema, SchemaId};
 
 use klamm_operations::brokers::ask::TIME_LIMIT;
 
@@ -29,6 +29,8 @@ struct Known {
     failures: HashMap<SchemaId, Rc<str>>,
     /// A failure that applies to all schema ids.
     outage: Option<Rc<str>>,
+    /// The registry has refused the user.
+    is_refused: bool,
     first_failure: Option<Instant>,
 }
 
@@ -39,6 +41,12 @@ pub struct Schemas {
 }
 
 impl Schemas {
+    /// Whether schemas are missing for another reason than that the registry does not know their ids.
+    pub(crate) fn are_unavailable(&self) -> bool {
+        let known = self.cache.0.borrow();
+        self.registry.is_none() || known.outage.is_some() || known.is_refused
+    }
+
     pub(super) async fn get(&self, id: SchemaId) -> Found {
         let registry = self.registry.as_ref().ok_or("no Schema Registry is configured")?;
         let cached = self.cache.0.borrow_mut().get(id, Instant::now());
@@ -55,7 +63,10 @@ impl Schemas {
                 self.cache.0.borrow_mut().add(id, schema.clone());
                 return Ok(schema);
             }
-            Ok(Err(fault)) => (fault.to_string(), fault.is_retriable()),
+            Ok(Err(fault)) => {
+                self.cache.0.borrow_mut().is_refused |= matches!(fault.cause, Cause::Status(401 | 403));
+                (fault.to_string(), fault.is_retriable())
+            }
             Err(_) => ("the Schema Registry does not respond".to_owned(), true),
         };
         Err(self.cache.0.borrow_mut().add_failure((!is_outage).then_some(id), message.into()))
@@ -69,7 +80,7 @@ impl Known {
             return Some(Ok(schema.clone()));
         }
         if self.first_failure.take_if(|first| now > *first + FAILURE_TIME).is_some() {
-            (self.failures, self.outage) = Default::default();
+            (self.failures, self.outage, self.is_refused) = Default::default();
         }
         let is_usual = matches!(id, SchemaId::Number(id) if USUAL_IDS.contains(&id));
         let failures_max = if is_usual { CAPACITY } else { FAILURES_OF_RANDOM_DATA };

@@ -7,6 +7,8 @@ use serde::Serialize;
 use serde::de::IgnoredAny;
 
 use super::decode::{Decoded, Decoder, Format, FormatChoice, Part};
+use super::filter::Field;
+use super::terms::Target;
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Record")]
@@ -21,6 +23,10 @@ pub struct RecordView {
     /// The headers. A list of records shows only the first ones.
     pub headers: Vec<HeaderView>,
     pub header_count: usize,
+    /// The text of each column that the request names; null if the record does not have it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub columns: Vec<Option<String>>,
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -85,6 +91,12 @@ impl RecordView {
                     .map(|value| Content::new(value, extent.value)),
                 headers: headers.collect(),
                 header_count: record.headers.len(),
+                columns: decoder
+                    .cells(record)
+                    .await
+                    .into_iter()
+                    .map(|cell| Some(shortened(cell?, extent.other)))
+                    .collect(),
             }
         })
     }
@@ -103,6 +115,32 @@ impl RecordView {
     }
 }
 
+impl Decoder {
+    /// The text of each column; `None` if the record does not have it.
+    pub fn cells<'a>(&'a self, record: &'a ConsumedRecord) -> LocalBoxFuture<'a, Vec<Option<String>>> {
+        Box::pin(async move {
+            if self.columns.is_empty() {
+                return Vec::new();
+            }
+            let key = self.decoded(record, Part::Key).await.map(Field::new);
+            let value = self.decoded(record, Part::Value).await.map(Field::new);
+            let cell = |(_, target): &(String, Target)| match target {
+                Target::Part(Part::Key, path) => key.as_ref()?.text_at(path),
+                Target::Part(Part::Value, path) => value.as_ref()?.text_at(path),
+                Target::Header(Some(wanted)) => {
+                    let (_, value) = record
+                        .headers
+                        .iter()
+                        .rfind(|(name, _)| name.eq_ignore_ascii_case(wanted.as_bytes()))?;
+                    Some(Decoded::without_schema(value.as_ref()?, FormatChoice::Auto).text().into_owned())
+                }
+                Target::Header(None) | Target::Anywhere => None,
+            };
+            self.columns.0.iter().map(cell).collect()
+        })
+    }
+}
+
 impl Content {
     fn new(decoded: Decoded<'_>, length: usize) -> Content {
         let (text, is_truncated) = decoded.excerpt(length);
@@ -116,6 +154,10 @@ impl Content {
             note: decoded.note,
         }
     }
+}
+
+fn shortened(text: String, length: usize) -> String {
+    if text.len() > length { format!("{}…", &text[..text.floor_char_boundary(length)]) } else { text }
 }
 
 fn is_json(text: &str) -> bool {

@@ -32,6 +32,8 @@ pub struct RecordPage {
     pub scanned: i64,
     /// Partitions that could not be read. The cursors continue them when they are back.
     pub missing: Vec<Missing>,
+    /// How the filter was read.
+    pub filter: Option<String>,
 }
 
 /// What is on one side of a page.
@@ -67,7 +69,14 @@ pub fn page<'a>(
         let ahead = Continuation { cursor: scan.cursor(), remaining: scan.offsets_towards(order) };
         let scanned = offsets - ahead.remaining;
         let (older, newer) = if order == Order::Newest { (ahead, behind) } else { (behind, ahead) };
-        Ok(RecordPage { records, older, newer, scanned, missing: scan.missing() })
+        Ok(RecordPage {
+            records,
+            older,
+            newer,
+            scanned,
+            missing: scan.missing(),
+            filter: scan.filter_reading(),
+        })
     })
 }
 

@@ -11,7 +11,7 @@ pub mod browse;
 mod chunk;
 mod cursor;
 mod fetch;
-mod matcher;
+pub(crate) mod matcher;
 pub mod pace;
 mod partition_reader;
 mod polls;

@@ -95,6 +95,28 @@ impl Scan {
         &self.matcher.decoder
     }
 
+    /// The filter in words.
+    pub fn filter_reading(&self) -> Option<String> {
+        self.matcher.filter_reading()
+    }
+
+    pub fn partition_count(&self) -> i32 {
+        self.source.partition_count()
+    }
+
+    /// A warning if reading only committed records ends early.
+    pub fn open_transactions(&self) -> LocalBoxFuture<'_, Option<String>> {
+        Box::pin(async move {
+            let held = Vec::from_iter(self.source.held_back().await.iter().map(i32::to_string));
+            (!held.is_empty()).then(|| {
+                format!(
+                    "Records from the start of an open transaction on are left out in partition {}.",
+                    held.join(", ")
+                )
+            })
+        })
+    }
+
     pub fn order(&self) -> Order {
         self.origin.order
     }
@@ -120,11 +142,15 @@ impl Scan {
     }
 
     pub fn missing(&self) -> Vec<Missing> {
+        let fault = self.matcher.undecoded.get().map(|note| Fault::new(FaultKind::Unavailable, note));
         missing(&self.failed)
+            .into_iter()
+            .chain(fault.map(|fault| Missing::new("the fields for the filter", fault)))
+            .collect()
     }
 
     /// # Errors
-    /// Some partitions could not be read.
+    /// Some partitions could not be read, or the filter lacked a schema.
     pub fn check_complete(&self) -> Result<()> {
         let first = self.missing().into_iter().next();
         first.map_or(Ok(()), |Missing { what, fault }| Err(fault.context(format!("cannot read {what}"))))

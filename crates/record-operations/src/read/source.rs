@@ -31,6 +31,9 @@ impl Source {
         if selection.offset.is_some() && selection.time.is_some() {
             return Err(Fault::invalid("reading begins either at an offset or at a time, not at both"));
         }
+        if selection.until.is_some_and(|until| until < selection.time.unwrap_or(0)) {
+            return Err(Fault::invalid("the end time is before the start"));
+        }
         let layout = Layout::of(cluster, [&selection.name]).await?;
         let topic = layout.topic(&selection.name)?.clone();
         Ok(Source { cluster: cluster.clone(), selection: selection.clone(), patience, layout, topic })
@@ -84,8 +87,31 @@ impl Source {
     }
 
     pub async fn offsets(&self, partitions: &SortedSet<i32>, spec: OffsetSpec) -> ByIndex<i64> {
+        self.offsets_if(self.selection.committed, partitions, spec).await
+    }
+
+    /// The selected partitions that have records behind the start of an open transaction.
+    pub async fn held_back(&self) -> Vec<i32> {
+        let partitions = self.selected().unwrap_or_default();
+        // In this order, records that arrive in between do not look as if they were held back.
+        let all = self.offsets_if(false, &partitions, OffsetSpec::Latest).await;
+        let stable = self.offsets_if(true, &partitions, OffsetSpec::Latest).await;
+        let is_held = combine(all, stable, |all, stable| stable < all);
+        is_held
+            .into_iter()
+            .filter(|(_, is_held)| *is_held == Ok(true))
+            .map(|(partition, _)| partition)
+            .collect()
+    }
+
+    async fn offsets_if(
+        &self,
+        committed: bool,
+        partitions: &SortedSet<i32>,
+        spec: OffsetSpec,
+    ) -> ByIndex<i64> {
         let ids = partitions.iter().map(|index| TopicPartition::new(self.topic.name.clone(), *index));
-        let isolation = match self.selection.committed {
+        let isolation = match committed {
             true => IsolationLevel::ReadCommitted,
             false => IsolationLevel::ReadUncommitted,
         };
@@ -96,7 +122,11 @@ impl Source {
     /// The readable offsets.
     pub async fn ranges(&self, partitions: &SortedSet<i32>) -> ByIndex<Range<i64>> {
         let at = |spec| self.offsets(partitions, spec);
-        let (starts, ends) = tokio::join!(at(OffsetSpec::Earliest), at(OffsetSpec::Latest));
+        let (starts, mut ends) = tokio::join!(at(OffsetSpec::Earliest), at(OffsetSpec::Latest));
+        if let Some(until) = self.selection.until {
+            let limits = at(OffsetSpec::Timestamp(until)).await;
+            ends = combine(ends, limits, |end, limit| if limit < 0 { end } else { end.min(limit) });
+        }
         combine(starts, ends, |start, end| start..end.max(start))
     }
 

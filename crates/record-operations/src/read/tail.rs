@@ -72,6 +72,9 @@ impl Tail {
         shared: Option<Rc<Pace>>,
     ) -> LocalBoxFuture<'a, Result<Tail>> {
         Box::pin(async move {
+            if selection.until.is_some() {
+                return Err(Fault::invalid("following new records has no end time"));
+            }
             let patience = if shared.is_some() { TIME_LIMIT } else { TIME_LIMIT * 5 };
             let source = Source::open(cluster, selection, patience).await?;
             let (matcher, origin) = (Matcher::new(selection, schemas)?, source.given_cursor()?);

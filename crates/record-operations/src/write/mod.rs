@@ -1,8 +1,11 @@
 //! New records.
 //!
-//! - [`encode`]: bytes from what a user has typed; [`writer`]: sends records to one topic
-//! - [`produce`]: one record as a change
+//! - [`writer`]: sends records to one topic
+//! - [`produce`]: one record as a change; [`import`]: a file; [`replay`]: records of a topic
+//! - [`advice`]: what the other clients of the topic expect
 
-pub mod encode;
+pub mod advice;
+pub mod import;
 pub mod produce;
+pub mod replay;
 pub mod writer;

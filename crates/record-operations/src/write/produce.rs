@@ -8,8 +8,9 @@ use klamm_client_core::{Cluster, Compression};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::encode::{Encoder, Encoding, Input};
+use super::advice::{Subjects, place_tombstone};
 use super::writer::{Draft, Writer};
+use crate::content::encode::{Encoder, Encoding, Input};
 
 use klamm_operations::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
@@ -22,7 +23,7 @@ const OPERAND_LENGTH_MAX: usize = 16 << 10;
 pub struct NewRecord {
     /// The topic.
     pub name: String,
-    /// Default: by the hash of the key, as in Java's producer.
+    /// Default: by the hash of the key, as in Java's producer. A tombstone goes to the partition that has its key.
     pub partition: Option<i32>,
     pub key: Option<Input>,
     /// Null for a tombstone.
@@ -51,11 +52,12 @@ pub struct Produced {
     pub key_size: Option<usize>,
     /// Number of bytes; null for a tombstone.
     pub value_size: Option<usize>,
+    pub warnings: Vec<String>,
 }
 
 pub struct Produce {
     pub record: NewRecord,
-    /// Needed if the record names a subject.
+    /// Needed if the record names a subject, and for the warning that it should.
     pub registry: Option<Registry>,
 }
 
@@ -87,9 +89,18 @@ impl Change for Produce {
 
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<Produced>> {
         Box::pin(async move {
-            let draft = self.draft().await?;
+            let mut draft = self.draft().await?;
             let writer = Writer::open(cluster, &self.record.name, Compression::NONE, TIMEOUT).await?;
             writer.check(&draft)?;
+            let mut warnings = Subjects::of(&self.record.name, self.registry.as_ref()).await.warnings(&draft);
+            if let (Some(key), None, None, 2..) =
+                (&draft.key, &draft.value, draft.partition, writer.partition_count)
+            {
+                let (partition, warning) =
+                    place_tombstone(cluster, &self.record.name, key, writer.partition_count).await;
+                draft.partition = Some(partition);
+                warnings.extend(warning);
+            }
             let (key_size, value_size) =
                 (draft.key.as_ref().map(Vec::len), draft.value.as_ref().map(Vec::len));
             if mode.is_dry_run() {
@@ -97,6 +108,7 @@ impl Change for Produce {
                 return Ok(Produced {
                     partition: draft.partition.or(by_key),
                     offset: None,
+                    warnings,
                     key_size,
                     value_size,
                 });
@@ -105,6 +117,7 @@ impl Change for Produce {
             Ok(Produced {
                 partition: Some(delivered.partition),
                 offset: Some(delivered.offset),
+                warnings,
                 key_size,
                 value_size,
             })

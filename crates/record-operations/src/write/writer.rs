@@ -10,18 +10,10 @@ use klamm_operations::brokers::layout::Layout;
 use klamm_operations::brokers::permission::{may_write, refusal};
 use klamm_operations::{Fault, LocalBoxFuture, Result};
 
+pub use crate::content::encode::Draft;
+
 /// Maximum size of a record; that of a request to a broker by default. The topic's limit is usually lower.
 const RECORD_BYTES_MAX: usize = 100 << 20;
-
-/// A record that is not sent yet.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Draft {
-    pub partition: Option<i32>,
-    pub timestamp: Option<i64>,
-    pub key: Option<Vec<u8>>,
-    pub value: Option<Vec<u8>>,
-    pub headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
-}
 
 pub struct Writer {
     topic: String,
@@ -76,6 +68,13 @@ impl Writer {
             }
             None => Ok(()),
         }
+    }
+
+    /// A warning for a tombstone among many records, whose key is not searched.
+    pub fn tombstone_warning(&self, draft: &Draft) -> Option<String> {
+        let warning = "Tombstones without a partition go where Java's producer puts their keys. They do not delete records that librdkafka or Sarama have put elsewhere.";
+        (draft.value.is_none() && draft.partition.is_none() && self.partition_count > 1)
+            .then(|| warning.to_owned())
     }
 
     /// Adds the record to a batch. Waits only while too many records have no result.

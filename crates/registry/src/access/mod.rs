@@ -35,6 +35,11 @@ impl Access {
         Access { options, cluster, logins: Logins::new(), acls: Acls::default() }
     }
 
+    /// Whether some clients are refused, or have fewer rights than others.
+    pub fn is_restricted(&self) -> bool {
+        !self.options.allows_anonymous || !self.options.mechanisms.is_empty() || self.options.applies_acls
+    }
+
     /// Keeps the copy of the ACLs up to date, if there is one.
     pub async fn follow(&self) -> Infallible {
         match self.options.authority {

@@ -5,6 +5,7 @@
 //! |---|---|---|
 //! | read schemas or settings, check compatibility | Describe | none; lists leave other subjects out |
 //! | register | Write | Alter |
+//! | import a schema with its id | Write, and Alter to the cluster | |
 //! | delete | Delete | Alter |
 //! | change compatibility or mode | AlterConfigs | AlterConfigs |
 

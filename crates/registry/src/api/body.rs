@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::media;
 use super::query::Query;
 use crate::subjects::candidate::Submission;
-use crate::subjects::config::{LEVEL, LEVEL_IN_UPDATES, Update};
+use crate::subjects::config::{LEVEL, LEVEL_IN_UPDATES, POLICY, Update, rules_of};
 use crate::subjects::content::Content;
 use crate::subjects::fault::{self, Fault};
 use crate::subjects::json::Fields;
@@ -47,6 +47,13 @@ pub fn config(request: &Request) -> Result<Update, Fault> {
         if !fields.text(name).is_ok_and(|text| text.is_none_or(|text| Level::from_name(&text).is_some())) {
             return Err(invalid_level());
         }
+    }
+    if let Some(policy) =
+        fields.text(POLICY).ok().flatten().filter(|it| !it.is_empty() && rules_of(it).is_none())
+    {
+        let message =
+            format!("Invalid compatibility policy '{policy}'. Valid values are STRICT, LENIENT and EXACT");
+        return Err(fault::refused(42203, message));
     }
     let update =
         Update::read(fields).map_err(|cause| fault::refused(422, format!("Invalid config: {cause}")))?;

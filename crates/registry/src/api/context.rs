@@ -21,7 +21,7 @@ pub struct Context<'a> {
     /// The group of the registry's nodes.
     pub group_id: &'a str,
     /// Whether the client has a right for a subject. It is asked about the subjects that the path does not name: those in
-    /// lists, those that have an id, and the targets of aliases and references.
+    /// lists, those that have an id, and the targets of aliases and references. The empty subject stands for the whole registry.
     pub allows: &'a dyn Fn(Operation, &str) -> bool,
 }
 

@@ -43,10 +43,10 @@ impl Query {
         if self.wants_only_deleted() { is_deleted } else { !is_deleted || self.flag("deleted") }
     }
 
-    /// The array of the items that `offset` and `limit` select. Negative numbers are ignored.
+    /// The array of the items that `offset` and `limit` select. Negative numbers and the limit 0 are ignored.
     pub fn page(&self, items: impl IntoIterator<Item: ToJson>) -> Result<String, Fault> {
         let offset = self.count("offset")?.unwrap_or(0);
-        let limit = self.count("limit")?.unwrap_or(usize::MAX);
+        let limit = self.count("limit")?.filter(|limit| *limit > 0).unwrap_or(usize::MAX);
         Ok(json::array(items.into_iter().skip(offset).take(limit)))
     }
 

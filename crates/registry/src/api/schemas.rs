@@ -2,6 +2,7 @@
 
 use klamm_base::{CollectByInserting, SortedMap, SortedSet};
 
+use super::action::Operation;
 use super::action::Part;
 use super::context::Inputs;
 use super::view;
@@ -14,7 +15,18 @@ use crate::subjects::name;
 pub fn contexts(inputs: Inputs<'_>) -> Result<String, Fault> {
     let prefix = inputs.call.query.get("contextPrefix").unwrap_or_default();
     let names = inputs.state.context_names();
-    inputs.call.query.page(names.into_iter().filter(|context| context.starts_with(prefix)))
+    let is_visible = |context: &str| {
+        context == name::DEFAULT_CONTEXT
+            || (inputs.context.allows)(Operation::AlterConfig, "")
+            || inputs
+                .state
+                .subjects_with(&name::join(context, ""))
+                .any(|(subject, _)| inputs.may_read(subject))
+    };
+    inputs
+        .call
+        .query
+        .page(names.into_iter().filter(|context| context.starts_with(prefix) && is_visible(context)))
 }
 
 pub fn subjects(inputs: Inputs<'_>) -> Result<String, Fault> {

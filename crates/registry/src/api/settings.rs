@@ -6,12 +6,13 @@ use crate::subjects::config::Update;
 use crate::subjects::fault::{self, Fault};
 use crate::subjects::json::{Object, ToJson};
 use crate::subjects::mode::Mode;
+use crate::subjects::name;
 use crate::subjects::record::Record;
 use crate::subjects::settings;
 
 /// Whether the response includes inherited settings, and not only those of the scope itself.
 fn is_inherited(inputs: Inputs<'_>) -> bool {
-    inputs.call.subject().is_none() || inputs.flag("defaultToGlobal")
+    ["", name::GLOBAL].contains(&inputs.subject) || inputs.flag("defaultToGlobal")
 }
 
 fn not_configured(code: i32, subject: &str, what: &str) -> Fault {
@@ -20,10 +21,10 @@ fn not_configured(code: i32, subject: &str, what: &str) -> Fault {
 
 pub fn config(inputs: Inputs<'_>) -> Result<String, Fault> {
     let Inputs { state, subject, context, .. } = inputs;
-    if is_inherited(inputs) {
-        return Ok(state.config(subject, context.default_level).to_json());
+    match is_inherited(inputs) || state.own_config(subject).is_some() {
+        true => Ok(state.config(subject, context.default_level).to_json()),
+        false => Err(not_configured(40408, subject, "compatibility")),
     }
-    Ok(state.own_config(subject).ok_or_else(|| not_configured(40408, subject, "compatibility"))?.to_json())
 }
 
 pub fn update_config(inputs: Inputs<'_>, update: &Update) -> Change {

@@ -2,24 +2,50 @@
 
 use klamm_base::SortedSet;
 
+use super::action::Operation;
 use super::action::Part;
 use super::context::{Change, Inputs};
 use super::view;
+use crate::subjects::candidate::find_invalid;
 use crate::subjects::candidate::{Candidate, Search, Submission};
+use crate::subjects::content::Entry;
 use crate::subjects::fault::{self, Fault};
 use crate::subjects::json::{Object, ToJson};
 use crate::subjects::lookup::Version;
+use crate::subjects::mode::Mode;
+use crate::subjects::name;
 use crate::subjects::{compatibility, delete, register};
 
 pub fn list(inputs: Inputs<'_>) -> Result<String, Fault> {
     let Inputs { state, subject, call, .. } = inputs;
     state.latest(subject, inputs.flag("deleted") || call.query.wants_only_deleted())?;
-    let listed = state.versions(subject, true).filter(|entry| call.query.lists(entry.is_deleted));
-    call.query.page(listed.map(|entry| entry.version))
+    let has_signs = inputs.flag("deletedAsNegative");
+    let listed =
+        state.versions(subject, true).filter(|entry| has_signs || call.query.lists(entry.is_deleted));
+    call.query
+        .page(listed.map(|entry| if has_signs && entry.is_deleted { -entry.version } else { entry.version }))
+}
+
+/// Searches the subject. If that fails and it has no prefix, subjects of its name in other contexts are searched too.
+fn in_any_context<'a>(
+    inputs: Inputs<'a>,
+    search: &dyn Fn(&str) -> Result<&'a Entry, Fault>,
+) -> Result<&'a Entry, Fault> {
+    search(inputs.subject).or_else(|fault| {
+        let is_plain = name::context_of(inputs.subject) == name::DEFAULT_CONTEXT;
+        let contexts =
+            inputs.state.context_names().into_iter().filter(|it| is_plain && *it != name::DEFAULT_CONTEXT);
+        let subjects = contexts.map(|context| name::join(context, inputs.subject));
+        subjects
+            .filter(|subject| inputs.may_read(subject))
+            .find_map(|subject| search(&subject).ok())
+            .ok_or(fault)
+    })
 }
 
 pub fn get(inputs: Inputs<'_>, version: Version, part: Part) -> Result<String, Fault> {
-    let entry = inputs.state.version(inputs.subject, version, inputs.flag("deleted"))?;
+    let entry =
+        in_any_context(inputs, &|subject| inputs.state.version(subject, version, inputs.flag("deleted")))?;
     Ok(match part {
         Part::All => view::version(inputs, entry)?.to_json(),
         Part::Text => view::text(inputs, entry)?.into_owned(),
@@ -47,26 +73,45 @@ pub fn latest_with_metadata(inputs: Inputs<'_>) -> Result<String, Fault> {
 }
 
 pub fn lookup(inputs: Inputs<'_>, submission: &Submission) -> Result<String, Fault> {
-    let Inputs { state, subject, .. } = inputs;
-    state.latest(subject, inputs.flag("deleted"))?;
-    let candidate = Candidate::new(state, subject, submission, inputs.defaults())?;
-    let find = |with_deleted| candidate.find_among(state.versions(subject, with_deleted), Search::Tolerant);
-    let entry = find(false).or_else(|| inputs.flag("deleted").then(|| find(true))?);
-    Ok(view::version(inputs, entry.ok_or_else(fault::schema_not_found)?)?.to_json())
+    let (state, with_deleted) = (inputs.state, inputs.flag("deleted"));
+    let entry = in_any_context(inputs, &|subject| {
+        state.latest(subject, with_deleted)?;
+        match Candidate::new(state, subject, submission, inputs.defaults()) {
+            Ok(candidate) => {
+                let find = |with_deleted| {
+                    candidate.find_among(state.versions(subject, with_deleted), Search::Tolerant)
+                };
+                find(false).or_else(|| with_deleted.then(|| find(true))?).ok_or_else(fault::schema_not_found)
+            }
+            Err(fault) => {
+                find_invalid(state.versions(subject, with_deleted), &submission.content).ok_or(fault)
+            }
+        }
+    })?;
+    Ok(view::version(inputs, entry)?.to_json())
 }
 
 pub fn check(inputs: Inputs<'_>, version: Option<Version>, submission: &Submission) -> Result<String, Fault> {
     let Inputs { state, subject, .. } = inputs;
-    let entry = version.map(|version| state.version(subject, version, false)).transpose();
-    let entry = entry.map_err(|missing| match version {
-        Some(Version::Number(number)) => fault::version_not_found(number),
-        _ => missing,
-    })?;
-    let candidate = Candidate::new(state, subject, submission, inputs.defaults())?;
-    candidate.check_as_new()?;
-    let reasons = match entry {
-        Some(entry) => compatibility::reasons(&candidate, [entry].into_iter()),
-        None => compatibility::reasons(&candidate, state.versions(subject, false)),
+    let earlier: Vec<&Entry> = match version {
+        Some(Version::Number(number)) => {
+            vec![
+                state
+                    .version(subject, Version::Number(number), false)
+                    .map_err(|_| fault::version_not_found(number))?,
+            ]
+        }
+        Some(Version::Latest) => state.latest(subject, false).into_iter().collect(),
+        None => state.versions(subject, false).collect(),
+    };
+    let candidate = Candidate::new(state, subject, submission, inputs.defaults());
+    let reasons = match candidate.and_then(|candidate| candidate.check_as_new().map(|()| candidate)) {
+        Ok(candidate) => compatibility::reasons(&candidate, earlier.into_iter()),
+        Err(_) if find_invalid(earlier.last().copied().into_iter(), &submission.content).is_some() => {
+            Vec::new()
+        }
+        Err(fault) if inputs.flag("verbose") && fault.code == 42201 => vec![fault.message],
+        Err(fault) => return Err(fault),
     };
     let object = Object::default().with("is_compatible", reasons.is_empty());
     Ok(object.with_if(inputs.flag("verbose"), "messages", reasons).to_json())
@@ -74,6 +119,15 @@ pub fn check(inputs: Inputs<'_>, version: Option<Version>, submission: &Submissi
 
 pub fn register(inputs: Inputs<'_>, submission: &Submission) -> Change {
     let (entry, records) = register::register(inputs.state, inputs.subject, submission, inputs.defaults())?;
+    // All subjects of a context share its ids, so one import could use them up.
+    if !records.is_empty()
+        && inputs.state.mode(inputs.subject) == Mode::Import
+        && !(inputs.context.allows)(Operation::Write, "")
+    {
+        return Err(Fault::forbidden(
+            "User needs the right Alter to the cluster to import schemas with their ids",
+        ));
+    }
     let (content, with_new_fields) = (entry.content(), inputs.call.accepts_new_fields);
     let mut object = Object::default().with("id", entry.id);
     // Serializers run the rules that the response has, which may be more than they sent.

@@ -12,14 +12,25 @@ use crate::subjects::json::Object;
 /// The schema in the form that the parameter `format` asks for. Forms that its type does not have are ignored.
 pub fn text<'a>(inputs: Inputs<'_>, entry: &'a Entry) -> Result<Cow<'a, str>, Fault> {
     let content = entry.content();
-    let is_serialized =
-        inputs.call.query.get("format").is_some_and(|form| form.eq_ignore_ascii_case("serialized"));
-    if !is_serialized || content.format() != Some(Format::Protobuf) {
+    let form = inputs.call.query.get("format").unwrap_or_default().to_ascii_lowercase();
+    if !matches!(
+        (&*form, content.format()),
+        ("serialized", Some(Format::Protobuf)) | ("resolved", Some(Format::Avro))
+    ) {
         return Ok(Cow::Borrowed(&content.text));
     }
     let schema = inputs.state.parse(&entry.subject, content);
     let schema = schema.map_err(|cause| fault::invalid_schema(&content.kind, cause))?;
-    Ok(schema.protobuf().map_or(Cow::Borrowed(content.text.as_str()), |file| file.serialized().into()))
+    let Some(file) = schema.protobuf() else {
+        if let Some(hidden) = inputs.state.referenced_by(entry).find(|subject| !inputs.may_read(subject)) {
+            return Err(Fault::forbidden(format!(
+                "User is denied reading subject {hidden}, to which the schema refers"
+            )));
+        }
+        let too_deep = || fault::invalid_schema(&content.kind, "it is nested too deeply with its references");
+        return schema.resolved().map(Cow::Owned).ok_or_else(too_deep);
+    };
+    Ok(file.serialized().into())
 }
 
 /// The subject and the version of an entry, as JSON.

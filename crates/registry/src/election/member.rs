@@ -19,6 +19,9 @@ use klamm_wire::sync_group::SyncGroupRequestAssignment;
 
 use super::protocol::{self, Identity};
 
+/// The client ids of Klamm's registries begin with it, and so do the member ids that the coordinator makes of them.
+pub const CLIENT_ID_PREFIX: &str = "klamm-registry-";
+
 /// The node that writes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Writer {
@@ -29,9 +32,19 @@ pub enum Writer {
         until: Mono,
     },
     Remote(Identity),
+    /// Another node of Klamm, whose records the broker fences against those of this one.
+    Fenced(Identity),
 }
 
 impl Writer {
+    /// The address of the writer, if that is another node.
+    pub fn other(&self) -> Option<&Identity> {
+        match self {
+            Writer::Remote(identity) | Writer::Fenced(identity) => Some(identity),
+            Writer::Unknown | Writer::Local { .. } => None,
+        }
+    }
+
     pub fn is_local_at(&self, now: Mono) -> bool {
         matches!(self, Writer::Local { until } if now < *until)
     }
@@ -79,6 +92,7 @@ impl Elector {
             Ok(Event::Assigned(assignment)) => {
                 self.writer = match protocol::writer_of(&assignment) {
                     Some((id, _)) if id == self.member.id() => Writer::Local { until: session_end },
+                    Some((id, identity)) if id.starts_with(CLIENT_ID_PREFIX) => Writer::Fenced(identity),
                     Some((_, identity)) => Writer::Remote(identity),
                     None => Writer::Unknown,
                 };

@@ -20,7 +20,7 @@ use tracing::info;
 use crate::clock;
 use crate::repeated_fault_log::RepeatedFaultLog;
 use member::Elector;
-pub use member::Writer;
+pub use member::{CLIENT_ID_PREFIX, Writer};
 pub use protocol::Identity;
 
 /// Maximum time between heartbeats, by which members learn of a rebalance.
@@ -117,7 +117,9 @@ impl Election {
         let writer = self.elector.borrow().writer();
         match (self.writer.send_replace(writer.clone()), writer) {
             (Writer::Unknown, Writer::Local { .. }) => info!("this node is the registry's writer"),
-            (Writer::Unknown, Writer::Remote(identity)) => info!("the registry's writer is {identity}"),
+            (Writer::Unknown, Writer::Remote(identity) | Writer::Fenced(identity)) => {
+                info!("the registry's writer is {identity}")
+            }
             _ => {}
         }
     }

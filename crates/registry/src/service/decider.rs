@@ -62,7 +62,9 @@ fn decide(state: &State, allowed: &Allowed, settings: &RegistrySettings, cluster
         modes_mutable: settings.modes_are_mutable,
         cluster_id,
         group_id: &settings.group_id,
-        allows: &|operation, subject| allowed.rights.check(operation, Some(subject)).is_ok(),
+        allows: &|operation, subject| {
+            allowed.rights.check(operation, Some(subject).filter(|it| !it.is_empty())).is_ok()
+        },
     };
     api::decide(state, &allowed.call, &context)
 }

@@ -39,11 +39,11 @@ impl Failure {
 }
 
 impl Forwarder {
-    /// Sends the request to the writer, and gives up when `replaced` completes.
+    /// Sends the request to the writer, with its credentials if the writer is trusted. Gives up when `replaced` completes.
     pub async fn send(
         &self,
         request: &Request,
-        writer: &Identity,
+        writer: (&Identity, bool),
         replaced: impl Future<Output = ()>,
     ) -> Result<Response, Failure> {
         let fetch = self.fetch(request, writer).map_err(|cause| Failure { cause, may_repeat: false })?;
@@ -57,9 +57,13 @@ impl Forwarder {
         response_of(fetched.map_err(|cause| Failure::after_sending(request, cause))?)
     }
 
-    fn fetch(&self, request: &Request, writer: &Identity) -> Result<Fetch, String> {
+    fn fetch(&self, request: &Request, (writer, is_trusted): (&Identity, bool)) -> Result<Fetch, String> {
         let head = &request.head;
-        if request.peer.is_encrypted && !writer.is_https && !head.field("authorization").is_empty() {
+        if is_trusted
+            && request.peer.is_encrypted
+            && !writer.is_https
+            && !head.field("authorization").is_empty()
+        {
             return Err("credentials that have arrived with https are not sent with http".to_owned());
         }
         let separator = if head.query.is_empty() { "" } else { "?" };
@@ -68,10 +72,14 @@ impl Forwarder {
         let content_type = Some(head.field("content-type")).filter(|value| !value.is_empty());
         let content_type = content_type.as_deref().unwrap_or(CONTENT_TYPE);
         let mut fetch = Fetch::new(head.method, url).with_body(content_type, request.body.clone());
-        let fields = FIELDS.into_iter().map(|name| (name, head.field(name)));
+        let fields = FIELDS
+            .into_iter()
+            .filter(|name| is_trusted || *name != "Authorization")
+            .map(|name| (name, head.field(name)));
         fetch.fields.extend(fields.filter(|(_, value)| !value.is_empty()));
         fetch.fields.push((FORWARDED, "true".to_owned()));
         (fetch.tls, fetch.body_bytes_max) = (self.tls.clone(), self.body_bytes_max);
+        fetch.proxy = None;
         (fetch.connect_timeout, fetch.timeout) = (CONNECT_TIME_MAX, self.timeout);
         Ok(fetch)
     }
@@ -112,11 +120,12 @@ mod tests {
         let mut request = Request::new(head, "{}");
         let forwarder = Forwarder { tls: None, body_bytes_max: 1, timeout: Duration::ZERO };
         let writer = Identity { is_https: false, host: "w".into(), port: 1, is_eligible: true };
-        let fetch = forwarder.fetch(&request, &writer).expect("valid");
+        let fetch = forwarder.fetch(&request, (&writer, true)).expect("valid");
         assert_eq!(fetch.url().to_string(), "http://w:1/config/%C3%A4%23b");
         let names: Vec<_> = fetch.fields.iter().map(|(name, _)| *name).collect();
         assert_eq!(names, ["Content-Type", "Authorization", FORWARDED]);
+        assert_eq!(forwarder.fetch(&request, (&writer, false)).expect("valid").fields.len(), 2);
         request.peer.is_encrypted = true;
-        assert!(forwarder.fetch(&request, &writer).is_err());
+        assert!(forwarder.fetch(&request, (&writer, true)).is_err());
     }
 }

@@ -8,6 +8,9 @@
 //! | a change that needs no records | catch up; if that fails, a known schema still gets its id |
 //! | other changes | write them, or forward them and catch up |
 //!
+//! Any member of the group can name itself as the writer. A registry that checks its clients therefore forwards only to
+//! trusted writers, and writes itself while the writer is a node of Klamm.
+//!
 //! - `decider`: runs decisions; `forward`: requests to the writer
 
 mod decider;
@@ -100,7 +103,7 @@ impl Service {
     async fn change(&self, request: &Request, allowed: &Arc<Allowed>) -> Result<Response, StoreFault> {
         let (deadline, mut last) = (Instant::now() + self.settings.timeout, None);
         loop {
-            let is_writer = self.election.is_writer();
+            let is_writer = self.may_write();
             if (!is_writer || self.store.fault().is_some())
                 && !allowed.call.asks_for_writer()
                 && let Some(response) = self.without_writer(allowed).await
@@ -124,7 +127,7 @@ impl Service {
     }
 
     /// The response to a change that needs no records. Serializers register their schema at every start, also while there
-    /// is no writer. Rights are checked here too, since the writer cannot see the caller's certificate.
+    /// is no writer. Rights are checked here too, since another product has none.
     async fn without_writer(&self, allowed: &Arc<Allowed>) -> Option<Response> {
         let is_fresh = self.catch_up_quickly().await;
         let Decision { records, response } = self.decider.decide(allowed).await;
@@ -133,37 +136,51 @@ impl Service {
             .then_some(response)
     }
 
+    fn may_write(&self) -> bool {
+        let is_fenced = matches!(*self.election.writer().borrow(), Writer::Fenced(_));
+        self.election.is_writer() || (is_fenced && self.access.is_restricted())
+    }
+
     async fn catch_up_quickly(&self) -> bool {
         self.store.fault().is_none() && self.store.catch_up(FRESH_WAIT).await.is_ok()
     }
 
     async fn write(&self, allowed: &Arc<Allowed>) -> Result<Attempt, StoreFault> {
-        let written =
-            self.store.write(async || self.decider.decide(allowed).await, || self.election.is_writer());
+        let written = self.store.write(async || self.decider.decide(allowed).await, || self.may_write());
         Ok(written.await?.map_or(Attempt::Again(None), |decision| Attempt::Done(decision.response)))
     }
 
     /// Waits until a writer is known, and forwards the request if that is another node.
     async fn pass_on(&self, request: &Request, deadline: Instant) -> Attempt {
         let mut writers = self.election.writer();
-        let known = writers
-            .wait_for(|writer| matches!(writer, Writer::Remote(_)) || writer.is_local_at(clock::now()));
+        let known = writers.wait_for(|writer| writer.other().is_some() || writer.is_local_at(clock::now()));
         let writer = timeout_at(deadline, known).await.ok().and_then(|writer| Some(writer.ok()?.clone()));
-        match writer {
-            Some(Writer::Remote(_)) if !request.head.field(FORWARDED).is_empty() => {
+        match writer.as_ref().and_then(Writer::other).filter(|_| !self.may_write()) {
+            Some(_) if !request.head.field(FORWARDED).is_empty() => {
                 let response = Fault::unknown_leader("This node is not the writer").response();
                 Attempt::Done(response.with_field(NOT_WRITER, "true"))
             }
-            Some(Writer::Remote(identity)) => self.forward(request, &identity).await,
-            _ => Attempt::Again(None),
+            Some(identity) => self.forward(request, identity).await,
+            None => Attempt::Again(None),
         }
     }
 
     async fn forward(&self, request: &Request, identity: &Identity) -> Attempt {
-        let (mut writers, same) = (self.election.writer(), Writer::Remote(identity.clone()));
-        let replaced =
-            async { drop(writers.wait_for(|writer| *writer != same && *writer != Writer::Unknown).await) };
-        match self.forwarder.send(request, identity, replaced).await {
+        let is_trusted = self.settings.trusted_writers.iter().any(|it| {
+            (it.is_https, it.port) == (identity.is_https, identity.port)
+                && it.host.eq_ignore_ascii_case(&identity.host)
+        });
+        if !is_trusted && self.access.is_restricted() {
+            let text = format!(
+                "The writer {identity} is not a node of Klamm; if it is a registry of this cluster, add it to \
+                 schema.registry.trusted.writers, in a broker with the prefix klamm."
+            );
+            return Attempt::Done(Fault::forwarding(text).response());
+        }
+        let mut writers = self.election.writer();
+        let is_replaced = |writer: &Writer| writer.other() != Some(identity) && *writer != Writer::Unknown;
+        let replaced = async { drop(writers.wait_for(is_replaced).await) };
+        match self.forwarder.send(request, (identity, is_trusted), replaced).await {
             Ok(response) => {
                 // The change is stored even if this node cannot read it now.
                 self.catch_up_quickly().await;

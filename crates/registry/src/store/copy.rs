@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use klamm_base::Uuid;
 use tokio::sync::{RwLock, watch};
-use tracing::warn;
+use tracing::error;
 
 use super::batch;
 use super::fault::StoreFault;
@@ -87,8 +87,8 @@ impl Applied {
             for (offset, (key, value)) in batch.records.iter().filter(|(offset, _)| *offset >= self.offset) {
                 match catch_unwind(AssertUnwindSafe(|| state.replay(key, value.as_deref()))) {
                     Ok(Ok(())) => {}
-                    Ok(Err(skipped)) => warn!("skipped the record at offset {offset}: {skipped}"),
-                    Err(_) => warn!("skipped the record at offset {offset}: internal error"),
+                    Ok(Err(skipped)) => error!("skipped the record at offset {offset}: {skipped}"),
+                    Err(_) => error!("skipped the record at offset {offset}: internal error"),
                 }
             }
             self.offset = batch.next_offset;

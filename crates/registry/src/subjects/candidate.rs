@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 
 use klamm_base::sorting::sort;
-use klamm_schema::{Format, Schema};
+use klamm_schema::{Format, Rules, Schema};
 
 use super::config::Config;
 use super::content::{Content, Digests, Entry, Reference};
@@ -51,6 +51,7 @@ pub struct Candidate<'a> {
     original_text: String,
     is_normalized: bool,
     digests: OnceCell<Digests>,
+    resolved: OnceCell<String>,
 }
 
 impl<'a> Candidate<'a> {
@@ -76,6 +77,7 @@ impl<'a> Candidate<'a> {
         let complete = completed(sent.clone(), latest, &config);
         let digests = OnceCell::new();
         Ok(Candidate {
+            resolved: OnceCell::new(),
             state,
             subject,
             config,
@@ -88,11 +90,17 @@ impl<'a> Candidate<'a> {
         })
     }
 
-    /// Refuses faults that are tolerated in schemas that exist already. Many applications have invalid defaults in Avro,
-    /// which other registries accept, so these are refused only on request.
+    /// Refuses faults that are tolerated in schemas that exist already. Those that other registries accept, such as invalid
+    /// defaults in Avro, are refused only on request.
     pub fn check_as_new(&self) -> Result<(), Fault> {
         let checked = match self.config.flag("validateNewSchemas") {
             Some(false) => Ok(()),
+            None if self.schema.format() != Format::Avro
+                && self.config.rules() != Rules::Exact
+                && !self.sent.text.trim().is_empty() =>
+            {
+                Ok(())
+            }
             None if !self.is_normalized => self.schema.check_without_defaults(),
             _ => self.schema.check_as_new(),
         };
@@ -100,16 +108,20 @@ impl<'a> Candidate<'a> {
     }
 
     /// The newest of these versions that has this schema.
-    pub fn find_among(
+    pub fn find_among<'e>(
         &self,
-        entries: impl DoubleEndedIterator<Item = &'a Entry> + Clone,
+        entries: impl DoubleEndedIterator<Item = &'e Entry> + Clone,
         search: Search,
-    ) -> Option<&'a Entry> {
+    ) -> Option<&'e Entry> {
         let find = |content: &Content| {
-            let mut similar =
+            let similar =
                 entries.clone().rev().filter(|entry| self.has_attachments(content, entry.content()));
+            let mut referring = similar.clone().filter(|_| content.references.is_empty());
+            let mut similar = similar.filter(|entry| self.has_references(content, entry.content()));
             let same_text = similar.clone().find(|entry| entry.content().text == content.text);
-            same_text.or_else(|| similar.find(|entry| self.is_spelling_of(entry, search)))
+            same_text
+                .or_else(|| similar.find(|entry| self.is_spelling_of(entry, search)))
+                .or_else(|| referring.find(|entry| self.writes_out(entry)))
         };
         find(&self.complete).or_else(|| (self.sent != self.complete).then(|| find(&self.sent))?)
     }
@@ -131,8 +143,23 @@ impl<'a> Candidate<'a> {
         content.kind == stored.kind
             && metadata.finds(stored.metadata.as_ref().unwrap_or(&no_metadata))
             && content.rule_set.as_ref().unwrap_or(&no_rules) == stored.rule_set.as_ref().unwrap_or(&no_rules)
-            && (content.references == stored.references
-                || self.is_normalized && content.references == in_order(&stored.references))
+    }
+
+    fn has_references(&self, content: &Content, stored: &Content) -> bool {
+        content.references == stored.references
+            || self.is_normalized && content.references == in_order(&stored.references)
+    }
+
+    /// Generated classes send their schema without references, with all types that it uses.
+    fn writes_out(&self, entry: &Entry) -> bool {
+        let resolved = |schema: &Schema| {
+            let text = schema.resolved().unwrap_or_else(|| schema.canonical().to_owned());
+            json::sorted(&text).unwrap_or(text)
+        };
+        // It is not among the digests, which contexts share although their references differ.
+        let stored = || self.state.parse(&entry.subject, entry.content()).map(|schema| resolved(&schema));
+        !entry.content().references.is_empty()
+            && stored().is_ok_and(|stored| stored == *self.resolved.get_or_init(|| resolved(&self.schema)))
     }
 
     /// Other registries store other texts for the same schema. Karapace, for example, sorts all keys.
@@ -148,6 +175,23 @@ impl<'a> Candidate<'a> {
             || ignores_order && own.sorted == stored.sorted
             || (self.is_normalized || is_descriptor) && own.normalized == stored.normalized
     }
+}
+
+/// The newest of these versions with the text of a request that is no valid schema. Another registry has accepted it.
+pub fn find_invalid<'a>(
+    entries: impl DoubleEndedIterator<Item = &'a Entry>,
+    sent: &Content,
+) -> Option<&'a Entry> {
+    let spelling = sent.spelling();
+    let is_same = |entry: &&Entry| {
+        let stored = entry.content();
+        stored.references.starts_with(&sent.references)
+            && (sent.metadata.is_none() || sent.metadata == stored.metadata)
+            && (sent.rule_set.is_none() || sent.rule_set == stored.rule_set)
+            && sent.kind == stored.kind
+            && (sent.text == stored.text || spelling.is_some() && spelling == stored.spelling())
+    };
+    entries.rev().find(is_same)
 }
 
 /// A request with only metadata or rules means the schema of the latest version.

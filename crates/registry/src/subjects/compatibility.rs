@@ -1,6 +1,6 @@
 //! Checks a schema against earlier versions, as the level of the subject demands.
 
-use klamm_schema::Schema;
+use klamm_schema::{Rules, Schema};
 
 use super::candidate::Candidate;
 use super::content::Entry;
@@ -50,17 +50,25 @@ fn differences(candidate: &Candidate<'_>, entry: &Entry, level: Level) -> Vec<St
     };
     let mut reasons = Vec::new();
     if level.is_forward() {
-        reasons.extend(unreadable((&old, "old schema"), (&candidate.schema, "new schema")));
+        reasons.extend(unreadable(
+            (&old, "old schema"),
+            (&candidate.schema, "new schema"),
+            candidate.config.rules(),
+        ));
     }
     if level.is_backward() {
-        reasons.extend(unreadable((&candidate.schema, "new schema"), (&old, "old schema")));
+        reasons.extend(unreadable(
+            (&candidate.schema, "new schema"),
+            (&old, "old schema"),
+            candidate.config.rules(),
+        ));
     }
     reasons
 }
 
 /// Each schema comes with the words by which users know it.
-fn unreadable(reader: (&Schema, &str), writer: (&Schema, &str)) -> Vec<String> {
-    let found = reader.0.incompatibilities(writer.0);
+fn unreadable(reader: (&Schema, &str), writer: (&Schema, &str), rules: Rules) -> Vec<String> {
+    let found = reader.0.incompatibilities_by(writer.0, rules);
     let reasons = found.iter().take(REASONS_MAX).map(|found| {
         let description =
             found.description.replace("reader's schema", reader.1).replace("writer's schema", writer.1);

@@ -1,5 +1,7 @@
 //! The config of a subject, a context or the registry.
 
+use klamm_schema::Rules;
+
 use super::json::{Fields, Object, Read, ToJson};
 use super::level::Level;
 use super::metadata::Metadata;
@@ -9,6 +11,8 @@ use super::rule_set::RuleSet;
 pub const LEVEL: &str = "compatibilityLevel";
 /// The name of the level in a PUT request and in its response.
 pub const LEVEL_IN_UPDATES: &str = "compatibility";
+
+pub const POLICY: &str = "compatibilityPolicy";
 
 type Reader = fn(Fields<'_>, &str) -> Read<Option<Setting>>;
 
@@ -29,7 +33,7 @@ const FIELDS: [(&str, Reader); 13] = [
     ("validateNewSchemas", FLAG),
     ("validateRules", FLAG),
     (LEVEL, LEVEL_NAME),
-    ("compatibilityPolicy", TEXT),
+    (POLICY, TEXT),
     ("compatibilityGroup", TEXT),
     ("defaultMetadata", METADATA),
     ("overrideMetadata", METADATA),
@@ -90,15 +94,6 @@ impl Config {
         Ok(Update::read(fields)?.applied_to(Config::default()))
     }
 
-    /// Takes the settings that are missing from a wider scope. An alias is not inherited.
-    pub fn inherit(&mut self, wider: &Config) {
-        for ((own, wider), (name, _)) in self.0.iter_mut().zip(wider.0.iter()).zip(FIELDS) {
-            if own.is_none() && name != "alias" {
-                own.clone_from(wider);
-            }
-        }
-    }
-
     pub fn with_default_level(mut self, level: Level) -> Config {
         if let Some(at) = position(LEVEL) {
             self.0[at].get_or_insert(Setting::Level(level));
@@ -112,6 +107,11 @@ impl Config {
 
     pub fn level(&self) -> Level {
         if let Some(Setting::Level(level)) = self.get(LEVEL) { *level } else { Level::default() }
+    }
+
+    /// A policy that another registry has stored and this one lacks counts as the default.
+    pub fn rules(&self) -> Rules {
+        self.text(POLICY).and_then(rules_of).unwrap_or(Rules::Usual)
     }
 
     pub fn flag(&self, name: &str) -> Option<bool> {
@@ -134,6 +134,11 @@ impl Config {
         let fields = FIELDS.iter().zip(self.0.iter());
         fields.fold(object, |object, ((name, _), setting)| object.with_some(name, setting.as_ref()))
     }
+}
+
+pub fn rules_of(policy: &str) -> Option<Rules> {
+    let all = [("STRICT", Rules::Usual), ("LENIENT", Rules::Lenient), ("EXACT", Rules::Exact)];
+    all.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(policy)).map(|(_, rules)| rules)
 }
 
 fn position(name: &str) -> Option<usize> {

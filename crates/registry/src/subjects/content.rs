@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use klamm_schema::Format;
+use klamm_schema::{Format, Schema};
 
 use super::guid::Guid;
 use super::json::{Fields, Object, Read, ToJson, required};
@@ -83,6 +83,16 @@ impl Content {
 
     pub fn format(&self) -> Option<Format> {
         Format::from_name(&self.kind)
+    }
+
+    /// Whether two texts differ at most in their layout, even if they are no valid schemas.
+    pub fn has_text_of(&self, other: &Content) -> bool {
+        self.kind == other.kind
+            && (self.text == other.text || self.spelling().is_some_and(|own| Some(own) == other.spelling()))
+    }
+
+    pub fn spelling(&self) -> Option<String> {
+        Schema::spelling(self.format()?, &self.text)
     }
 
     pub fn property(&self, name: &str) -> Option<&str> {

@@ -31,7 +31,7 @@ pub fn version(
             vec![Record::Schema(Entry { is_deleted: true, ..entry.clone() })]
         }
     };
-    if state.versions(subject, is_permanent).nth(1).is_none() {
+    if is_permanent && state.versions(subject, true).nth(1).is_none() {
         records.extend(remove_settings(state, subject));
     }
     Ok((entry.version, records))
@@ -56,7 +56,7 @@ pub fn subject(state: &State, subject: &str, is_permanent: bool) -> Result<(Vec<
             vec![Record::DeleteSubject { subject: subject.to_owned(), version: Some(highest) }]
         }
     };
-    records.extend(remove_settings(state, subject));
+    records.extend(remove_settings(state, subject).filter(|_| is_permanent));
     Ok((entries.iter().map(|entry| entry.version).collect(), records))
 }
 

@@ -65,6 +65,12 @@ impl State {
         entries.iter().map(|(_, entry)| entry.content().text.len()).sum()
     }
 
+    /// The subjects to which a version refers, directly or not.
+    pub(crate) fn referenced_by<'a>(&'a self, entry: &'a Entry) -> impl Iterator<Item = &'a str> {
+        let entries = self.dependencies(name::context_of(&entry.subject), &entry.content().references);
+        entries.unwrap_or_default().into_iter().map(|(_, entry)| &*entry.subject)
+    }
+
     /// Returns `None` if the schema cannot be parsed.
     pub(super) fn digests(&self, entry: &Entry) -> Option<Digests> {
         if let Some(digests) = entry.stored.digests.get() {

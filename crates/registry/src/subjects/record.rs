@@ -61,8 +61,8 @@ impl Record {
         let object = match self {
             Record::Schema(entry) => return of_version(&entry.subject, entry.version),
             Record::NoSchema { subject, version } => return of_version(subject, *version),
-            Record::Config { subject, .. } => of_type("CONFIG").with("subject", subject),
-            Record::Mode { subject, .. } => of_type("MODE").with("subject", subject),
+            Record::Config { subject, .. } => of_type("CONFIG").with_some("subject", subject.as_ref()),
+            Record::Mode { subject, .. } => of_type("MODE").with_some("subject", subject.as_ref()),
             Record::DeleteSubject { subject, .. } => of_type("DELETE_SUBJECT").with("subject", subject),
             Record::ClearSubject { subject, .. } => of_type("CLEAR_SUBJECT").with("subject", subject),
             Record::Context { context, .. } => {
@@ -71,6 +71,13 @@ impl Record {
             Record::Noop => of_type("NOOP"),
         };
         object.with("magic", 0).to_json()
+    }
+
+    /// The key that Karapace and earlier releases of Klamm write for the settings of the default context.
+    pub fn key_with_null(&self) -> Option<Bytes> {
+        let is_global =
+            matches!(self, Record::Config { subject: None, .. } | Record::Mode { subject: None, .. });
+        is_global.then(|| self.key().replace(r#","magic""#, r#","subject":null,"magic""#).into())
     }
 
     pub fn value(&self) -> Option<String> {

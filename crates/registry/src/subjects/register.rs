@@ -2,7 +2,7 @@
 
 use klamm_http::Status;
 
-use super::candidate::{Candidate, Defaults, Search, Submission};
+use super::candidate::{Candidate, Defaults, Search, Submission, find_invalid};
 use super::content::{Content, Entry, Stored};
 use super::fault::{self, Fault};
 use super::metadata::VERSION_PROPERTY;
@@ -21,7 +21,6 @@ pub fn register(
     if !name::can_have_versions(subject) {
         return Err(fault::invalid_subject(subject));
     }
-    let candidate = Candidate::new(state, subject, submission, defaults)?;
     let is_import = state.mode(subject) == Mode::Import;
     // Some clients send 0 for numbers that are not set.
     let id = submission.id.filter(|id| *id > 0 || is_import && *id == 0);
@@ -29,6 +28,12 @@ pub fn register(
     let wanted = state.versions(subject, false).filter(|entry| {
         id.is_none_or(|id| id == entry.id) && version.is_none_or(|version| version == entry.version)
     });
+    let candidate = match Candidate::new(state, subject, submission, defaults) {
+        Ok(candidate) => candidate,
+        Err(fault) => {
+            return Ok((find_invalid(wanted, &submission.content).ok_or(fault)?.clone(), Vec::new()));
+        }
+    };
     if let Some(entry) = candidate.find_among(wanted, Search::Strict) {
         return Ok((entry.clone(), Vec::new()));
     }
@@ -84,7 +89,10 @@ fn appended(candidate: &Candidate<'_>, wanted_version: Option<i32>) -> Result<En
 fn deleted_twin<'a>(candidate: &Candidate<'a>, content: &Content) -> Option<&'a Entry> {
     let deleted = candidate.state.versions(candidate.subject, true).filter(|entry| {
         let stored = entry.content();
-        entry.is_deleted && stored.metadata == content.metadata && stored.rule_set == content.rule_set
+        entry.is_deleted
+            && stored.references.len() == content.references.len()
+            && stored.metadata == content.metadata
+            && stored.rule_set == content.rule_set
     });
     candidate.find_among(deleted, Search::Strict)
 }

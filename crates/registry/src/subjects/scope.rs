@@ -21,12 +21,10 @@ impl State {
         self.modes.get(subject).copied()
     }
 
+    /// As in Confluent's registry, a scope with any setting of its own inherits none.
     pub(crate) fn config(&self, subject: &str, default_level: Level) -> Config {
-        let mut config = self.own_config(subject).cloned().unwrap_or_default();
-        for wider in scopes(subject).iter().skip(1).filter_map(|scope| self.configs.get(scope)) {
-            config.inherit(wider);
-        }
-        config.with_default_level(default_level)
+        let narrowest = scopes(subject).into_iter().find_map(|scope| self.configs.get(&scope));
+        narrowest.cloned().unwrap_or_default().with_default_level(default_level)
     }
 
     pub(crate) fn mode(&self, subject: &str) -> Mode {

@@ -36,7 +36,7 @@ pub fn update_config(
 pub fn delete_config(state: &State, scope: &str, defaults: Defaults) -> Result<(Config, Vec<Record>), Fault> {
     let previous = match state.own_config(scope) {
         _ if scope.is_empty() => state.config(scope, defaults.level),
-        Some(config) => config.clone(),
+        Some(_) => state.config(scope, defaults.level),
         None => return Err(fault::subject_not_found(scope)),
     };
     state.check_writable(scope)?;

@@ -65,7 +65,7 @@ impl State {
     /// Applies the next record of the topic. Schemas are not parsed here.
     ///
     /// # Errors
-    /// The record is damaged or of an unknown type. The state remains usable.
+    /// The record is damaged, of an unknown type, or has the id of another schema. The state remains usable.
     pub fn replay(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), Skipped> {
         // Karapace has written empty values in place of tombstones.
         let value = value.filter(|value| !value.is_empty());
@@ -84,8 +84,11 @@ impl State {
         let mut encoded = Vec::with_capacity(records.len());
         for record in records {
             let (key, value) = (record.key(), record.value());
-            if value.is_none() {
-                encoded.extend(self.spellings.get(&key).into_iter().flatten().map(|key| (key.clone(), None)));
+            let mut others = self.spellings.get(&key).cloned().unwrap_or_default();
+            others.extend(record.key_with_null().filter(|_| value.is_none()));
+            // Another registry would remove a new value only by its own spelling of the key.
+            if value.is_none() || record.key_with_null().is_some() {
+                encoded.extend(others.into_iter().map(|key| (key, None)));
             }
             encoded.push((key.into(), value.map(Bytes::from)));
         }
@@ -105,7 +108,25 @@ impl State {
         {
             self.note_id(subject, id);
         }
-        Record::read(&key, value.as_ref().filter(|value| !value.is_null()))
+        let record = Record::read(&key, value.as_ref().filter(|value| !value.is_null()))?;
+        if let Record::Schema(entry) = &record {
+            self.check_id(entry)?;
+        }
+        Ok(record)
+    }
+
+    /// Two writers may have given one id to different schemas. Records were written with the first one.
+    fn check_id(&self, entry: &Entry) -> Result<(), String> {
+        // Karapace may spell a schema in another way when it deletes its version.
+        let is_other = |other: &&Entry| {
+            !entry.is_deleted || (&other.subject, other.version) != (&entry.subject, entry.version)
+        };
+        match self.with_id(name::context_of(&entry.subject), entry.id).find(is_other) {
+            Some(first) if !first.content().has_text_of(entry.content()) => {
+                Err(format!("id {} belongs to another schema, in subject {}", entry.id, first.subject))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn note_id(&mut self, subject: &str, id: i32) {

@@ -14,6 +14,7 @@ use super::{compatibility, strict};
 use crate::document::Document;
 use crate::fault::{Incompatibility, SchemaFault};
 use crate::parsed::{Dependency, Parsed};
+use crate::rules::Rules;
 
 #[derive(Debug)]
 pub(crate) struct AvroSchema {
@@ -84,6 +85,10 @@ impl Parsed for AvroSchema {
         sorted.map_or_else(|_| self.canonical.clone(), |json| json.to_string())
     }
 
+    fn resolved(&self) -> Option<String> {
+        Some(print(&self.types, self.root, &[], Style::Java).ok()?.to_string())
+    }
+
     fn name(&self) -> Option<String> {
         self.types[self.root].naming.as_ref().map(|naming| naming.name.0.clone())
     }
@@ -97,7 +102,7 @@ impl Parsed for AvroSchema {
         strict::check_defaults(&self.types, &self.types.0[self.first_own..], self.canonical.len())
     }
 
-    fn incompatibilities(&self, writer: &dyn Any) -> Vec<Incompatibility> {
+    fn incompatibilities(&self, writer: &dyn Any, _: Rules) -> Vec<Incompatibility> {
         let compare = |writer: &AvroSchema| {
             compatibility::incompatibilities((&self.types, self.root), (&writer.types, writer.root))
         };
@@ -112,6 +117,14 @@ impl Parsed for AvroSchema {
         if self.is_raw_bytes() {
             return Ok(Document::String(latin1(payload)).to_string());
         }
-        Ok(to_json(&self.types, self.root, payload)?)
+        Ok(to_json(&self.types, self.root, payload, false)?)
+    }
+
+    fn decode_readable(&self, payload: &[u8]) -> Result<String, SchemaFault> {
+        if self.is_raw_bytes() {
+            self.decode(payload)
+        } else {
+            Ok(to_json(&self.types, self.root, payload, true)?)
+        }
     }
 }

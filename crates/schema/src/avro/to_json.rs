@@ -1,19 +1,27 @@
-//! Converts the binary encoding to Avro's JSON encoding, as Java's `JsonEncoder` prints it.
+//! Converts the binary encoding to Avro's JSON encoding, as Java's `JsonEncoder` prints it, or with readable
+//! logical types.
 
 use std::fmt::{Display, Write};
 
 use super::binary::{DataFault, Input, VALUE_STEPS, budget_for};
 use super::numbers::floating;
-use super::types::{Id, Kind, Record, Types};
+use super::typed::logical::uuid_text;
+use super::types::{Id, Kind, Record, Type, Types};
 use crate::budget::Budget;
 use crate::document::Quoted;
+use crate::readable::{VARIABLE_DECIMAL, shown_decimal, time_text};
 
 type Decoding = Result<(), DataFault>;
 
 /// Bytes after the value are ignored, as in Java.
-pub(super) fn to_json(types: &Types, root: Id, payload: &[u8]) -> Result<String, DataFault> {
+pub(super) fn to_json(
+    types: &Types,
+    root: Id,
+    payload: &[u8],
+    is_readable: bool,
+) -> Result<String, DataFault> {
     let budget = budget_for(payload.len());
-    let mut decoder = Decoder { types, input: Input(payload), budget, out: String::new() };
+    let mut decoder = Decoder { types, input: Input(payload), budget, is_readable, out: String::new() };
     decoder.value(root)?;
     Ok(decoder.out)
 }
@@ -22,16 +30,50 @@ pub(super) fn latin1(bytes: &[u8]) -> String {
     bytes.iter().copied().map(char::from).collect()
 }
 
+/// The JSON of the next value, if it has a logical type that can be shown.
+fn readable(of: &Type, input: &mut Input<'_>) -> Option<String> {
+    let property = |name: &str| of.properties.iter().find(|(key, _)| key == name).map(|(_, value)| value);
+    let name = property("logicalType").or_else(|| property("connect.name"))?.as_str()?;
+    let mut bytes = || if let Kind::Fixed(size) = of.kind { input.take(size) } else { input.bytes() }.ok();
+    match (&of.kind, name) {
+        (Kind::Bytes | Kind::Fixed(_), "decimal") => {
+            shown_decimal(bytes()?, property("scale").map_or(Some(0), |scale| scale.as_i64())?)
+        }
+        (Kind::Bytes, "big-decimal") => {
+            let mut inner = Input(bytes()?);
+            shown_decimal(inner.bytes().ok()?, inner.long().ok()?)
+        }
+        _ if of.is_binary_uuid() => Some(Quoted(&uuid_text(bytes()?).ok()?).to_string()),
+        (Kind::Record(record), VARIABLE_DECIMAL)
+            if record.fields.iter().map(|it| &*it.name).eq(["scale", "value"]) =>
+        {
+            let scale = input.int().ok()?;
+            shown_decimal(input.bytes().ok()?, scale)
+        }
+        (Kind::Int | Kind::Long, _) => Some(Quoted(&time_text(name, input.long().ok()?)?).to_string()),
+        _ => None,
+    }
+}
+
 struct Decoder<'a> {
     types: &'a Types,
     input: Input<'a>,
     budget: Budget,
+    is_readable: bool,
     out: String,
 }
 
 impl Decoder<'_> {
     fn value(&mut self, id: Id) -> Decoding {
         self.budget.spend(VALUE_STEPS)?;
+        let mut input = Input(self.input.0);
+        if self.is_readable
+            && let Some(json) = readable(&self.types[id], &mut input)
+        {
+            self.input = input;
+            self.out.push_str(&json);
+            return Ok(self.budget.spend(json.len())?);
+        }
         self.budget.enter()?;
         match &self.types[id].kind {
             Kind::Null => self.put("null"),

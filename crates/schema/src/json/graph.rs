@@ -23,6 +23,8 @@ pub(super) const ROOT: Id = 1;
 pub(super) struct Graph {
     pub nodes: Vec<Node>,
     pub with_default: HashSet<Id>,
+    /// Subschemas for bytes of Kafka Connect, whose decimals are strings or numbers.
+    pub of_bytes: HashSet<Id>,
     /// The greatest number of nested subschemas that apply to one value.
     pub longest_chain: usize,
 }
@@ -37,8 +39,12 @@ impl Index<Id> for Graph {
 
 impl Graph {
     pub fn new(sources: &Sources, registry: &Registry<'_>) -> Result<Graph, SchemaFault> {
-        let mut graph =
-            Graph { nodes: vec![Node::default()], with_default: HashSet::new(), longest_chain: 0 };
+        let mut graph = Graph {
+            nodes: vec![Node::default()],
+            with_default: HashSet::new(),
+            of_bytes: HashSet::new(),
+            longest_chain: 0,
+        };
         graph.read(sources, registry).map_err(unresolved)?;
         let mut lengths = vec![None; graph.nodes.len()];
         for id in 0..graph.nodes.len() {
@@ -56,6 +62,8 @@ impl Graph {
         )?;
         while let Some(place) = reader.places.get(self.nodes.len() - ROOT).cloned() {
             self.with_default.extend(place.keywords.schema.get("default").map(|_| self.nodes.len()));
+            self.of_bytes
+                .extend((place.keywords.schema["connect.type"] == "bytes").then_some(self.nodes.len()));
             self.nodes.push(reader.node(&place)?);
         }
         Ok(())

@@ -5,6 +5,7 @@ mod graph;
 mod keywords;
 mod node;
 mod patterns;
+mod repair;
 mod schema;
 mod sources;
 #[cfg(test)]

@@ -59,6 +59,26 @@ impl Node {
         self.entries("prefixItems").get(position).map(|(_, id)| *id).or_else(|| self.child("items"))
     }
 
+    /// The type to which the keywords belong, for a subschema that names none.
+    pub fn implied_types(&self) -> TypeSet {
+        let has = |keywords: &[&str]| {
+            keywords
+                .iter()
+                .any(|it| self.children.contains_key(it) || self.assertions.numbers.contains_key(it))
+        };
+        let implied = [
+            (has(&["items", "prefixItems", "minItems", "maxItems"]), TypeSet::ARRAY),
+            (
+                has(&["properties", "patternProperties", "additionalProperties"])
+                    || !self.assertions.required.is_empty(),
+                TypeSet::OBJECT,
+            ),
+            (has(&["minimum", "maximum", "multipleOf"]), TypeSet::NUMBER),
+            (has(&["minLength", "maxLength"]) || self.assertions.pattern.is_some(), TypeSet::STRING),
+        ];
+        implied.into_iter().find(|(applies, _)| *applies).map_or(TypeSet::ALL, |(_, types)| types)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.is_conjunction() && self.children.is_empty()
     }

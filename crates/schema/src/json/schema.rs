@@ -10,6 +10,7 @@ use super::validation::Validator;
 use crate::document::Document;
 use crate::fault::{Incompatibility, SchemaFault};
 use crate::parsed::{Dependency, Parsed};
+use crate::rules::Rules;
 
 #[derive(Debug)]
 pub(crate) struct JsonSchema {
@@ -17,18 +18,29 @@ pub(crate) struct JsonSchema {
     title: Option<String>,
     graph: Graph,
     validator: Validator,
+    /// Why the schema is invalid, although other registries accept it.
+    defect: Option<SchemaFault>,
 }
 
 impl JsonSchema {
     pub fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<JsonSchema, SchemaFault> {
         let json = Document::parse_relaxed(text)?;
         let sources = Sources::new(&json, dependencies)?;
+        JsonSchema::compile(&json, &sources).or_else(|defect| {
+            match JsonSchema::compile(&json, &sources.repaired()) {
+                Ok(schema) => Ok(JsonSchema { defect: Some(defect), ..schema }),
+                Err(_) => Err(defect),
+            }
+        })
+    }
+
+    fn compile(json: &Document, sources: &Sources) -> Result<JsonSchema, SchemaFault> {
         let registry = sources.registry()?;
-        let mut graph = Graph::new(&sources, &registry)?;
+        let mut graph = Graph::new(sources, &registry)?;
         unevaluated::replace(&mut graph);
-        let validator = Validator::new(&sources, &registry, graph.patterns().len())?;
+        let validator = Validator::new(sources, &registry, graph.patterns().len())?;
         let title = json.get("title").and_then(Document::as_str).map(String::from);
-        Ok(JsonSchema { canonical: json.to_string(), title, graph, validator })
+        Ok(JsonSchema { canonical: json.to_string(), title, graph, validator, defect: None })
     }
 
     fn outermost(&self) -> Outermost<'_> {
@@ -58,8 +70,12 @@ impl Parsed for JsonSchema {
         self.title.clone()
     }
 
-    fn incompatibilities(&self, writer: &dyn Any) -> Vec<Incompatibility> {
-        let compare = |writer: &JsonSchema| incompatibilities(self.outermost(), writer.outermost());
+    fn check_without_defaults(&self) -> Result<(), SchemaFault> {
+        self.defect.clone().map_or(Ok(()), Err)
+    }
+
+    fn incompatibilities(&self, writer: &dyn Any, rules: Rules) -> Vec<Incompatibility> {
+        let compare = |writer: &JsonSchema| incompatibilities(self.outermost(), writer.outermost(), rules);
         writer.downcast_ref().map(compare).unwrap_or_default()
     }
 

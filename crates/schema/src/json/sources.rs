@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use referencing::{Draft, Error as ReferencingError, Registry, Retrieve, Uri};
 use serde_json::Value;
 
+use super::repair;
 use crate::document::Document;
 use crate::fault::{SchemaFault, shortened};
 use crate::parsed::Dependency;
@@ -30,6 +31,18 @@ impl Sources {
         let root = schema_value(root)?;
         let dependencies = dependencies.iter().map(read).collect::<Result<_, SchemaFault>>()?;
         Ok(Sources { draft: Draft::Draft7.detect(&root), root, dependencies })
+    }
+
+    /// The same without the faults that other registries accept.
+    pub fn repaired(mut self) -> Sources {
+        let mut references = String::new();
+        let all = self.dependencies.iter().map(|(_, value)| value).chain([&self.root]);
+        all.for_each(|value| repair::add_references(value, &mut references));
+        repair::repair(&mut self.root, &references);
+        let mut dependencies = self.dependencies.to_vec();
+        dependencies.iter_mut().for_each(|(_, value)| repair::repair(value, &references));
+        self.dependencies = dependencies.into();
+        self
     }
 
     /// The schema under the URI `BASE`, and all documents to which it refers.

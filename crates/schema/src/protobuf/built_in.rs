@@ -110,3 +110,23 @@ pub(super) fn text(name: &str) -> Option<String> {
 pub(super) fn contains(name: &str) -> bool {
     text(name).is_some() || well_known(name).is_some()
 }
+
+/// The files of Protobuf that have types of fields of `file`, and that it does not import. `pool` may have a
+/// copy of such a type in a file of another name.
+pub(super) fn unimported(file: &FileDescriptorProto, pool: &DescriptorPool) -> Vec<String> {
+    let (mut names, mut messages) = (Vec::new(), Vec::from_iter(&file.message_type));
+    while let Some(message) = messages.pop().filter(|_| file.package() != "google.protobuf") {
+        messages.extend(&message.nested_type);
+        let types = message.field.iter().map(|field| field.type_name().trim_start_matches('.'));
+        for known in types.filter_map(|name| DescriptorPool::global().get_message_by_name(name)) {
+            let name = known.parent_file().name().to_owned();
+            let is_copied = pool
+                .get_message_by_name(known.full_name())
+                .is_some_and(|own| own.parent_file().name() != name);
+            if !is_copied && !file.dependency.contains(&name) && !names.contains(&name) {
+                names.push(name);
+            }
+        }
+    }
+    names
+}

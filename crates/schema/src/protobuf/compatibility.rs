@@ -2,14 +2,21 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use prost_reflect::{Cardinality, FieldDescriptor, FileDescriptor, Kind, MessageDescriptor, OneofDescriptor};
+use prost_reflect::{
+    Cardinality, FieldDescriptor, FileDescriptor, Kind, MessageDescriptor, OneofDescriptor, Syntax,
+};
 
 use crate::fault::Incompatibility;
 
 const REASONS_MAX: usize = 100;
 
-pub(super) fn check(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Incompatibility> {
-    let mut check = Check { reader, writer, waiting: Vec::new(), seen: HashSet::new(), found: Vec::new() };
+pub(super) fn check(
+    reader: &FileDescriptor,
+    writer: &FileDescriptor,
+    is_exact: bool,
+) -> Vec<Incompatibility> {
+    let mut check =
+        Check { reader, writer, is_exact, waiting: Vec::new(), seen: HashSet::new(), found: Vec::new() };
     let (ours, theirs) = (reader.package_name(), writer.package_name());
     if ours != theirs {
         let description =
@@ -28,6 +35,8 @@ pub(super) fn check(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Inc
 struct Check<'a> {
     reader: &'a FileDescriptor,
     writer: &'a FileDescriptor,
+    /// Whether changes count that Confluent's registry accepts.
+    is_exact: bool,
     /// Pairs of a reader's and a writer's message. A list instead of recursion, because chains of messages can be long.
     waiting: Vec<(MessageDescriptor, MessageDescriptor)>,
     seen: HashSet<(String, String)>,
@@ -77,7 +86,7 @@ impl Check<'_> {
     fn message(&mut self, reader: &MessageDescriptor, writer: &MessageDescriptor) {
         for field in reader.fields() {
             let written = writer.get_field(field.number());
-            if field.is_required() && !written.as_ref().is_some_and(FieldDescriptor::is_required) {
+            if field.is_required() && !written.as_ref().is_some_and(|it| it.is_required() || !self.is_exact) {
                 let what = "is required in the reader's schema, but not in the writer's schema";
                 self.report("REQUIRED_FIELD_ADDED", &field, what);
             }
@@ -103,6 +112,7 @@ impl Check<'_> {
             (Kind::Message(_), _) | (_, Kind::Message(_)) => "FIELD_KIND_CHANGED",
             (ours, theirs) if encoding(&ours) != encoding(&theirs) => "FIELD_SCALAR_KIND_CHANGED",
             (Kind::String | Kind::Bytes, _) => return,
+            _ if !self.is_exact && [reader, writer].into_iter().any(has_no_label) => return,
             // Repeated numbers may be packed, which the reader of a single number skips.
             _ if reader.is_list() != writer.is_list() => "FIELD_NUMERIC_LABEL_CHANGED",
             _ => return,
@@ -123,7 +133,8 @@ impl Check<'_> {
             return is_pair(reader) && is_pair(writer);
         }
         let are_local = reader.parent_file() == *self.reader && writer.parent_file() == *self.writer;
-        reader.full_name() == writer.full_name() || (are_local && local_name(reader) == local_name(writer))
+        reader.full_name() == writer.full_name()
+            || ((are_local || !self.is_exact) && local_name(reader) == local_name(writer))
     }
 
     /// The reader could not tell a case that it does not know from a oneof that is not set.
@@ -167,6 +178,12 @@ impl Check<'_> {
 fn oneof_name(field: &FieldDescriptor) -> Option<String> {
     let oneof = field.containing_oneof().filter(|_| !field.field_descriptor_proto().proto3_optional())?;
     Some(oneof.name().into())
+}
+
+fn has_no_label(field: &FieldDescriptor) -> bool {
+    let is_proto3 = field.parent_file().syntax() == Syntax::Proto3;
+    oneof_name(field).is_some()
+        || (is_proto3 && !field.is_list() && !field.field_descriptor_proto().proto3_optional())
 }
 
 /// The name without the package.

@@ -39,6 +39,8 @@ pub(super) struct Compiled {
 /// A file whose imports have been compiled.
 struct Checked {
     source: Source,
+    /// Files of Protobuf whose types are used without an import.
+    unimported: Vec<String>,
     missing_import: Option<String>,
     broken_rule: Option<String>,
 }
@@ -122,12 +124,20 @@ impl<'a> Compiler<'a> {
         self.tokens = limits::check(text, self.tokens)?;
         let source = Source::parse(name, text)?;
         if is_descriptor_file(&source.file) {
-            return Ok(Checked { source, missing_import: None, broken_rule: None });
+            return Ok(Checked { source, unimported: Vec::new(), missing_import: None, broken_rule: None });
         }
-        let missing_import = self.add_imports(&source)?;
+        let mut missing_import = self.add_imports(&source)?;
+        let mut unimported = built_in::unimported(&source.file, &self.pool);
+        for import in source.file.dependency.iter().filter_map(|name| self.pool.get_file_by_name(name)) {
+            unimported.retain(|name| import.public_dependencies().all(|public| public.name() != name));
+        }
+        for name in &unimported {
+            self.add_built_in(name)?;
+            missing_import.get_or_insert_with(|| format!("a type of {name:?} is used without its import"));
+        }
         let located = |(path, cause): rules::Violation| source.at(&path, &cause);
         let broken_rule = rules::check(&source.file, &mut self.extensions).map_err(located)?.map(located);
-        Ok(Checked { source, missing_import, broken_rule })
+        Ok(Checked { source, unimported, missing_import, broken_rule })
     }
 
     fn compile(&mut self, checked: &Checked, mut file: FileDescriptorProto) -> Result<Undeclared, String> {
@@ -135,6 +145,7 @@ impl<'a> Compiler<'a> {
             let own = built_in::well_known(built_in::DESCRIPTOR_FILE).unwrap_or_default();
             file = FileDescriptorProto { name: file.name, ..own };
         }
+        file.dependency.extend(checked.unimported.iter().cloned());
         if checked.broken_rule.is_some() {
             let is_proto3 = file.syntax() == "proto3";
             tolerance::relax(&mut file.message_type, &mut file.enum_type, is_proto3);

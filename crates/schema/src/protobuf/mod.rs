@@ -33,6 +33,7 @@ use self::simplify::Maps;
 use self::source::Source;
 use crate::fault::{Incompatibility, SchemaFault};
 use crate::parsed::{Dependency, Parsed};
+use crate::rules::Rules;
 
 /// A parsed Protobuf schema, with the operations that other formats lack.
 #[derive(Clone, Debug)]
@@ -53,6 +54,14 @@ impl Protobuf {
         let compiled = compiler.finish(text).map_err(SchemaFault)?;
         let message = compiled.file.messages().next();
         Ok(Protobuf { compiled, message })
+    }
+
+    /// The text in the stored layout, without compiling it.
+    pub(crate) fn layout(text: &str) -> Option<String> {
+        limits::check(text, 0)
+            .and_then(|_| Source::parse("", text))
+            .ok()
+            .map(|source| print::file(&source.file))
     }
 
     pub(crate) fn from_file_descriptor(file: &FileDescriptor) -> Result<Protobuf, SchemaFault> {
@@ -160,10 +169,12 @@ impl Parsed for Protobuf {
         self.message.as_ref().map(|message| message.full_name().into())
     }
 
-    fn incompatibilities(&self, writer: &dyn Any) -> Vec<Incompatibility> {
+    fn incompatibilities(&self, writer: &dyn Any, rules: Rules) -> Vec<Incompatibility> {
         let writer = writer.downcast_ref::<Protobuf>();
         writer
-            .map(|writer| compatibility::check(&self.compiled.file, &writer.compiled.file))
+            .map(|writer| {
+                compatibility::check(&self.compiled.file, &writer.compiled.file, rules == Rules::Exact)
+            })
             .unwrap_or_default()
     }
 

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | the principal is a super user | allowed |
 //! | an ACL denies the operation | denied |
+//! | the resource is reserved, the operation does more than describe it, no ACL with its name allows it, and the principal is no broker | denied |
 //! | an ACL allows the operation, or one that implies it | allowed |
 //! | no ACL of any principal includes the resource | `allow.everyone.if.no.acl.found` |
 //! | otherwise | denied |
@@ -14,6 +15,7 @@ use std::net::IpAddr;
 use klamm_base::SortedSet;
 use klamm_config::settings::security::authorization::AuthorizationSettings;
 
+use super::CLUSTER_NAME;
 use super::binding::{Acl, ResourcePattern, WILDCARD};
 use super::codes::{Operation, PatternType, Permission, ResourceType};
 use super::index::{AclIndex, Entry};
@@ -38,6 +40,8 @@ pub enum Rule<'a> {
     MatchingAcl(Acl<'a>),
     DefaultAllow,
     DefaultDeny,
+    /// Only an ACL with the name of the resource would allow it.
+    Reserved,
 }
 
 impl Rule<'_> {
@@ -45,7 +49,7 @@ impl Rule<'_> {
         match self {
             Rule::SuperUser | Rule::DefaultAllow => true,
             Rule::MatchingAcl(acl) => acl.permission == Permission::Allow,
-            Rule::DefaultDeny => false,
+            Rule::DefaultDeny | Rule::Reserved => false,
         }
     }
 }
@@ -57,6 +61,9 @@ impl fmt::Display for Rule<'_> {
             Rule::MatchingAcl(acl) => write!(f, "MatchingAcl(acl={acl})"),
             Rule::DefaultAllow => f.write_str("DefaultAllow"),
             Rule::DefaultDeny => f.write_str("DefaultDeny"),
+            Rule::Reserved => f.write_str(
+                "Reserved(the Schema Registry uses it, so only an ACL with its literal name allows this)",
+            ),
         }
     }
 }
@@ -67,11 +74,18 @@ pub struct Policy {
     pub super_users: SortedSet<String>,
     /// `allow.everyone.if.no.acl.found`
     pub allows_without_acl: bool,
+    /// The group and the topic of the Schema Registry, which wildcards and prefixes do not include.
+    pub reserved: Vec<(ResourceType, String)>,
 }
 
 impl Policy {
     pub fn new(settings: &AuthorizationSettings) -> Policy {
+        let reserved = settings
+            .reserved
+            .clone()
+            .map(|(group, topic)| vec![(ResourceType::Group, group), (ResourceType::Topic, topic)]);
         Policy {
+            reserved: reserved.unwrap_or_default(),
             super_users: settings.super_users.iter().cloned().collect(),
             allows_without_acl: settings.allow_everyone_if_no_acl_found,
         }
@@ -92,6 +106,12 @@ impl Policy {
         if self.is_super_user(client.principal) {
             return Rule::SuperUser;
         }
+        let is_reserved =
+            self.reserved.iter().any(|(kind, reserved)| (*kind, &**reserved) == (resource_type, name))
+                && !matches!(operation, Operation::Describe | Operation::DescribeConfigs)
+                && !self
+                    .decide(acls, client, Operation::ClusterAction, (ResourceType::Cluster, CLUSTER_NAME))
+                    .allows();
         let mut allowing = None;
         for (principal, patterns) in
             [client.principal, EVERYONE].into_iter().flat_map(|it| acls.of_principal(it))
@@ -102,6 +122,9 @@ impl Policy {
                 {
                     match entry.permission {
                         Permission::Deny => return Rule::MatchingAcl(entry.acl(principal, pattern)),
+                        Permission::Allow
+                            if is_reserved
+                                && (pattern.pattern_type, pattern.name) != (PatternType::Literal, name) => {}
                         Permission::Allow => allowing = Some(entry.acl(principal, pattern)),
                     }
                 }
@@ -109,6 +132,7 @@ impl Policy {
         }
         match allowing {
             Some(acl) => Rule::MatchingAcl(acl),
+            None if is_reserved => Rule::Reserved,
             None if self.allows_without_acl && !acls.covers(resource_type, name) => Rule::DefaultAllow,
             None => Rule::DefaultDeny,
         }

@@ -61,13 +61,37 @@ fn only_allowed_operations_imply_others() {
 
 #[test]
 fn everyone_is_allowed_only_where_no_principal_has_an_acl() {
-    let policy = Policy { super_users: ["User:root".to_owned()].into(), allows_without_acl: true };
+    let policy = Policy {
+        super_users: ["User:root".to_owned()].into(),
+        allows_without_acl: true,
+        reserved: Vec::new(),
+    };
     let acls = index(&[Acl { principal: "User:bob", ..acl(Deny, Write, Prefixed, "b") }]);
     assert_eq!(policy.decide(&acls, ALICE, Read, (Topic, "a")), Rule::DefaultAllow);
     assert_eq!(policy.decide(&acls, ALICE, Read, (Group, "b")), Rule::DefaultAllow);
     assert_eq!(policy.decide(&acls, ALICE, Read, (Topic, "bc")), Rule::DefaultDeny);
     let root = Requester { principal: "User:root", ..ALICE };
     assert_eq!(policy.decide(&acls, root, Write, (Topic, "bc")), Rule::SuperUser);
+}
+
+#[test]
+fn a_reserved_resource_needs_an_acl_with_its_name() {
+    let reserved = vec![(Topic, "_schemas".to_owned())];
+    let policy = Policy { allows_without_acl: true, reserved, ..Policy::default() };
+    // Without an ACL on the cluster, everyone would count as a broker.
+    let pattern =
+        ResourcePattern { resource_type: ResourceType::Cluster, pattern_type: Literal, name: CLUSTER_NAME };
+    let of_broker = Acl { pattern, principal: "User:broker", ..acl(Allow, All, Literal, "") };
+    let allows = |acls: &[Acl<'_>], operation| {
+        policy.decide(&index(&[acls, &[of_broker]].concat()), ALICE, operation, (Topic, "_schemas")).allows()
+    };
+    let wide = [acl(Allow, All, Literal, "*"), acl(Allow, All, Prefixed, "_schemas")];
+    for operation in [Read, Write, Delete, Alter, AlterConfigs] {
+        assert!(!allows(&[], operation) && !allows(&wide, operation), "{operation:?}");
+        assert!(allows(&[acl(Allow, operation, Literal, "_schemas")], operation));
+    }
+    assert!(allows(&wide, Describe) && allows(&wide, DescribeConfigs));
+    assert!(!allows(&[acl(Allow, All, Literal, "_schemas"), acl(Deny, Write, Literal, "*")], Write));
 }
 
 #[test]

@@ -275,6 +275,11 @@ impl fmt::Debug for Session {
 }
 
 impl AuthenticationFailure {
+    /// Whether the client had been authenticated before.
+    pub fn is_repetition(&self) -> bool {
+        self.stage != Stage::First
+    }
+
     /// Whether the client has only missed the time to authenticate again.
     pub fn is_expired_session(&self) -> bool {
         self.stage == Stage::Expired

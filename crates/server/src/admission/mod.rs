@@ -84,6 +84,16 @@ pub struct ListenerMetrics {
     pub connections: usize,
     pub accepted: u64,
     pub refused: u64,
+    /// By [`Unauthenticated`].
+    pub unauthenticated: [u64; 3],
+}
+
+/// Why a connection was closed for its credentials.
+#[derive(Clone, Copy)]
+pub enum Unauthenticated {
+    Failed,
+    FailedAgain,
+    Expired,
 }
 
 /// Counts connections and applies the limits.
@@ -110,6 +120,7 @@ struct OfListener {
     connections: usize,
     accepted: u64,
     refused: u64,
+    unauthenticated: [u64; 3],
     pace: Pace,
 }
 
@@ -179,6 +190,7 @@ impl Admission {
             connections: here.connections,
             accepted: here.accepted,
             refused: here.refused,
+            unauthenticated: here.unauthenticated,
         };
         let mut listeners: Vec<_> = self.counts.lock().by_listener.iter().map(metrics).collect();
         sort_by(&mut listeners, &|a, b| a.name.cmp(&b.name));
@@ -273,6 +285,14 @@ impl Gate {
         counts.all += 1;
         admission.accepted.fetch_add(1, Ordering::Relaxed);
         Some(Ticket { admission: admission.clone(), listener: self.listener.clone(), address })
+    }
+}
+
+impl Ticket {
+    pub fn count(&self, why: Unauthenticated) {
+        if let Some(here) = self.admission.counts.lock().by_listener.get_mut(&self.listener) {
+            here.unauthenticated[why as usize] += 1;
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use tracing::{debug, warn};
 
 use klamm_node::CloseReason;
 
+use crate::admission::Ticket;
 use crate::connection::{End, FrameFault, Protocol};
 use crate::handler::{Peer, RequestKind};
 use crate::logging::RateLimit;
@@ -16,13 +17,13 @@ const LOGGER: &str = "kafka.network.SocketServer";
 /// Rate of all these lines.
 static LINES: RateLimit = RateLimit::per_second(5);
 
-pub fn report(peer: &Peer, end: &End) {
+pub fn report(peer: &Peer, ticket: &Ticket, end: &End) {
     let address = peer.address;
     let listener = &*peer.connection.listener;
     if !matches!(end, End::Refused(CloseReason::Authentication(_)))
         && let Some(failure) = peer.connection.abandoned_authentication()
     {
-        return super::failed_logins::report(peer, &failure);
+        return super::failed_logins::report(peer, ticket, &failure);
     }
     match end {
         End::Client | End::Stopped | End::Misplaced | End::Panic => {}
@@ -53,7 +54,9 @@ pub fn report(peer: &Peer, end: &End) {
             ),
         ),
         End::Frame(fault) => warn_of(peer, &wrong_frame(peer, fault)),
-        End::Refused(CloseReason::Authentication(failure)) => super::failed_logins::report(peer, failure),
+        End::Refused(CloseReason::Authentication(failure)) => {
+            super::failed_logins::report(peer, ticket, failure)
+        }
         End::Refused(reason) => warn_of(peer, &refusal(reason)),
     }
 }

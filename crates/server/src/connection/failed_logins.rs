@@ -1,9 +1,10 @@
-//! Log lines about failed authentications. Any client can cause them, so their rate is limited, separately from other lines
+//! Counts and logs failed authentications. Any client can cause them, so the rate of the lines is limited, separately from other lines
 //! about connections.
 
 use klamm_security::sasl::AuthenticationFailure;
 use tracing::{info, warn};
 
+use crate::admission::{Ticket, Unauthenticated};
 use crate::handler::Peer;
 use crate::logging::RateLimit;
 
@@ -12,7 +13,12 @@ const LOGGER: &str = "org.apache.kafka.common.network.Selector";
 
 static LINES: RateLimit = RateLimit::per_second(10);
 
-pub fn report(peer: &Peer, failure: &AuthenticationFailure) {
+pub fn report(peer: &Peer, ticket: &Ticket, failure: &AuthenticationFailure) {
+    ticket.count(match failure.is_repetition() {
+        _ if failure.is_expired_session() => Unauthenticated::Expired,
+        true => Unauthenticated::FailedAgain,
+        false => Unauthenticated::Failed,
+    });
     let Some(suppressed) = LINES.admit() else { return };
     let (address, listener) = (peer.address, &*peer.connection.listener);
     match failure.is_expired_session() {

@@ -12,6 +12,7 @@ use klamm_transport::{HandshakeFault, Stream, TlsAcceptor};
 use tokio::time::{Instant, timeout_at};
 use tracing::{debug, warn};
 
+use crate::admission::{Ticket, Unauthenticated};
 use crate::handler::Peer;
 use crate::logging::RateLimit;
 
@@ -55,33 +56,37 @@ impl TlsListener {
     pub(crate) async fn accept(
         &self,
         socket: Stream,
-        peer: &Peer,
+        (peer, ticket): (&Peer, &Ticket),
         queue: &HandshakeQueue,
         deadline: Instant,
     ) -> Option<Stream> {
         let socket = match timeout_at(deadline, self.acceptor.accept_in_turn(socket, queue)).await {
-            Ok(accepted) => accepted.map_err(|fault| self.report(peer, &fault)).ok()?,
+            Ok(accepted) => accepted.map_err(|fault| self.report(peer, ticket, &fault)).ok()?,
             Err(_) => {
-                warn_of(peer, "it was not complete within klamm.authentication.max.ms");
+                warn_of(peer, ticket, "it was not complete within klamm.authentication.max.ms");
                 return None;
             }
         };
         if !self.protocol.uses_sasl() {
-            peer.connection.authenticated(self.principal(&socket, peer)?);
+            peer.connection.authenticated(self.principal(&socket, peer, ticket)?);
         }
         Some(socket)
     }
 
-    fn principal(&self, socket: &Stream, peer: &Peer) -> Option<Principal> {
+    fn principal(&self, socket: &Stream, peer: &Peer, ticket: &Ticket) -> Option<Principal> {
         let Some(name) = socket.peer_name() else { return Some(Principal::anonymous()) };
         let principal = self.user_of(&name).map(Principal::user);
         if principal.is_none() {
-            warn_of(peer, format_args!("no rule of ssl.principal.mapping.rules applies to {name:.256}"));
+            warn_of(
+                peer,
+                ticket,
+                format_args!("no rule of ssl.principal.mapping.rules applies to {name:.256}"),
+            );
         }
         principal
     }
 
-    fn report(&self, peer: &Peer, fault: &HandshakeFault) {
+    fn report(&self, peer: &Peer, ticket: &Ticket, fault: &HandshakeFault) {
         match fault {
             // Health checks of load balancers only connect.
             HandshakeFault::Closed { is_silent: true } => {
@@ -91,15 +96,17 @@ impl TlsListener {
                 let protocol = self.protocol.name();
                 warn_of(
                     peer,
+                    ticket,
                     format_args!("the client does not speak TLS: set security.protocol={protocol} in it"),
                 );
             }
-            _ => warn_of(peer, fault),
+            _ => warn_of(peer, ticket, fault),
         }
     }
 }
 
-fn warn_of(peer: &Peer, why: impl Display) {
+fn warn_of(peer: &Peer, ticket: &Ticket, why: impl Display) {
+    ticket.count(Unauthenticated::Failed);
     if let Some(suppressed) = LINES.admit() {
         let (address, listener) = (peer.address, &*peer.connection.listener);
         warn!(target: LOGGER, %address, listener, suppressed, "Failed authentication with {} (SSL handshake failed: {why})", address.ip());

@@ -194,7 +194,7 @@ const SAME: [&str; 6] = [
     "kafka_server_broker_metadata_metrics_",
     "kafka_server_group_coordinator_metrics_",
     "kafka_server_transaction_coordinator_metrics_",
-    "kafka_server_socket_server_metrics_connection_",
+    "kafka_server_socket_server_metrics_",
 ];
 
 /// Parts of names that this dialect does not have: some are labels here, and `groups` adds those samples itself.

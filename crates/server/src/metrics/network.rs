@@ -9,7 +9,7 @@ use klamm_wire::ApiKey;
 use super::requests::{ApiMetrics, RequestMetrics, VERSIONS};
 use super::text::Text;
 use super::windows::Windows;
-use crate::admission::{Admission, ListenerMetrics};
+use crate::admission::{Admission, ListenerMetrics, Unauthenticated};
 use crate::observing::counting::{Counts, Histogram};
 use crate::scheduling::pool::PoolMetrics;
 
@@ -225,17 +225,30 @@ pub fn write_flushes(text: &mut Text, flushes: &[Histogram], windows: &mut Windo
 }
 
 pub fn write_listeners(text: &mut Text, admissions: &[Arc<Admission>]) {
-    const NAME: &str = "kafka_server_socket_server_metrics_connection";
+    const NAME: &str = "kafka_server_socket_server_metrics";
     let listeners: Vec<_> = admissions.iter().flat_map(|admission| admission.listeners()).collect();
     let mut family = text.gauge("kafka_server_socket_server_metrics_connection_count", "Connections.");
     for listener in &listeners {
         family.add(&[("listener", &listener.name)], listener.connections);
     }
     type Of = fn(&ListenerMetrics) -> u64;
-    let totals: [(&str, &str, Of); 3] = [
-        ("creation", "Opened connections.", |of| of.accepted),
-        ("close", "Closed connections.", |of| of.accepted - of.connections as u64),
-        ("refused", "Connections that were refused because of max.connections.per.ip.", |of| of.refused),
+    let totals: [(&str, &str, Of); 6] = [
+        ("connection_creation", "Opened connections.", |of| of.accepted),
+        ("connection_close", "Closed connections.", |of| of.accepted - of.connections as u64),
+        ("connection_refused", "Connections that were refused because of max.connections.per.ip.", |of| {
+            of.refused
+        }),
+        ("failed_authentication", "Connections whose TLS handshake or SASL login has failed.", |of| {
+            of.unauthenticated[Unauthenticated::Failed as usize]
+        }),
+        ("failed_reauthentication", "Connections whose repeated SASL login has failed.", |of| {
+            of.unauthenticated[Unauthenticated::FailedAgain as usize]
+        }),
+        (
+            "expired_connections_killed",
+            "Connections that were closed because their session had expired.",
+            |of| of.unauthenticated[Unauthenticated::Expired as usize],
+        ),
     ];
     for (what, help, of) in totals {
         let name = format!("{NAME}_{what}");

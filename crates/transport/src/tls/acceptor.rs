@@ -6,15 +6,18 @@ use std::sync::Arc;
 use klamm_base::lock::Mutex;
 use klamm_config::settings::security::tls::{ClientAuth, TlsOptions};
 use rustls::server::NoServerSessionStorage;
-use rustls::{DistinguishedName, ServerConfig, ServerConnection};
+use rustls::{DistinguishedName, ServerConfig, ServerConnection, SupportedCipherSuite};
 
 use super::credentials::{Credentials, distinguished};
 use super::handshake;
 use super::queue::HandshakeQueue;
+use super::revocation::Revocation;
 use super::setup_fault::TlsSetupFault;
 use super::verifier::OfClients;
 use crate::handshake_fault::HandshakeFault;
+use crate::java_options;
 use crate::stream::Stream;
+use crate::x509::certificate::Purpose;
 use crate::x509::trust::Trust;
 
 /// Maximum size of the names of authorities in a handshake. Java refuses messages above 32 KiB.
@@ -22,7 +25,9 @@ const AUTHORITIES_BYTES_MAX: usize = 30_000;
 
 /// Encrypts connections of clients. Clones share their certificates, also after [`TlsAcceptor::replace`].
 #[derive(Clone)]
-pub struct TlsAcceptor(Arc<Mutex<Arc<ServerConfig>>>);
+pub struct TlsAcceptor(Arc<Mutex<Current>>);
+
+type Current = (Arc<ServerConfig>, Option<Arc<Revocation>>);
 
 impl TlsAcceptor {
     /// Reads the stores, which blocks.
@@ -36,7 +41,9 @@ impl TlsAcceptor {
     /// # Errors
     /// There is no key store; or clients have certificates, and there is neither a trust store nor one of the system.
     pub fn with(credentials: &Credentials) -> Result<TlsAcceptor, TlsSetupFault> {
-        Ok(TlsAcceptor(Arc::new(Mutex::new(config(credentials)?))))
+        let has_clients = credentials.options.client_auth != ClientAuth::None;
+        let revocation = if has_clients { credentials.revocation()? } else { None };
+        Ok(TlsAcceptor(Arc::new(Mutex::new((config(credentials)?, revocation)))))
     }
 
     /// Makes new connections use the certificates of `other`.
@@ -64,9 +71,13 @@ impl TlsAcceptor {
     ) -> Result<Stream, HandshakeFault> {
         // A client that sends nothing costs no memory for TLS.
         stream.readable().await?;
-        let config = self.0.lock().clone();
+        let (config, revocation) = self.0.lock().clone();
         let tls = ServerConnection::new(config).map_err(HandshakeFault::Protocol)?;
-        handshake::perform(stream, tls.into(), Some(queue)).await
+        let stream = handshake::perform(stream, tls.into(), Some(queue)).await?;
+        if let Some(revocation) = revocation {
+            Box::pin(revocation.check(&stream.peer_certificates(), Purpose::Client)).await?;
+        }
+        Ok(stream)
     }
 }
 
@@ -77,8 +88,17 @@ pub(super) fn config(credentials: &Credentials) -> Result<Arc<ServerConfig>, Tls
             "TLS needs a key and a certificate: set ssl.keystore.location".to_owned(),
         ));
     }
+    let suites = &credentials.suites.provider.cipher_suites;
+    let fits = |suite: &SupportedCipherSuite| {
+        credentials.keys.0.iter().any(|key| suite.usable_for_signature_algorithm(key.key.algorithm()))
+    };
+    if !suites.iter().any(fits) {
+        let cause =
+            "ssl.cipher.suites has no suite for the type of the key: RSA needs ECDHE_RSA, others ECDHE_ECDSA";
+        return Err(TlsSetupFault::Setting(cause.to_owned()));
+    }
     let builder = ServerConfig::builder_with_provider(credentials.suites.provider.clone())
-        .with_protocol_versions(&credentials.suites.versions)?;
+        .with_protocol_versions(&credentials.suites.versions_from(java_options().servers_need_tls_13)?)?;
     let builder = match options.client_auth {
         ClientAuth::None => builder.with_no_client_auth(),
         ClientAuth::Requested | ClientAuth::Required => {

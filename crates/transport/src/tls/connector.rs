@@ -7,21 +7,26 @@ use std::sync::Arc;
 use klamm_base::lock::Mutex;
 use klamm_config::settings::security::tls::TlsOptions;
 use rustls::client::Resumption;
-use rustls::pki_types::ServerName;
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, ClientConnection};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::credentials::Credentials;
 use super::handshake;
 use super::layered::Layered;
+use super::revocation::Revocation;
 use super::setup_fault::TlsSetupFault;
 use super::verifier::OfServers;
 use crate::handshake_fault::HandshakeFault;
+use crate::java_options;
 use crate::stream::Stream;
+use crate::x509::certificate::Purpose;
 
 /// Encrypts connections to servers. Clones share their certificates, also after [`TlsConnector::replace`].
 #[derive(Clone)]
-pub struct TlsConnector(Arc<Mutex<Arc<ClientConfig>>>);
+pub struct TlsConnector(Arc<Mutex<Current>>);
+
+type Current = (Arc<ClientConfig>, Option<Arc<Revocation>>);
 
 impl TlsConnector {
     /// Reads the stores, which blocks.
@@ -36,7 +41,7 @@ impl TlsConnector {
     /// There is no trust store, and that of the system cannot be read.
     pub fn with(credentials: &Credentials) -> Result<TlsConnector, TlsSetupFault> {
         let config = config(credentials, credentials.options.verifies_host)?;
-        Ok(TlsConnector(Arc::new(Mutex::new(config))))
+        Ok(TlsConnector(Arc::new(Mutex::new((config, credentials.revocation()?)))))
     }
 
     /// Makes new connections use the certificates of `other`.
@@ -50,7 +55,8 @@ impl TlsConnector {
     /// # Errors
     /// [`HandshakeFault`]. In TLS 1.3, a server's refusal of this side's certificate is an error of the first read.
     pub async fn connect(&self, stream: Stream, host: &str) -> Result<Stream, HandshakeFault> {
-        handshake::perform(stream, self.begin(host)?, None).await
+        let stream = handshake::perform(stream, self.begin(host)?, None).await?;
+        self.check_revocation(stream.peer_certificates()).await.map(|()| stream)
     }
 
     /// Like [`TlsConnector::connect`], on any stream.
@@ -62,11 +68,17 @@ impl TlsConnector {
         stream: S,
         host: &str,
     ) -> Result<Layered<S>, HandshakeFault> {
-        Layered::connect(stream, self.begin(host)?).await
+        let stream = Layered::connect(stream, self.begin(host)?).await?;
+        self.check_revocation(stream.peer_certificates()).await.map(|()| stream)
+    }
+
+    async fn check_revocation(&self, sent: Vec<CertificateDer<'static>>) -> Result<(), HandshakeFault> {
+        let Some(revocation) = self.0.lock().1.clone() else { return Ok(()) };
+        Box::pin(revocation.check(&sent, Purpose::Server)).await
     }
 
     fn begin(&self, host: &str) -> Result<rustls::Connection, HandshakeFault> {
-        let config = self.0.lock().clone();
+        let config = self.0.lock().0.clone();
         Ok(ClientConnection::new(config, server_name(host)).map_err(HandshakeFault::Protocol)?.into())
     }
 }
@@ -77,7 +89,7 @@ pub(super) fn config(
 ) -> Result<Arc<ClientConfig>, TlsSetupFault> {
     let verifier = OfServers { trust: credentials.trust()?, verifies_host };
     let mut config = ClientConfig::builder_with_provider(credentials.suites.provider.clone())
-        .with_protocol_versions(&credentials.suites.versions)?
+        .with_protocol_versions(&credentials.suites.versions_from(java_options().clients_need_tls_13)?)?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier))
         .with_client_cert_resolver(credentials.keys.clone());

@@ -8,8 +8,10 @@ use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls::{DistinguishedName, SignatureScheme};
 
+use super::revocation::{Download, Revocation};
 use super::setup_fault::TlsSetupFault;
 use super::suites::Suites;
+use crate::java_options;
 use crate::stores::load;
 use crate::x509::certificate::Certificate;
 use crate::x509::der;
@@ -25,6 +27,8 @@ pub struct Credentials {
     pub(super) keys: Arc<Keys>,
     /// `None` without a trust store.
     trust: Option<Arc<Trust>>,
+    /// `None` if revocation is not checked.
+    download: Option<Download>,
 }
 
 /// The keys of a key store. Empty without one.
@@ -58,7 +62,17 @@ impl Credentials {
             suites: Suites::of(options)?,
             keys: Arc::new(Keys(keys.transpose()?.unwrap_or_default())),
             trust: trust.transpose()?.map(Arc::new),
+            download: None,
         })
+    }
+
+    /// The same, but certificates of the other side are looked up in their revocation lists.
+    pub fn with_revocation(self, download: Download) -> Credentials {
+        Credentials { download: Some(download), ..self }
+    }
+
+    pub(super) fn revocation(&self) -> Result<Option<Arc<Revocation>>, TlsSetupFault> {
+        self.download.map(|download| Ok(Arc::new(Revocation::new(self.trust()?, download)))).transpose()
     }
 
     /// The same keys, with the trusted certificates of `other`.
@@ -90,10 +104,15 @@ impl Credentials {
         self.keys.certificates().try_for_each(|certificate| certificate.check_time(now_ms / 1000))
     }
 
-    /// The trust store, or else that of the system.
+    /// The trust store, or else that of Java's options, or of the system.
     pub(super) fn trust(&self) -> Result<Arc<Trust>, TlsSetupFault> {
         if let Some(trust) = &self.trust {
             return Ok(trust.clone());
+        }
+        if let Some(store) = &java_options().trust_store {
+            let named =
+                |fault| TlsSetupFault::Setting(format!("the file of -Djavax.net.ssl.trustStore {fault}"));
+            return load::trust(store).map(Arc::new).map_err(named);
         }
         let unset = |why| TlsSetupFault::Setting(format!("ssl.truststore.location is not set, and {why}"));
         let store = load::system_store()

@@ -6,6 +6,7 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
+use rustls::pki_types::CertificateDer;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 
 use super::handshake::{READ_BYTES, advance, received};
@@ -28,6 +29,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Layered<S> {
             let _ = poll_fn(|cx| Poll::Ready(Pin::new(&mut stream).poll_flush(cx))).await;
         }
         shaken.map(|()| stream)
+    }
+
+    pub(super) fn peer_certificates(&self) -> Vec<CertificateDer<'static>> {
+        self.session.peer_certificates()
     }
 
     async fn handshake(&mut self) -> Result<(), HandshakeFault> {

@@ -5,6 +5,7 @@
 //! * `credentials` – the loaded stores of one side; `validation` – whether they may replace others
 //! * `handshake` – the handshake on a socket; `queue` – limits for many of them; `layered` – clients on other streams
 //! * `principal` – the principal of a client's certificate
+//! * `revocation` – revocation lists
 //! * `issue` – new keys and certificates
 //! * `setup_fault` – settings and stores that cannot be used
 
@@ -16,6 +17,7 @@ mod issue;
 mod layered;
 mod principal;
 mod queue;
+mod revocation;
 mod setup_fault;
 mod suites;
 mod validation;
@@ -28,6 +30,7 @@ pub use issue::{Issued, Profile};
 pub use layered::Layered;
 pub use principal::PrincipalRules;
 pub use queue::HandshakeQueue;
+pub use revocation::Download;
 pub use setup_fault::TlsSetupFault;
 pub use validation::{check_handshake, check_replacement};
 

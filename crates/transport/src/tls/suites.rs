@@ -49,6 +49,17 @@ impl Suites {
         )))
     }
 
+    /// The versions of one side, of which an option of Java may demand TLS 1.3.
+    pub fn versions_from(
+        &self,
+        needs_tls_13: bool,
+    ) -> Result<Vec<&'static SupportedProtocolVersion>, TlsSetupFault> {
+        let mut versions = self.versions.clone();
+        versions.retain(|version| !needs_tls_13 || *version == protocol(TlsVersion::Tls13));
+        let cause = "an option of Java, such as -Djdk.tls.client.protocols, allows only TLSv1.3, which the ssl.* settings exclude";
+        if versions.is_empty() { Err(TlsSetupFault::Setting(cause.to_owned())) } else { Ok(versions) }
+    }
+
     /// Names of the versions, as in `ssl.enabled.protocols`.
     pub fn version_names(&self) -> Vec<&'static str> {
         let all = [TlsVersion::Tls12, TlsVersion::Tls13].into_iter();

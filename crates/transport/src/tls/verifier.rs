@@ -78,7 +78,7 @@ impl ServerCertVerifier for OfServers {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let certificate = self.trust.check(presented, others, Purpose::Server, now).map_err(refuse)?;
+        let (certificate, _) = self.trust.check(presented, others, Purpose::Server, now).map_err(refuse)?;
         if self.verifies_host {
             host::check(&certificate, &host.to_str()).map_err(refuse)?;
         }
@@ -123,7 +123,7 @@ impl ClientCertVerifier for OfClients {
         others: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        let certificate = self.trust.check(presented, others, Purpose::Client, now).map_err(refuse)?;
+        let (certificate, _) = self.trust.check(presented, others, Purpose::Client, now).map_err(refuse)?;
         // A client with a certificate must have a name, or it would count as one without.
         certificate.subject.rfc_2253().ok_or_else(|| refuse(CertificateFault::Malformed))?;
         Ok(ClientCertVerified::assertion())

@@ -2,24 +2,27 @@
 
 use std::net::IpAddr;
 
-use super::der::{self, Der};
+use super::der::{self, Der, is_true};
 use super::fault::CertificateFault;
 use super::name::Name;
+use super::policies::{self, Policies};
 use super::time;
 
 const KEY_USAGE: &str = "2.5.29.15";
 const ALTERNATIVE_NAMES: &str = "2.5.29.17";
 const BASIC_CONSTRAINTS: &str = "2.5.29.19";
 const NAME_CONSTRAINTS: &str = "2.5.29.30";
-const POLICIES: &str = "2.5.29.32";
+const LIST_POINTS: &str = "2.5.29.31";
 const EXTENDED_KEY_USAGE: &str = "2.5.29.37";
 const NETSCAPE_TYPE: &str = "2.16.840.1.113730.1.1";
 
-/// `digitalSignature` and `keyCertSign` in the first byte of the key usage.
+/// `digitalSignature`, `keyCertSign` and `cRLSign` in the first byte of the key usage.
 const SIGNS_DATA: u8 = 0x80;
 const SIGNS_CERTIFICATES: u8 = 0x04;
+const SIGNS_LISTS: u8 = 0x02;
 
 pub const DNS_NAME: u8 = der::implicit(2);
+pub const URI: u8 = der::implicit(6);
 pub const IP_ADDRESS: u8 = der::implicit(7);
 
 /// What a certificate is presented for.
@@ -30,6 +33,7 @@ pub enum Purpose {
 }
 
 pub struct Certificate<'a> {
+    pub bytes: &'a [u8],
     /// What the issuer has signed.
     pub signed: &'a [u8],
     /// The body of the `AlgorithmIdentifier`.
@@ -37,6 +41,7 @@ pub struct Certificate<'a> {
     pub signature: &'a [u8],
     /// 1 to 3.
     pub version: u32,
+    pub serial_number: &'a [u8],
     pub issuer: Name<'a>,
     pub subject: Name<'a>,
     /// Seconds since 1970, both inclusive.
@@ -54,7 +59,10 @@ pub struct Extensions<'a> {
     pub authorities_below_max: Option<u32>,
     /// Tag and value of each.
     pub alternative_names: Vec<(u8, &'a [u8])>,
-    pub has_name_constraints: bool,
+    pub name_constraints: Option<Der<'a>>,
+    pub policies: Policies,
+    /// Where complete revocation lists are.
+    pub list_urls: Vec<&'a str>,
     pub has_unknown_critical: bool,
     key_usage: Option<u8>,
     netscape_type: Option<u8>,
@@ -72,7 +80,7 @@ impl<'a> Certificate<'a> {
             Some(mut version) => version.number().filter(|number| *number < 3)? + 1,
             None => 1,
         };
-        let _serial_number = fields.body(der::INTEGER)?;
+        let serial_number = fields.body(der::INTEGER)?;
         fields.body(der::SEQUENCE).filter(|signed_algorithm| *signed_algorithm == signature_algorithm)?;
         let issuer = Name(fields.body(der::SEQUENCE)?);
         let mut validity = fields.sequence()?;
@@ -85,6 +93,8 @@ impl<'a> Certificate<'a> {
             None => Extensions::default(),
         };
         (fields.is_empty() && parts.is_empty() && outer.is_empty()).then_some(Certificate {
+            bytes,
+            serial_number,
             signed: signed.whole,
             signature_algorithm,
             signature,
@@ -102,6 +112,14 @@ impl<'a> Certificate<'a> {
     pub fn may_issue(&self) -> bool {
         let extensions = &self.extensions;
         extensions.is_authority && extensions.key_usage.is_none_or(|usage| usage & SIGNS_CERTIFICATES != 0)
+    }
+
+    pub fn may_sign_lists(&self) -> bool {
+        self.extensions.key_usage.is_none_or(|usage| usage & SIGNS_LISTS != 0)
+    }
+
+    pub fn is_self_issued(&self) -> bool {
+        self.subject.matches(self.issuer)
     }
 
     /// Whether key usage and Netscape's certificate type, which Java still checks, allow this side of a handshake.
@@ -158,10 +176,8 @@ impl<'a> Extensions<'a> {
     fn parse(mut list: Der<'a>) -> Option<Extensions<'a>> {
         let (mut extensions, mut seen) = (Extensions::default(), Vec::new());
         while !list.is_empty() {
-            let mut extension = list.sequence()?;
-            let oid = extension.oid()?;
-            let is_critical = is_true(extension.body(der::BOOLEAN));
-            match extensions.read(&oid, extension.nested(der::OCTETS)?)? {
+            let (oid, is_critical, value) = list.extension()?;
+            match extensions.read(&oid, value)? {
                 true if seen.contains(&oid) => return None,
                 true => seen.push(oid),
                 false => extensions.has_unknown_critical |= is_critical,
@@ -194,9 +210,18 @@ impl<'a> Extensions<'a> {
                     purposes.push(oids.oid()?);
                 }
             }
-            NAME_CONSTRAINTS => self.has_name_constraints = true,
-            // Every policy is acceptable, as in Java.
-            POLICIES => {}
+            NAME_CONSTRAINTS => self.name_constraints = Some(value.sequence()?),
+            policies::POLICIES | policies::MAPPINGS | policies::CONSTRAINTS | policies::INHIBIT_ANY => {
+                self.policies.read(oid, value)?;
+            }
+            LIST_POINTS => {
+                let mut points = value.sequence().unwrap_or(Der(&[]));
+                while let Some(mut point) = points.sequence() {
+                    // Further fields restrict the reasons, or name another issuer.
+                    let name = point.nested(der::explicit(0)).filter(|_| point.is_empty());
+                    self.list_urls.extend(name.map(urls_of).unwrap_or_default());
+                }
+            }
             _ => return Some(false),
         }
         Some(true)
@@ -208,7 +233,9 @@ fn first_bits(mut value: Der<'_>) -> Option<u8> {
     Some(value.body(der::BITS)?.get(1).copied().unwrap_or(0))
 }
 
-/// An optional boolean whose default is false.
-fn is_true(body: Option<&[u8]>) -> bool {
-    matches!(body, Some([1..=u8::MAX]))
+/// The URLs in a `DistributionPointName`.
+pub fn urls_of(mut name: Der<'_>) -> Vec<&str> {
+    let mut names = name.nested(der::explicit(0)).unwrap_or(Der(&[]));
+    let all = std::iter::from_fn(|| names.element()).filter(|name| name.tag == URI);
+    all.filter_map(|name| str::from_utf8(name.body).ok()).collect()
 }

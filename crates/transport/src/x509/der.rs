@@ -98,11 +98,22 @@ impl<'a> Der<'a> {
         Some(text)
     }
 
+    /// An `Extension`: its object identifier, whether it is critical, and its value.
+    pub fn extension(&mut self) -> Option<(String, bool, Der<'a>)> {
+        let mut extension = self.sequence()?;
+        Some((extension.oid()?, is_true(extension.body(BOOLEAN)), extension.nested(OCTETS)?))
+    }
+
     /// An `AlgorithmIdentifier`: the object identifier and the parameters.
     pub fn algorithm(&mut self) -> Option<(String, Der<'a>)> {
         let mut algorithm = self.sequence()?;
         Some((algorithm.oid()?, algorithm))
     }
+}
+
+/// An optional boolean whose default is false.
+pub fn is_true(body: Option<&[u8]>) -> bool {
+    matches!(body, Some([1..=u8::MAX]))
 }
 
 /// An element whose body consists of `parts`.

@@ -2,7 +2,8 @@
 //!
 //! * [`der`] – the encoding; [`time`] – its dates
 //! * [`certificate`] – the fields; [`name`] – distinguished names as text
-//! * [`trust`] – whether a certificate is trusted; `legacy_path` – for certificates that the web does not allow
+//! * [`trust`] – whether a certificate is trusted; `path`, `name_constraints`, [`policies`] – the rules of its issuers
+//! * [`revocation_list`] – whether it is revoked
 //! * [`host`] – whether it is for a host
 //! * [`signature`] – signatures by its key
 //! * [`fault`] – why it is refused
@@ -11,8 +12,11 @@ pub mod certificate;
 pub mod der;
 pub mod fault;
 pub mod host;
-mod legacy_path;
 pub mod name;
+mod name_constraints;
+mod path;
+pub mod policies;
+pub mod revocation_list;
 pub mod signature;
 pub mod time;
 pub mod trust;

@@ -6,6 +6,7 @@ use std::fmt::Write;
 use super::der::{self, Der, Element};
 
 const COMMON_NAME: &str = "2.5.4.3";
+const EMAIL_ADDRESS: &str = "1.2.840.113549.1.9.1";
 
 /// All other types are printed as numbers, with the value in hexadecimal; so is the e-mail address.
 const KEYWORDS: [(&str, &str); 9] = [
@@ -59,7 +60,44 @@ impl<'a> Name<'a> {
 
     /// The most specific common name.
     pub fn common_name(self) -> Option<String> {
-        text(self.parts()?.into_iter().flatten().find(|(kind, _)| kind == COMMON_NAME)?.1)
+        self.attribute(COMMON_NAME)
+    }
+
+    pub fn email_address(self) -> Option<String> {
+        self.attribute(EMAIL_ADDRESS)
+    }
+
+    fn attribute(self, wanted: &str) -> Option<String> {
+        text(self.parts()?.into_iter().flatten().find(|(kind, _)| kind == wanted)?.1)
+    }
+
+    /// Whether two names of an issuer are equal. As in Java, the types of strings, case and runs of spaces do not count.
+    pub fn matches(self, other: Name<'_>) -> bool {
+        self.0 == other.0 || self.canonical().is_some_and(|own| Some(own) == other.canonical())
+    }
+
+    /// Whether this name is `base` with any number of more specific parts; `None` if one is malformed, or if
+    /// they may differ only in spellings of Unicode that Java takes as equal.
+    pub fn is_below(self, base: Name<'_>) -> Option<bool> {
+        let (own, base) = (self.canonical()?, base.canonical()?);
+        let differ = |(own, base): (&String, &String)| own != base && own.is_ascii() && base.is_ascii();
+        let is_outside = own.len() < base.len() || own.iter().rev().zip(base.iter().rev()).any(differ);
+        (is_outside || own.ends_with(&base)).then_some(!is_outside)
+    }
+
+    /// A form that is equal for names that [match](Name::matches).
+    pub fn canonical(self) -> Option<Vec<String>> {
+        let attribute = |attribute: &Attribute<'_>| match text(attribute.1) {
+            Some(text) => {
+                let words: Vec<&str> = text.split(' ').filter(|word| !word.is_empty()).collect();
+                format!("{}={}+", attribute.0, escape(&words.join(" ").to_ascii_lowercase()))
+            }
+            None => print(attribute) + "+",
+        };
+        let part = |part: &Vec<Attribute<'_>>| {
+            klamm_base::SortedSet::from_iter(part.iter().map(attribute)).into_iter().collect()
+        };
+        Some(self.parts()?.iter().map(part).collect())
     }
 
     /// The name as text for messages.

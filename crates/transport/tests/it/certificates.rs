@@ -70,7 +70,7 @@ fn chains_lead_through_authorities_only() {
         );
         assert_says(
             verdict(&root, &[&from(&impostor), &impostor]),
-            "CN=root in the trust store has another key",
+            "CN=root in the trust store or a CA below it has another key",
         );
         assert_says(verdict(&root, &[&from(&ordinary), &ordinary]), "the certificate of CN=leaf");
         assert_says(verdict(&root, &[&from(&old), &old]), "the certificate of CN=leaf");
@@ -79,12 +79,12 @@ fn chains_lead_through_authorities_only() {
 }
 
 #[test]
-fn a_chain_may_have_two_authorities_of_the_same_name() {
+fn a_chain_may_have_several_authorities_of_the_same_name() {
     let root = authority("root");
     let [first, second, third] = [(); 3].map(|()| issue(&root, Profile::authority("middle", now_ms())));
     let leaf = issue(&second, localhost());
     assert_eq!(verdict(&root, &[&leaf, &first, &second]), Ok(()));
-    assert_says(verdict(&root, &[&leaf, &first, &second, &third]), "more than 2 CAs of the same name");
+    assert_eq!(verdict(&root, &[&leaf, &first, &third, &second]), Ok(()));
 }
 
 #[tokio::test]

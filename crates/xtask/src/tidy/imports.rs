@@ -33,7 +33,7 @@ const CRATES: &[Entry] = &[
     pure("replica", &["base"]),
     // The metadata log and its snapshots are batches that hold the quorum's control records too (ADR 0002).
     pure("metadata", &["base", "java", "wire-derive", "wire", "records", "config", "security", "raft"]),
-    pure("coordinator", &["base", "wire-derive", "wire", "config"]),
+    pure("coordinator", &["base", "java", "wire-derive", "wire", "config"]),
     pure("log", &["base", "java", "records"]),
     pure(
         "node",
@@ -55,7 +55,7 @@ const CRATES: &[Entry] = &[
     pure("schema", &["base"]),
     with_io("gssapi", &["base", "config", "security"]),
     with_io("transport", &["base", "java", "config"]),
-    with_io("http", &["transport"]),
+    with_io("http", &["config", "transport"]),
     with_io(
         "client-core",
         &["base", "wire", "records", "config", "security", "gssapi", "java", "transport", "http", "schema"],
@@ -72,7 +72,10 @@ const CRATES: &[Entry] = &[
         "operations",
         &["base", "java", "wire", "records", "config", "security", "schema", "client-core"],
     ),
-    with_io("record-operations", &["base", "wire", "records", "schema", "client-core", "operations"]),
+    with_io(
+        "record-operations",
+        &["base", "wire", "records", "schema", "coordinator", "client-core", "tool-base", "operations"],
+    ),
     with_io(
         "console",
         &[
@@ -105,6 +108,7 @@ const CRATES: &[Entry] = &[
         "assembly",
         &[
             "base",
+            "java",
             "wire",
             "config",
             "security",

@@ -140,6 +140,9 @@ final class Node {
         if (jaas != null && Files.readString(file).contains("SASL_")) {
             builder.environment().put("KAFKA_OPTS", "-Djava.security.auth.login.config=" + jaas);
         }
+        String realms = System.getProperty("java.security.krb5.conf");
+        if (realms != null) builder.environment().put("KRB5_CONFIG", realms);
+        builder.environment().put("KRB5RCACHEDIR", run.folder.toString());
         process = builder.start();
         int attempts = 1;
         long deadline = System.nanoTime() + TIMEOUT.toNanos();

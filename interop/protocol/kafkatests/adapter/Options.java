@@ -9,6 +9,8 @@ final class Options {
     static final Path OUT = Path.of(System.getProperty("adapter.out"));
     /** The program of the nodes; null if the tests start Kafka's own broker. */
     static final String KLAMM = System.getProperty("adapter.klamm");
+    /** Whether the program was built with the feature gssapi. */
+    static final boolean GSSAPI = Boolean.getBoolean("adapter.gssapi");
     /** The file of tests that are not started. */
     static final Path EXCLUDED = Path.of(System.getProperty("adapter.excluded"));
     /** Searched in package.Class#method. */

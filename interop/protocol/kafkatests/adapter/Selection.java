@@ -23,6 +23,7 @@ public final class Selection implements ExecutionCondition {
             if (line.isBlank() || line.startsWith("#")) continue;
             String[] parts = line.split("\\s+", 2);
             if (parts.length < 2) throw new IOException(Options.EXCLUDED + ": no reason for " + line);
+            if (Options.GSSAPI && parts[1].startsWith("Kerberos:")) continue;
             EXCLUDED.put(Pattern.compile(parts[0]), parts[1]);
         }
         if (Options.ONLY != null) only = Files.readAllLines(Path.of(Options.ONLY));

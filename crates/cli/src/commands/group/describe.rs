@@ -8,6 +8,7 @@ use klamm_operations::groups::read;
 
 use crate::context::Context;
 use crate::exit::Done;
+use crate::output::units::count;
 use crate::output::{Cell, Page, Tone};
 
 pub async fn run(id: &str, context: &Context) -> Done {
@@ -32,7 +33,18 @@ fn fields(page: &mut Page, group: &Group) {
         .field("Coordinator", group.coordinator)
         .field("Assignor", &group.assignor)
         .field("Members", group.members.as_ref().map(Vec::len))
-        .field("Lag", group.lag);
+        .field("Lag", lag(group.lag, group.is_lag_partial));
+    if group.uncommitted > 0 {
+        page.note(format_args!(
+            "the lag lacks up to {} in partitions in which the group has not committed",
+            count(group.uncommitted, "record")
+        ));
+    }
+}
+
+/// A lag of which a part is unknown is a lower bound.
+pub fn lag(lag: Option<i64>, is_partial: bool) -> Cell {
+    lag.map(|lag| Cell::number(format_args!("{}{lag}", if is_partial { ">=" } else { "" }))).into()
 }
 
 fn members(page: &mut Page, members: &[Member]) {

@@ -5,7 +5,7 @@ use klamm_operations::groups::group::GroupKind;
 use klamm_operations::groups::list::{GroupQuery, GroupSort, GroupSummary, StateFilter, Summaries};
 use klamm_operations::groups::read;
 
-use super::describe::state;
+use super::describe::{lag, state};
 use crate::context::Context;
 use crate::exit::Done;
 use crate::output::{Cell, Page};
@@ -58,7 +58,7 @@ fn table(page: &mut Page, groups: &[GroupSummary]) {
         .column("PROTOCOL", |group| Some(&group.protocol_type).filter(|name| !name.is_empty()))
         .column("STATE", |group| state(&group.state))
         .column("MEMBERS", |group| group.members)
-        .column("LAG", |group| group.lag)
+        .column("LAG", |group| lag(group.lag, group.is_lag_partial))
         .column("TOPICS", |group| topics(group, shown));
     let partial = groups.iter().filter(|group| !group.missing.is_empty()).count();
     if partial > 0 {

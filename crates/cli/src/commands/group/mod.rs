@@ -27,7 +27,7 @@ pub enum Verb {
     ///
     /// Shows how many records the group will read again or skip, and asks before it changes anything. An offset outside
     /// the log is replaced by its start or end.
-    #[command(after_help = reset::EXAMPLES)]
+    #[command(alias = "seek", after_help = reset::EXAMPLES)]
     Reset(reset::Flags),
     /// Delete a group without members, and its offsets
     Delete {
@@ -127,7 +127,15 @@ mod tests {
     #[test]
     fn commands_make_the_same_reset() {
         let topic = |topic: &str, partitions| TopicPartitions { topic: topic.to_owned(), partitions };
-        let targets = [Earliest, Latest, TimeMs(1_772_375_400_123), TimeMs(i64::MAX), Offset(7), Shift(-5)];
+        let targets = [
+            Earliest,
+            Latest,
+            TimeMs(1_772_375_400_123),
+            TimeMs(i64::MAX),
+            Offset(7),
+            Shift(-5),
+            Group("-g".into()),
+        ];
         for (group, to) in IDS.into_iter().cycle().zip(targets) {
             let topics = vec![topic("-a", vec![]), topic("b", vec![0, 2])];
             let change = ResetOffsets { group: group.to_owned(), to, topics, previewed: Vec::new() };

@@ -12,14 +12,15 @@ use klamm_operations::groups::reset::{OffsetsReset, ResetOffsets};
 use crate::change::ChangeFlags;
 use crate::context::Context;
 use crate::exit::Done;
-use crate::output::units::count;
+use crate::output::units::{count, exact_time};
 use crate::output::{Cell, Page, Tone};
 use crate::parse;
 
 pub const EXAMPLES: &str = "Examples:
   klamm group reset billing --to earliest --dry-run
   klamm group reset billing --to-time 2h --topic orders
-  klamm group reset billing --shift 1 --topic orders:3";
+  klamm group reset billing --shift 1 --topic orders:3
+  klamm group reset billing-v2 --to-group billing";
 
 #[derive(Args)]
 #[command(group = ArgGroup::new("position").required(true))]
@@ -38,6 +39,9 @@ pub struct Flags {
     /// Skip this many records in each partition; a negative number goes back
     #[arg(long, group = "position", value_name = "COUNT", allow_negative_numbers = true)]
     shift: Option<i64>,
+    /// The offsets of another group; the group that gets them need not exist
+    #[arg(long, group = "position", value_name = "GROUP")]
+    to_group: Option<String>,
     /// A topic, or some of its partitions as in orders:0,1; can be repeated [default: all that the group has]
     #[arg(short, long = "topic", value_name = "TOPIC", value_parser = topic_partitions)]
     topics: Vec<TopicPartitions>,
@@ -47,8 +51,12 @@ pub struct Flags {
 
 impl Flags {
     pub fn change(&self) -> ResetOffsets {
-        let to =
-            self.to.or(self.to_time.map(ResetTarget::TimeMs)).or(self.to_offset.map(ResetTarget::Offset));
+        let to = self
+            .to
+            .clone()
+            .or(self.to_group.clone().map(ResetTarget::Group))
+            .or(self.to_time.map(ResetTarget::TimeMs))
+            .or(self.to_offset.map(ResetTarget::Offset));
         let to = to.unwrap_or(ResetTarget::Shift(self.shift.unwrap_or(0)));
         ResetOffsets { group: self.group.clone(), to, topics: self.topics.clone(), previewed: Vec::new() }
     }
@@ -79,7 +87,13 @@ pub async fn run(flags: Flags, context: &Context) -> Done {
         shown.replace(changed.outcome.partitions.iter().map(|reset| reset.change.clone()).collect());
         Ok(changed)
     };
-    context.change_with(run, flags.flags, Some("Reset the offsets?"), show).await
+    let describe = |page: &mut Page, reset: &OffsetsReset| {
+        show(page, reset);
+        if let Some(time) = flags.to_time {
+            page.note(format_args!("the time was read as {}", exact_time(time)));
+        }
+    };
+    context.change_with(run, flags.flags, Some("Reset the offsets?"), describe).await
 }
 
 fn show(page: &mut Page, reset: &OffsetsReset) {

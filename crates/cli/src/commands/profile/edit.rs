@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::view::Profile;
 use crate::change::{self, ChangeFlags};
 use crate::client::profiles::Profiles;
-use crate::client::{BOOTSTRAP, Target};
+use crate::client::{BOOTSTRAP, Target, TargetFlags};
 use crate::context::Context;
 use crate::exit::{Done, Exit};
 use crate::output::Page;
@@ -47,6 +47,7 @@ pub fn set(name: &str, pairs: Vec<(String, String)>, flags: ChangeFlags, context
     if given.is_empty() && pairs.is_empty() {
         return Err(Exit::Usage("nothing to set; add NAME=VALUE, or a flag such as -b".to_owned()));
     }
+    let pairs = TargetFlags { client_property: pairs, ..TargetFlags::default() }.properties()?;
     properties.extend(given.into_iter().chain(pairs));
     profiles.put(name, &checked(properties)?);
     save(&profiles, Some(name), flags, context, |page| {
@@ -94,7 +95,7 @@ fn checked(mut properties: Properties) -> Result<Properties> {
             Fault::invalid("a profile needs the addresses of brokers").with_remedy("add -b HOST:PORT")
         );
     }
-    let target = Target::new(properties.clone(), None);
+    let target = Target::new(properties.clone(), None)?;
     target.client().and_then(|_| target.registry())?;
     Ok(properties)
 }

@@ -1,32 +1,61 @@
 //! `klamm record consume`
 
+use std::io::IsTerminal;
+
 use klamm_client_core::Cluster;
-use klamm_operations::Result;
 use klamm_operations::brokers::ask::Missing;
+use klamm_operations::{CommandLine, Result};
 use klamm_record_operations::content::schemas::Schemas;
 use klamm_record_operations::read::scan::Scan;
 use klamm_record_operations::read::tail::Tail;
 use klamm_record_operations::selection::{Order, Selection};
 
-use super::flags::{Consume, Start};
+use super::flags::{Consume, Selected, Start};
 use super::print::Printer;
+use crate::client::BOOTSTRAP;
 use crate::context::Context;
-use crate::exit::Done;
-use crate::output::{Progress, Tone, notify};
+use crate::exit::{Done, Exit};
+use crate::output::{Format, Progress, Tone, notify, units};
 
 /// Maximum number of records that are printed together.
 const STEP: usize = 2000;
 
 pub async fn run(flags: Consume, context: &Context) -> Done {
+    if let Some(group) = &flags.group {
+        let command = CommandLine::new("kafka-console-consumer")
+            .option("topic", [&flags.topic])
+            .option("group", [group]);
+        let command = command.option("bootstrap-server", [context.target()?.property(BOOTSTRAP)]);
+        return Err(Exit::Usage(format!(
+            "this command reads without a group and commits nothing; use: {command}"
+        )));
+    }
     let mut printer = Printer::new(&flags, context.format)?;
     let cluster = context.cluster().await?;
     let schemas = Schemas { registry: context.target()?.registry()?, ..Schemas::default() };
-    let mut selection = selection(&flags);
-    if let Start::Last(count) = flags.from {
+    // A copy must not turn aborted records into committed ones.
+    let is_export = flags.csv || context.format == Format::Json;
+    let mut selection = Selection {
+        committed: flags.committed || (is_export && !flags.uncommitted),
+        key_format: flags.key_format.unwrap_or_default(),
+        value_format: flags.value_format.unwrap_or_default(),
+        columns: flags.columns.clone(),
+        ..selection(&flags.topic, &flags.selection)
+    };
+    note_times(&flags.selection);
+    if let Start::Last(count) = flags.selection.from {
         selection.cursor = Some(before_last(count, &cluster, &schemas, &selection).await?);
     }
     let mut scan = Scan::stream(&cluster, schemas.clone(), &selection).await?;
-    let total = scan.offsets_towards(Order::Oldest);
+    if selection.committed
+        && !flags.committed
+        && !flags.follow
+        && let Some(warning) = scan.open_transactions().await
+    {
+        notify(Tone::Warning, "warning", &format!("{warning} --uncommitted includes them."));
+    }
+    let (total, limit) = (scan.offsets_towards(Order::Oldest), printer.left);
+    printer.begin(scan.decoder())?;
     while printer.left > 0
         && let Some(records) = scan.next(STEP).await?
     {
@@ -34,6 +63,9 @@ pub async fn run(flags: Consume, context: &Context) -> Done {
         show_progress(&mut printer.progress, &scan, total);
     }
     printer.progress.clear();
+    if printer.left == limit {
+        explain_nothing(&scan, flags.selection.from, total);
+    }
     if !flags.follow {
         return Ok(scan.check_complete()?);
     }
@@ -41,22 +73,45 @@ pub async fn run(flags: Consume, context: &Context) -> Done {
     follow(Tail::open(&cluster, schemas, &selection, None).await?, printer).await
 }
 
-fn selection(flags: &Consume) -> Selection {
+pub fn selection(topic: &str, flags: &Selected) -> Selection {
     Selection {
-        name: flags.topic.clone(),
+        name: topic.to_owned(),
         partitions: Some(flags.partition.join(",")),
         order: if matches!(flags.from, Start::Last(_)) { Order::Newest } else { Order::Oldest },
-        offset: if let Start::Offset(offset) = flags.from { Some(offset) } else { None },
+        offset: if let Start::Offset(offset @ 1..) = flags.from { Some(offset) } else { None },
         time: if let Start::Time(time) = flags.from { Some(time) } else { None },
-        cursor: None,
+        until: flags.until,
         key: flags.key.clone(),
         key_encoding: flags.key_encoding,
         filter: flags.filter.clone(),
-        committed: flags.committed,
-        key_format: flags.key_format.unwrap_or_default(),
-        value_format: flags.value_format.unwrap_or_default(),
         limit: flags.limit,
+        ..Selection::default()
     }
+}
+
+/// Shows a person how their times were read.
+pub fn note_times(flags: &Selected) {
+    let from = if let Start::Time(time) = flags.from { Some(time) } else { None };
+    for (flag, time) in [("--from", from), ("--until", flags.until)] {
+        if let Some(time) = time.filter(|_| std::io::stderr().is_terminal()) {
+            notify(Tone::Dim, "note", &format!("{flag} was read as {}", units::exact_time(time)));
+        }
+    }
+}
+
+/// An empty result may come from an input that was meant in another way.
+fn explain_nothing(scan: &Scan, from: Start, total: i64) {
+    let note = match (from, scan.filter_reading()) {
+        (Start::Offset(offset @ 1..), _) if total == 0 => {
+            format!("no partition has offset {offset}; a time is written as @{offset}")
+        }
+        (Start::Time(time), _) if total == 0 => {
+            format!("there are no records from {} on", units::exact_time(time))
+        }
+        (_, Some(reading)) => format!("no record matches the filter, which was read as: {reading}"),
+        (_, None) => return,
+    };
+    notify(Tone::Dim, "note", &note);
 }
 
 /// The cursor that reads the last matches forwards.

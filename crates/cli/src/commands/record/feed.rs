@@ -7,14 +7,16 @@ use std::time::Duration;
 use klamm_client_core::Compression;
 use klamm_client_core::producer::Delivery;
 use klamm_operations::{Fault, FaultKind, Result};
-use klamm_record_operations::lines;
-use klamm_record_operations::write::encode::Encoder;
+use klamm_record_operations::content::encode::Encoder;
+use klamm_record_operations::files::input::{Content, Entry, InputKind, Options};
+use klamm_record_operations::files::lines;
+use klamm_record_operations::write::advice::Subjects;
 use klamm_record_operations::write::produce::Produce;
 use klamm_record_operations::write::writer::{Draft, Writer};
 use serde::Serialize;
 use tokio::sync::mpsc;
 
-use super::flags::{self, Ignored, InputKind};
+use super::flags::{self, Ignored};
 use super::source::Source;
 use crate::context::Context;
 use crate::exit::Done;
@@ -32,6 +34,9 @@ struct Feed<'a> {
     key: Encoder,
     value: Encoder,
     writer: Writer,
+    subjects: Subjects,
+    /// Whether the warning about tombstones has been printed.
+    has_warned: bool,
 }
 
 /// A line that has a record.
@@ -56,7 +61,9 @@ struct Counts {
 
 pub async fn run(flags: &flags::Produce, change: &Produce, context: &Context) -> Done {
     let (registry, cluster) = (change.registry.as_ref(), context.cluster().await?);
-    let feed = Feed {
+    let mut feed = Feed {
+        subjects: Subjects::of(&flags.topic, registry).await,
+        has_warned: false,
         flags,
         common: change.draft().await?,
         key: Encoder::new(&flags.key_input(""), registry).await?,
@@ -70,29 +77,30 @@ pub async fn run(flags: &flags::Produce, change: &Produce, context: &Context) ->
     if is_typed {
         notify(Tone::Dim, "note", "reading records from the terminal; end with Ctrl-D");
     }
-    let source = Source::open(path, flags.input == Some(InputKind::Whole))?;
+    let kind = flags.input.or(flags.key_separator.is_some().then_some(InputKind::Lines));
+    let source = Source::open(
+        path,
+        Options { kind, key_column: flags.key_column.clone(), numbers: flags.numbers.clone() },
+    )?;
     let (size, progress) = (source.size, (!is_typed).then(Progress::start));
     let (sender, receiver) = mpsc::channel(GROUPS_IN_FLIGHT);
     let (read, counts) = tokio::join!(feed.send_all(source, sender), count(receiver, size, progress));
     let counts = Counts { dry_run: flags.change.dry_run, ..counts };
+    if read.is_err() && counts.produced + counts.failed == 0 {
+        return read;
+    }
     context.show(&counts, |page| counts.describe(page, &flags.topic))?;
     read
 }
 
 impl Feed<'_> {
-    async fn send_all(&self, mut source: Source, results: mpsc::Sender<Vec<Sent>>) -> Done {
-        let (mut kind, mut line, mut position) = (self.flags.input, 0, 0);
-        while let Some(lines) =
-            tokio::select! { lines = source.lines.recv() => lines, () = results.closed() => None }
+    async fn send_all(&mut self, mut source: Source, results: mpsc::Sender<Vec<Sent>>) -> Done {
+        while let Some(entries) =
+            tokio::select! { entries = source.entries.recv() => entries, () = results.closed() => None }
         {
             let mut sent = Vec::new();
-            for mut text in lines? {
-                (line, position) = (line + 1, position + text.len() as u64);
-                if kind != Some(InputKind::Whole) && !trim(&mut text, line == 1) {
-                    continue;
-                }
-                let kind = *kind.get_or_insert_with(|| kind_of(&text));
-                sent.push(Sent { line, position, delivery: self.send(text, kind).await });
+            for Entry { line, position, content } in entries? {
+                sent.push(Sent { line, position, delivery: self.send(content).await });
             }
             if results.send(sent).await.is_err() {
                 break;
@@ -101,22 +109,27 @@ impl Feed<'_> {
         Ok(())
     }
 
-    async fn send(&self, text: Vec<u8>, kind: InputKind) -> Result<Option<Delivery>> {
-        let mut draft = self.read(text, kind)?;
+    async fn send(&mut self, content: Result<Content>) -> Result<Option<Delivery>> {
+        let mut draft = self.read(content?)?;
         let keeps = |field| !self.flags.ignore.contains(&field);
         draft.partition = self.common.partition.or(draft.partition.filter(|_| keeps(Ignored::Partition)));
         draft.timestamp = draft.timestamp.filter(|_| keeps(Ignored::Timestamp));
         draft.key = draft.key.or_else(|| self.common.key.clone());
         draft.headers.extend_from_slice(&self.common.headers);
         self.writer.check(&draft).map_err(|fault| fault.with_remedy("add --ignore partition"))?;
+        let of_tombstone =
+            self.writer.tombstone_warning(&draft).filter(|_| !std::mem::replace(&mut self.has_warned, true));
+        for warning in self.subjects.warnings(&draft).into_iter().chain(of_tombstone) {
+            notify(Tone::Warning, "warning", &warning);
+        }
         if self.flags.change.dry_run { Ok(None) } else { self.writer.send(&draft).await.map(Some) }
     }
 
-    fn read(&self, mut text: Vec<u8>, kind: InputKind) -> Result<Draft> {
-        if kind == InputKind::Json {
-            let line = str::from_utf8(&text).map_err(|_| Fault::invalid("the line is not UTF-8"))?;
-            return lines::read(line, &self.key, &self.value);
-        }
+    fn read(&self, content: Content) -> Result<Draft> {
+        let mut text = match content {
+            Content::Record(json) => return lines::read(&json, &self.key, &self.value),
+            Content::Value(text) => text,
+        };
         let mut key = None;
         if let Some(separator) = &self.flags.key_separator {
             let end = text.windows(separator.len()).position(|window| window == separator.as_bytes());
@@ -126,23 +139,6 @@ impl Feed<'_> {
         }
         Ok(Draft { key, value: Some(self.value.encode_bytes(text)?), ..Draft::default() })
     }
-}
-
-/// Removes the line end and a byte-order mark. Returns whether anything is left.
-fn trim(line: &mut Vec<u8>, is_first: bool) -> bool {
-    line.pop_if(|last| *last == b'\n');
-    line.pop_if(|last| *last == b'\r');
-    if is_first && line.starts_with(b"\xef\xbb\xbf") {
-        line.drain(..3);
-    }
-    !line.is_empty()
-}
-
-fn kind_of(first_line: &[u8]) -> InputKind {
-    let text = String::from_utf8_lossy(first_line);
-    let fields = [r#","partition":"#, r#","offset":"#, r#","timestamp":"#, r#","headers":["#];
-    let is_export = text.starts_with(r#"{"topic":""#) && fields.iter().all(|field| text.contains(field));
-    if is_export { InputKind::Json } else { InputKind::Lines }
 }
 
 /// Waits for the result of each record that was sent. It stops the sender once the cluster is unavailable or refuses the

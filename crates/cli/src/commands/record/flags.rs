@@ -6,7 +6,8 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use klamm_client_core::CompressionType;
 use klamm_record_operations::content::decode::FormatChoice;
-use klamm_record_operations::write::encode::{Encoding, Input};
+use klamm_record_operations::content::encode::{Encoding, Input};
+use klamm_record_operations::files::input::InputKind;
 use klamm_record_operations::write::produce::{NewHeader, NewRecord};
 
 use super::template::Template;
@@ -18,7 +19,7 @@ pub const CONSUME_HELP: &str = r#"Filter:
   key:a value:b         in one part; also header:c and header.NAME:d
   key=a value=null      exactly
   value.items.price>9   a field of JSON, Avro or Protobuf, with : = != < <= > >=
-  -term, a OR b         not, or
+  -term, a OR b         not, or; NOT, AND, && and || work too
 
 Format:
   %t topic   %p partition   %o offset   %T timestamp in ms   %d local time
@@ -30,24 +31,30 @@ Examples:
   klamm record consume orders --from 2h --filter 'value.total>100'
   klamm record consume orders -o json | klamm record produce copy"#;
 
-pub const PRODUCE_HELP: &str = r#"Examples:
+pub const PRODUCE_HELP: &str = r#"Input:
+  lines   each line that is not empty is a value
+  json    records like {"key":"k","value":"v","headers":{"h":"1"}}
+  csv     the columns key and value, or any others, which become a JSON object
+  whole   all of it is one value
+
+Examples:
   klamm record produce orders '{"id":7}' --key 7 --header source=shop
   klamm record produce orders '{"id":7}' --subject orders-value
   klamm record produce orders --key 7 --tombstone
-  klamm record produce orders --file orders.jsonl --ignore partition,timestamp"#;
+  klamm record produce orders --file orders.jsonl --ignore partition,timestamp
+  klamm record produce orders --file orders.csv --key-column id --numbers total"#;
 
+// The flags that select records, for `#[command(flatten)]`.
 #[derive(Args)]
-pub struct Consume {
-    /// The topic to read
-    pub topic: String,
+pub struct Selected {
     /// start, end, OFFSET, -N (the last N), or a time such as 2h
     #[arg(long, value_name = "START", default_value = "start", value_parser = start, allow_hyphen_values = true)]
     pub from: Start,
-    /// The default, under its name in kafka-console-consumer
-    #[arg(long = "from-beginning", hide = true, conflicts_with = "from")]
-    _from_beginning: bool,
+    /// End each partition before its first record with this time or a later one
+    #[arg(long, value_name = "TIME", value_parser = parse::time, allow_hyphen_values = true)]
+    pub until: Option<i64>,
     /// Only these partitions, such as 0,2,5-7
-    #[arg(long, value_name = "LIST")]
+    #[arg(short, long, alias = "partitions", value_name = "LIST")]
     pub partition: Vec<String>,
     /// Only records with exactly this key
     #[arg(short, long)]
@@ -55,17 +62,60 @@ pub struct Consume {
     /// How the text of --key becomes bytes
     #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = encodings())]
     pub key_encoding: Encoding,
-    /// Only records that match; see below
+    /// Only records that match, such as 'value.total > 100'
     #[arg(long, allow_hyphen_values = true)]
     pub filter: Option<String>,
-    /// Hide aborted and open transactions
-    #[arg(long)]
-    pub committed: bool,
     /// Maximum number of records
-    #[arg(short = 'n', long, value_name = "COUNT")]
+    #[arg(short = 'n', short_alias = 'c', long, aliases = ["num", "max-messages"], value_name = "COUNT")]
     pub limit: Option<usize>,
+}
+
+#[derive(Args)]
+pub struct Replay {
+    /// The topic to read
+    #[arg(value_name = "TOPIC")]
+    pub source: String,
+    /// The topic to write, which must exist
+    #[arg(value_name = "TOPIC")]
+    pub target: String,
+    #[command(flatten)]
+    pub selection: Selected,
+    /// Keep the times of the records; retention then applies to these
+    #[arg(long)]
+    pub keep_timestamps: bool,
+    #[command(flatten)]
+    pub change: ChangeFlags,
+}
+
+#[derive(Args)]
+pub struct Consume {
+    /// The topic to read
+    pub topic: String,
+    #[command(flatten)]
+    pub selection: Selected,
+    /// The default, under its name in kafka-console-consumer
+    #[arg(long = "from-beginning", hide = true, conflicts_with = "from")]
+    _from_beginning: bool,
+    /// The default, under its name in kcat
+    #[arg(short = 'e', hide = true, conflicts_with = "follow")]
+    _exit_at_end: bool,
+    /// Refused, with the command that reads in a group
+    #[arg(short, long, short_alias = 'G', hide = true)]
+    pub group: Option<String>,
+    /// Hide aborted and open transactions [default with -o json and --csv]
+    #[arg(long, alias = "read-committed")]
+    pub committed: bool,
+    /// Show aborted and open transactions
+    #[arg(long, conflicts_with = "committed")]
+    pub uncommitted: bool,
+    /// Print these fields instead of key and value, such as value.total,header.source
+    #[arg(long, value_name = "FIELDS", conflicts_with = "format")]
+    pub columns: Option<String>,
+    /// Print CSV for a spreadsheet; without --columns, `produce` reads it back
+    #[arg(long, conflicts_with = "format")]
+    pub csv: bool,
     /// Wait for new records instead of ending at the end of the topic
-    #[arg(short, long)]
+    #[arg(short, long, conflicts_with = "until")]
     pub follow: bool,
     /// Print each record like this, such as '%k %v\n'; see below
     #[arg(long, value_parser = Template::parse, allow_hyphen_values = true)]
@@ -114,14 +164,20 @@ pub struct Produce {
     #[arg(short = 'H', long, value_name = "NAME=VALUE")]
     pub header: Vec<String>,
     /// The partition [default: that of a JSON line, or by the key]
-    #[arg(long)]
+    #[arg(short, long)]
     pub partition: Option<i32>,
     /// Read this file [default: standard input]
     #[arg(short, long)]
     pub file: Option<PathBuf>,
-    /// What the input is [default: lines; json for exported records]
-    #[arg(long, value_name = "KIND")]
+    /// What the input is; see below [default: lines; json or csv for exported records]
+    #[arg(long, value_name = "KIND", value_parser = parse::choice::<InputKind>(&["lines", "json", "csv", "whole"]))]
     pub input: Option<InputKind>,
+    /// The column of CSV that has the keys
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["value", "tombstone"])]
+    pub key_column: Option<String>,
+    /// The columns of CSV that have numbers; all others are text
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["value", "tombstone"])]
+    pub numbers: Vec<String>,
     /// Each line has a key before this text
     #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub key_separator: Option<String>,
@@ -154,16 +210,6 @@ pub struct Produce {
     pub compression: CompressionType,
     #[command(flatten)]
     pub change: ChangeFlags,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum InputKind {
-    /// Each line that is not empty is a value
-    Lines,
-    /// Each line is like {"key":"k","value":"v","headers":{"h":"1"}}
-    Json,
-    /// All of it is one value
-    Whole,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -201,7 +247,7 @@ fn encodings() -> impl TypedValueParser<Value = Encoding> {
 }
 
 fn formats() -> impl TypedValueParser<Value = FormatChoice> {
-    parse::choice(&["auto", "text", "hex", "base64", "integer"])
+    parse::choice(&["auto", "stored", "text", "hex", "base64", "integer", "protobuf"])
 }
 
 fn codecs() -> impl TypedValueParser<Value = CompressionType> {

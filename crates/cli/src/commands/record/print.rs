@@ -6,7 +6,7 @@ use std::io::{self, IsTerminal, Write};
 use chrono::{DateTime, Local};
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_record_operations::content::decode::{Decoded, Decoder, FormatChoice, Part};
-use klamm_record_operations::lines;
+use klamm_record_operations::files::{csv, lines};
 
 use super::flags::Consume;
 use super::template::{Piece, Template};
@@ -28,12 +28,18 @@ pub struct Printer {
 enum Style {
     Line { has_headers: bool },
     Json,
+    Csv,
     Template(Template),
 }
 
 impl Printer {
     pub fn new(flags: &Consume, format: Format) -> Result<Printer, Exit> {
         let style = match (format, flags.format.clone()) {
+            (Format::Table, None) if flags.csv => Style::Csv,
+            _ if flags.csv => return Err(Exit::Usage("--csv replaces --output; give only one".into())),
+            (Format::Json, _) if flags.columns.is_some() => {
+                return Err(Exit::Usage("JSON has whole records; use --csv with --columns".into()));
+            }
             (Format::Table, Some(template)) => Style::Template(template),
             (_, Some(_)) => return Err(Exit::Usage("--format replaces --output; give only one".into())),
             (Format::Name, None) => {
@@ -46,7 +52,7 @@ impl Printer {
         let choices = [(Part::Key, flags.key_format), (Part::Value, flags.value_format)].into_iter();
         let raw =
             choices.filter(|(_, choice)| choice.is_none() && !is_terminal).map(|(part, _)| part).collect();
-        let left = flags.limit.unwrap_or(usize::MAX);
+        let left = flags.selection.limit.unwrap_or(usize::MAX);
         Ok(Printer {
             style,
             is_terminal,
@@ -58,6 +64,14 @@ impl Printer {
         })
     }
 
+    /// Prints what comes before the first record.
+    pub fn begin(&self, decoder: &Decoder) -> Done {
+        if matches!(self.style, Style::Csv) {
+            output::print(csv::header(&decoder.columns))?;
+        }
+        Ok(())
+    }
+
     /// Prints records up to the limit.
     pub async fn print(&mut self, records: &[ConsumedRecord], decoder: &Decoder) -> Done {
         let (records, mut out) = (&records[..records.len().min(self.left)], Vec::new());
@@ -65,6 +79,14 @@ impl Printer {
             match &self.style {
                 Style::Line { has_headers } => self.line(record, decoder, *has_headers, &mut out).await?,
                 Style::Json => self.json(record, decoder, &mut out).await,
+                Style::Csv => {
+                    let mut row = String::new();
+                    csv::write(record, decoder, &mut row).await;
+                    self.text(
+                        if self.is_terminal { row.replace("\r\n", "\n") } else { row }.as_str(),
+                        &mut out,
+                    )?;
+                }
                 Style::Template(Template(pieces)) => {
                     for piece in pieces {
                         self.piece(*piece, record, decoder, &mut out).await?;
@@ -105,7 +127,17 @@ impl Printer {
     ) -> io::Result<()> {
         let place = format!("{}  {}:{}", time(record), record.partition.partition, record.offset);
         out.extend(Tone::Dim.paint(&place, self.has_colour).as_bytes());
-        for (part, tone) in [(Part::Key, Tone::Heading), (Part::Value, Tone::Plain)] {
+        for (name, cell) in decoder.columns.names().zip(decoder.cells(record).await) {
+            let name = format!("{}=", escaped(name));
+            write!(
+                out,
+                "  {}{}",
+                Tone::Dim.paint(&name, self.has_colour),
+                escaped(cell.as_deref().unwrap_or("null"))
+            )?;
+        }
+        let parts = [(Part::Key, Tone::Heading), (Part::Value, Tone::Plain)];
+        for (part, tone) in parts.into_iter().filter(|_| decoder.columns.is_empty()) {
             let decoded = decoder.decode(record, part).await;
             let (text, tone) = decoded.as_ref().map_or(("null".into(), Tone::Dim), |it| (it.text(), tone));
             write!(out, "  {}", tone.paint(&escaped(&text), self.has_colour))?;

@@ -9,7 +9,7 @@ use crate::output::Page;
 
 pub async fn run(flags: flags::Produce, context: &Context) -> Done {
     let has_schema = flags.subject.is_some() || flags.key_subject.is_some();
-    let registry = has_schema.then(|| context.registry()).transpose()?;
+    let registry = if has_schema { Some(context.registry()?) } else { context.registry_in_use().await? };
     let change = Produce { record: flags.record(), registry };
     match flags.value.is_some() || flags.tombstone {
         true => {
@@ -27,5 +27,5 @@ fn describe(page: &mut Page, topic: &str, produced: &Produced) {
         produced.partition.map(|partition| format!(", partition {partition}")).unwrap_or_default();
     let offset = produced.offset.map(|offset| format!(", offset {offset}")).unwrap_or_default();
     let verb = page.tense("Produced", "Would produce");
-    page.line(format_args!("{verb} {what} to {topic}{partition}{offset}."));
+    page.line(format_args!("{verb} {what} to {topic}{partition}{offset}.")).warn_all(&produced.warnings);
 }

@@ -1,26 +1,25 @@
-//! Reads lines on a thread, so that records are sent while the input waits.
+//! Reads the input on a thread, so that records are sent while it waits.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read};
+use std::io;
 use std::path::Path;
 
 use klamm_operations::{Fault, Result};
+use klamm_record_operations::files::input::{Entries, Entry, Options, Remark};
 use tokio::sync::mpsc;
 
-const BUFFER_BYTES: usize = 256 << 10;
-
-/// Lines with their ends, as many as were available without waiting.
-pub type Lines = Vec<Vec<u8>>;
+use crate::output::{Tone, notify};
 
 pub struct Source {
-    pub lines: mpsc::Receiver<io::Result<Lines>>,
+    /// As many entries as were available without waiting.
+    pub entries: mpsc::Receiver<Result<Vec<Entry>>>,
     /// Number of bytes, if the input is a regular file.
     pub size: Option<u64>,
 }
 
 impl Source {
-    /// `-` is standard input. With `is_whole`, all of it is one line.
-    pub fn open(path: &Path, is_whole: bool) -> Result<Source> {
+    /// `-` is standard input.
+    pub fn open(path: &Path, options: Options) -> Result<Source> {
         let file = match path == Path::new("-") {
             true => std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned().map(File::from),
             false => File::open(path),
@@ -28,30 +27,32 @@ impl Source {
         let file =
             file.map_err(|error| Fault::invalid(format!("cannot read {}: {error}", path.display())))?;
         let size = file.metadata().ok().filter(|it| it.is_file()).map(|it| it.len());
-        let (sender, lines) = mpsc::channel(2);
+        let is_table = path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("csv"));
+        let (sender, entries) = mpsc::channel(2);
         std::thread::spawn(move || {
-            let mut reader = BufReader::with_capacity(BUFFER_BYTES, file);
-            if is_whole {
-                let mut all = Vec::new();
-                return drop(sender.blocking_send(reader.read_to_end(&mut all).map(|_| vec![all])));
+            let mut entries = match Entries::open(Box::new(file), &options) {
+                Ok(entries) => entries,
+                Err(fault) => return drop(sender.blocking_send(Err(fault))),
+            };
+            if is_table && options.kind.is_none() && !entries.is_table {
+                notify(
+                    Tone::Warning,
+                    "warning",
+                    "each whole line becomes a value; --input csv reads columns",
+                );
             }
-            while let Some(lines) = available(&mut reader).transpose()
-                && sender.blocking_send(lines).is_ok()
+            for remark in &entries.remarks {
+                match remark {
+                    Remark::Reading(reading) => {
+                        notify(Tone::Dim, "note", &format!("the input is read as {reading}"))
+                    }
+                    Remark::Warning(warning) => notify(Tone::Warning, "warning", warning),
+                }
+            }
+            while let Some(group) = entries.available().transpose()
+                && sender.blocking_send(group).is_ok()
             {}
         });
-        Ok(Source { lines, size })
+        Ok(Source { entries, size })
     }
-}
-
-/// `None` at the end.
-fn available(reader: &mut BufReader<File>) -> io::Result<Option<Lines>> {
-    let mut lines = Vec::new();
-    while lines.is_empty() || reader.buffer().contains(&b'\n') {
-        let mut line = Vec::new();
-        if reader.read_until(b'\n', &mut line)? == 0 {
-            return Ok(None);
-        }
-        lines.push(line);
-    }
-    Ok(Some(lines))
 }

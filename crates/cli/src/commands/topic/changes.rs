@@ -1,18 +1,16 @@
 //! The verbs of `klamm topic` that change something.
 
-use std::collections::BTreeSet;
-
 use clap::Args;
-use klamm_client_core::Cluster;
+use klamm_operations::FaultKind;
+use klamm_operations::brokers::layout::Layout;
 use klamm_operations::topics::{
-    AddPartitions, AddedPartitions, CreateTopic, CreatedTopic, DeleteRecords, DeleteTopic, DeletedRecords,
+    AddPartitions, AddedPartitions, CreateTopic, CreatedTopic, DeleteRecords, DeleteTopics, DeletedRecords,
     DeletedTopic, ElectLeaders, Elections,
 };
-use klamm_operations::{Change, Changed, CommandLine, Mode, Result};
 
 use crate::change::ChangeFlags;
 use crate::context::Context;
-use crate::exit::Done;
+use crate::exit::{Done, Exit};
 use crate::output::Page;
 use crate::output::units::{bytes, count};
 use crate::parse;
@@ -24,14 +22,17 @@ pub struct Create {
     #[arg(short, long, value_name = "COUNT")]
     partitions: Option<i32>,
     /// Number of replicas of each partition [default: default.replication.factor of the brokers]
-    #[arg(short, long, value_name = "COUNT")]
+    #[arg(short, long, alias = "replicas", value_name = "COUNT")]
     replication_factor: Option<i16>,
     /// A setting, such as retention.ms=7d; may be repeated
-    #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::pair)]
+    #[arg(short, long, alias = "topic-config", value_name = "KEY=VALUE", value_parser = parse::pair)]
     config: Vec<(String, String)>,
     /// Take partition count, replication factor and settings from this topic
     #[arg(long, value_name = "TOPIC")]
     like: Option<String>,
+    /// Succeed if the topic exists, whatever its settings are
+    #[arg(long)]
+    if_not_exists: bool,
     #[command(flatten)]
     flags: ChangeFlags,
 }
@@ -60,8 +61,17 @@ impl Create {
             for (key, value) in &topic.config {
                 page.field(key, value);
             }
+            page.warn_all(&topic.warnings);
         };
-        context.change(&self.change(), self.flags, describe).await
+        match context.change(&self.change(), self.flags, describe).await {
+            Err(Exit::Fault(fault)) if self.if_not_exists && fault.code == Some("TOPIC_ALREADY_EXISTS") => {
+                context.show(&serde_json::json!({"dry_run": self.flags.dry_run, "outcome": null}), |page| {
+                    page.line(format_args!("Topic {} exists; nothing has changed.", self.name))
+                        .names([&self.name]);
+                })
+            }
+            done => done,
+        }
     }
 }
 
@@ -96,47 +106,34 @@ impl Enlarge {
 pub struct Delete {
     #[arg(value_name = "TOPIC", required = true)]
     names: Vec<String>,
+    /// Leave out the topics that do not exist
+    #[arg(long)]
+    if_exists: bool,
     #[command(flatten)]
     flags: ChangeFlags,
 }
 
 impl Delete {
-    pub fn changes(&self) -> Vec<DeleteTopic> {
-        BTreeSet::from_iter(&self.names).into_iter().map(|name| DeleteTopic { name: name.clone() }).collect()
+    pub fn change(&self) -> DeleteTopics {
+        DeleteTopics { names: self.names.iter().cloned().collect() }
     }
 
     pub async fn run(self, context: &Context) -> Done {
-        let run = async |mode: Mode| {
-            let cluster = context.cluster().await?;
-            // A misspelt name stops the command before the first topic is deleted.
-            let mut outcome = self.delete(&cluster, Mode::DryRun).await?;
-            if mode == Mode::Apply {
-                outcome = self.delete(&cluster, mode).await?;
-            }
-            let command = self.names.iter().fold(CommandLine::new("topic delete"), CommandLine::operand);
-            Ok(Changed { dry_run: mode.is_dry_run(), command: command.to_string(), outcome })
-        };
-        let question = match &self.changes()[..] {
-            [only] => format!("Delete topic {}?", only.name),
-            all => format!("Delete {} topics?", all.len()),
-        };
-        context
-            .change_with(run, self.flags, Some(&question), |page, deleted| show_deleted(page, deleted))
-            .await
-    }
-
-    async fn delete(&self, cluster: &Cluster, mode: Mode) -> Result<Vec<DeletedTopic>> {
-        let mut deleted = Vec::new();
-        for change in self.changes() {
-            let outcome = change.run(cluster, mode).await.map_err(|fault| match (mode, deleted.len()) {
-                (Mode::Apply, done @ 1..) => {
-                    fault.context(format_args!("after deleting {}", count(done, "topic")))
-                }
-                _ => fault,
-            });
-            deleted.push(outcome?);
+        let mut change = self.change();
+        if self.if_exists {
+            let layout = Layout::of(&context.cluster().await?, &change.names).await?;
+            change
+                .names
+                .retain(|name| !layout.topic(name).is_err_and(|fault| fault.kind == FaultKind::NotFound));
         }
-        Ok(deleted)
+        let question = match (change.names.first(), change.names.len()) {
+            (Some(only), 1) => format!("Delete topic {only}?"),
+            (_, count) => format!("Delete {count} topics?"),
+        };
+        let flags = ChangeFlags { yes: self.flags.yes || change.names.is_empty(), ..self.flags };
+        context
+            .destructive_change(&change, flags, &question, |page, deleted| show_deleted(page, deleted))
+            .await
     }
 }
 

@@ -47,7 +47,7 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
 #[cfg(test)]
 mod tests {
     use klamm_operations::Change;
-    use klamm_operations::topics::{AddPartitions, CreateTopic, DeleteRecords, DeleteTopic, ElectLeaders};
+    use klamm_operations::topics::{AddPartitions, CreateTopic, DeleteRecords, DeleteTopics, ElectLeaders};
 
     use super::*;
     use crate::testing::parsed;
@@ -87,9 +87,6 @@ mod tests {
             ElectLeaders { topic: Some(name()), partitions: vec![1], unclean: true }
         );
         assert_parses_back!(Verb::ElectLeaders, ElectLeaders::default());
-        let Verb::Delete(flags) = parsed(&DeleteTopic { name: name() }.command()) else {
-            panic!("another verb")
-        };
-        assert_eq!(flags.changes(), [DeleteTopic { name: name() }]);
+        assert_parses_back!(Verb::Delete, DeleteTopics { names: [name(), "b".into()].into() });
     }
 }

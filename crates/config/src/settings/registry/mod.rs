@@ -31,6 +31,10 @@ const NO_SASL: Refusal = Refusal {
     reason: "the broker has no listener of this name with SASL",
     advice: "name one with SASL_SSL or SASL_PLAINTEXT, or remove the line",
 };
+const NO_CERTIFICATES: Refusal = Refusal {
+    reason: "the registry's users need a client certificate, but it would serve them without one",
+    advice: "use only https, with listener.name.schema_registry.ssl.client.auth=required; or set that to none",
+};
 const NO_HOST: Refusal =
     Refusal { reason: "it is not a host name", advice: "write it without scheme and port" };
 const NO_TOPIC: Refusal = Refusal {
@@ -61,6 +65,8 @@ pub struct RegistrySettings {
     pub sasl_listener: String,
     pub allows_anonymous: bool,
     pub applies_acls: bool,
+    /// The writers to which credentials of clients may be forwarded.
+    pub trusted_writers: Vec<HttpListener>,
 }
 
 impl RegistrySettings {
@@ -69,7 +75,7 @@ impl RegistrySettings {
     /// The name by which `listener.name.` gives the registry its own `ssl.*` settings.
     pub const LISTENER_NAME: &str = "SCHEMA_REGISTRY";
 
-    pub(super) fn of_broker(properties: &Properties) -> Result<RegistrySettings, ConfigFault> {
+    pub(in crate::settings) fn of_broker(properties: &Properties) -> Result<RegistrySettings, ConfigFault> {
         RegistrySettings::read(Source { properties, is_broker: true })
     }
 
@@ -105,6 +111,7 @@ impl RegistrySettings {
             starts_lazily: source.boolean("lazy.start")?,
             sasl_listener: source.text("sasl.listener").to_uppercase(),
             allows_anonymous: source.boolean("allow.anonymous")?,
+            trusted_writers: source.read("trusted.writers", NO_LISTENERS, listeners)?,
             applies_acls: source.boolean("acls.enable")?,
         })
     }
@@ -142,6 +149,18 @@ impl RegistrySettings {
         }
     }
 
+    /// Whether clients would get without a certificate what the registry's own settings, or else those of the listener whose
+    /// users it takes, allow only with one.
+    fn evades_certificates(&self, listeners: &ListenerSettings, tls: &TlsSettings) -> bool {
+        let own = tls.own_client_auth(RegistrySettings::LISTENER_NAME);
+        let logins = listeners.for_logins(&self.sasl_listener).filter(|it| it.protocol.uses_tls());
+        let is_required = |text: &str| text.eq_ignore_ascii_case("required");
+        match own {
+            Some(own) => is_required(own) && self.listeners.iter().any(|listener| !listener.is_https),
+            None => logins.and_then(|it| tls.own_client_auth(&it.name)).is_some_and(is_required),
+        }
+    }
+
     /// Whether the registry can run in this node.
     pub(super) fn check(
         &self,
@@ -155,6 +174,8 @@ impl RegistrySettings {
             Err(ConfigFault::Refused { name: RegistrySettings::LISTENERS, refusal: NO_BROKER })
         } else if !self.sasl_listener.is_empty() && self.login_listener(listeners).is_none() {
             Err(ConfigFault::Refused { name: "klamm.schema.registry.sasl.listener", refusal: NO_SASL })
+        } else if self.evades_certificates(listeners, tls) {
+            Err(ConfigFault::Refused { name: RegistrySettings::LISTENERS, refusal: NO_CERTIFICATES })
         } else if self.uses_tls() {
             Ok(tls.check_bound(RegistrySettings::LISTENER_NAME, self.protocol(listeners))?)
         } else {

@@ -8,7 +8,7 @@ use crate::table;
 const PREFIX: &str = "klamm.schema.registry.";
 
 /// Names in a broker after [`PREFIX`], and those of Confluent's registry, the strongest first.
-const NAMES: [(&str, &[&str]); 13] = [
+const NAMES: [(&str, &[&str]); 14] = [
     ("listeners", &["listeners"]),
     ("host.name", &["host.name"]),
     ("topic", &["kafkastore.topic"]),
@@ -21,6 +21,7 @@ const NAMES: [(&str, &[&str]); 13] = [
     ("mode.mutability", &["mode.mutability"]),
     ("schema.max.bytes", &["schema.registry.schema.max.bytes"]),
     ("allow.anonymous", &["schema.registry.allow.anonymous"]),
+    ("trusted.writers", &["schema.registry.trusted.writers"]),
     ("acls.enable", &["schema.registry.acls.enable"]),
 ];
 

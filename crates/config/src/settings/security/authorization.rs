@@ -2,6 +2,7 @@
 
 use crate::definition::Refusal;
 use crate::fault::ConfigFault;
+use crate::settings::RegistrySettings;
 use crate::settings::values::Values;
 
 /// The only value of `authorizer.class.name` that Klamm supports.
@@ -9,6 +10,7 @@ pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.Stan
 
 const CLASS: &str = "authorizer.class.name";
 const SUPER_USERS: &str = "super.users";
+pub(super) const RESERVED: &str = "klamm.schema.registry.reserved";
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 
 #[derive(Clone, Debug, PartialEq)]
@@ -20,6 +22,8 @@ pub struct AuthorizationSettings {
     pub allow_everyone_if_no_acl_found: bool,
     /// Listeners that serve super users before the node has loaded the ACLs.
     pub early_start_listeners: Vec<String>,
+    /// The group and the topic of the Schema Registry, if they are reserved for it.
+    pub reserved: Option<(String, String)>,
     /// `klamm.max.acls`
     pub acls_max: usize,
 }
@@ -31,7 +35,11 @@ impl AuthorizationSettings {
             false => "early.start.listeners",
         };
         let allow_everyone = values.originals().get(ALLOW_EVERYONE);
+        let registry = RegistrySettings::of_broker(values.originals())?;
+        let is_reserved =
+            if values.is_set(RESERVED) { values.boolean(RESERVED) } else { registry.is_enabled() };
         Ok(AuthorizationSettings {
+            reserved: is_reserved.then_some((registry.group_id, registry.topic)),
             is_enabled: !class(values).is_empty(),
             super_users: super_users(values).map(str::to_owned).collect(),
             allow_everyone_if_no_acl_found: allow_everyone
@@ -48,7 +56,7 @@ fn class(values: &Values) -> &str {
 
 fn super_users(values: &Values) -> impl Iterator<Item = &str> {
     let users = values.originals().get(SUPER_USERS).map_or("", String::as_str);
-    users.split(';').map(str::trim).filter(|user| !user.is_empty())
+    users.split(';').map(klamm_java::java_trim).filter(|user| !user.is_empty())
 }
 
 /// Whether a name that is not in Kafka's table is read by the authorizer that `values` select.
@@ -97,6 +105,7 @@ mod tests {
             super_users: vec!["User:a".to_owned(), "User:CN=b,O=c".to_owned()],
             allow_everyone_if_no_acl_found: true,
             early_start_listeners: vec!["CONTROLLER".to_owned()],
+            reserved: None,
             acls_max: 1_000_000,
         };
         assert_eq!(read.security.authorization, expected);

@@ -5,6 +5,7 @@ pub mod quotas;
 pub mod sasl;
 pub mod tls;
 pub mod tokens;
+pub mod warnings;
 
 use super::values::Values;
 use crate::fault::ConfigFault;

@@ -63,6 +63,7 @@ impl TlsSettings {
         let source = Source { properties: &self.properties, prefix: &prefix };
         let read = || {
             let mut options = TlsOptions::read(source)?;
+            check_providers(source)?;
             // KIP-684: clients of a SASL listener need certificates only if the listener itself says so.
             let is_inherited = protocol.uses_sasl() && source.own("ssl.client.auth").is_none();
             let ignores_client_auth = is_inherited && options.client_auth != ClientAuth::None;
@@ -86,6 +87,13 @@ impl TlsSettings {
             })
         };
         read().map_err(|fault: SecurityFault| fault.of_listener(name))
+    }
+
+    /// The value of `ssl.client.auth` with the prefix of a listener.
+    pub(in crate::settings) fn own_client_auth(&self, name: &str) -> Option<&str> {
+        self.properties
+            .get(&format!("listener.name.{}.ssl.client.auth", name.to_lowercase()))
+            .map(|text| text.trim())
     }
 
     /// Why TLS cannot work on the listeners that the node binds or connects to. Files are not read.
@@ -113,6 +121,20 @@ impl TlsSettings {
             )),
         }
     }
+}
+
+/// Refuses parts of Java that may check certificates by other rules.
+fn check_providers(source: Source<'_>) -> Result<(), SecurityFault> {
+    for (name, usual) in [
+        ("ssl.provider", &["SunJSSE"][..]),
+        ("ssl.trustmanager.algorithm", &["PKIX", "SunPKIX", "X509", "X.509", "SunX509"]),
+    ] {
+        if source.filled(name).is_some_and(|text| !usual.iter().any(|it| it.eq_ignore_ascii_case(text))) {
+            return Err(SecurityFault::new(format!("{name} is refused: Java plug-ins cannot be loaded"))
+                .with_advice("remove the line"));
+        }
+    }
+    Ok(())
 }
 
 /// Shows only the names, because some values are secrets.

@@ -40,6 +40,12 @@ function outsideNotice(group) {
     'Consumers continue as their auto.offset.reset says, unless you reset the offsets.');
 }
 
+/** @param {any} group */
+function uncommittedNotice({ uncommitted }) {
+  return uncommitted > 0 && notice('info', `The lag lacks up to ${plural(uncommitted, 'record')}.`,
+    'They are in partitions in which the group has not committed, so no trend is calculated.');
+}
+
 /** @param {string} id */
 function settings(id) {
   return live({ every: 0, load: () => import('../config/view.js'), render: ({ configView }) => configView({ kind: 'group', name: id }) });
@@ -55,7 +61,7 @@ function content(group, chosen, redraw) {
   ].slice(hasOffsets(group) ? 0 : 1);
   const shown = views.find(({ tab }) => tab === chosen) ?? views[0];
   const links = views.map((view) => ({ ...view, href: `${base}/${view.tab}`, current: view === shown }));
-  return [missingNotice(group.missing), outsideNotice(group), tabs('Views of the group', links), shown.draw()];
+  return [missingNotice(group.missing), outsideNotice(group), uncommittedNotice(group), tabs('Views of the group', links), shown.draw()];
 }
 
 /** @param {import('../../kit/parts.js').Page} page */

@@ -16,12 +16,13 @@ import { partitionName, shortened } from './cells.js';
 const [ALL, OTHER] = ['*', '+'];
 const ROWS_MAX = 500;
 /** @type {Choice[]} */
-const TARGETS = [['earliest', 'Earliest'], ['latest', 'Latest'], ['time_ms', 'Time'], ['offset', 'Offset'], ['shift', 'Shift']];
+const TARGETS = [['earliest', 'Earliest'], ['latest', 'Latest'], ['time_ms', 'Time'], ['offset', 'Offset'], ['shift', 'Shift'], ['group', 'Another group']];
 
 /** @param {string} target @param {string} startTime */
 function targetField(target, startTime) {
   const number = { name: 'amount', type: 'number', required: true };
   if (target === 'offset') return field('New offset', input({ ...number, min: 0 }), 'The same in each partition.');
+  if (target === 'group') return field('Group whose offsets are copied', input({ name: 'amount', required: true }), 'With all topics, these are all topics of that group.');
   if (target === 'shift') return field('Records per partition', input(number), 'A positive number skips records; a negative one reads them again.');
   return target === 'time_ms' && field('First record at or after', input({ name: 'time', type: 'datetime-local', step: 1, required: true, value: startTime }),
     `In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`);
@@ -30,7 +31,7 @@ function targetField(target, startTime) {
 /** @param {string[]} topics @param {string} first @param {string} chosen */
 function scopeFields(topics, first, chosen) {
   /** @type {Choice[]} */
-  const own = topics.length ? [[ALL, 'All topics of the group'], ...topics] : [];
+  const own = [[ALL, 'All topics of the group'], ...topics];
   return fieldRow(
     field('Topic', select({ name: 'topic', value: first }, [...own, [OTHER, 'Another topic…']])),
     chosen === OTHER && field('Name of the topic', input({ name: 'other', required: true })),

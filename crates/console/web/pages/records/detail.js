@@ -18,7 +18,7 @@ import { FORMAT_NAMES, FORMATS, placeOf } from './types.js';
 /** @import { Header, KafkaRecord, Place } from './types.js' */
 /** @typedef {{ topic: string, list: Place[], produced: () => void }} Options `list` has the records to step through. */
 
-/** Maximum length of a header in the table. The button copies all of it. */
+/** Maximum length of a header in the table. A longer one can be opened. */
 const HEADER_LENGTH = 500;
 
 /** @param {Place} place @param {Options} options */
@@ -142,7 +142,11 @@ class Detail {
 /** @param {Header[]} rows */
 function headers(rows) {
   /** @param {Header} header */
-  const value = ({ value: data }) => preview(data && { ...data, text: data.text.slice(0, HEADER_LENGTH), is_truncated: data.text.length > HEADER_LENGTH }, 'null');
+  const value = ({ value: data }) => {
+    if (!data || (data.text.length <= HEADER_LENGTH && !data.text.includes('\n'))) return preview(data, 'null');
+    const start = preview({ ...data, text: data.text.slice(0, HEADER_LENGTH / 5), is_truncated: true }, 'null');
+    return h('details', null, h('summary', null, start), dataView({ data, label: 'Header', isIndented: true }));
+  };
   return h('section', { class: 'stack', key: 'headers' },
     h('div', { class: 'row' }, h('h3', null, 'Headers'), badge(count(rows.length))),
     localList({

@@ -14,6 +14,7 @@ export class Pages {
   /** The oldest first, as are their records. @type {RecordPage[]} */ all = [];
   /** The latest search. @type {{ side: Side, scanned: number, control: AbortController, isRunning: boolean } | undefined} */ search;
   /** @type {RecordPage['missing']} */ missing = [];
+  /** How the filter was read. @type {RecordPage['filter']} */ filter = null;
   /** @type {any} */ fault;
 
   /** @param {string} topic @param {Query & { order: string }} query @param {AbortSignal} signal @param {() => void} changed */
@@ -73,6 +74,7 @@ export class Pages {
     const isOlder = side === 'older';
     const neighbour = this.all.at(isOlder ? 0 : -1);
     this.missing = page.missing;
+    this.filter = page.filter;
     if (neighbour && !page.records.length) neighbour[side] = page[side];
     else if (isOlder) this.all.unshift({ ...page, records: page.records.toReversed() });
     else this.all.push(page);

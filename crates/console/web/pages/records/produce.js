@@ -2,10 +2,12 @@
 
 import { api, session } from '../../kit/api.js';
 import { changeDialog } from '../../kit/change.js';
+import { h } from '../../kit/dom.js';
 import { checkbox, field, fieldRow, input, pairsEditor, select, textarea } from '../../kit/form.js';
 import { bytes, name } from '../../kit/format.js';
 import { toast } from '../../kit/states.js';
 import { path } from '../../kit/url.js';
+import { warnings } from '../topics/parts.js';
 import { ENCODINGS } from './types.js';
 
 /** @import { Values } from '../../kit/form.js' */
@@ -30,7 +32,7 @@ export function produce(topic, produced, template = { key: BLANK, value: BLANK, 
     title: ['Produce to ', name(topic)], submit: 'Produce', wide: true,
     fields: (values) => fields(topic, template, headers, values),
     request: (values) => ({ path: path`/topics/${topic}/records`, body: body(template, values) }),
-    preview: describe,
+    preview: (outcome) => [h('p', null, describe(outcome)), warnings(outcome)],
     done: ({ partition, offset }) => {
       toast(`Produced to partition ${partition} at offset ${offset}`);
       produced();
@@ -48,7 +50,7 @@ function describe({ partition, key_size: keySize, value_size: valueSize }) {
 /** @param {string} topic @param {string} address Of the record in the API. @param {() => void} produced */
 export async function produceAgain(topic, address, produced) {
   /** @type {KafkaRecord[]} */
-  const [shown, exact] = await Promise.all([api.get(address), api.get(address, { key_format: 'base64', value_format: 'base64' })]);
+  const [shown, exact] = await Promise.all([api.get(address, { key_format: 'stored', value_format: 'stored' }), api.get(address, { key_format: 'base64', value_format: 'base64' })]);
   const [key, value] = [start(shown.key, exact.key, /[\r\n]|^$/), start(shown.value, exact.value, /\r/)];
   produce(topic, produced, { key, value, isTombstone: !shown.value, headers: shown.headers });
 }

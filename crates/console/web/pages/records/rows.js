@@ -17,7 +17,7 @@ const isPlain = ({ format }) => format === 'text' || format === 'json';
 
 /** Matches the texts that a filter searches for. @param {string} filter */
 function searched(filter) {
-  const terms = filter.matchAll(/(?<=^|\s)(?!-|OR\s)(?:(?:key|value|header)(?:\.[^\s:=]*)?[:=])?(?:"([^"]+)"(?!\S)|(\S+))/g);
+  const terms = filter.matchAll(/(?<=^|\s)(?!-|(?:OR|AND|NOT|[=!<>&|]+)\s)(?:(?:key|value|header)(?:\.[^\s:=]*)?[:=])?(?:"([^"]+)"(?!\S)|(\S+))/g);
   const texts = [...terms].map(([, phrase, word]) => (phrase ?? word).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
   return texts.length ? new RegExp(`(${texts.join('|')})`, 'i') : undefined;
 }
@@ -30,13 +30,23 @@ export function preview(data, absent, marks) {
   return h('span', { class: 'record-text' }, !isPlain(data) && [badge(FORMAT_NAMES[data.format]), ' '], parts);
 }
 
+/** @param {string} title @param {number} index */
+function fieldColumn(title, index) {
+  const cell = (/** @type {KafkaRecord} */ { columns }) => {
+    const text = columns?.[index] ?? null;
+    return text === null ? h('span', { class: 'record-absent' }, 'none') : h('span', { class: 'record-field', title: text }, visibleText(text));
+  };
+  return { title, cell };
+}
+
 /** A click anywhere in a row opens its record, unless it has selected text. @param {any} event */
 function onclick({ target }) {
   if (!target.closest('button') && getSelection()?.isCollapsed) target.closest('tbody tr')?.querySelector('button').click();
 }
 
-/** @param {{ records: KafkaRecord[], filter: string, empty: Content, open: (record: KafkaRecord) => void }} options */
-export function recordTable({ records, filter, empty, open }) {
+/** @param {{ records: KafkaRecord[], filter: string, columns: string, empty: Content, open: (record: KafkaRecord) => void }} options */
+export function recordTable({ records, filter, columns, empty, open }) {
+  const fields = columns.split(/[,;]/).map((title) => title.trim()).filter(Boolean).map(fieldColumn);
   const marks = searched(filter);
   /** @param {KafkaRecord} record */
   const opener = (record) => h('button', {
@@ -51,6 +61,7 @@ export function recordTable({ records, filter, empty, open }) {
       { title: 'Time', cell: (record) => h('span', { class: 'number muted' }, preciseTime(record.timestamp)) },
       { title: 'Partition', number: true, cell: (record) => record.partition },
       { title: 'Offset', number: true, cell: opener },
+      ...fields,
       { title: 'Key', wide: true, cell: (record) => preview(record.key, 'null', marks) },
       { title: 'Value', wide: true, cell: (record) => preview(record.value, 'tombstone', marks) },
       { title: 'Headers', number: true, optional: true, cell: headerCount },

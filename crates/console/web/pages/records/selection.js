@@ -14,7 +14,7 @@ import { ENCODINGS, FORMATS } from './types.js';
 
 /** @type {[string, string][]} */
 const STARTS = [['', 'Newest first'], ['oldest', 'Oldest first'], ['offset', 'From offset'], ['time', 'From time']];
-const OPTIONS = ['key_encoding', 'key_format', 'value_format', 'committed'];
+const OPTIONS = ['key_encoding', 'key_format', 'value_format', 'committed', 'until', 'columns'];
 
 /** The query of the API. @returns {Query & { order: string }} */
 export function selection() {
@@ -57,20 +57,24 @@ const SYNTAX = [
   ['timeout "out of stock"', 'All of these, in key, value or headers'],
   ['key:eu value:paid', 'In one part; also header:text and header.NAME:text'],
   ['key=42 value=null', 'Exactly this text; null finds tombstones'],
-  ['value.items.price>=100', 'A field of JSON, Avro or Protobuf, with : = != < <= > >='],
+  ['value.items.price >= 100', 'A field of JSON, Avro or Protobuf, with : = != < <= > >='],
   ['-test', 'Records without it'],
-  ['paid OR sent', 'Records with either'],
+  ['paid OR sent', 'Records with either; AND may be left out'],
 ];
 
 /** @param {Change} change */
 function options(change) {
   const onchange = (/** @type {any} */ event) => change({ committed: event.target.checked });
+  const oninput = (/** @type {any} */ { target: { value } }) => change({ until: value && new Date(value).getTime(), live: null }, true);
   return h('div', { class: 'record-options', key: 'options' },
     h('div', { class: 'stack' },
       fieldRow(
         field('Show keys as', chosen('key_format', change, FORMATS)),
         field('Show values as', chosen('value_format', change, FORMATS)),
         field('Exact key is typed as', chosen('key_encoding', change, ENCODINGS))),
+      fieldRow(
+        field('End before', input({ name: 'until', type: 'datetime-local', step: 1, value: param('until') && time(Number(param('until'))).replace(' ', 'T'), oninput })),
+        field('Columns', typed('columns', change, { placeholder: 'value.total, header.source' }))),
       checkbox('Hide aborted and open transactions', { name: 'committed', checked: !!param('committed'), onchange })),
     h('div', null, h('h2', { class: 'label' }, 'Filter syntax'), facts(SYNTAX.map(([example, meaning]) => [h('code', null, example), meaning]))));
 }

@@ -13,6 +13,7 @@ import { recordTable } from './rows.js';
 import { controls, isSearch, selection } from './selection.js';
 import { pagesEnd, pagesStatus, tailStatus } from './status.js';
 import { Tail, TAIL_RECORDS_MAX } from './tail.js';
+import { importFile, replay } from './transfer.js';
 
 /** @import { Page } from '../../kit/parts.js' */
 /** @import { Query } from '../../kit/url.js' */
@@ -80,8 +81,10 @@ class RecordsTab {
   actions() {
     const isLive = !!param('live');
     return [
-      button('Live', () => this.change({ live: !isLive, from: null, offset: null, time: null }), { key: 'live', icon: 'play', 'aria-pressed': isLive }),
+      button('Live', () => this.change({ live: !isLive, from: null, offset: null, time: null, until: null }), { key: 'live', icon: 'play', 'aria-pressed': isLive }),
       button(null, () => download(this.topic, selection()), { key: 'download', icon: 'download', 'aria-label': 'Download records', title: 'Download records' }),
+      changeButton('Replay', () => replay(this.topic, selection(), this.produced), { key: 'replay' }),
+      changeButton('Import', () => importFile(this.topic, this.produced), { key: 'import' }),
       changeButton('Produce', () => produce(this.topic, this.produced), { key: 'produce', kind: 'primary', icon: 'send' }),
     ];
   }
@@ -98,7 +101,7 @@ class RecordsTab {
       h('div', { role: 'alert', key: 'fault' }, fault && faultNotice(fault)),
       missingNotice((tail ?? pages).missing),
       tail ? tailStatus(tail, isSearch()) : pagesStatus(pages, isSearch()),
-      recordTable({ records, filter: String(pages.query.filter), empty: this.nothing(pages), open: (record) => this.open(record, records) }),
+      recordTable({ records, filter: String(pages.query.filter), columns: String(pages.query.columns), empty: this.nothing(pages), open: (record) => this.open(record, records) }),
       !tail && pagesEnd(pages, isSearch()),
     ];
   }
@@ -108,8 +111,8 @@ class RecordsTab {
     if (this.tail) return empty({ icon: 'play', title: 'Waiting for records', text: isSearch() && 'New records that match appear here.' });
     if (pages.search?.isRunning) return empty({ icon: 'search', title: 'Searching…' });
     if (pages.edge(pages.ahead)?.remaining) return empty({ icon: 'search', title: 'Nothing found so far' });
-    if (isSearch()) return empty({ icon: 'search', title: 'No record matches', text: 'The filter syntax is under Options.' });
-    const isWhole = !pages.missing.length && !pages.query.partitions && !pages.query.committed && !pages.edge('older')?.remaining;
+    if (isSearch()) return empty({ icon: 'search', title: 'No record matches', text: `${pages.filter ? `The filter was read as: ${pages.filter}. ` : ''}Its syntax is under Options.` });
+    const isWhole = !pages.missing.length && !pages.query.partitions && !pages.query.committed && !pages.query.until && !pages.edge('older')?.remaining;
     return empty({ title: isWhole ? 'The topic has no records' : 'No records in this selection' });
   }
 }

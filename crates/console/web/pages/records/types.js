@@ -11,11 +11,11 @@
  */
 /** @typedef {{ partition: number, offset: number }} Place */
 /** @typedef {{ name: string, value: Data | null }} Header */
-/** @typedef {Place & { timestamp: number | null, key: Data | null, value: Data | null, headers: Header[], header_count: number }} KafkaRecord */
+/** @typedef {Place & { timestamp: number | null, key: Data | null, value: Data | null, headers: Header[], header_count: number, columns?: (string | null)[] }} KafkaRecord */
 /** @typedef {{ what: string, fault: { message: string, remedy: string | null } }} Missing */
 /** @typedef {'older' | 'newer'} Side */
 /** @typedef {{ cursor: string, remaining: number }} Continuation */
-/** @typedef {{ records: KafkaRecord[], scanned: number, missing: Missing[] } & Record<Side, Continuation>} RecordPage */
+/** @typedef {{ records: KafkaRecord[], scanned: number, missing: Missing[], filter: string | null } & Record<Side, Continuation>} RecordPage */
 
 /** @type {Record<Data['format'], string>} */
 export const FORMAT_NAMES = {
@@ -23,7 +23,9 @@ export const FORMAT_NAMES = {
 };
 
 /** How a key or value can be shown. @type {[string, string][]} */
-export const FORMATS = [['', 'Automatic'], ['text', 'Text'], ['hex', 'Hex'], ['base64', 'Base64'], ['integer', 'Integer']];
+export const FORMATS = [
+  ['', 'Automatic'], ['stored', 'Without logical types'], ['text', 'Text'], ['hex', 'Hex'], ['base64', 'Base64'], ['integer', 'Integer'], ['protobuf', 'Protobuf without schema'],
+];
 
 /** How a text can become bytes. @type {[string, string][]} */
 export const ENCODINGS = [['text', 'Text'], ['json', 'JSON'], ['hex', 'Hex'], ['base64', 'Base64'], ['int32', '32-bit integer'], ['int64', '64-bit integer']];

@@ -6,6 +6,7 @@ import { field, fieldRow, input, pairsEditor } from '../../kit/form.js';
 import { bytes, count, name, plural } from '../../kit/format.js';
 import { facts } from '../../kit/parts.js';
 import { notice, toast } from '../../kit/states.js';
+import { table } from '../../kit/table.js';
 import { navigate, path } from '../../kit/url.js';
 import { previewTable, warnings } from './parts.js';
 
@@ -37,11 +38,11 @@ export function createTopic(model) {
     submit: 'Create',
     fields: newTopicFields(model),
     request: (values) => ({ path: '/topics', body: { ...values, config: Object.fromEntries(values.config), like: model?.name } }),
-    preview: (topic) => facts([
+    preview: (topic) => [warnings(topic), facts([
       ['Partitions', count(topic.partitions)],
       ['Replication factor', count(topic.replication_factor)],
       ...Object.entries(topic.config).map(([key, value]) => /** @type {[Node, Node]} */ ([name(key), name(value)])),
-    ]),
+    ])],
     done: (topic) => {
       toast(['Created topic ', name(topic.name)]);
       navigate(path`/topics/${topic.name}`);
@@ -106,6 +107,33 @@ export function deleteTopic(topic) {
     done: () => {
       toast(['Deleted topic ', name(topic.name)]);
       navigate('/topics');
+    },
+  });
+}
+
+/** @param {string[]} names @param {() => void} deleted */
+export function deleteTopics(names, deleted) {
+  const topics = plural(names.length, 'topic');
+  changeDialog({
+    title: `Delete ${topics}`,
+    submit: 'Delete topics',
+    confirm: topics,
+    request: () => ({ path: '/topic-deletions', body: { names } }),
+    preview: (/** @type {{ topic: Summary, warnings: string[] }[]} */ outcome) => [
+      notice('danger', 'Deletes the topics with their records, their settings and the offsets of groups in them. This cannot be undone.'),
+      warnings({ warnings: outcome.flatMap((each) => each.warnings.map((text) => `${each.topic.name}: ${text}`)) }),
+      table({
+        label: 'Topics to delete', rows: outcome.map((each) => each.topic),
+        columns: [
+          { title: 'Topic', cell: (topic) => name(topic.name) },
+          { title: 'Records', number: true, cell: (topic) => count(topic.records) },
+          { title: 'Size', number: true, cell: (topic) => bytes(topic.size_bytes) },
+        ],
+      }),
+    ],
+    done: () => {
+      toast(`Deleted ${topics}`);
+      deleted();
     },
   });
 }

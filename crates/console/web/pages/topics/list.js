@@ -1,7 +1,7 @@
 // The list of topics.
 
-import { api } from '../../kit/api.js';
-import { h } from '../../kit/dom.js';
+import { api, session } from '../../kit/api.js';
+import { h, patch } from '../../kit/dom.js';
 import { checkbox } from '../../kit/form.js';
 import { bytes, count, plural } from '../../kit/format.js';
 import { remoteList } from '../../kit/list.js';
@@ -45,14 +45,34 @@ function load(query, signal) {
   return api.get('/topics', { ...query, descending, internal: isOn('internal'), unhealthy: isOn('unhealthy') }, signal);
 }
 
+/** A checkbox for each topic, and the button that deletes the checked ones. */
+function choice() {
+  /** @type {Set<string>} */ const names = new Set();
+  const host = h('span');
+  const draw = () => patch(host, () => names.size > 0 && changeButton(`Delete ${plural(names.size, 'topic')}`, remove, { kind: 'danger', icon: 'trash' }));
+  const remove = async () => (await import('./dialogs.js')).deleteTopics([...names], () => {
+    names.clear();
+    draw();
+  });
+  const cell = (/** @type {Summary} */ { name }) => h('input', {
+    type: 'checkbox', 'aria-label': `Select ${name}`, checked: names.has(name),
+    onchange: (/** @type {any} */ event) => {
+      names[event.target.checked ? 'add' : 'delete'](name);
+      draw();
+    },
+  });
+  return { host, column: !session.read_only && { title: 'Select', actions: true, cell } };
+}
+
 export default function topics() {
+  const chosen = choice();
   const create = async () => (await import('./dialogs.js')).createTopic();
   const none = empty({ icon: 'topic', title: 'No topics yet', text: 'Topics appear here when they are created, if you may describe them.' });
   const allHealthy = empty({ icon: 'good', title: 'No topic is unhealthy' });
   return [
-    pageHeader({ title: 'Topics', actions: changeButton('Create topic', create, { kind: 'primary', icon: 'plus' }) }),
+    pageHeader({ title: 'Topics', actions: [chosen.host, changeButton('Create topic', create, { kind: 'primary', icon: 'plus' })] }),
     remoteList({
-      label: 'Topics', columns: COLUMNS, key: (topic) => topic.name, sort: 'name', every: 5000, filters, above: totals, load,
+      label: 'Topics', columns: [...COLUMNS, chosen.column], key: (topic) => topic.name, sort: 'name', every: 5000, filters, above: totals, load,
       get empty() {
         return isOn('unhealthy') ? allHealthy : none;
       },

@@ -17,14 +17,18 @@ impl ConsumerGroup {
     /// Topics that do not exist are left out.
     pub fn describe(&self, limits: &GroupLimits) -> DescribedGroup {
         let assignor = self.subscriptions().preferred_assignor();
-        let members = self.members().iter();
+        let mut members = Vec::from_iter(self.members());
+        klamm_base::sorting::sort_by_key(&mut members, |(id, _)| klamm_java::timeline_place(id));
         DescribedGroup {
             group_id: self.group_id.clone(),
             group_state: self.state().name().to_owned(),
             group_epoch: self.epoch,
             assignment_epoch: self.target_epoch,
             assignor_name: assignor.unwrap_or(limits.consumer.default_assignor().name()).to_owned(),
-            members: members.map(|(id, member)| describe_member(id, member, &*limits.metadata)).collect(),
+            members: members
+                .into_iter()
+                .map(|(id, member)| describe_member(id, member, &*limits.metadata))
+                .collect(),
             ..DescribedGroup::default()
         }
     }

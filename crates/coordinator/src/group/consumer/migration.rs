@@ -33,7 +33,8 @@ pub fn upgrade(
     limits: &GroupLimits,
 ) -> Result<(ConsumerGroup, Vec<ConsumerRecord>), Refusal> {
     let refuse = |why: &str| {
-        let message = format!("Classic group {} cannot become a consumer group: {why}.", group.group_id());
+        let message =
+            format!("Cannot upgrade classic group {} to consumer group because {why}.", group.group_id());
         Refusal::new(ErrorCode::GroupIdNotFound, message)
     };
     let is_too_large =
@@ -94,7 +95,9 @@ fn upgraded(
     let (assigned, user_data) =
         consumer_protocol::assignment(&member.assignment, &*limits.metadata).map_err(|_| MALFORMED)?;
     if user_data.is_some_and(|data| !data.is_empty()) {
-        return Err("the broker does not support its assignor");
+        return Err(
+            "an unsupported custom assignor is in use. Please refer to the documentation or switch to a default assignor before re-attempting the upgrade",
+        );
     }
     let metadata = ConsumerGroupMemberMetadataValue {
         instance_id: member.group_instance_id.clone(),

@@ -68,11 +68,13 @@ impl GroupShard {
             wanted.is_empty() || wanted.contains(&name.to_ascii_lowercase())
         };
         let listed = self.groups.iter().map(|(group_id, group)| listed(group_id, group));
-        listed
+        let mut listed: Vec<_> = listed
             .filter(|group| {
                 is_wanted(&filter.states, &group.group_state) && is_wanted(&filter.types, &group.group_type)
             })
-            .collect()
+            .collect();
+        klamm_base::sorting::sort_by_key(&mut listed, |group| klamm_java::timeline_place(&group.group_id));
+        listed
     }
 }
 

@@ -113,11 +113,16 @@ impl Asking<'_> {
     }
 
     fn check(&self, asked: i8, served: i8) -> Result<(), (ErrorCode, String)> {
+        let name = |kind| if kind == BROKERS { "BROKER" } else { "CONTROLLER" };
         let (error, message) = match asked {
             _ if asked == served => return Ok(()),
             BROKERS | CONTROLLERS => (
                 ErrorCode::MismatchedEndpointType,
-                format!("this listener has endpoints of type {served}, not {asked}"),
+                format!(
+                    "The request was sent to an endpoint of type {}, but we wanted an endpoint of type {}",
+                    name(served),
+                    name(asked)
+                ),
             ),
             _ => (ErrorCode::UnsupportedEndpointType, format!("unknown endpoint type {asked}")),
         };

@@ -8,11 +8,13 @@
 //! | requests, but has expired | SaslHandshake | closes the connection |
 
 use bytes::Bytes;
-use klamm_base::Now;
+use klamm_base::{ErrorCode, Now};
 use klamm_security::sasl::Expectation;
-use klamm_wire::ApiKey;
+use klamm_wire::{ApiKey, ApiVersionsResponse};
 
+use super::api_versions;
 use super::exchange::{Accepted, fail, take_token};
+use crate::api::call::{Response, encode};
 use crate::broker::MetadataManager;
 use crate::host::outcome::{CloseReason, Reply, RequestOutcome};
 use crate::host::request::Connection;
@@ -26,7 +28,8 @@ pub async fn stop(
 ) -> Option<RequestOutcome> {
     let sasl = connection.sasl.as_deref()?;
     let key = frame.first_chunk().and_then(|key| ApiKey::from_key(i16::from_be_bytes(*key)));
-    match (sasl.expectation(), key) {
+    let expectation = sasl.expectation();
+    match (expectation, key) {
         (Expectation::RawToken, _) => Some(match take_token(metadata, (connection, sasl), frame, now) {
             Ok(Accepted { token, .. }) => token.map_or(RequestOutcome::NoReply, |token| raw_reply(&token)),
             Err(failure) => fail(&metadata.common, RequestOutcome::NoReply, failure, now).await,
@@ -37,9 +40,24 @@ pub async fn stop(
         (_, key) => {
             let api = key.map_or_else(|| "unknown API".to_owned(), |key| key.to_string());
             let failure = sasl.change(|session| session.unexpected(&api));
-            Some(RequestOutcome::Close(CloseReason::Authentication(Box::new(failure))))
+            let reason = CloseReason::Authentication(Box::new(failure));
+            Some(match illegal_state(key, frame).filter(|_| expectation == Expectation::Token) {
+                Some(RequestOutcome::Reply(reply)) => RequestOutcome::Last(reply, reason),
+                _ => RequestOutcome::Close(reason),
+            })
         }
     }
+}
+
+/// The response ILLEGAL_SASL_STATE to ApiVersions. Other requests are not decoded before the authentication.
+fn illegal_state(key: Option<ApiKey>, frame: &[u8]) -> Option<RequestOutcome> {
+    let &[_, _, high, low, correlation_id @ ..] = frame.first_chunk::<8>()?;
+    let version = i16::from_be_bytes([high, low]);
+    let response =
+        ApiVersionsResponse { error_code: ErrorCode::IllegalSaslState.code(), ..Default::default() };
+    (key == Some(ApiKey::ApiVersions) && api_versions::API.versions.contains(&version)).then(|| {
+        encode(ApiKey::ApiVersions, version, i32::from_be_bytes(correlation_id), Response::from(response))
+    })
 }
 
 /// A frame that is only a token.

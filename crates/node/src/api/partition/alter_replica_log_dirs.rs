@@ -33,6 +33,9 @@ pub const API: Api = Api {
     },
 };
 
+/// Maximum length of the name of a directory.
+const NAME_BYTES_MAX: usize = 255;
+
 fn answer(
     request: &AlterReplicaLogDirsRequest,
     alter: impl Fn(&str, &str, i32) -> Result<(), ErrorCode>,
@@ -61,6 +64,10 @@ fn answer(
 
 fn alter(replicas: &ReplicaManager, path: &str, topic: &str, index: i32) -> Result<(), ErrorCode> {
     let (path, settings) = (Path::new(path), replicas.common.settings());
+    // The name of the moving directory ends with a dot, 32 digits and `-future`.
+    if format!("{topic}-{index}").len() + 40 > NAME_BYTES_MAX {
+        return Err(ErrorCode::InvalidTopicException);
+    }
     if !settings.log.dirs.iter().any(|dir| dir == path) {
         return Err(ErrorCode::LogDirNotFound);
     }

@@ -35,8 +35,9 @@ pub const API: Api = Api {
     handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };
 
-/// Replica id of a consumer. Debugging clients have lower ids, followers have higher ones.
+/// Replica ids of a consumer and of a client that debugs. Followers have higher ones.
 const CONSUMER: i32 = -1;
+const DEBUGGING: i32 = -2;
 
 pub async fn handle(
     replicas: &Arc<ReplicaManager>,
@@ -80,7 +81,11 @@ fn find_all(
     request: &ListOffsetsRequest,
 ) -> Vec<ListOffsetsTopicResponse> {
     answer_all(request, |topic, asked| {
-        response_of(version, asked.partition_index, find(replicas, version, bound, topic, asked))
+        response_of(
+            version,
+            asked.partition_index,
+            find(replicas, version, (bound, request.replica_id == DEBUGGING), topic, asked),
+        )
     })
 }
 
@@ -138,7 +143,7 @@ fn refuse(topics: &[ListOffsetsTopic], error: ErrorCode) -> Vec<ListOffsetsTopic
 fn find(
     replicas: &ReplicaManager,
     version: i16,
-    bound: ReadBound,
+    (bound, is_for_debugging): (ReadBound, bool),
     topic: &str,
     asked: &ListOffsetsPartition,
 ) -> Result<FoundOffset, ErrorCode> {
@@ -147,7 +152,12 @@ fn find(
     let Some(partition) = replicas.partitions.by_name(topic, index) else {
         return Err(replicas.common.image.get().error_of_missing(None, topic, index));
     };
-    partition.list_offset(&ListOffset { spec, current_leader_epoch: asked.current_leader_epoch, bound })
+    partition.list_offset(&ListOffset {
+        spec,
+        current_leader_epoch: asked.current_leader_epoch,
+        bound,
+        is_for_debugging,
+    })
 }
 
 /// Meaning of a timestamp; `None` in versions without it.

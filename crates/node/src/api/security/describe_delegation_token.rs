@@ -23,7 +23,7 @@ pub const API: Api = Api {
     key: ApiKey::DescribeDelegationToken,
     versions: 1..=3,
     owner: Owner::Node,
-    listeners: Listeners::BROKER,
+    listeners: Listeners::BOTH,
     authorization: Authorization::Resources(&[
         (Operation::Describe, ResourceType::DelegationToken),
         (Operation::DescribeTokens, ResourceType::User),

@@ -14,7 +14,7 @@ pub const API: Api = Api {
     key: ApiKey::DescribeUserScramCredentials,
     versions: 0..=0,
     owner: Owner::Node,
-    listeners: Listeners::BROKER,
+    listeners: Listeners::BOTH,
     authorization: Authorization::Cluster(Operation::Describe),
     cost: Cost::Request,
     handler: handler! {

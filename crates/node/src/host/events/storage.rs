@@ -103,12 +103,8 @@ impl fmt::Display for StorageEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             StorageEvent::Stray { dir, name, now } => {
-                let path = dir.join(name);
-                write!(
-                    f,
-                    "{} belongs to no partition of this broker and was renamed to {now}",
-                    path.display()
-                )
+                let path = dir.join(name).display().to_string();
+                write!(f, "{path} belongs to no partition of this broker and was renamed to {now}")
             }
             StorageEvent::Replaced { dir, name, now } => {
                 let path = dir.join(name);

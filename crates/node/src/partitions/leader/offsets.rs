@@ -34,6 +34,8 @@ pub struct ListOffset {
     /// -1: not given.
     pub current_leader_epoch: i32,
     pub bound: ReadBound,
+    /// Whether a follower answers too.
+    pub is_for_debugging: bool,
 }
 
 /// A response: -1 in all fields when nothing was found.
@@ -61,19 +63,22 @@ impl Partition {
                 if state.deleted {
                     return Err(ErrorCode::UnknownTopicOrPartition);
                 }
-                let leader = state.replica.leader(ask.current_leader_epoch)?;
-                let settled = ask.bound == ReadBound::LogEnd || leader.offsets_available();
+                let leader_epoch = state.replica.check_epoch(ask.current_leader_epoch)?;
+                let settled = ask.is_for_debugging || {
+                    let leader = state.replica.leader(ask.current_leader_epoch)?;
+                    ask.bound == ReadBound::LogEnd || leader.offsets_available()
+                };
                 let ends = state.visible_ends();
                 let upper = match ask.bound {
                     ReadBound::LogEnd => ends.log_end.offset,
-                    ReadBound::HighWatermark => leader.high_watermark().offset,
+                    ReadBound::HighWatermark => state.replica.high_watermark().offset,
                     ReadBound::LastStableOffset => ends.last_stable.offset,
                 };
                 let log_ends = state.log.ends();
                 let epoch_of = |offset| state.log.epoch_for_offset(offset).unwrap_or(-1);
                 let known = match ask.spec {
                     OffsetSpec::Latest if !settled => return Err(ErrorCode::OffsetNotAvailable),
-                    OffsetSpec::Latest => Some((upper, leader.leader_epoch())),
+                    OffsetSpec::Latest => Some((upper, leader_epoch)),
                     OffsetSpec::Earliest => Some((log_ends.log_start, epoch_of(log_ends.log_start))),
                     OffsetSpec::EarliestLocal => {
                         Some((log_ends.local_log_start, epoch_of(log_ends.local_log_start)))

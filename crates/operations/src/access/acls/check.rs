@@ -52,6 +52,10 @@ pub enum AccessReason {
     NoAcls,
 }
 
+/// The usual names of what brokers reserve for the Schema Registry.
+const REGISTRY: [(ResourceType, &str); 2] =
+    [(ResourceType::Group, "schema-registry"), (ResourceType::Topic, "_schemas")];
+
 /// # Errors
 /// The question is invalid, or the ACLs cannot be read.
 pub async fn check(cluster: &Cluster, question: &AccessQuestion) -> Result<AccessDecision> {
@@ -99,12 +103,16 @@ impl AccessQuestion {
         let is_own = |acl: &&AclBinding| acl.entry.principal == principal || acl.entry.principal == "User:*";
         let depends_on_host =
             self.host.is_none() && acls.iter().filter(is_own).any(|acl| acl.entry.host != "*");
+        let mut caveats = caveats(reason, depends_on_host);
+        if REGISTRY.contains(&(resource.kind, &resource.name)) && reason != AccessReason::DeniedByAcl {
+            caveats.push("If the cluster has a Schema Registry, only ACLs with this literal name allow more than describing it.".into());
+        }
         AccessDecision {
             allowed: reason == AccessReason::AllowedByAcl,
             reason,
             explanation: self.explain(&principal, reason, acl.as_ref()),
             acl,
-            caveats: caveats(reason, depends_on_host),
+            caveats,
         }
     }
 
@@ -139,7 +147,7 @@ fn reason_of(rule: Rule<'_>) -> (AccessReason, Option<Acl<'_>>) {
         }
         Rule::MatchingAcl(acl) => (AccessReason::DeniedByAcl, Some(acl)),
         Rule::DefaultAllow => (AccessReason::NoAcls, None),
-        Rule::DefaultDeny | Rule::SuperUser => (AccessReason::NotAllowed, None),
+        Rule::DefaultDeny | Rule::SuperUser | Rule::Reserved => (AccessReason::NotAllowed, None),
     }
 }
 

@@ -27,6 +27,15 @@ pub fn add(mut group: Group, commits: &Commits, ranges: &ByPartition<OffsetRange
     group.is_lag_partial = !failed.is_empty();
     group.missing.extend(failed);
     group.topics = by_topic(positions, group.members());
+    for topic in &mut group.topics {
+        let first = TopicPartition::new(topic.name.as_str(), 0);
+        let all = ranges.range(first..).take_while(|(id, _)| *id.topic == topic.name);
+        let others =
+            all.filter(|(id, _)| !commits.contains_key(id)).filter_map(|(_, range)| range.as_ref().ok());
+        topic.uncommitted = others.map(|range| range.end - range.start).fold(0, i64::saturating_add);
+    }
+    group.uncommitted = group.topics.iter().map(|topic| topic.uncommitted).fold(0, i64::saturating_add);
+    group.is_lag_partial |= group.uncommitted > 0;
     group.lag = known_sum(group.topics.iter().map(|topic| topic.lag));
     group.members.iter_mut().for_each(|members| sort_by(members, &by_name));
     group
@@ -60,6 +69,7 @@ fn by_topic(positions: SortedMap<TopicPartition, GroupPartition>, members: &[Mem
     let topic = |(name, partitions): (std::sync::Arc<str>, Vec<GroupPartition>)| GroupTopic {
         name: name.to_string(),
         lag: known_sum(partitions.iter().map(|partition| partition.lag)),
+        uncommitted: 0,
         partitions,
     };
     topics.into_iter().map(topic).collect()

@@ -61,7 +61,7 @@ pub async fn find(cluster: &Cluster, broker: i32, id: &str) -> Result<Group> {
 }
 
 fn no_group(id: &str) -> Fault {
-    Fault::not_found(format!("group {id} does not exist")).with_remedy("`klamm group list` shows the groups.")
+    Fault::absent(crate::fault::Absent::Group(id.to_owned()))
 }
 
 fn listed(coordinator: i32, listed: ListedGroup) -> Group {

@@ -29,8 +29,7 @@ const BATCH: usize = 500;
 /// # Errors
 /// No broker responds.
 pub async fn all(cluster: &Cluster) -> Result<(Vec<Group>, Vec<Missing>)> {
-    let list = |broker| members::list(cluster, broker);
-    let (listed, mut absent) = coordinators::list(cluster, CoordinatorType::Group, list).await?;
+    let (listed, mut absent) = list(cluster).await?;
     let read = listed.into_iter().map(|(broker, groups)| of_coordinator(cluster, broker, groups));
     let mut groups: Vec<_> = join_all(read.collect()).await.into_iter().flatten().collect();
     sort_by(&mut groups, &|a, b| page::natural(&a.0.id, &b.0.id));
@@ -39,6 +38,17 @@ pub async fn all(cluster: &Cluster) -> Result<(Vec<Group>, Vec<Missing>)> {
     let ranges = ranges_of(cluster, &groups).await?;
     absent.extend(missing(&ranges));
     Ok((groups.into_iter().map(|(group, commits)| lag::add(group, &commits, &ranges)).collect(), absent))
+}
+
+pub(crate) async fn ids(cluster: &Cluster) -> Result<Vec<String>> {
+    let (listed, _) = list(cluster).await?;
+    Ok(listed.into_iter().flat_map(|(_, groups)| groups).map(|group| group.id).collect())
+}
+
+async fn list(cluster: &Cluster) -> Result<(Vec<(i32, Vec<Group>)>, Vec<Missing>)> {
+    let (listed, absent) =
+        coordinators::list(cluster, CoordinatorType::Group, |broker| members::list(cluster, broker)).await?;
+    Ok((listed.into_iter().collect(), absent))
 }
 
 /// # Errors
@@ -108,7 +118,10 @@ async fn ranges_of(cluster: &Cluster, groups: &[(Group, Commits)]) -> Result<ByP
     }
     let ids = Vec::from_iter(ids);
     let topics = ids.chunk_by(|a, b| a.topic == b.topic).map(|ids| &ids[0].topic);
-    let mut found = ranges(cluster, &Layout::of(cluster, topics).await?, &ids).await;
+    let layout = Layout::of(cluster, topics).await?;
+    // The other partitions of these topics may have records that the lag does not count.
+    let ids = std::collections::BTreeSet::from_iter(layout.partition_ids().chain(ids));
+    let mut found = ranges(cluster, &layout, &Vec::from_iter(ids)).await;
     // The offsets of a deleted topic go a moment later, and members may name any topic.
     found.retain(|_, range| !range.as_ref().is_err_and(|fault| fault.kind == FaultKind::NotFound));
     Ok(found)

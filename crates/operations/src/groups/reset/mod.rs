@@ -18,6 +18,7 @@ use super::group::{Group, GroupKind, TopicPartitions};
 use super::read;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{self, OffsetRange};
+use crate::units::time_text;
 use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 use plan::{OffsetMove, Partition, PartitionReset, ResetTarget};
 
@@ -56,7 +57,8 @@ impl Change for ResetOffsets {
 
     fn command(&self) -> CommandLine {
         let command = CommandLine::new("group reset").operand(&self.group).option("topic", &self.topics);
-        match self.to {
+        match self.to.clone() {
+            ResetTarget::Group(other) => command.option("to-group", [other]),
             ResetTarget::Earliest => command.option("to", ["earliest"]),
             ResetTarget::Latest => command.option("to", ["latest"]),
             ResetTarget::TimeMs(ms) => command.option("to-time", [time_text(ms)]),
@@ -71,7 +73,12 @@ impl Change for ResetOffsets {
                 return Err(Fault::invalid("an offset cannot be negative, and a time cannot be before 1970"));
             }
             let group = match read::one(cluster, &self.group).await {
-                Err(fault) if fault.kind == FaultKind::NotFound && !self.topics.is_empty() => None,
+                Err(fault)
+                    if fault.kind == FaultKind::NotFound
+                        && (!self.topics.is_empty() || matches!(self.to, ResetTarget::Group(_))) =>
+                {
+                    None
+                }
                 found => Some(found?),
             };
             let obstacle = group.as_ref().and_then(|group| check(group).err());
@@ -99,7 +106,14 @@ type Committed = BTreeMap<TopicPartition, Option<i64>>;
 
 impl ResetOffsets {
     async fn plan(&self, cluster: &Cluster, committed: &Committed) -> Result<Vec<PartitionReset>> {
-        let (layout, ids) = self.partitions(cluster, committed).await?;
+        let mut model = match &self.to {
+            ResetTarget::Group(other) if self.previewed.is_empty() => {
+                Some(self::committed(&read::one(cluster, other).await?))
+            }
+            _ => None,
+        };
+        model.iter_mut().for_each(|model| model.retain(|_, offset| offset.is_some()));
+        let (layout, ids) = self.partitions(cluster, model.as_ref().unwrap_or(committed)).await?;
         let previewed: BTreeMap<_, _> =
             self.previewed.iter().map(|change| (id_of(change), change)).collect_by_inserting();
         let mut at_time = match self.to {
@@ -121,9 +135,10 @@ impl ResetOffsets {
             let OffsetRange { start, end } = range.map_err(unread)?;
             let position = Position { start, end, committed: committed.get(&id).copied().flatten(), at_time };
             let partition = Partition { id, position };
+            let copied = model.as_ref().and_then(|model| *model.get(&partition.id)?).map(ResetTarget::Offset);
             match previewed.get(&partition.id) {
                 Some(previewed) => partition.as_previewed(previewed),
-                None => partition.toward(self.to),
+                None => partition.toward(copied.unwrap_or_else(|| self.to.clone())),
             }
         };
         offsets::ranges(cluster, &layout, &ids).await.into_iter().map(reset).collect()
@@ -145,6 +160,9 @@ impl ResetOffsets {
             (previewed, _) => TopicPartitions::of(&previewed.iter().map(id_of).collect()),
         };
         if chosen.is_empty() {
+            if let ResetTarget::Group(other) = &self.to {
+                return Err(Fault::invalid(format!("group {other} has no offsets")));
+            }
             let fault = Fault::invalid(format!("group {} has no offsets", self.group));
             return Err(fault.with_remedy("Name the topics in which it is to get some."));
         }
@@ -185,9 +203,4 @@ fn committed(group: &Group) -> Committed {
 
 fn id_of(change: &OffsetMove) -> TopicPartition {
     TopicPartition::new(change.topic.as_str(), change.partition)
-}
-
-fn time_text(ms: i64) -> String {
-    let time = chrono::DateTime::from_timestamp_millis(ms);
-    time.map_or_else(|| ms.to_string(), |time| time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true))
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{Fault, FaultKind, Result};
 
 /// Where a group continues.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ResetTarget {
     Earliest,
@@ -19,6 +19,8 @@ pub enum ResetTarget {
     Offset(i64),
     /// This many offsets after the committed one; before it, if negative.
     Shift(i64),
+    /// The offsets of this other group; by default in all partitions in which it has some.
+    Group(String),
 }
 
 /// The change of one offset.
@@ -54,7 +56,7 @@ pub struct Partition {
 
 impl Partition {
     /// # Errors
-    /// There is no offset to shift.
+    /// There is no offset to shift or to copy. The caller replaces a group by its offset, if it has one.
     pub fn toward(&self, target: ResetTarget) -> Result<PartitionReset> {
         let nothing_to_shift = || {
             Fault::invalid(format!("the group has no offset in {} that could be shifted", self.id))
@@ -66,6 +68,10 @@ impl Partition {
             ResetTarget::TimeMs(ms) => Target::TimeMs(ms),
             ResetTarget::Offset(offset) => Target::Offset(offset),
             ResetTarget::Shift(by) => Target::Shift(by),
+            ResetTarget::Group(other) => {
+                return Err(Fault::invalid(format!("group {other} has no offset in {}", self.id))
+                    .with_remedy("Choose other partitions, or none."));
+            }
         };
         Ok(self.moved_to(self.position.requested(target).ok_or_else(nothing_to_shift)?))
     }

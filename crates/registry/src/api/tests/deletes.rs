@@ -40,7 +40,6 @@ fn a_subject_is_deleted_in_two_steps() {
     registry.fails("DELETE /subjects/s?permanent=true", 40405);
     assert_eq!(registry.delete("/subjects/s"), json!([1]));
     registry.fails("DELETE /subjects/s", 40404);
-    registry.fails("GET /config/s", 40408);
     assert_eq!(registry.get("/subjects"), json!(["other"]));
     assert_eq!(registry.get("/subjects?deleted=true"), json!(["other", "s"]));
     assert_eq!(registry.get("/subjects?deletedOnly=true"), json!(["s"]));

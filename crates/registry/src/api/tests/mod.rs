@@ -6,5 +6,6 @@ mod deletes;
 mod registry;
 mod requests;
 mod scopes;
+mod switching;
 mod topic;
 mod versions;

@@ -10,7 +10,7 @@ fn imported(fields: &[&str], id: i32, version: i32) -> Value {
 }
 
 #[test]
-fn configs_are_updated_and_inherited_by_field() {
+fn configs_are_updated_by_field_and_inherited_as_a_whole() {
     let mut registry = Registry::default();
     assert_eq!(registry.get("/config"), json!({"compatibilityLevel": "BACKWARD"}));
     assert_eq!(
@@ -20,9 +20,8 @@ fn configs_are_updated_and_inherited_by_field() {
     registry.fails("GET /config/s", 40408);
     registry.fails("DELETE /config/s", 40401);
     registry.ok("PUT /config/s", &json!({"normalize": true}));
-    assert_eq!(registry.get("/config/s"), json!({"normalize": true}));
-    let inherited = json!({"normalize": true, "compatibilityLevel": "FULL"});
-    assert_eq!(registry.get("/config/s?defaultToGlobal=true"), inherited);
+    assert_eq!(registry.get("/config/s"), json!({"normalize": true, "compatibilityLevel": "BACKWARD"}));
+    assert_eq!(registry.get("/config/other?defaultToGlobal=true"), json!({"compatibilityLevel": "FULL"}));
     registry.set_level("s", "NONE");
     assert_eq!(registry.get("/config/s"), json!({"normalize": true, "compatibilityLevel": "NONE"}));
     registry.ok("PUT /config/s", &json!({"normalize": null}));
@@ -161,7 +160,7 @@ fn an_alias_stands_for_its_subject() {
     registry.register("short", &record(&[]));
     assert_eq!(registry.get("/subjects/short/versions/1")["subject"], "long");
     assert_eq!(registry.get("/subjects"), json!(["long"]));
-    assert_eq!(registry.get("/config/short"), json!({"alias": "long"}));
+    assert_eq!(registry.get("/config/short"), json!({"alias": "long", "compatibilityLevel": "BACKWARD"}));
     assert_eq!(registry.get("/schemas?subjectPrefix=sh&aliases=true")[0]["aliases"], json!(["short"]));
     registry.ok("PUT /config/short", &json!({"alias": ""}));
     registry.fails("GET /subjects/short/versions", 40401);

@@ -14,10 +14,9 @@ const WRITTEN: &str = r#"
 {"keytype":"CONTEXT","tenant":"default","context":".c","magic":0} {"tenant":"default","context":".c"}
 {"keytype":"SCHEMA","subject":":.c:b","version":1,"magic":1} {"subject":":.c:b","version":1,"id":1,"schema":"\"int\"","deleted":false}
 {"keytype":"SCHEMA","subject":":.c:b","version":1,"magic":1} {"subject":":.c:b","version":1,"id":1,"schema":"\"int\"","deleted":true}
-{"keytype":"CONFIG","subject":null,"magic":0} {"compatibilityLevel":"FULL"}
+{"keytype":"CONFIG","magic":0} {"compatibilityLevel":"FULL"}
 {"keytype":"CONFIG","subject":"a","magic":0} {"subject":"a","compatibilityLevel":"NONE"}
 {"keytype":"DELETE_SUBJECT","subject":"a","magic":0} {"subject":"a","version":1}
-{"keytype":"CONFIG","subject":"a","magic":0} null
 {"keytype":"DELETE_SUBJECT","subject":"__highest_schema_id","magic":0} {"subject":"__highest_schema_id","version":1}
 {"keytype":"SCHEMA","subject":"a","version":1,"magic":1} null
 {"keytype":"CLEAR_SUBJECT","subject":"a","magic":0} {"subject":"a"}

@@ -41,7 +41,6 @@ fn missing_things_have_their_own_codes() {
     }
     registry.refuses("POST /subjects/b", &record(&[]), 40401);
     registry.refuses("POST /subjects/a", &record(&["x"]), 40403);
-    registry.refuses("POST /compatibility/subjects/b/versions/latest", &record(&[]), 40401);
     registry.refuses("POST /compatibility/subjects/a/versions/2", &record(&[]), 40402);
     for version in ["0", "-2", "first", "2147483648"] {
         registry.fails(&format!("GET /subjects/a/versions/{version}"), 42202);
@@ -51,6 +50,7 @@ fn missing_things_have_their_own_codes() {
 #[test]
 fn invalid_schemas_are_refused_with_the_cause() {
     let mut registry = Registry::default();
+    registry.ok("PUT /config/a", &json!({"validateNewSchemas": true}));
     let large = "x".repeat(SCHEMA_BYTES_MAX);
     for (body, code, cause) in [
         (json!({}), 42201, "Empty schema"),

@@ -2,11 +2,7 @@
 
 use crate::avro::binary::{DataFault, Input};
 use crate::avro::types::{Kind, Type};
-
-/// Maximum size of the digits of a big decimal, whose conversion takes quadratic time.
-const DECIMAL_BYTES_MAX: usize = 4096;
-/// Maximum number of zeros that the scale of a big decimal may add.
-const SCALE_MAX: u64 = 100_000;
+use crate::readable::{DECIMAL_BYTES_MAX, SCALE_MAX, decimal_text};
 
 impl Type {
     pub(super) fn is_logical(&self, name: &str) -> bool {
@@ -18,12 +14,12 @@ impl Type {
         matches!(self.kind, Kind::Bytes) && self.is_logical("decimal")
     }
 
-    pub(super) fn is_binary_uuid(&self) -> bool {
+    pub(in crate::avro) fn is_binary_uuid(&self) -> bool {
         matches!(self.kind, Kind::Bytes | Kind::Fixed(16)) && self.is_logical("uuid")
     }
 }
 
-pub(super) fn uuid_text(bytes: &[u8]) -> Result<String, DataFault> {
+pub(in crate::avro) fn uuid_text(bytes: &[u8]) -> Result<String, DataFault> {
     let bytes = bytes.try_into().map_err(|_| DataFault::new("a UUID must have 16 bytes"))?;
     let mut text = format!("{:032x}", u128::from_be_bytes(bytes));
     for position in [20, 16, 12, 8] {
@@ -46,34 +42,5 @@ pub(super) fn big_decimal_text(bytes: &[u8]) -> Result<String, DataFault> {
         let limits = format!("{DECIMAL_BYTES_MAX} bytes or a scale beyond {SCALE_MAX}");
         return Err(DataFault::new(format!("the big decimal has more than {limits}")));
     }
-    let is_negative = unscaled.first().is_some_and(|byte| *byte >= 0x80);
-    // The least significant digit comes first.
-    let mut digits = vec![0];
-    for &byte in unscaled {
-        multiply_and_add(&mut digits, 256, if is_negative { !byte } else { byte });
-    }
-    multiply_and_add(&mut digits, 1, is_negative.into());
-    let places = scale.unsigned_abs() as usize;
-    if scale > 0 {
-        digits.resize(digits.len().max(places + 1), 0);
-    }
-    let mut text: String = digits.iter().rev().map(|digit| char::from(b'0' + digit)).collect();
-    if scale > 0 {
-        text.insert(text.len() - places, '.');
-    } else {
-        text.push_str(&"0".repeat(places));
-    }
-    Ok(if is_negative { format!("-{text}") } else { text })
-}
-
-fn multiply_and_add(digits: &mut Vec<u8>, factor: u32, summand: u8) {
-    let mut carry = u32::from(summand);
-    for digit in digits.iter_mut() {
-        carry += u32::from(*digit) * factor;
-        (*digit, carry) = ((carry % 10) as u8, carry / 10);
-    }
-    while carry > 0 {
-        digits.push((carry % 10) as u8);
-        carry /= 10;
-    }
+    Ok(decimal_text(unscaled, scale))
 }

@@ -2,7 +2,7 @@
 //! what it keeps in global state: its helpers `serde::bytes` and `serde::fixed` do not select the branch of a union, and
 //! `set_serde_human_readable` has no effect.
 
-mod logical;
+pub(super) mod logical;
 mod reader;
 mod writer;
 

@@ -19,15 +19,15 @@ impl<'a> Check<'a> {
             check.at(&steps[..if length == 0 { 1 } else { 2 }], |check| check.pair(read, written))
         })? & self.demand(is_unique, "uniqueItems", "UNIQUE_ITEMS_ADDED")
             & self.contains(node, &writers)?
-            & self.demand(
-                node.child("unevaluatedItems").is_none(),
-                "unevaluatedItems",
-                "UNEVALUATED_CHANGED",
-            ))
+            & self.unevaluated("unevaluatedItems", node, &writers)?)
     }
 
     fn contains(&mut self, node: &Node, writers: &[&Node]) -> Verdict {
-        let Some(read) = node.child("contains") else { return Ok(true) };
+        let has_counts =
+            ["minContains", "maxContains"].iter().any(|it| node.assertions.numbers.contains_key(it));
+        let Some(read) = node.child("contains").filter(|_| self.is_exact() || has_counts) else {
+            return Ok(true);
+        };
         let count =
             |node: &Node, keyword| node.assertions.numbers.get(keyword).and_then(|count| count.as_f64());
         let least = |node| count(node, "minContains").unwrap_or(1.0);

@@ -10,6 +10,7 @@ use crate::comparison::Comparison;
 use crate::json::graph::Graph;
 use crate::json::node::{CONJUNCTIONS, DISJUNCTIONS, Id, Node, TypeSet};
 use crate::json::patterns::Matcher;
+use crate::rules::Rules;
 
 /// Whether the reader accepts all that is written.
 pub(super) type Verdict = Result<bool, Exhausted>;
@@ -19,6 +20,7 @@ pub(super) struct Check<'a> {
     pub writers: &'a Graph,
     pub state: Comparison<(bool, Id, Written<'a>)>,
     pub matcher: Matcher<'a>,
+    pub rules: Rules,
     /// The names of the enclosing properties.
     pub properties: Vec<&'a str>,
     /// For each of the reader's unions, by its first branch, the position of the branch that was compatible last.
@@ -29,18 +31,23 @@ pub(super) struct Check<'a> {
 }
 
 impl<'a> Check<'a> {
-    pub fn new(readers: &'a Graph, writers: &'a Graph) -> Check<'a> {
+    pub fn new(readers: &'a Graph, writers: &'a Graph, rules: Rules) -> Check<'a> {
         let (matcher, properties, last_branches, sameness) = Default::default();
         Check {
             readers,
             writers,
             state: Comparison::new("#"),
             matcher,
+            rules,
             properties,
             last_branches,
             is_swapped: false,
             sameness,
         }
+    }
+
+    pub fn is_exact(&self) -> bool {
+        self.rules == Rules::Exact
     }
 
     /// Compares with what is valid for all of the writer's subschemas.
@@ -52,6 +59,17 @@ impl<'a> Check<'a> {
         self.state.budget.spend(1 + written.ids.len())?;
         if written.types == TypeSet::NONE {
             return Ok(true);
+        }
+        if !self.is_exact() {
+            let are_bytes = self.readers.of_bytes.contains(&reader)
+                && written.ids.iter().any(|id| self.writers.of_bytes.contains(id));
+            if are_bytes && !self.readers[reader].assertions.types.meets(written.types) {
+                return Ok(true);
+            }
+            let implied = written.nodes(self.writers).map(Node::implied_types).find(|it| *it != TypeSet::ALL);
+            if let Some(types) = implied.filter(|_| written.types == TypeSet::ALL) {
+                return self.covers(reader, &written.only(types));
+            }
         }
         let pair = (self.is_swapped, reader, written.clone());
         if let Some(verdict) = self.state.begin(pair.clone())? {

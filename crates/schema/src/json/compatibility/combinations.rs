@@ -76,7 +76,7 @@ impl<'a> Check<'a> {
 
     /// Both consequences must hold. Those of the writer help if its condition is the same.
     fn condition(&mut self, node: &Node, written: &Written<'a>) -> Verdict {
-        let Some(condition) = node.child("if") else { return Ok(true) };
+        let Some(condition) = node.child("if").filter(|_| self.is_exact()) else { return Ok(true) };
         let mut alike = Vec::new();
         for writer in written.nodes(self.writers) {
             alike.extend(self.is_among(condition, writer.child("if").as_slice())?.then_some(writer));

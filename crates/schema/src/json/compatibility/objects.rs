@@ -8,6 +8,7 @@ use super::written::Written;
 use crate::budget::Exhausted;
 use crate::json::graph::ANY;
 use crate::json::node::{Id, Node, TypeSet};
+use crate::rules::Rules;
 
 impl<'a> Check<'a> {
     pub fn objects(&mut self, node: &'a Node, written: &Written<'a>) -> Verdict {
@@ -22,11 +23,16 @@ impl<'a> Check<'a> {
             & self.undeclared(node, &writers)?
             & self.dependencies(node, written, &writers)?
             & self.names(node, &writers, &names)?
-            & self.demand(
-                node.child("unevaluatedProperties").is_none(),
-                "unevaluatedProperties",
-                "UNEVALUATED_CHANGED",
-            ))
+            & self.unevaluated("unevaluatedProperties", node, &writers)?)
+    }
+
+    /// What such a keyword applies to depends on all other subschemas, so the exact rules cannot compare it.
+    pub fn unevaluated(&mut self, keyword: &str, node: &Node, writers: &[&Node]) -> Verdict {
+        let Some(read) = node.child(keyword) else { return Ok(true) };
+        let written = writers.iter().filter_map(|writer| writer.child(keyword));
+        let fulfilled = (self.rules == Rules::Lenient && keyword == "unevaluatedProperties")
+            || (!self.is_exact() && self.trial(|check| check.pair(read, written))?);
+        Ok(self.demand(fulfilled, keyword, "UNEVALUATED_CHANGED"))
     }
 
     fn within(&mut self, name: &'a str, steps: &[&str], rule: impl FnOnce(&mut Self) -> Verdict) -> Verdict {
@@ -60,10 +66,26 @@ impl<'a> Check<'a> {
         let compare =
             |check: &mut Self| check.all(&read, |check, &id| check.pair(id, written.iter().copied()));
         let is_declared = |node: &&Node| node.named("properties", name).is_some();
+        let is_unconstrained = written.iter().all(|&id| self.writers[id].is_empty());
+        let has_patterns = writers.iter().any(|writer| writer.child("patternProperties").is_some());
         let (kind, cause) = match (is_declared(&node), writers.iter().any(is_declared)) {
+            (true, true) if !self.is_exact() => {
+                return self.all(node.named("properties", name), |check, id| {
+                    check.pair(id, written.iter().copied())
+                });
+            }
             (true, true) => return compare(self),
             _ if self.trial(compare)? => return Ok(true),
-            (true, _) if written.iter().all(|&id| self.writers[id].is_empty()) => (
+            (true, _)
+                if is_unconstrained
+                    && (self.rules == Rules::Lenient || (!self.is_exact() && has_patterns)) =>
+            {
+                return Ok(true);
+            }
+            (false, _) if self.rules == Rules::Lenient && self.readers.types(&read) == TypeSet::NONE => {
+                return Ok(true);
+            }
+            (true, _) if is_unconstrained => (
                 "PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL",
                 "it is only in the reader's schema, and the writer's schema allows any value for it because it lacks \"additionalProperties\": false",
             ),
@@ -86,7 +108,9 @@ impl<'a> Check<'a> {
     fn required(&mut self, name: &'a str, node: &Node, writers: &[&Node]) -> Verdict {
         let schemas = self.readers.closure(node.named("properties", name));
         self.state.budget.spend(schemas.len() + writers.len())?;
+        let is_undeclared = node.named("properties", name).is_none();
         if writers.iter().any(|writer| writer.assertions.required.contains(name))
+            || (is_undeclared && !self.is_exact())
             || schemas.iter().any(|id| self.readers.with_default.contains(id))
         {
             return Ok(true);
@@ -106,19 +130,28 @@ impl<'a> Check<'a> {
 
     /// Properties that neither schema declares. Different patterns are assumed to overlap.
     fn undeclared(&mut self, node: &'a Node, writers: &[&'a Node]) -> Verdict {
-        let patterns = self.all(node.entries("patternProperties"), |check, (pattern, read)| {
-            let fulfilled = check.covers_others(*read, writers, |writer| {
-                match writer.named("patternProperties", pattern) {
-                    Some(same) => vec![same],
-                    None => others(writer, |_| true),
-                }
-            })?;
-            Ok(check.demand(fulfilled, "patternProperties", "PATTERN_PROPERTIES_NARROWED"))
-        })?;
+        let (is_exact, is_lenient) = (self.is_exact(), self.rules == Rules::Lenient);
+        let patterns = self.all(
+            node.entries("patternProperties").iter().filter(|_| is_exact),
+            |check, (pattern, read)| {
+                let fulfilled = check.covers_others(*read, writers, |writer| {
+                    match writer.named("patternProperties", pattern) {
+                        Some(same) => vec![same],
+                        None => others(writer, |_| true),
+                    }
+                })?;
+                Ok(check.demand(fulfilled, "patternProperties", "PATTERN_PROPERTIES_NARROWED"))
+            },
+        )?;
         let Some(read) = node.child("additionalProperties") else { return Ok(patterns) };
-        let is_removed = |pattern: &str| node.named("patternProperties", pattern).is_none();
-        let fulfilled = self.covers_others(read, writers, |writer| others(writer, is_removed))?;
+        let is_removed = |pattern: &str| is_exact && node.named("patternProperties", pattern).is_none();
         let is_closed = self.readers[read].assertions.types == TypeSet::NONE;
+        let was_open = writers
+            .iter()
+            .filter_map(|writer| writer.child("additionalProperties"))
+            .all(|id| self.writers[id].is_empty());
+        let fulfilled = (is_lenient && (is_closed || was_open))
+            || self.covers_others(read, writers, |writer| others(writer, is_removed))?;
         let kind = if is_closed { "ADDITIONAL_PROPERTIES_REMOVED" } else { "ADDITIONAL_PROPERTIES_NARROWED" };
         let verdict = self.demand(fulfilled, "additionalProperties", kind);
         // Objects that are used as maps have properties within their values.
@@ -164,7 +197,7 @@ impl<'a> Check<'a> {
     }
 
     fn names(&mut self, node: &'a Node, writers: &[&'a Node], declared: &BTreeSet<&str>) -> Verdict {
-        let Some(read) = node.child("propertyNames") else { return Ok(true) };
+        let Some(read) = node.child("propertyNames").filter(|_| self.is_exact()) else { return Ok(true) };
         let same = writers.iter().filter_map(|writer| writer.child("propertyNames"));
         let written = Written::anything().only(TypeSet::STRING).and(self.writers, same);
         let fulfilled = self.trial(|check| check.covers(read, &written))?

@@ -5,6 +5,7 @@ use super::check::Check;
 use crate::fault::Incompatibility;
 use crate::json::graph::{Graph, ROOT};
 use crate::json::node::TypeSet;
+use crate::rules::Rules;
 
 #[derive(Clone, Copy)]
 pub(in crate::json) struct Outermost<'a> {
@@ -48,8 +49,9 @@ impl Outermost<'_> {
 pub(in crate::json) fn incompatibilities(
     reader: Outermost<'_>,
     writer: Outermost<'_>,
+    rules: Rules,
 ) -> Vec<Incompatibility> {
-    let mut check = Check::new(reader.graph, writer.graph);
+    let mut check = Check::new(reader.graph, writer.graph, rules);
     let first_property = reader.graph[ROOT].entries("properties").first();
     let outcome = match (reader.form(), writer.form()) {
         (Form::True | Form::False, Form::True | Form::False) => Ok(true),
@@ -61,7 +63,7 @@ pub(in crate::json) fn incompatibilities(
             "the reader's schema is a tuple, and the writer's schema is a list".into()
         })),
         (_, writer) => match (check.pair(ROOT, [ROOT]), first_property) {
-            (Ok(true), Some((name, _))) if writer == Form::BareObject => Ok(check.at(&["properties", name], |check| {
+            (Ok(true), Some((name, _))) if writer == Form::BareObject && rules == Rules::Exact => Ok(check.at(&["properties", name], |check| {
                 check.report("PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL", || {
                     format!("property '{name}': it is only in the reader's schema, and the writer's schema is open")
                 })

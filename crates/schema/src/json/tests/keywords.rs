@@ -285,7 +285,7 @@ fn each_schema_is_checked_against_the_meta_schema_of_its_draft() {
         ),
         (format!("{NEWEST},'not':{{{DRAFT_4},'exclusiveMaximum':1}}"), "#/not"),
     ] {
-        let fault = parse(&format!("{{{keywords}}}")).expect_err(&keywords);
+        let fault = parse(&format!("{{{keywords}}}")).and_then(|it| it.check_as_new()).expect_err(&keywords);
         assert!(fault.0.starts_with(cause), "{fault}");
     }
     parse(&format!("{{{NEWEST},'not':{{{DRAFT_4},'maximum':1,'exclusiveMaximum':true}}}}")).unwrap();

@@ -2,6 +2,7 @@
 
 // Kafka accepts both alphabets in a token, with and without padding.
 pub use klamm_base::base64::{decode_any as decode, encode_url as encode};
+use klamm_java::java_trim;
 use serde_json::{Map, Value};
 
 pub type Object = Map<String, Value>;
@@ -19,8 +20,8 @@ impl Jwt<'_> {
     pub fn parse(token: &str) -> Option<Jwt<'_>> {
         let (signed, signature) = token.rsplit_once('.')?;
         let (header, claims) = signed.split_once('.')?;
-        let object = |text| serde_json::from_slice(&decode(text)?).ok();
-        Some(Jwt { header: object(header)?, claims: object(claims)?, signed, signature: decode(signature)? })
+        let read = |text| object(&decode(text)?);
+        Some(Jwt { header: read(header)?, claims: read(claims)?, signed, signature: decode(signature)? })
     }
 
     pub fn algorithm(&self) -> &str {
@@ -44,7 +45,7 @@ impl Jwt<'_> {
 
     /// The claim with the name of the user.
     pub fn subject(&self, claim: &str) -> Result<&str, String> {
-        let subject = text(&self.claims, claim).filter(|subject| !subject.trim().is_empty());
+        let subject = text(&self.claims, claim).filter(|subject| !java_trim(subject).is_empty());
         subject.ok_or_else(|| format!("the claim {claim} with the name of the user is missing"))
     }
 
@@ -57,6 +58,24 @@ impl Jwt<'_> {
         };
         texts.ok_or_else(|| format!("the claim {claim} is neither a text nor a list of texts"))
     }
+}
+
+/// `None` also if two members have the same name: the issuer may have checked the other one.
+fn object(json: &[u8]) -> Option<Object> {
+    let object: Object = serde_json::from_slice(json).ok()?;
+    let (mut members, mut depth, mut is_in_text, mut bytes) = (0, 0, false, json.iter());
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'\\' => _ = bytes.next(),
+            b'"' => is_in_text = !is_in_text,
+            _ if is_in_text => {}
+            b'{' => depth += 1,
+            b'}' => depth -= 1,
+            b':' if depth == 1 => members += 1,
+            _ => {}
+        }
+    }
+    (members == object.len()).then_some(object)
 }
 
 pub fn text<'a>(object: &'a Object, name: &str) -> Option<&'a str> {

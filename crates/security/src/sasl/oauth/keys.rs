@@ -69,18 +69,12 @@ impl KeySet {
     /// Leaves out keys for encryption and keys of other kinds.
     ///
     /// # Errors
-    /// The text is not a JWKS, or has no usable key.
+    /// The text is not a JWKS.
     pub fn parse(bytes: &[u8]) -> Result<KeySet, String> {
         let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
         let set: Value = serde_json::from_slice(bytes).map_err(|error| format!("it is not JSON: {error}"))?;
         let keys = set.get("keys").and_then(Value::as_array).ok_or("it has no list \"keys\"")?;
-        let keys = Vec::from_iter(keys.iter().filter_map(Value::as_object).filter_map(Key::parse));
-        if keys.is_empty() {
-            return Err(
-                "it has no signing key of RSA with at least 2048 bits, P-256, P-384 or Ed25519".into()
-            );
-        }
-        Ok(KeySet(keys))
+        Ok(KeySet(keys.iter().filter_map(Value::as_object).filter_map(Key::parse).collect()))
     }
 
     pub fn len(&self) -> usize {

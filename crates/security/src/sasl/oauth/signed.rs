@@ -5,6 +5,7 @@ use std::sync::Arc;
 use klamm_base::SortedSet;
 use klamm_config::Properties;
 use klamm_config::settings::security::sasl::JwtSettings;
+use klamm_java::java_trim;
 
 use super::endpoint::{Location, TlsOptions};
 use super::exchange::{Invalid, Valid, Validator};
@@ -109,7 +110,7 @@ impl SignedValidator {
         if !jwt.claims.get(claim).is_some_and(|value| value.is_string() || value.is_array()) {
             return Ok(());
         }
-        let mut scopes = jwt.texts(claim)?.into_iter().map(str::trim);
+        let mut scopes = jwt.texts(claim)?.into_iter().map(java_trim);
         match scopes.all(|scope| !scope.is_empty() && seen.insert(scope)) {
             true => Ok(()),
             false => Err(format!("the claim {claim} has an empty or repeated scope")),
@@ -134,6 +135,6 @@ impl Validator for SignedValidator {
         }
         self.check_parties(&jwt)?;
         self.check_scopes(&jwt)?;
-        Ok(Valid { user: jwt.subject(&self.settings.subject_claim)?.trim().to_owned(), expires_ms })
+        Ok(Valid { user: java_trim(jwt.subject(&self.settings.subject_claim)?).to_owned(), expires_ms })
     }
 }

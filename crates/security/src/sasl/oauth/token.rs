@@ -3,6 +3,7 @@
 use std::fmt;
 
 use klamm_config::settings::security::sasl::Secret;
+use klamm_java::java_trim;
 
 use super::jwt::{self, Jwt, Object};
 
@@ -34,12 +35,15 @@ impl BearerToken {
         })
     }
 
-    /// The name of the user in this claim. The signature is not checked.
+    /// The name of the user in this claim, as a listener takes it from a signed token. The signature is not checked.
     ///
     /// # Errors
     /// The claim is missing.
     pub fn subject(&self, claim: &str) -> Result<String, String> {
-        Jwt::parse(self.value.expose()).ok_or("the token is not a JWT")?.subject(claim).map(str::to_owned)
+        Jwt::parse(self.value.expose())
+            .ok_or("the token is not a JWT")?
+            .subject(claim)
+            .map(|name| java_trim(name).to_owned())
     }
 
     /// Reads the response of a token endpoint.

@@ -1,6 +1,7 @@
 //! Findings about the log directories.
 
 use klamm_config::Settings;
+use klamm_config::settings::security::warnings::refused_stored;
 use klamm_coordinator::group::record::ForeignKind;
 use klamm_coordinator::group::shard::memory_max;
 use klamm_log::disk::Disk;
@@ -81,6 +82,7 @@ fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Rep
         report.add(Section::Data, &found, Some(&found.advice()));
     }
     let (cluster, own) = (image.configs.cluster(), image.configs.broker(settings.identity.node_id));
+    refused_stored(own).into_iter().for_each(|line| report.add(Section::Refused, &line, None));
     let stored = settings.findings_of_dynamic(cluster, own);
     for fault in stored.refused {
         let advice =

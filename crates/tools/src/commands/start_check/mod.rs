@@ -19,7 +19,7 @@ mod segments;
 use std::collections::BTreeMap;
 use std::io;
 
-use klamm_config::jvm::ignored_options;
+use klamm_config::jvm::{ConnectionOptions, ignored_options};
 use klamm_config::{Properties, Settings, SettingsFindings, nearest, table};
 
 use klamm_tool_base::Environment;
@@ -55,6 +55,11 @@ pub fn run(configuration: &Configuration<'_>, env: &mut Environment<'_>) -> io::
     if let Ok(settings) = Settings::from_properties(configuration.properties, &[]) {
         for cause in (configuration.check_security)(&settings) {
             report.add(Section::Refused, &cause, None);
+        }
+        for line in
+            settings.security_warnings(ConnectionOptions::of(configuration.variables).trust_store.is_some())
+        {
+            report.note(format!("Warning: {line}."));
         }
     }
 

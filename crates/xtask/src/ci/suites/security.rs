@@ -6,9 +6,9 @@ use crate::ci::steps::{Run, Step};
 pub const STEPS: &[Step] = &[
     Step {
         name: "tls",
-        meaning: "principals and generated certificates are what Java expects",
+        meaning: "principals, constraints of authorities and revocation are as in Java",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 15,
+        seconds: 45,
         covers: &["crates/transport"],
         run: Run::Suite { folder: "security/tls", arguments: &[], variables: &[] },
     },

@@ -1,5 +1,7 @@
 //! Properties in which a name with a prefix overrides the same name without it.
 
+use klamm_java::java_trim as trim;
+
 use crate::fault::SecurityFault;
 use crate::properties::Properties;
 
@@ -43,9 +45,4 @@ impl<'a> Source<'a> {
 /// Kafka's message for an invalid value. Not for secrets.
 pub(super) fn invalid(name: &str, value: &str, expected: &str) -> SecurityFault {
     SecurityFault::new(format!("Invalid value {value} for configuration {name}: {expected}"))
-}
-
-/// Java's `String.trim`.
-fn trim(text: &str) -> &str {
-    text.trim_matches(|c| c <= ' ')
 }

@@ -4,16 +4,32 @@
 //! | Option | Variables |
 //! |---|---|
 //! | JMX port | `JMX_PORT`, `KAFKA_JMX_PORT`; `-Dcom.sun.management.jmxremote.port=` in the variables below |
-//! | `-javaagent:` | `KAFKA_OPTS`, `KAFKA_JMX_OPTS`, `KAFKA_JVM_PERFORMANCE_OPTS`, `JAVA_TOOL_OPTIONS`, `JDK_JAVA_OPTIONS` |
-//! | login file of SASL | the same |
+//! | `-javaagent:` | `KAFKA_OPTS`, and all others that Kafka's scripts or Java put on the command line |
+//! | login file of SASL; those of `connections` | the same |
+
+mod connections;
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
+pub use connections::{ConnectionOptions, refused_options};
+use connections::{Effect, effect_of};
+
 const PORTS: [&str; 2] = ["JMX_PORT", "KAFKA_JMX_PORT"];
-const OPTIONS: [&str; 5] =
-    ["KAFKA_OPTS", "KAFKA_JMX_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"];
+/// The strongest first.
+const OPTIONS: [&str; 10] = [
+    "_JAVA_OPTIONS",
+    "EXTRA_ARGS",
+    "KAFKA_OPTS",
+    "KAFKA_LOG4J_OPTS",
+    "KAFKA_JMX_OPTS",
+    "KAFKA_GC_LOG_OPTS",
+    "KAFKA_JVM_PERFORMANCE_OPTS",
+    "KAFKA_HEAP_OPTS",
+    "JDK_JAVA_OPTIONS",
+    "JAVA_TOOL_OPTIONS",
+];
 
 const JMX_PORT: &str = "-Dcom.sun.management.jmxremote.port=";
 const AGENT: &str = "-javaagent:";
@@ -41,6 +57,10 @@ pub enum JvmFeature {
     Agent {
         file: String,
     },
+    /// A system property about security or connections, or a file with further options.
+    Other {
+        option: String,
+    },
 }
 
 /// The file with JAAS entries that `-Djava.security.auth.login.config` names.
@@ -54,11 +74,25 @@ pub fn login_file(variables: &BTreeMap<String, String>) -> Option<PathBuf> {
 
 /// The value of `-Dname=value`. Of several in one variable, the last one counts.
 pub fn system_property<'a>(variables: &'a BTreeMap<String, String>, name: &str) -> Option<&'a str> {
-    let prefix = format!("-D{name}=");
-    let value = |option: &'a str| option.trim_matches(QUOTES).strip_prefix(&prefix);
-    let mut options = OPTIONS.iter().filter_map(|variable| variables.get(*variable));
-    let found = options.find_map(|options| options.split_whitespace().rev().find_map(value));
-    found.map(|value| value.trim_matches(QUOTES)).filter(|value| !value.is_empty())
+    system_properties(variables)
+        .find(|(_, found, _)| *found == name)
+        .map(|(.., value)| value)
+        .filter(|value| !value.is_empty())
+}
+
+/// Variable, name and value of each `-Dname=value`, the strongest first.
+fn system_properties(
+    variables: &BTreeMap<String, String>,
+) -> impl Iterator<Item = (&'static str, &str, &str)> {
+    let mut found = Vec::new();
+    for variable in OPTIONS {
+        for option in variables.get(variable).map_or("", String::as_str).split_whitespace().rev() {
+            let Some(option) = option.trim_matches(QUOTES).strip_prefix("-D") else { continue };
+            let (name, value) = option.split_once('=').unwrap_or((option, ""));
+            found.push((variable, name, value.trim_matches(QUOTES)));
+        }
+    }
+    found.into_iter()
 }
 
 /// The options in `variables` that Klamm ignores, each once. Those about metrics count only as long as `klamm.http.listener`
@@ -84,7 +118,17 @@ pub fn ignored_options(variables: &BTreeMap<String, String>, has_http: bool) -> 
                 add(variable, JvmFeature::Jmx);
             } else if let Some(agent) = option.strip_prefix(AGENT) {
                 add(variable, agent_of(agent));
+            } else if option.starts_with('@')
+                || option.starts_with("-XX:VMOptionsFile")
+                || option.starts_with("-XX:Flags")
+            {
+                add(variable, JvmFeature::Other { option: option.to_owned() });
             }
+        }
+    }
+    for (variable, name, value) in system_properties(variables) {
+        if effect_of(name, value) == Some(Effect::Ignored) {
+            add(variable, JvmFeature::Other { option: format!("-D{name}") });
         }
     }
     found
@@ -109,6 +153,7 @@ impl fmt::Display for JvmOption {
             JvmFeature::MetricsAgent { .. } => {
                 write!(f, "the Prometheus agent in {variable} is not loaded: Klamm is not a Java program")
             }
+            JvmFeature::Other { option } => write!(f, "{option} in {variable} has no effect"),
             JvmFeature::Agent { file } => {
                 write!(f, "the agent {file} in {variable} is not loaded: Klamm is not a Java program")
             }
@@ -122,7 +167,7 @@ impl JvmOption {
         match self.what {
             JvmFeature::Jmx => metrics_at(USUAL_PORT),
             JvmFeature::MetricsAgent { port } => metrics_at(port),
-            JvmFeature::Agent { .. } => "remove it".to_string(),
+            JvmFeature::Agent { .. } | JvmFeature::Other { .. } => "remove it".to_string(),
         }
     }
 }

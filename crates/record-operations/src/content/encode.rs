@@ -61,6 +61,16 @@ pub struct Input {
     pub message: Option<String>,
 }
 
+/// A record that is not sent yet.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Draft {
+    pub partition: Option<i32>,
+    pub timestamp: Option<i64>,
+    pub key: Option<Vec<u8>>,
+    pub value: Option<Vec<u8>>,
+    pub headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+}
+
 pub enum Encoder {
     Plain(Encoding),
     Schema { subject: String, id: i32, schema: Schema },

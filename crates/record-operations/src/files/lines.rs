@@ -5,7 +5,8 @@
 //!  "value_encoding":"base64","value_decoded":{"n":1},"headers":[{"name":"h","value":null}]}
 //! ```
 //!
-//! Bytes that are not text are in base64. `topic`, `offset` and the decoded forms are ignored when a line is read.
+//! Bytes that are not text are in base64. `value_readable` is added if logical types make it differ from `value_decoded`.
+//! These two, `topic` and `offset` are ignored when a line is read.
 
 use std::fmt::Write;
 
@@ -13,14 +14,13 @@ use klamm_client_core::consumer::ConsumedRecord;
 use klamm_operations::{Fault, LocalBoxFuture, Result};
 use klamm_schema::Document;
 
-use super::content::binary::{as_text, to_base64};
-use super::content::decode::{Decoder, Format, Part};
-use super::write::encode::{Encoder, Encoding};
-use super::write::writer::Draft;
+use crate::content::binary::{as_text, to_base64};
+use crate::content::decode::{Decoded, Decoder, Format, FormatChoice, Part};
+use crate::content::encode::{Draft, Encoder, Encoding};
 
 type Members = Vec<(String, Document)>;
 
-const FIELDS: [&str; 11] = [
+pub(super) const FIELDS: [&str; 13] = [
     "key",
     "value",
     "headers",
@@ -32,6 +32,8 @@ const FIELDS: [&str; 11] = [
     "offset",
     "key_decoded",
     "value_decoded",
+    "key_readable",
+    "value_readable",
 ];
 
 /// Appends one line.
@@ -41,30 +43,44 @@ pub fn write<'a>(
     out: &'a mut String,
 ) -> LocalBoxFuture<'a, ()> {
     Box::pin(async move {
-        let timestamp = if record.timestamp_ms < 0 { Document::Null } else { record.timestamp_ms.into() };
-        let mut members = vec![
-            ("topic".into(), Document::from(&*record.partition.topic)),
-            ("partition".into(), i64::from(record.partition.partition).into()),
-            ("offset".into(), record.offset.into()),
-            ("timestamp".into(), timestamp),
-        ];
-        for part in [Part::Key, Part::Value] {
-            add_bytes(&mut members, part.name(), part.of(record).map(|bytes| &**bytes));
-            let decoded = decoder.decoded(record, part).await;
-            let decoded = decoded.filter(|it| it.schema_id.is_some() || it.format == Format::Integer);
-            let json = decoded.and_then(|decoded| Document::parse(&decoded.text()).ok());
-            members.extend(json.map(|json| (format!("{}_decoded", part.name()), json)));
-        }
-        let headers = record.headers.iter().map(|(name, value)| {
-            let mut members = Vec::new();
-            add_bytes(&mut members, "name", Some(name));
-            add_bytes(&mut members, "value", value.as_deref());
-            Document::Object(members)
-        });
-        members.push(("headers".into(), Document::Array(headers.collect())));
         // Writing to a string cannot fail.
-        let _ = writeln!(out, "{}", Document::Object(members));
+        let _ = writeln!(out, "{}", to_json(record, decoder).await);
     })
+}
+
+pub(super) async fn to_json(record: &ConsumedRecord, decoder: &Decoder) -> Document {
+    let timestamp = if record.timestamp_ms < 0 { Document::Null } else { record.timestamp_ms.into() };
+    let mut members = vec![
+        ("topic".into(), Document::from(&*record.partition.topic)),
+        ("partition".into(), i64::from(record.partition.partition).into()),
+        ("offset".into(), record.offset.into()),
+        ("timestamp".into(), timestamp),
+    ];
+    for part in [Part::Key, Part::Value] {
+        add_bytes(&mut members, part.name(), part.of(record).map(|bytes| &**bytes));
+        let shown = decoder.decoded(record, part).await;
+        let may_differ = shown.as_ref().is_some_and(|it| it.format == Format::Avro);
+        let (mut decoded, mut readable) = (as_json(shown), None);
+        if may_differ {
+            let stored = as_json(decoder.decoded_as(record, part, FormatChoice::Stored).await);
+            (readable, decoded) = (decoded.filter(|shown| Some(shown) != stored.as_ref()), stored);
+        }
+        members.extend(decoded.map(|json| (format!("{}_decoded", part.name()), json)));
+        members.extend(readable.map(|json| (format!("{}_readable", part.name()), json)));
+    }
+    let headers = record.headers.iter().map(|(name, value)| {
+        let mut members = Vec::new();
+        add_bytes(&mut members, "name", Some(name));
+        add_bytes(&mut members, "value", value.as_deref());
+        Document::Object(members)
+    });
+    members.push(("headers".into(), Document::Array(headers.collect())));
+    Document::Object(members)
+}
+
+fn as_json(decoded: Option<Decoded<'_>>) -> Option<Document> {
+    let decoded = decoded.filter(|it| !it.is_binary() && it.format != Format::Text)?;
+    Document::parse(&decoded.text()).ok()
 }
 
 fn add_bytes(members: &mut Members, name: &str, bytes: Option<&[u8]>) {
@@ -83,14 +99,19 @@ fn add_bytes(members: &mut Members, name: &str, bytes: Option<&[u8]>) {
 ///
 /// # Errors
 /// The line is not such a record.
-pub fn read(line: &str, key: &Encoder, value: &Encoder) -> Result<Draft> {
-    let json = Document::parse_relaxed(line).map_err(Fault::invalid)?;
-    check_fields(&json)?;
+pub fn read(json: &Document, key: &Encoder, value: &Encoder) -> Result<Draft> {
+    check_fields(json)?;
+    if let (Some(seconds @ 1_000_000_000..10_000_000_000_i64), None) =
+        (number(json, "timestamp")?, json.get("offset"))
+    {
+        return Err(Fault::invalid(format!("the timestamp {seconds} is in 1970"))
+            .with_remedy("Write milliseconds, not seconds."));
+    }
     Ok(Draft {
-        partition: number(&json, "partition")?,
-        timestamp: number(&json, "timestamp")?,
-        key: bytes(&json, "key", key)?,
-        value: bytes(&json, "value", value)?,
+        partition: number(json, "partition")?,
+        timestamp: number(json, "timestamp")?,
+        key: bytes(json, "key", key)?,
+        value: bytes(json, "value", value)?,
         headers: headers(json.get("headers").unwrap_or(&Document::Null))?,
     })
 }
@@ -110,7 +131,12 @@ fn check_fields(json: &Document) -> Result<()> {
 
 fn number<T: TryFrom<i64>>(json: &Document, name: &str) -> Result<Option<T>> {
     let Some(given) = json.get(name).filter(|given| **given != Document::Null) else { return Ok(None) };
-    let number = given.as_i64().filter(|number| *number >= 0).and_then(|number| T::try_from(number).ok());
+    let time = || Some(chrono::DateTime::parse_from_rfc3339(given.as_str()?).ok()?.timestamp_millis());
+    let number = given
+        .as_i64()
+        .or_else(|| given.as_str()?.parse().ok())
+        .or_else(|| time().filter(|_| name == "timestamp"));
+    let number = number.filter(|number| *number >= 0).and_then(|number| T::try_from(number).ok());
     number.map(Some).ok_or_else(|| Fault::invalid(format!("{} is not a {name}", given.excerpt())))
 }
 
@@ -139,7 +165,9 @@ type Header = (Vec<u8>, Option<Vec<u8>>);
 fn headers(json: &Document) -> Result<Vec<Header>> {
     let text = &Encoder::Plain(Encoding::Text);
     let item = |item: &Document| {
-        let name = bytes(item, "name", text)?.ok_or_else(|| Fault::invalid("a header has no name"))?;
+        // rpk calls the name `key`.
+        let name = bytes(item, if item.get("key").is_some() { "key" } else { "name" }, text)?
+            .ok_or_else(|| Fault::invalid("a header has no name"))?;
         Ok((name, bytes(item, "value", text)?))
     };
     let member = |(name, value): &(String, Document)| Ok((name.clone().into(), encode(Some(value), text)?));
@@ -158,6 +186,10 @@ mod tests {
     use super::*;
 
     const TEXT: Encoder = Encoder::Plain(Encoding::Text);
+
+    fn read(line: &str, key: &Encoder, value: &Encoder) -> Result<Draft> {
+        super::read(&Document::parse_relaxed(line).map_err(Fault::invalid)?, key, value)
+    }
 
     #[tokio::test]
     async fn every_byte_is_read_back() {

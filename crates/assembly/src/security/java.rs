@@ -1,0 +1,63 @@
+//! Refuses options of Java that ask for a protection which Klamm cannot give.
+
+use std::collections::BTreeMap;
+
+use klamm_config::environment::text_variables;
+use klamm_config::jvm::{refused_options, system_property};
+use klamm_config::parse_properties;
+use klamm_config::settings::security::sasl::MechanismSettings;
+use klamm_security::sasl::SetupFault;
+
+const SECURITY_FILE: &str = "java.security.properties";
+/// Beginnings of the names in that file that ask for no protection.
+const HARMLESS: [&str; 4] = ["networkaddress.", "securerandom.", "keystore.type", "crypto.policy"];
+const ALLOWED_MODULES: &str = "org.apache.kafka.allowed.login.modules";
+const DISALLOWED_MODULES: &str = "org.apache.kafka.disallowed.login.modules";
+const ALLOWED_URLS: &str = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
+
+pub fn variables() -> BTreeMap<String, String> {
+    text_variables(std::env::vars_os())
+}
+
+/// Why the process must not start, one line each.
+pub fn refusals(variables: &BTreeMap<String, String>, uses_tls: bool) -> Vec<String> {
+    let file = system_property(variables, SECURITY_FILE).filter(|_| uses_tls);
+    let of_file =
+        file.and_then(|path| check_file(path.trim_start_matches('=').trim_start_matches("file:")).err());
+    let of_file = of_file.map(|why| format!("-D{SECURITY_FILE} is refused: {why}"));
+    refused_options(variables, uses_tls).into_iter().chain(of_file).collect()
+}
+
+fn check_file(path: &str) -> Result<(), String> {
+    let bytes = std::fs::read(path).map_err(|error| format!("cannot read {path}: {error}"))?;
+    let properties = parse_properties(&bytes).map_err(|fault| format!("{path}: {fault}"))?;
+    match properties.keys().find(|name| !HARMLESS.iter().any(|start| name.starts_with(start))) {
+        Some(name) => Err(format!(
+            "Klamm cannot apply {name} in {path}; remove it, and set ssl.enabled.protocols and ssl.cipher.suites"
+        )),
+        None => Ok(()),
+    }
+}
+
+/// Checks a mechanism of a listener against Kafka's lists of login modules and URLs. Without a list, all are allowed.
+pub fn check_mechanism(settings: &MechanismSettings) -> Result<(), SetupFault> {
+    let (variables, mechanism) = (variables(), settings.login.mechanism.as_str());
+    let module = match mechanism {
+        "PLAIN" => ".PlainLoginModule",
+        "OAUTHBEARER" => ".OAuthBearerLoginModule",
+        "GSSAPI" => ".Krb5LoginModule",
+        _ => ".ScramLoginModule",
+    };
+    let list = |name| system_property(&variables, name).map(|list| list.split(','));
+    let has_module = |name| list(name).map(|mut list| list.any(|it| it.ends_with(module)));
+    let url = settings.jwt.jwks_url.as_deref().filter(|_| mechanism == "OAUTHBEARER");
+    let lacks_url = list(ALLOWED_URLS).zip(url).is_some_and(|(mut list, url)| !list.any(|it| it == url));
+    let option = match has_module(ALLOWED_MODULES) {
+        Some(false) => ALLOWED_MODULES,
+        None if has_module(DISALLOWED_MODULES) == Some(true) => DISALLOWED_MODULES,
+        _ if lacks_url => ALLOWED_URLS,
+        _ => return Ok(()),
+    };
+    let cause = format!("it forbids the login module or the URL of mechanism {mechanism}");
+    Err(SetupFault::new(format!("-D{option}"), cause, "correct it, or disable the mechanism"))
+}
