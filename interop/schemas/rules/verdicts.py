@@ -45,6 +45,8 @@ class Registry:
         path = f"/compatibility/subjects/{subject}/versions/1?verbose=true"
         answer = self.call("POST", path, {"schemaType": kind, "schema": reader})
         assert answer["is_compatible"] or answer["messages"], answer
+        if not answer["is_compatible"] and answer["messages"][0].startswith(f"Invalid {kind} schema"):
+            raise Invalid(answer["messages"][0])
         return [] if answer["is_compatible"] else answer["messages"]
 
     def is_up(self) -> bool:

@@ -109,7 +109,10 @@ impl Entries {
         let unit: fn([u8; 2]) -> u16 = match self.reader.fill_buf().map_err(unreadable)? {
             [0xff, 0xfe, ..] => u16::from_le_bytes,
             [0xfe, 0xff, ..] => u16::from_be_bytes,
-            [0xef, 0xbb, 0xbf, ..] => return Ok(self.reader.consume(3)),
+            [0xef, 0xbb, 0xbf, ..] => {
+                self.reader.consume(3);
+                return Ok(());
+            }
             _ => return Ok(()),
         };
         let bytes = self.rest(Vec::new())?;

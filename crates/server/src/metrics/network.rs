@@ -231,8 +231,16 @@ pub fn write_listeners(text: &mut Text, admissions: &[Arc<Admission>]) {
     for listener in &listeners {
         family.add(&[("listener", &listener.name)], listener.connections);
     }
+    let name = format!("{NAME}_expired_connections_killed_count");
+    let mut family = text.gauge(&name, "Connections that were closed because their session had expired.");
+    for listener in &listeners {
+        family.add(
+            &[("listener", &listener.name)],
+            listener.unauthenticated[Unauthenticated::Expired as usize],
+        );
+    }
     type Of = fn(&ListenerMetrics) -> u64;
-    let totals: [(&str, &str, Of); 6] = [
+    let totals: [(&str, &str, Of); 5] = [
         ("connection_creation", "Opened connections.", |of| of.accepted),
         ("connection_close", "Closed connections.", |of| of.accepted - of.connections as u64),
         ("connection_refused", "Connections that were refused because of max.connections.per.ip.", |of| {
@@ -244,11 +252,6 @@ pub fn write_listeners(text: &mut Text, admissions: &[Arc<Admission>]) {
         ("failed_reauthentication", "Connections whose repeated SASL login has failed.", |of| {
             of.unauthenticated[Unauthenticated::FailedAgain as usize]
         }),
-        (
-            "expired_connections_killed",
-            "Connections that were closed because their session had expired.",
-            |of| of.unauthenticated[Unauthenticated::Expired as usize],
-        ),
     ];
     for (what, help, of) in totals {
         let name = format!("{NAME}_{what}");

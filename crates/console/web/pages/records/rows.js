@@ -34,7 +34,7 @@ export function preview(data, absent, marks) {
 function fieldColumn(title, index) {
   const cell = (/** @type {KafkaRecord} */ { columns }) => {
     const text = columns?.[index] ?? null;
-    return text === null ? h('span', { class: 'record-absent' }, 'none') : h('span', { class: 'record-field', title: text }, visibleText(text));
+    return h('span', { class: 'record-field', title: text }, text === null ? h('span', { class: 'record-absent' }, 'none') : visibleText(text));
   };
   return { title, cell };
 }
