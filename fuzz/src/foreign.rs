@@ -41,8 +41,10 @@ pub mod x509 {
     pub mod der;
     pub mod fault;
     pub mod host;
-    mod legacy_path;
     pub mod name;
+    mod name_constraints;
+    mod path;
+    mod policies;
     mod signature;
     pub mod time;
     pub mod trust;

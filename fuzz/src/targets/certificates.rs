@@ -63,7 +63,7 @@ fn chain(bytes: &[u8]) {
     bounded(memory_max(bytes.len()), || {
         for purpose in [Purpose::Client, Purpose::Server] {
             match trust.check(presented, others, purpose, UnixTime::since_unix_epoch(NOW)) {
-                Ok(trusted) => {
+                Ok((trusted, _)) => {
                     let mut known = KNOWN.iter().filter_map(|bytes| Certificate::parse(bytes));
                     assert!(known.any(|known| known.signed == trusted.signed), "no authority has signed it");
                 }

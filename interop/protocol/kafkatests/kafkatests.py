@@ -22,7 +22,8 @@ REPETITIONS = 2
 REPEATED_MAX = 60
 # Maximum number of tests that are printed in one list.
 PRINTED_MAX = 20
-JVM = ("-Xms768m", "-Xmx768m", "-XX:+UseSerialGC", "-XX:MetaspaceSize=256m", "-XX:TieredStopAtLevel=1",
+JVM = ("--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
+       "-Xms768m", "-Xmx768m", "-XX:+UseSerialGC", "-XX:MetaspaceSize=256m", "-XX:TieredStopAtLevel=1",
        "-XX:ReservedCodeCacheSize=160m")
 
 

@@ -75,6 +75,7 @@ struct TestService {
 
 impl Service for TestService {
     fn answer(&self, peer: &Peer, frame: Bytes) -> Answering {
+        self.stage.asked.fetch_add(1, Ordering::SeqCst);
         let kind = RequestKind::of(&frame);
         let (stage, file) = (self.stage.clone(), self.file.clone());
         let answering = async move {
@@ -346,6 +347,7 @@ impl Client {
     }
 
     /// The next response without its size.
+    #[track_caller]
     pub fn answer(&mut self) -> Vec<u8> {
         self.try_answer().expect("an answer")
     }
@@ -360,6 +362,7 @@ impl Client {
     }
 
     /// Asserts that the response is the request itself.
+    #[track_caller]
     pub fn expect_echo(&mut self, request: &[u8]) {
         let response = self.answer();
         assert!(response == request[4..], "received {} bytes for {} sent", response.len(), request.len() - 4);

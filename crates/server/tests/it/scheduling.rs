@@ -26,6 +26,8 @@ fn other_nodes_are_answered_while_clients_use_everything() {
     server.stage.until_begun(2);
     let mut waiting = waiting.map(|frame| (server.connect(), frame));
     waiting.iter_mut().for_each(|(client, frame)| client.send(frame));
+    // A request that is read but not yet given to the service would lose its connection when the memory is used up.
+    until("the service has all requests", || server.stage.asked.load(Ordering::SeqCst) == 4);
     // The memory of requests and responses is used up.
     let mut client = server.connect();
     let requests = Account::of_requests(&server.pools);

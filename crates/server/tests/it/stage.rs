@@ -18,6 +18,8 @@ struct Gate {
 /// What a test sees and steers while the server runs.
 #[derive(Default)]
 pub struct Stage {
+    /// Number of requests that the service has been given, including those that wait for a thread.
+    pub asked: AtomicUsize,
     gates: Mutex<SortedMap<i16, Gate>>,
     pub begun: AtomicUsize,
     /// Answered, given up or panicked.
