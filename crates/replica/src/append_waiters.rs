@@ -43,6 +43,11 @@ impl<T> AppendWaiters<T> {
         self.queue.drain(..).for_each(|(_, token)| released(token));
     }
 
+    /// Hands out everything, with the offsets that it waits for.
+    pub fn into_waiters(self) -> impl Iterator<Item = (i64, T)> {
+        self.queue.into_iter()
+    }
+
     /// Removes the waiters of a request that has given up; `required_offset` is the one given to `push`.
     /// Returns whether there was one.
     pub fn remove(&mut self, required_offset: i64, is_mine: impl Fn(&T) -> bool) -> bool {

@@ -183,6 +183,16 @@ impl<T> PartitionState<T> {
         }
     }
 
+    /// Removes the appends that wait for the ISR, so that they outlast this state.
+    pub fn take_replicated_appends(&mut self) -> AppendWaiters<T> {
+        std::mem::take(&mut self.replicated_appends)
+    }
+
+    /// Whether this replica leads, and the controller has not yet decided on its last proposal for the ISR.
+    pub fn has_pending_isr(&self) -> bool {
+        matches!(&self.role, Role::Leader(leader) if leader.isr().is_pending())
+    }
+
     /// Removes an append that has timed out.
     pub fn forget_append(&mut self, acks: Acks, required_offset: i64, is_mine: impl Fn(&T) -> bool) {
         if acks != Acks::All {

@@ -121,24 +121,28 @@ impl Node {
     }
 
     /// The copy takes the place of the log. No image is applied meanwhile.
-    fn swap(&self, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result<(), Failed> {
+    fn swap(&self, copy: Copy, now: Now, wakes: &mut Wakes) -> Result<(), Failed> {
         let (broker, source, target) = (&self.broker, copy.source.clone(), copy.target.clone());
+        let replicas = &broker.replicas;
         let pending_actions = broker.metadata.loader.between_steps(|| {
-            broker.replicas.fetchers.forget(source.id);
-            source.hand_over(wakes);
+            replicas.moves.begin_swap();
+            source.hold_appends();
+            // Completes the appends that wait only for this broker.
             self.settle_in(&source.directory, now);
-            for _ in 0..LAST_STEPS {
-                match copy.step(now)? {
-                    Copied::Bytes(_) => {}
-                    Copied::All => return self.replace(copy, now, wakes),
-                    Copied::Diverged | Copied::Refused => break,
+            let waiting = source.hand_over(wakes);
+            let pending_actions = match waiting {
+                Some(_) => self.copy_rest(copy, now, wakes),
+                None => {
+                    replicas.moves.copies.lock().insert(source.id, copy);
+                    Ok(PendingActions::default())
                 }
-            }
-            // The partition gets its role back, and copying continues.
-            broker.replicas.moves.copies.lock().insert(source.id, copy);
-            Ok(self.take_role(&source, now, wakes))
-        });
-        let pending_actions = pending_actions.inspect_err(|_| drop(self.take_role(&source, now, wakes)))?;
+            };
+            let pending_actions = pending_actions.inspect_err(|_| drop(self.take_role(&source, now, wakes)));
+            let current = replicas.partitions.by_id(source.topic_id(), source.id.partition);
+            current.as_ref().unwrap_or(&source).resume(waiting.unwrap_or_default(), wakes);
+            replicas.moves.end_swap(wakes);
+            pending_actions
+        })?;
         self.deal_with(pending_actions, now, wakes);
         broker.replicas.update_coordinators(wakes);
         let partitions = broker.replicas.partitions.all();
@@ -146,6 +150,23 @@ impl Node {
             checkpoints::rewrite(&directory, &partitions).map_err(|fault| (directory, fault))?;
         }
         Ok(())
+    }
+
+    /// Copies the last records of a partition that has no role, and replaces it.
+    fn copy_rest(&self, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
+        let (replicas, source) = (&self.broker.replicas, copy.source.clone());
+        replicas.fetchers.forget(source.id);
+        self.settle_in(&source.directory, now);
+        for _ in 0..LAST_STEPS {
+            match copy.step(now)? {
+                Copied::Bytes(_) => {}
+                Copied::All => return self.replace(copy, now, wakes),
+                Copied::Diverged | Copied::Refused => break,
+            }
+        }
+        // The partition gets its role back, and copying continues.
+        replicas.moves.copies.lock().insert(source.id, copy);
+        Ok(self.take_role(&source, now, wakes))
     }
 
     fn replace(&self, copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
@@ -156,6 +177,7 @@ impl Node {
         let moved =
             Partition::new(topic, source.id, target, broker.common.node_id, config, log, high_watermark);
         let moved = Arc::new(moved);
+        moved.hold_appends();
         broker.replicas.partitions.replace(moved.clone());
         broker.replicas.moves.done(source.id);
         let unique = random_uuid(&mut broker.common.host.rng.clone());

@@ -67,6 +67,8 @@ pub(super) struct State {
     pub keeps_segments: bool,
     /// The topic is gone; the log's directory has been given up.
     pub deleted: bool,
+    /// The log is being exchanged for its copy in another directory, and appends of clients wait.
+    pub holds_appends: bool,
     /// Set while fetches of followers skip the partition.
     pub watch: Option<Box<Watch>>,
     pub repair: Repair,
@@ -352,6 +354,7 @@ impl State {
             recovery_bound: None,
             keeps_segments: false,
             deleted: false,
+            holds_appends: false,
             watch: None,
             repair: Repair::None,
             space: LackOfSpace::default(),

@@ -103,10 +103,11 @@ pub async fn handle(
                 append.confirmed = Box::pin(transaction.confirm(&append)).await;
             }
             append.append_all(acks);
-            append.append_slow(acks).await;
+            let timeout = context.now.mono.plus_ms(request.timeout_ms.into());
+            append.append_slow(acks, timeout).await;
             append.settle();
             replicas.partitions.bound_producers_at_once();
-            append.wait(acks, context.now.mono.plus_ms(request.timeout_ms.into()), doubt_ends).await;
+            append.wait(acks, timeout, doubt_ends).await;
         }
     }
     append.add_current_leaders();
@@ -191,7 +192,7 @@ impl<'a> Appending<'a> {
     }
 
     /// Appends the slow batches. Later Produce requests of the connection wait for them.
-    async fn append_slow(&mut self, acks: Acks) {
+    async fn append_slow(&mut self, acks: Acks, timeout: Mono) {
         if self.slow.is_empty() {
             return;
         }
@@ -199,10 +200,10 @@ impl<'a> Appending<'a> {
         let mut validator = SlowBatchValidator::new(self.replicas, self.context, self.is_zstd_allowed());
         for slow in std::mem::take(&mut self.slow) {
             let ready = Box::pin(validator.examine(&slow)).await;
-            let Slow { topic, partition, target, records, transaction } = slow;
+            let Slow { topic, partition, mut target, records, transaction } = slow;
             let sleeper = self.sleeper();
             let append = self.append_of(acks, records, transaction, &sleeper);
-            let landed = ready.and_then(|ready| target.append_ready(ready, &append));
+            let landed = Box::pin(slow::append(self.replicas, &mut target, ready, &append, timeout)).await;
             if let Some(error) = landed.as_ref().err().and_then(AppendFailure::error_of_partition) {
                 self.note_refused(topic, partition, &append.records, error);
             }
@@ -247,7 +248,7 @@ impl<'a> Appending<'a> {
             false => target.append(&append, budget, scratch),
         };
         match landed {
-            Err(AppendFailure::Slow | AppendFailure::UndecidedIds(_)) => {
+            Err(AppendFailure::Slow | AppendFailure::Held | AppendFailure::UndecidedIds(_)) => {
                 self.slow_partitions.insert(target.id);
                 let records = unpinned(append.records);
                 self.slow.push(Slow { topic, partition, target, records, transaction });

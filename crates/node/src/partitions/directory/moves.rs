@@ -4,6 +4,7 @@
 //! AlterReplicaLogDirs ─► wanted ─► storage thread: the copy follows the log ─► no role for some milliseconds
 //!   ─► the copy gets the partition's name ─► a new Partition takes its role ─► the old directory is deleted
 //! ```
+//! Produce requests wait while the partition has no role, and those that wait for the ISR continue with the new one.
 //! A restart begins the copy again. When a process ends between the last two steps, both directories have the partition's
 //! name and its records; the next start takes the one in the directory that the metadata names.
 
@@ -17,6 +18,7 @@ use klamm_replica::Throttle;
 
 use crate::partitions::directory::moving::Copy;
 use crate::partitions::{Directory, Partition};
+use crate::waiting::gather::{Gather, Wakes};
 
 /// A move that is not complete.
 #[derive(Clone)]
@@ -33,6 +35,8 @@ pub struct Moves {
     pub(crate) copies: Mutex<SortedMap<TopicIdPartition, Copy>>,
     /// Directories of moves that an earlier process has begun.
     left: Mutex<Vec<(Arc<Directory>, PartitionDir)>>,
+    /// While a copy takes the place of a log: the requests that wait for that.
+    swap: Mutex<Option<Vec<Arc<Gather>>>>,
     pub(crate) throttle: Mutex<Throttle>,
     /// The partition of the last step: the next one is that of another.
     last: Mutex<Option<TopicIdPartition>>,
@@ -47,6 +51,7 @@ impl Default for Moves {
             wanted: Mutex::default(),
             copies: Mutex::default(),
             left: Mutex::default(),
+            swap: Mutex::default(),
             throttle: Mutex::default(),
             last: Mutex::default(),
             next_due: AtomicU64::new(Mono::NEVER.0),
@@ -92,6 +97,21 @@ impl Moves {
 
     pub fn done(&self, id: TopicIdPartition) {
         self.wanted.lock().remove(&id);
+    }
+
+    /// A copy begins to take the place of a log.
+    pub fn begin_swap(&self) {
+        *self.swap.lock() = Some(Vec::new());
+    }
+
+    /// Lets [`Moves::end_swap`] count `request` down. False if the swap has ended already.
+    pub fn wait_for_swap(&self, request: &Arc<Gather>) -> bool {
+        self.swap.lock().as_mut().map(|waiting| waiting.push(request.clone())).is_some()
+    }
+
+    pub fn end_swap(&self, wakes: &mut Wakes) {
+        let waiting = self.swap.lock().take();
+        waiting.into_iter().flatten().for_each(|request| request.arrived(1, wakes));
     }
 
     /// The start has found the directory of a move that was not complete.

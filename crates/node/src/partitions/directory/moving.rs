@@ -9,9 +9,11 @@ use klamm_log::{
     AppendContext, AppendOrigin, Appended, DiskFault, DiskOp, Log, LogFault, OpenLog, ReadError, Writer,
 };
 
+use klamm_replica::{Acks, AppendWaiters};
+
 use crate::partitions::follower::batches_of;
 use crate::partitions::partition::tell;
-use crate::partitions::{Claim, Directory, Partition, log_config};
+use crate::partitions::{Claim, Directory, Partition, WaitingRequest, log_config};
 use crate::waiting::gather::Wakes;
 
 /// Maximum bytes that one step copies.
@@ -25,13 +27,15 @@ pub struct Copy {
     writer: Writer<()>,
     /// Those of the source's log when the copy began.
     truncations: u64,
+    /// The last step has copied all that was written when it began.
+    has_caught_up: bool,
 }
 
 /// Result of [`Copy::step`].
 #[derive(Debug)]
 pub enum Copied {
     Bytes(usize),
-    /// The copy has everything that is written.
+    /// The copy has everything that was written when the step began.
     All,
     /// The source was truncated, so the copy must begin again.
     Diverged,
@@ -39,9 +43,10 @@ pub enum Copied {
     Refused,
 }
 
-/// Whether the next step from `source` to `target` must wait, because one is slow or the target is nearly full.
+/// Whether the next step from `source` to `target` must wait, because one is slow, the target is nearly full, or
+/// the ISR is changing.
 pub fn must_wait(source: &Partition, target: &Directory, now: Mono) -> bool {
-    if target.is_slow(now) || source.directory.is_slow(now) {
+    if target.is_slow(now) || source.directory.is_slow(now) || source.lock().replica.has_pending_isr() {
         return true;
     }
     target.measure();
@@ -69,7 +74,7 @@ impl Copy {
         };
         let truncations = source.lock().log.truncations();
         let log = target.log_dir.create_future_log(source.name(), source.topic_id(), unique, open)?;
-        Ok(Copy { source, target, log, writer: Writer::new(), truncations })
+        Ok(Copy { source, target, log, writer: Writer::new(), truncations, has_caught_up: false })
     }
 
     /// End and size of the copy.
@@ -90,6 +95,8 @@ impl Copy {
             old.and_then(|old| old.remove()).map_err(of_target)?;
             return Ok(Copied::Bytes(0));
         }
+        let written = self.source.lock().log.ends().written.offset;
+        let had_caught_up = std::mem::take(&mut self.has_caught_up);
         let records = self.source.read_to_copy(end);
         if self.source.lock().log.truncations() != self.truncations {
             return Ok(Copied::Diverged);
@@ -129,7 +136,9 @@ impl Copy {
                 return Err((self.target.clone(), fault));
             }
         }
-        Ok(Copied::Bytes(bytes))
+        // A busy partition has new records at every step.
+        self.has_caught_up = self.log.ends().assigned.offset >= written;
+        Ok(if had_caught_up && self.has_caught_up { Copied::All } else { Copied::Bytes(bytes) })
     }
 
     /// Syncs the copy and gives it the partition's name. The source takes no more records.
@@ -153,12 +162,40 @@ impl Copy {
 }
 
 impl Partition {
-    /// Ends this partition's role: its log is complete in another directory soon. Requests get NOT_LEADER_OR_FOLLOWER, and
-    /// clients repeat them.
-    pub fn hand_over(&self, wakes: &mut Wakes) {
+    /// Makes appends of clients wait until [`Partition::resume`] is called, here or on the partition that replaces this one.
+    pub fn hold_appends(&self) {
+        self.lock().holds_appends = true;
+    }
+
+    /// Ends this partition's role, because its log is complete in another directory soon. Returns the appends that wait for
+    /// the ISR; other waiting requests get NOT_LEADER_OR_FOLLOWER.
+    ///
+    /// Does nothing while the controller decides on the ISR: the next leader would not wait for a replica that joins.
+    pub fn hand_over(&self, wakes: &mut Wakes) -> Option<AppendWaiters<WaitingRequest>> {
         let mut state = self.lock();
+        if state.replica.has_pending_isr() {
+            return None;
+        }
+        // The coordinator of an internal partition is loaded again, and fails its own requests.
+        let waiting = match self.is_internal {
+            true => AppendWaiters::default(),
+            false => state.replica.take_replicated_appends(),
+        };
         state.replica.resign(ErrorCode::NotLeaderOrFollower, |released| tell(released, wakes));
         state.check_watch(wakes);
+        Some(waiting)
+    }
+
+    /// Takes appends again, and continues those of [`Partition::hand_over`]. The leader epoch must be the same as then.
+    pub fn resume(&self, waiting: AppendWaiters<WaitingRequest>, wakes: &mut Wakes) {
+        let mut state = self.lock();
+        state.holds_appends = false;
+        for (required_offset, request) in waiting.into_waiters() {
+            match state.replica.append_outcome(Acks::All, required_offset) {
+                Some(error) => request.gather.ended(request.part, error, wakes),
+                None => state.replica.wait_for_append(Acks::All, required_offset, request),
+            }
+        }
     }
 
     /// The next whole batches from `offset` on; `None` at the written end. An error without a fault: the records are no
@@ -188,9 +225,12 @@ mod tests {
     use klamm_log::disk::sim::SimDisk;
     use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
+    use klamm_replica::LeaderTerm;
+
     use super::*;
     use crate::partitions::TransactionCheck;
     use crate::partitions::test_partition::{NOW, lead, partition, settings, write};
+    use crate::waiting::gather::Gather;
 
     fn append(partition: &Arc<Partition>, value: &[u8]) {
         let mut builder = BatchBuilder::new(BatchOptions::default());
@@ -222,6 +262,38 @@ mod tests {
         source.lock().log.truncate_to(1, NOW.wall_ms).expect("a good disk");
         append(&source, b"c");
         assert!(matches!(copy.step(NOW), Ok(Copied::Diverged)));
+    }
+
+    #[test]
+    fn the_copy_of_a_busy_partition_catches_up() {
+        let source = partition("t", settings().topic_defaults);
+        append(&source, b"a");
+        let mut copy = copy(&source);
+        assert!(matches!(copy.step(NOW), Ok(Copied::Bytes(1..))));
+        append(&source, b"b");
+        assert!(matches!(copy.step(NOW), Ok(Copied::All)));
+        assert_eq!(copy.progress().0, 2);
+    }
+
+    #[test]
+    fn an_append_that_waits_for_the_isr_outlasts_the_swap() {
+        let lead = |partition: &Partition, isr: &[i32], partition_epoch| {
+            let term =
+                LeaderTerm { leader_epoch: 1, partition_epoch, replicas: vec![1, 2], isr: isr.to_vec() };
+            partition.lead(term, NOW.mono, &mut Wakes::default());
+        };
+        let [old, new] = [0, 1].map(|_| {
+            let partition = partition("t", settings().topic_defaults);
+            lead(&partition, &[1, 2], 1);
+            append(&partition, b"a");
+            partition
+        });
+        let (gather, wakes) = (Gather::new(1), &mut Wakes::default());
+        old.lock().replica.wait_for_append(Acks::All, 1, WaitingRequest { gather: gather.clone(), part: 0 });
+        new.resume(old.hand_over(wakes).expect("the ISR is not changing"), wakes);
+        assert!(!gather.is_complete());
+        lead(&new, &[1], 2);
+        assert_eq!((gather.is_complete(), gather.take_failed()), (true, vec![]));
     }
 
     #[test]

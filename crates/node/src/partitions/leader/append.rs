@@ -51,7 +51,7 @@ pub struct BatchLimits {
 }
 
 /// A validated batch in the form that the topic needs.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Ready {
     header: BatchHeader,
     batch: Bytes,
@@ -84,6 +84,8 @@ pub enum AppendFailure {
     TooLargeToRewrite { bytes: u64, log_start_offset: i64 },
     /// Validation needs more than the [`ThreadBudget`] that is left: [`Partition::examine`] is slow work.
     Slow,
+    /// The log is being exchanged for its copy in another directory. The batch must wait for that.
+    Held,
     /// The registry must be asked for these schema ids, and the batch examined again.
     UndecidedIds(Vec<i32>),
     /// The registry has not answered.
@@ -243,6 +245,9 @@ impl Partition {
         let mut state = self.lock();
         let log_start_offset = state.log.ends().log_start;
         let failure = |error| AppendFailure::Code { error, log_start_offset };
+        if state.holds_appends {
+            return Err(AppendFailure::Held);
+        }
         if state.deleted {
             return Err(failure(ErrorCode::UnknownTopicOrPartition));
         }

@@ -33,7 +33,7 @@ pub fn respond(
             response.error_message =
                 Some(format!("the batch has {bytes} bytes decompressed, more than {REWRITTEN_MAX}"));
         }
-        AppendFailure::Slow | AppendFailure::UndecidedIds(_) => {
+        AppendFailure::Slow | AppendFailure::Held | AppendFailure::UndecidedIds(_) => {
             unreachable!("a slow batch has no result yet")
         }
         AppendFailure::RegistryUnavailable { id, why } => {

@@ -1,9 +1,10 @@
-//! Batches that are appended later than the others: their validation is slow work, or needs the Schema Registry.
+//! Batches that are appended later than the others: their validation is slow work or needs the Schema Registry, or
+//! their partition is changing its log directory.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::SortedMap;
+use klamm_base::{ErrorCode, Mono, SortedMap};
 use klamm_records::Scratch;
 use klamm_wire::ApiKey;
 
@@ -11,7 +12,8 @@ use crate::broker::ReplicaManager;
 use crate::host::request::RequestContext;
 use crate::partitions::leader::append::Ready;
 use crate::partitions::leader::schema_ids::KnownSchemas;
-use crate::partitions::{AppendFailure, Partition, TransactionCheck};
+use crate::partitions::{Append, AppendFailure, AppendResult, Partition, TransactionCheck};
+use crate::waiting::gather::Gather;
 use crate::waiting::schema_lookups::{Answer, Asker};
 
 /// A batch that is validated as slow work, and its place in the response.
@@ -84,6 +86,35 @@ impl<'a> SlowBatchValidator<'a> {
         self.unavailable = answer.as_ref().err().cloned();
         answer.map_err(|why| AppendFailure::RegistryUnavailable { id, why })
     }
+}
+
+/// Appends a batch that was examined. If `target` changes its log directory meanwhile, the batch waits until `timeout`, and
+/// `target` becomes the partition in the new directory.
+pub async fn append(
+    replicas: &ReplicaManager,
+    target: &mut Arc<Partition>,
+    ready: Result<Ready, AppendFailure>,
+    append: &Append<'_>,
+    timeout: Mono,
+) -> Result<AppendResult, AppendFailure> {
+    let ready = ready?;
+    loop {
+        match target.append_ready(ready.clone(), append) {
+            Err(AppendFailure::Held) => {}
+            landed => return landed,
+        }
+        let swapped = Gather::new(1);
+        if replicas.moves.wait_for_swap(&swapped) {
+            let _deadline = replicas.common.host.timers.arm(timeout, swapped.clone());
+            swapped.wait().await;
+            if !swapped.is_complete() {
+                break;
+            }
+        }
+        let Some(moved) = replicas.partitions.by_id(target.topic_id(), target.id.partition) else { break };
+        *target = moved;
+    }
+    Err(AppendFailure::Code { error: ErrorCode::NotLeaderOrFollower, log_start_offset: -1 })
 }
 
 /// Copies small records that may wait for long, so that they do not keep the receive buffer in memory.
