@@ -26,6 +26,7 @@ pub struct Options {
     pub registry: Option<RegistryAccess>,
     /// `None` if the console serves every client as the user ANONYMOUS.
     pub logins: Option<Logins>,
+    pub accounts: Arc<dyn Accounts>,
     /// Creates the generator of session keys, which must be unpredictable.
     pub rng: fn() -> Box<dyn Rng>,
 }
@@ -45,7 +46,6 @@ pub struct RegistryAccess {
 /// How users log in.
 pub struct Logins {
     pub mechanisms: Vec<Mechanism>,
-    pub accounts: Arc<dyn Accounts>,
 }
 
 /// The users of the cluster. The methods may block.

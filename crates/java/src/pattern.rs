@@ -14,11 +14,12 @@ pub fn is_java_pattern(text: &str) -> bool {
 }
 
 /// Java's expression in the syntax of Rust's engines, which lack `\Q` and `\E`, and whose `\w`, `\d`, `\s` and `\p{Alpha}` also match
-/// characters outside ASCII.
+/// characters outside ASCII, and whose `.` matches more line terminators.
 pub fn in_rust_syntax(text: &str) -> String {
     let (mut translated, mut rest) = (String::with_capacity(text.len()), text);
+    let mut dots = Dots { has_flags: has_flags_for_dots(text), classes: 0 };
     while let Some((before, escape)) = rest.split_once('\\') {
-        translated.push_str(before);
+        dots.translate(before, &mut translated);
         let escaped;
         (escaped, rest) = escape.split_at(escape.chars().next().map_or(0, char::len_utf8));
         match escaped {
@@ -40,7 +41,44 @@ pub fn in_rust_syntax(text: &str) -> String {
             _ => translated.extend(["\\", escaped]),
         }
     }
-    translated + rest
+    dots.translate(rest, &mut translated);
+    translated
+}
+
+/// Whether an expression has the flag `s` or `d`, with which `.` is the same in Rust's engines.
+fn has_flags_for_dots(text: &str) -> bool {
+    let mut flags =
+        text.split("(?").skip(1).flat_map(|rest| rest.chars().take_while(char::is_ascii_alphabetic));
+    flags.any(|flag| matches!(flag, 's' | 'd'))
+}
+
+/// Translates `.` in the parts of an expression that are not escaped.
+struct Dots {
+    has_flags: bool,
+    /// Number of open character classes.
+    classes: usize,
+}
+
+impl Dots {
+    fn translate(&mut self, text: &str, translated: &mut String) {
+        for c in text.chars() {
+            match c {
+                '.' if self.classes == 0 && !self.has_flags => {
+                    translated.push_str(r"[^\n\r\x{85}\x{2028}\x{2029}]");
+                    continue;
+                }
+                '[' => self.classes += 1,
+                // As the first character of a class, `]` is a literal.
+                ']' if translated
+                    .trim_end_matches('^')
+                    .strip_suffix('[')
+                    .is_some_and(|it| !it.ends_with('\\')) => {}
+                ']' => self.classes = self.classes.saturating_sub(1),
+                _ => {}
+            }
+            translated.push(c);
+        }
+    }
 }
 
 /// The name in lower case of a class such as `{Alnum}`, which has only ASCII in Java, and the text after it.

@@ -57,6 +57,32 @@ fn a_console_without_logins_is_a_choice_with_a_warning_and_changes_are_another()
     }
 }
 
+/// All addresses of 127.0.0.0/8 are loopback only on Linux.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_console_without_logins_does_not_lend_its_address() {
+    let dev = Dev::start(&[
+        "--override",
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "--override",
+        "allow.everyone.if.no.acl.found=true",
+    ]);
+    let acl = [
+        "kafka-acls",
+        "--add",
+        "--deny-principal",
+        "User:ANONYMOUS",
+        "--deny-host",
+        "127.0.0.2",
+        "--topic",
+        "a",
+    ];
+    dev.tool(&acl, "");
+    let status = |last: u8| dev.anonymous().sent_from([127, 0, 0, last].into()).get("/topics").status;
+    eventually("the address is refused", || status(2) == 403);
+    assert_eq!(status(1), 200);
+}
+
 #[test]
 fn a_console_must_not_admit_more_clients_than_the_broker() {
     let line = refusal(&[&DEV[..], &["--override", "klamm.console.listener=http://0.0.0.0:0"]].concat());

@@ -15,10 +15,9 @@ use klamm_client_core::Address;
 use klamm_config::Settings;
 use klamm_config::settings::{ConsoleSettings, Endpoint, HttpListener, RegistrySettings};
 use klamm_console::{ClusterAccess, Console, Logins, Options, RegistryAccess};
-use klamm_node::{Node, Services};
+use klamm_node::Services;
 use klamm_security::sasl::Mechanism;
 use klamm_server::OsRng;
-use klamm_server::clock::Clock;
 use klamm_server::listener::{bind, machine_name};
 use klamm_server::logging;
 use klamm_server::metrics::Observed;
@@ -82,7 +81,13 @@ impl BoundConsole {
                 tls: security.connector_of(&endpoint.name),
             },
             registry: registry(settings, security, &endpoint),
-            logins: logins(&endpoint, security, (node, clock))?,
+            logins: logins(&endpoint, security)?,
+            accounts: Arc::new(NodeAccounts(LocalBroker {
+                node: node.clone(),
+                clock,
+                listener_name: endpoint.name.as_str().into(),
+                sasl: security.sasl().listener(&endpoint.name),
+            })),
             rng: || Box::new(OsRng),
         };
         announce(&options);
@@ -117,7 +122,6 @@ fn registry(settings: &Settings, security: &NodeSecurity, broker: &Endpoint) -> 
 fn logins(
     Endpoint { name, protocol, .. }: &Endpoint,
     security: &NodeSecurity,
-    (node, clock): (&Arc<Node>, Clock),
 ) -> Result<Option<Logins>, ServerFault> {
     if !protocol.uses_sasl() {
         return Ok(None);
@@ -131,8 +135,7 @@ fn logins(
              enable one, or {OTHER_LISTENER}"
         )));
     }
-    let broker = LocalBroker { node: node.clone(), clock, listener_name: name.as_str().into(), sasl };
-    Ok(Some(Logins { mechanisms, accounts: Arc::new(NodeAccounts(broker)) }))
+    Ok(Some(Logins { mechanisms }))
 }
 
 fn announce(Options { listener, settings, .. }: &Options) {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use klamm_client_core::{Address, ClusterOptions};
 use klamm_config::Settings;
 use klamm_config::settings::RegistrySettings;
+use klamm_config::settings::SecurityProtocol;
 use klamm_config::settings::security::tls::ClientAuth;
 use klamm_node::Node;
 use klamm_registry::{AccessOptions, Authority, CLIENT_ID_PREFIX, ClusterAccess, Handle, Options, Registry};
@@ -112,22 +113,25 @@ fn access(settings: &Settings, security: &NodeSecurity, (node, clock): (Arc<Node
     AccessOptions {
         mechanisms: names.filter_map(|name| Mechanism::from_name(&name)).collect(),
         allows_anonymous: sasl.is_none() || settings.registry.allows_anonymous,
+        needs_certificates: settings.registry.uses_tls()
+            && needs_certificates(settings, NAME, settings.registry.protocol(&settings.listeners)),
         applies_acls: settings.registry.applies_acls && settings.security.authorization.is_enabled,
         user_of_certificate: Box::new(move |name| tls.as_ref()?.user_of(name)),
         authority: Authority::Broker(Arc::new(LocalBroker { node, clock, listener_name: NAME.into(), sasl })),
     }
 }
 
+fn needs_certificates(settings: &Settings, listener: &str, protocol: SecurityProtocol) -> bool {
+    let tls = settings.security.tls.of_listener(listener, protocol);
+    tls.is_ok_and(|tls| tls.options.client_auth == ClientAuth::Required)
+}
+
 fn warn_of_access(settings: &Settings, access: &AccessOptions) {
-    let needs_certificates = |name: &str, protocol| {
-        let tls = settings.security.tls.of_listener(name, protocol);
-        tls.is_ok_and(|tls| tls.options.client_auth == ClientAuth::Required)
-    };
     let has_http = settings.registry.listeners.iter().any(|listener| !listener.is_https);
-    let is_open = access.allows_anonymous
-        && (has_http || !needs_certificates(NAME, settings.registry.protocol(&settings.listeners)));
+    let is_open = access.allows_anonymous && (has_http || !access.needs_certificates);
     let authenticates = settings.listeners.broker.iter().any(|it| {
-        it.protocol.uses_sasl() || (it.protocol.uses_tls() && needs_certificates(&it.name, it.protocol))
+        it.protocol.uses_sasl()
+            || (it.protocol.uses_tls() && needs_certificates(settings, &it.name, it.protocol))
     });
     if is_open && authenticates {
         warn!(

@@ -57,7 +57,11 @@ const HARMLESS_PLUG_INS: [&str; 2] = [
 const PROTECTIONS: [(&str, &[&str], &str); 8] = [
     ("authentication.roles", &["*", "**"], "remove it, and give the users ACLs"),
     ("confluent.schema.registry.auth", &[], "remove it, and give the users ACLs"),
-    ("oauthbearer.", &[], "remove it, and set authentication.sasl.mechanisms=OAUTHBEARER"),
+    (
+        "oauthbearer.",
+        &[],
+        "remove it, and set authentication.method=BEARER and authentication.sasl.mechanisms=OAUTHBEARER",
+    ),
     ("listener.name.", &[], "write it without the prefix"),
     ("ssl.crl", &[], "remove it, and use -Dcom.sun.net.ssl.checkRevocation"),
     (
@@ -187,7 +191,9 @@ impl File<'_> {
 
     pub fn access(&self, settings: &RegistrySettings, security: &Security) -> Result<AccessOptions, String> {
         let mechanisms = self.mechanisms(security)?;
-        let has_certificates = settings.uses_tls() && self.tls_options()?.client_auth != ClientAuth::None;
+        let client_auth =
+            if settings.uses_tls() { self.tls_options()?.client_auth } else { ClientAuth::None };
+        let has_certificates = client_auth != ClientAuth::None;
         let rules = PrincipalRules::parse(self.text("ssl.principal.mapping.rules").unwrap_or("DEFAULT"));
         let rules = rules.map_err(|fault| fault.to_string())?;
         let policy = Policy {
@@ -200,6 +206,7 @@ impl File<'_> {
         Ok(AccessOptions {
             allows_anonymous: mechanisms.is_empty() || settings.allows_anonymous,
             applies_acls: settings.applies_acls && (has_certificates || !mechanisms.is_empty()),
+            needs_certificates: client_auth == ClientAuth::Required,
             mechanisms,
             user_of_certificate: Box::new(move |name| rules.principal_of(name)),
             authority: Authority::Cluster {
@@ -211,6 +218,11 @@ impl File<'_> {
 
     fn mechanisms(&self, security: &Security) -> Result<Vec<Mechanism>, String> {
         match self.text(METHOD).unwrap_or("NONE").to_ascii_uppercase().as_str() {
+            "NONE" if self.text(MECHANISMS).is_some() => {
+                return Err(format!(
+                    "{MECHANISMS} has no effect without {METHOD}; set that to BASIC or BEARER"
+                ));
+            }
             "NONE" => return Ok(Vec::new()),
             "BASIC" | "BEARER" if security.protocol().starts_with("SASL") => {}
             "BASIC" | "BEARER" => {
@@ -284,7 +296,12 @@ mod tests {
             fault(&format!("resource.extension.class={}\nauthentication.roles=**", HARMLESS_PLUG_INS[0])),
             ""
         );
-        for line in ["authentication.roles=admin", "ssl.client.auth=true", "inter.instance.protocol=https"] {
+        for line in [
+            "authentication.roles=admin",
+            "authentication.sasl.mechanisms=OAUTHBEARER",
+            "ssl.client.auth=true",
+            "inter.instance.protocol=https",
+        ] {
             assert!(fault(line).starts_with(line.split('=').next().unwrap()), "{line}");
         }
     }

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use klamm_config::environment::text_variables;
-use klamm_config::jvm::{refused_options, system_property};
+use klamm_config::jvm::{refused_options, system_property, system_property_or_empty};
 use klamm_config::parse_properties;
-use klamm_config::settings::security::sasl::MechanismSettings;
 use klamm_security::sasl::SetupFault;
 
 const SECURITY_FILE: &str = "java.security.properties";
@@ -39,18 +38,19 @@ fn check_file(path: &str) -> Result<(), String> {
     }
 }
 
-/// Checks a mechanism of a listener against Kafka's lists of login modules and URLs. Without a list, all are allowed.
-pub fn check_mechanism(settings: &MechanismSettings) -> Result<(), SetupFault> {
-    let (variables, mechanism) = (variables(), settings.login.mechanism.as_str());
+/// Checks a mechanism, and the URL that it uses if it is OAUTHBEARER, against Kafka's lists of login modules and URLs. Without
+/// a list, all are allowed.
+pub fn check_mechanism(mechanism: &str, url: Option<&str>) -> Result<(), SetupFault> {
+    let variables = variables();
     let module = match mechanism {
         "PLAIN" => ".PlainLoginModule",
         "OAUTHBEARER" => ".OAuthBearerLoginModule",
         "GSSAPI" => ".Krb5LoginModule",
         _ => ".ScramLoginModule",
     };
-    let list = |name| system_property(&variables, name).map(|list| list.split(','));
+    let list = |name| system_property_or_empty(&variables, name).map(|list| list.split(','));
     let has_module = |name| list(name).map(|mut list| list.any(|it| it.ends_with(module)));
-    let url = settings.jwt.jwks_url.as_deref().filter(|_| mechanism == "OAUTHBEARER");
+    let url = url.filter(|_| mechanism == "OAUTHBEARER");
     let lacks_url = list(ALLOWED_URLS).zip(url).is_some_and(|(mut list, url)| !list.any(|it| it == url));
     let option = match has_module(ALLOWED_MODULES) {
         Some(false) => ALLOWED_MODULES,

@@ -73,7 +73,9 @@ impl Sasl {
     }
 
     fn add_listener(&mut self, settings: ListenerSaslSettings) -> Result<(), SaslFault> {
-        settings.mechanisms.iter().try_for_each(java::check_mechanism)?;
+        for mechanism in &settings.mechanisms {
+            java::check_mechanism(&mechanism.login.mechanism, mechanism.jwt.jwks_url.as_deref())?;
+        }
         let issuers = &mut self.issuers;
         let mut key_source = |endpoint: KeyEndpoint| -> Arc<dyn KeySource> {
             let known = issuers.iter().find(|issuer| *issuer.endpoint() == endpoint).cloned();
@@ -94,6 +96,7 @@ impl Sasl {
     /// `setting` names the mechanism. All nodes have the same listeners, so this node must accept its own login.
     fn login(&self, login: Option<LoginSettings>, setting: &str) -> Result<Option<Login>, SaslFault> {
         let Some(login) = login else { return Ok(None) };
+        java::check_mechanism(&login.mechanism, login.token_request.url.as_deref())?;
         let name = login.listener.as_deref().unwrap_or_default().to_uppercase();
         if let Some((_, listener)) = self.listeners.get(&name)
             && !listener.mechanism_names().contains(&login.mechanism)

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{system_properties, system_property};
+use super::{system_properties, system_property, system_property_or_empty};
 use crate::settings::security::tls::{Password, StoreSource, TrustStore};
 
 const TRUST_STORE: &str = "javax.net.ssl.trustStore";
@@ -68,7 +68,9 @@ const EFFECTS: &[(&str, Effect)] = &[
     ),
     ("java.security.", Effect::Ignored),
     ("sun.security.", Effect::Ignored),
-    ("org.apache.kafka.sasl.oauthbearer.allowed.", Effect::Applied),
+    ("org.apache.kafka.sasl.oauthbearer.allowed.urls", Effect::Applied),
+    // It lists the files of client assertions, with which no node starts.
+    ("org.apache.kafka.sasl.oauthbearer.allowed.", Effect::Ignored),
     ("org.apache.kafka.allowed.login.modules", Effect::Applied),
     ("org.apache.kafka.disallowed.login.modules", Effect::Applied),
     (
@@ -79,6 +81,8 @@ const EFFECTS: &[(&str, Effect)] = &[
     ("http.proxyPort", Effect::Applied),
     ("https.proxyHost", Effect::Applied),
     ("https.proxyPort", Effect::Applied),
+    ("proxyHost", Effect::Applied),
+    ("proxyPort", Effect::Applied),
     ("http.nonProxyHosts", Effect::Applied),
     ("socksProxyHost", Effect::Refused("remove it, or name an HTTP proxy with -Dhttps.proxyHost")),
     ("http.", Effect::Ignored),
@@ -101,7 +105,9 @@ pub(super) fn effect_of(name: &str, value: &str) -> Option<Effect> {
             Effect::RefusedWithTls("remove it, and set ssl.enabled.protocols=TLSv1.3")
         }),
         _ if value.eq_ignore_ascii_case("false") => find(name).map(|_| Effect::Applied),
-        "http.proxyPort" | "https.proxyPort" if value.parse::<u16>().is_err() && !value.is_empty() => {
+        "http.proxyPort" | "https.proxyPort" | "proxyPort"
+            if value.parse::<u16>().is_err() && !value.is_empty() =>
+        {
             Some(Effect::Refused("set it to a number up to 65535"))
         }
         "socksProxyHost" if value.is_empty() => None,
@@ -161,10 +167,13 @@ impl ConnectionOptions {
             has("TLSv1.3") && !has("TLSv1.2")
         };
         let proxy = |scheme: &str, usual_port| {
-            let port = property(&format!("{scheme}.proxyPort")).and_then(|port| port.parse().ok());
-            Some((property(&format!("{scheme}.proxyHost"))?.to_owned(), port.unwrap_or(usual_port)))
+            let of = |prefix: &str| {
+                let port = property(&format!("{prefix}proxyPort")).and_then(|port| port.parse().ok());
+                Some((property(&format!("{prefix}proxyHost"))?.to_owned(), port.unwrap_or(usual_port)))
+            };
+            of(scheme).or_else(|| of(""))
         };
-        let direct = system_properties(variables).find(|(_, name, _)| *name == "http.nonProxyHosts");
+        let direct = system_property_or_empty(variables, "http.nonProxyHosts");
         let password = property("javax.net.ssl.trustStorePassword").map(Password::new);
         ConnectionOptions {
             trust_store: property(TRUST_STORE)
@@ -172,8 +181,8 @@ impl ConnectionOptions {
             checks_revocation: is_set(variables, CHECK_REVOCATION),
             clients_need_tls_13: needs_tls_13("jdk.tls.client.protocols") || needs_tls_13("https.protocols"),
             servers_need_tls_13: needs_tls_13("jdk.tls.server.protocols"),
-            proxies: [proxy("http", 80), proxy("https", 443)],
-            direct_hosts: match direct.map(|(.., hosts)| hosts) {
+            proxies: [proxy("http.", 80), proxy("https.", 443)],
+            direct_hosts: match direct {
                 Some("") => String::new(),
                 hosts => format!("{}|{DIRECT_HOSTS}", hosts.unwrap_or_default().to_ascii_lowercase()),
             },

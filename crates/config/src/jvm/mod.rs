@@ -74,10 +74,12 @@ pub fn login_file(variables: &BTreeMap<String, String>) -> Option<PathBuf> {
 
 /// The value of `-Dname=value`. Of several in one variable, the last one counts.
 pub fn system_property<'a>(variables: &'a BTreeMap<String, String>, name: &str) -> Option<&'a str> {
-    system_properties(variables)
-        .find(|(_, found, _)| *found == name)
-        .map(|(.., value)| value)
-        .filter(|value| !value.is_empty())
+    system_property_or_empty(variables, name).filter(|value| !value.is_empty())
+}
+
+/// The same for a property whose empty value has a meaning.
+pub fn system_property_or_empty<'a>(variables: &'a BTreeMap<String, String>, name: &str) -> Option<&'a str> {
+    system_properties(variables).find(|(_, found, _)| *found == name).map(|(.., value)| value)
 }
 
 /// Variable, name and value of each `-Dname=value`, the strongest first.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::listeners::{Endpoint, ListenerSettings, SecurityProtocol};
+use super::listeners::{Endpoint, ListenerSettings, NO_SASL, SecurityProtocol};
 use super::security::tls::TlsSettings;
 use super::values::Values;
 use crate::addresses::{HttpListener, host_and_port, is_host_char};
@@ -30,10 +30,6 @@ const NOT_OPEN: Refusal = Refusal {
 const NO_CERTIFICATES: Refusal = Refusal {
     reason: "the console's users need a client certificate, but http has none",
     advice: "use https, or remove listener.name.klamm_console.ssl.client.auth",
-};
-const NO_SASL: Refusal = Refusal {
-    reason: "the broker has no listener of this name with SASL",
-    advice: "name one with SASL_SSL or SASL_PLAINTEXT, or remove the line",
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,6 +6,7 @@ use klamm_base::{SortedMap, SortedSet};
 
 use crate::ConfigFault;
 use crate::addresses::is_host_char;
+use crate::definition::Refusal;
 use crate::fault::{Conflict, ListWhy, ListenerFault, ListenerRule};
 use crate::settings::quorum::QuorumSettings;
 use crate::settings::values::Values;
@@ -78,6 +79,12 @@ pub struct ListenerSettings {
 /// `listener.security.protocol.map` with the defaults Kafka adds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct ProtocolMap(SortedMap<String, SecurityProtocol>);
+
+/// A setting names a listener that [`ListenerSettings::for_logins`] does not find.
+pub(super) const NO_SASL: Refusal = Refusal {
+    reason: "the broker has no listener of this name with SASL",
+    advice: "name one with SASL_SSL or SASL_PLAINTEXT, or remove the line",
+};
 
 impl ListenerSettings {
     /// The broker's listener whose users log in by HTTP: the one with SASL and this name. Without a name it is the first

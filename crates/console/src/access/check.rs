@@ -6,20 +6,29 @@ use klamm_operations::{Fault, FaultKind, Result};
 use klamm_security::sasl::{Credentials, Mechanism};
 use tracing::warn;
 
-use crate::options::{Accounts, Logins};
+use crate::options::{Accounts, Options};
 use crate::user::Account;
 
-/// Runs on another thread, because hashing a password takes milliseconds.
-pub async fn check(logins: &Logins, credentials: &Credentials, address: IpAddr) -> Result<Account> {
-    let (accounts, mechanisms, credentials) =
-        (logins.accounts.clone(), logins.mechanisms.clone(), credentials.clone());
+/// Runs on another thread, because hashing a password takes milliseconds. Without credentials the user is ANONYMOUS, which
+/// has no account.
+pub async fn check(
+    options: &Options,
+    credentials: Option<&Credentials>,
+    address: IpAddr,
+) -> Result<Option<Account>> {
+    let mechanisms: Vec<_> = options.logins.iter().flat_map(|logins| logins.mechanisms.clone()).collect();
+    let (accounts, credentials) = (options.accounts.clone(), credentials.cloned());
     let checked = tokio::task::spawn_blocking(move || {
-        let account = account(&*accounts, &mechanisms, &credentials).map_err(|cause| {
-            warn!("Failed authentication with {address} at the console ({cause})");
-            refusal(&credentials)
-        })?;
-        match accounts.evades_host_acl(&account.name, address) {
-            true => Err(host_refusal(&account.name, address)),
+        let logged_in = credentials.map(|credentials| {
+            account(&*accounts, &mechanisms, &credentials).map_err(|cause| {
+                warn!("Failed authentication with {address} at the console ({cause})");
+                refusal(&credentials)
+            })
+        });
+        let account = logged_in.transpose()?;
+        let name = account.as_ref().map_or("ANONYMOUS", |account| &account.name);
+        match accounts.evades_host_acl(name, address) {
+            true => Err(host_refusal(name, address)),
             false => Ok(account),
         }
     });

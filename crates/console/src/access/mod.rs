@@ -61,7 +61,7 @@ impl Access {
     /// The cookie comes first, because a proxy may have its own use for `Authorization`.
     pub async fn user(&self, sender: &Sender) -> Result<Rc<User>> {
         if self.options.logins.is_none() {
-            return self.users.anonymous();
+            return self.users.of(None, sender.address).await;
         }
         if let Some(credentials) = self.sessions.find(&sender.cookies) {
             return self.user_of_session(&credentials, sender).await;
@@ -75,7 +75,7 @@ impl Access {
     }
 
     async fn user_of_session(&self, credentials: &Credentials, sender: &Sender) -> Result<Rc<User>> {
-        self.users.of(credentials, sender.address).await.map_err(|fault| {
+        self.users.of(Some(credentials), sender.address).await.map_err(|fault| {
             if fault.kind != FaultKind::Unauthenticated {
                 return fault;
             }
@@ -86,7 +86,7 @@ impl Access {
     }
 
     async fn user_of_guess(&self, credentials: &Credentials, sender: &Sender) -> Result<Rc<User>> {
-        self.guesses.attempt(sender.address, self.users.of(credentials, sender.address)).await
+        self.guesses.attempt(sender.address, self.users.of(Some(credentials), sender.address)).await
     }
 
     /// Begins a session. Returns the value of `Set-Cookie` too.

@@ -41,22 +41,19 @@ impl Users {
         Users { options, present: RefCell::default() }
     }
 
-    pub fn anonymous(&self) -> Result<Rc<User>> {
-        self.admit(None, None, None)
-    }
-
-    pub async fn of(&self, credentials: &Credentials, address: IpAddr) -> Result<Rc<User>> {
-        let Some(logins) = &self.options.logins else { return self.anonymous() };
-        let key = Some(credentials.digest());
+    /// A console without logins ignores the credentials.
+    pub(super) async fn of(&self, credentials: Option<&Credentials>, address: IpAddr) -> Result<Rc<User>> {
+        let credentials = credentials.filter(|_| self.options.logins.is_some());
+        let key = credentials.map(Credentials::digest);
         if let Some(user) = self.checked_recently(key, address) {
             return Ok(user);
         }
-        let account = check(logins, credentials, address).await.inspect_err(|fault| {
+        let account = check(&self.options, credentials, address).await.inspect_err(|fault| {
             if fault.kind == FaultKind::Unauthenticated {
-                self.forget(credentials);
+                self.present.borrow_mut().remove(&key);
             }
         })?;
-        self.admit(key, Some(account), Some(address))
+        self.admit(key, account, address)
     }
 
     fn checked_recently(&self, key: Key, address: IpAddr) -> Option<Rc<User>> {
@@ -66,7 +63,7 @@ impl Users {
         present.checks.iter().any(|(checked, _)| *checked == address).then(|| present.user.clone())
     }
 
-    fn admit(&self, key: Key, account: Option<Account>, checked: Option<IpAddr>) -> Result<Rc<User>> {
+    fn admit(&self, key: Key, account: Option<Account>, checked: IpAddr) -> Result<Rc<User>> {
         let (mut all, now) = (self.present.borrow_mut(), Instant::now());
         let (user, mut checks) = match all.remove(&key) {
             Some(present) => (present.user, present.checks),
@@ -76,7 +73,7 @@ impl Users {
             let oldest = all.values().map(|present| present.last_request).min();
             all.retain(|_, present| Some(present.last_request) != oldest);
         }
-        checks.extend(checked.map(|address| (address, now)));
+        checks.push((checked, now));
         all.insert(key, Present { user: user.clone(), last_request: now, checks });
         Ok(user)
     }

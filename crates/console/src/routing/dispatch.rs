@@ -83,9 +83,15 @@ fn take_mode(query: &mut Parameters) -> Result<Mode> {
 }
 
 fn check_mode(call: &Call, mode: Mode) -> Result<()> {
-    match mode == Mode::Apply && call.context.options.settings.is_read_only {
-        true => Err(Fault::new(FaultKind::Forbidden, "this console is read-only")
-            .with_remedy("use the command line, or a console without klamm.console.read.only")),
+    let settings = &call.context.options.settings;
+    let remedy = match settings.allows_anonymous {
+        true => {
+            "use the command line, or a console with klamm.console.allow.anonymous.changes=true and without klamm.console.read.only"
+        }
+        false => "use the command line, or a console without klamm.console.read.only",
+    };
+    match mode == Mode::Apply && settings.is_read_only {
+        true => Err(Fault::new(FaultKind::Forbidden, "this console is read-only").with_remedy(remedy)),
         false => Ok(()),
     }
 }

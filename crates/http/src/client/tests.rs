@@ -87,3 +87,28 @@ async fn https_is_never_sent_in_plaintext() {
     let (_listener, url) = listen("https").await;
     assert!(matches!(Fetch::get(url).send().await, Err(FetchFault::NoTlsSettings)));
 }
+
+/// Reads the head of a request, answers it with this status, and returns its first line.
+async fn first_line(listener: &TcpListener, status: u16) -> String {
+    let (mut stream, mut head) = (listener.accept().await.expect("a client").0, Vec::new());
+    while !head.ends_with(b"\r\n\r\n") {
+        head.push(stream.read_u8().await.expect("a head"));
+    }
+    stream.write_all(format!("HTTP/1.1 {status} -\r\n\r\n").as_bytes()).await.expect("open");
+    String::from_utf8_lossy(&head).lines().next().expect("a line").to_owned()
+}
+
+#[tokio::test]
+async fn a_proxy_gets_the_whole_url_or_a_request_for_a_tunnel() {
+    let ((proxy, address), (_server, url)) = (listen("http").await, listen("http").await);
+    let mut fetch = Fetch::new(Method::Get, url.clone());
+    fetch.proxy = Some((address.host().to_owned(), address.port()));
+    let (fetched, line) = tokio::join!(fetch.send(), first_line(&proxy, 204));
+    assert_eq!(line, format!("GET http://{}/token?a=b HTTP/1.1", url.authority()));
+    assert_eq!(fetched.expect("a response").status, 204);
+
+    let mut stream = fetch.connect_tcp().await.expect("connected");
+    let (opened, line) = tokio::join!(fetch.open_tunnel(&mut stream), first_line(&proxy, 407));
+    assert_eq!(line, format!("CONNECT {} HTTP/1.1", url.authority()));
+    assert!(matches!(opened, Err(FetchFault::Proxy { status: 407 })));
+}

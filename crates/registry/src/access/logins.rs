@@ -2,7 +2,8 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::time::Duration;
+use std::net::IpAddr;
+use std::time::{Duration, Instant};
 
 use klamm_client_core::{AuthenticationFault, Cluster};
 use klamm_security::sasl::{BearerToken, Credentials, Identity, Login};
@@ -19,6 +20,8 @@ const REMEMBERED_MAX: usize = 1024;
 const CHECKS_MAX: usize = 4;
 /// Delay after wrong credentials, which limits the rate of guesses.
 const FAILURE_DELAY: Duration = Duration::from_millis(100);
+/// Time for which all requests of an address wait in the queue, after one with credentials that are not remembered.
+const QUEUED_TIME: Duration = Duration::from_secs(1);
 
 pub enum LoginFault {
     /// The credentials are wrong. The text is the cause, for the log.
@@ -31,21 +34,28 @@ pub struct Logins {
     /// For valid credentials, the user and the start and end of the validity in milliseconds since 1970.
     remembered: RefCell<HashMap<Credentials, (String, std::ops::Range<i64>)>>,
     checks: Semaphore,
+    /// When each address last sent credentials that were not remembered.
+    unknown: RefCell<HashMap<IpAddr, Instant>>,
 }
 
 impl Logins {
     pub fn new() -> Logins {
-        Logins { remembered: RefCell::default(), checks: Semaphore::new(CHECKS_MAX) }
+        Logins {
+            remembered: RefCell::default(),
+            checks: Semaphore::new(CHECKS_MAX),
+            unknown: RefCell::default(),
+        }
     }
 
     /// Checks the credentials and returns the name of their user.
     pub async fn user(
         &self,
         credentials: Credentials,
+        address: IpAddr,
         options: &AccessOptions,
         cluster: &Cluster,
     ) -> Result<String, LoginFault> {
-        if let Some(user) = self.recall(&credentials) {
+        if let Some(user) = self.recall_at_once(&credentials, address, Instant::now()) {
             return Ok(user);
         }
         let _permit = self.checks.acquire().await;
@@ -62,6 +72,17 @@ impl Logins {
         }
         tokio::time::sleep(FAILURE_DELAY).await;
         Err(LoginFault::Refused(cause))
+    }
+
+    /// An address that may be guessing gets no quick response: its absence would reveal wrong credentials.
+    fn recall_at_once(&self, credentials: &Credentials, address: IpAddr, now: Instant) -> Option<String> {
+        let mut unknown = self.unknown.borrow_mut();
+        unknown.retain(|_, time| now < *time + QUEUED_TIME);
+        let user = self.recall(credentials);
+        if user.is_none() {
+            unknown.insert(address, now);
+        }
+        user.filter(|_| !unknown.contains_key(&address))
     }
 
     fn recall(&self, credentials: &Credentials) -> Option<String> {
@@ -119,4 +140,21 @@ async fn connect(login: &Login, cluster: &Cluster) -> Result<(), LoginFault> {
 fn identity_of(token: &str, subject_claim: &str) -> Result<Identity, String> {
     let token = BearerToken::parse(token.as_bytes()).map_err(|fault| fault.to_string())?;
     Ok(Identity { expires_ms: Some(token.expires_ms), ..Identity::user(token.subject(subject_claim)?) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn right_credentials_wait_behind_wrong_ones_of_their_address() {
+        let [right, wrong] = ["Basic YTpi", "Basic YTpj"].map(|field| Credentials::parse(field).unwrap());
+        let [guesser, other] = [[127, 0, 0, 1], [127, 0, 0, 2]].map(IpAddr::from);
+        let (logins, now) = (Logins::new(), Instant::now());
+        logins.remember(right.clone(), Identity::user("a"));
+        assert_eq!(logins.recall_at_once(&wrong, guesser, now), None);
+        assert_eq!(logins.recall_at_once(&right, guesser, now), None);
+        assert_eq!(logins.recall_at_once(&right, other, now).as_deref(), Some("a"));
+        assert_eq!(logins.recall_at_once(&right, guesser, now + QUEUED_TIME).as_deref(), Some("a"));
+    }
 }

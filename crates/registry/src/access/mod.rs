@@ -37,7 +37,9 @@ impl Access {
 
     /// Whether some clients are refused, or have fewer rights than others.
     pub fn is_restricted(&self) -> bool {
-        !self.options.allows_anonymous || !self.options.mechanisms.is_empty() || self.options.applies_acls
+        let AccessOptions { allows_anonymous, needs_certificates, mechanisms, applies_acls, .. } =
+            &self.options;
+        !allows_anonymous || *needs_certificates || !mechanisms.is_empty() || *applies_acls
     }
 
     /// Keeps the copy of the ACLs up to date, if there is one.
@@ -81,15 +83,17 @@ impl Access {
         };
         if !field.is_empty() && !self.options.mechanisms.is_empty() {
             let credentials = Credentials::parse(&field).ok_or_else(|| refused("malformed Authorization"))?;
-            return self.logins.user(credentials, &self.options, &self.cluster).await.map_err(|fault| {
-                match fault {
+            return self
+                .logins
+                .user(credentials, request.peer.address.ip(), &self.options, &self.cluster)
+                .await
+                .map_err(|fault| match fault {
                     LoginFault::Refused(cause) => refused(&cause),
                     LoginFault::Unavailable(cause) => {
                         warn!("cannot check the credentials of a client: {cause}");
                         Fault::store("The cluster cannot check the credentials now").response()
                     }
-                }
-            });
+                });
         }
         match &request.peer.certificate_name {
             Some(name) => (self.options.user_of_certificate)(name)

@@ -11,6 +11,8 @@ pub struct AccessOptions {
     pub mechanisms: Vec<Mechanism>,
     /// Whether clients without credentials and certificate are served, as `User:ANONYMOUS`.
     pub allows_anonymous: bool,
+    /// Whether the listeners refuse clients without a certificate.
+    pub needs_certificates: bool,
     /// Whether the cluster's ACLs apply, if it has an authorizer.
     pub applies_acls: bool,
     pub user_of_certificate: UserOfCertificate,

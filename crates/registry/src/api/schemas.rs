@@ -81,7 +81,9 @@ impl ToJson for Listed<'_> {
 /// The aliases that have the prefix, by their targets.
 fn aliases<'a>(inputs: Inputs<'a>, prefix: &str) -> SortedMap<String, Vec<&'a str>> {
     let mut by_target = SortedMap::<_, Vec<_>>::new();
-    for (alias, target) in inputs.state.aliases().filter(|(alias, _)| name::has_prefix(alias, prefix)) {
+    for (alias, target) in
+        inputs.state.aliases().filter(|(alias, _)| name::has_prefix(alias, prefix) && inputs.may_read(alias))
+    {
         by_target.entry(target).or_default().push(alias);
     }
     by_target

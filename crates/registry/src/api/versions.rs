@@ -113,12 +113,32 @@ pub fn check(inputs: Inputs<'_>, version: Option<Version>, submission: &Submissi
         Err(fault) if inputs.flag("verbose") && fault.code == 42201 => vec![fault.message],
         Err(fault) => return Err(fault),
     };
+    let hidden = if reasons.is_empty() { None } else { hidden_details(inputs, submission) };
+    let reasons = hidden.map_or(reasons, |message| vec![message]);
     let object = Object::default().with("is_compatible", reasons.is_empty());
     Ok(object.with_if(inputs.flag("verbose"), "messages", reasons).to_json())
 }
 
+/// The message that replaces the details of an incompatibility, if they could name fields that the client may not read.
+fn hidden_details(inputs: Inputs<'_>, submission: &Submission) -> Option<String> {
+    let Inputs { state, subject, .. } = inputs;
+    let contents = state.versions(subject, false).map(Entry::content).chain([&submission.content]);
+    let mut referenced = contents.flat_map(|content| state.referenced_by(subject, content));
+    referenced.any(|other| !inputs.may_read(other)).then(|| {
+        format!("Schema is incompatible with an earlier schema for subject \"{subject}\"; the details need the right to read all subjects to which they refer")
+    })
+}
+
 pub fn register(inputs: Inputs<'_>, submission: &Submission) -> Change {
-    let (entry, records) = register::register(inputs.state, inputs.subject, submission, inputs.defaults())?;
+    let registered = register::register(inputs.state, inputs.subject, submission, inputs.defaults());
+    let (entry, records) = registered.map_err(|mut fault| {
+        if fault.code == 409
+            && let Some(message) = hidden_details(inputs, submission)
+        {
+            fault.message = message;
+        }
+        fault
+    })?;
     // All subjects of a context share its ids, so one import could use them up.
     if !records.is_empty()
         && inputs.state.mode(inputs.subject) == Mode::Import

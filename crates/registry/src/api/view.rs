@@ -22,7 +22,9 @@ pub fn text<'a>(inputs: Inputs<'_>, entry: &'a Entry) -> Result<Cow<'a, str>, Fa
     let schema = inputs.state.parse(&entry.subject, content);
     let schema = schema.map_err(|cause| fault::invalid_schema(&content.kind, cause))?;
     let Some(file) = schema.protobuf() else {
-        if let Some(hidden) = inputs.state.referenced_by(entry).find(|subject| !inputs.may_read(subject)) {
+        if let Some(hidden) =
+            inputs.state.referenced_by(&entry.subject, content).find(|subject| !inputs.may_read(subject))
+        {
             return Err(Fault::forbidden(format!(
                 "User is denied reading subject {hidden}, to which the schema refers"
             )));

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_http::client::{Fetch, Fetched, Url};
+use klamm_http::head::decode;
 use klamm_http::{Method, Request, Response, Status};
 use klamm_transport::TlsConnector;
 
@@ -67,7 +68,7 @@ impl Forwarder {
             return Err("credentials that have arrived with https are not sent with http".to_owned());
         }
         let separator = if head.query.is_empty() { "" } else { "?" };
-        let target = escaped(&format!("{}{separator}{}", head.path.trim_start_matches('/'), head.query));
+        let target = escaped(&format!("{}{separator}{}", literal_path(&head.path)?, head.query));
         let url = Url::parse(&format!("{writer}/{target}")).map_err(|fault| fault.to_string())?;
         let content_type = Some(head.field("content-type")).filter(|value| !value.is_empty());
         let content_type = content_type.as_deref().unwrap_or(CONTENT_TYPE);
@@ -82,6 +83,16 @@ impl Forwarder {
         fetch.proxy = None;
         (fetch.connect_timeout, fetch.timeout) = (CONNECT_TIME_MAX, self.timeout);
         Ok(fetch)
+    }
+}
+
+/// The path in a form in which the writer finds the subject for which the client's rights were checked. Confluent's registry
+/// drops what follows a semicolon, and resolves dots and empty segments.
+fn literal_path(path: &str) -> Result<String, String> {
+    let path = path.trim_matches('/');
+    match path.split('/').any(|segment| matches!(decode(segment).as_deref(), Some("" | "." | ".."))) {
+        true => Err("a segment of the path is empty, . or ..".to_owned()),
+        false => Ok(path.replace(';', "%3B")),
     }
 }
 
@@ -127,5 +138,13 @@ mod tests {
         assert_eq!(forwarder.fetch(&request, (&writer, false)).expect("valid").fields.len(), 2);
         request.peer.is_encrypted = true;
         assert!(forwarder.fetch(&request, (&writer, true)).is_err());
+    }
+
+    #[test]
+    fn the_writer_reads_the_path_as_this_node_does() {
+        assert_eq!(literal_path("/config/a;b/").as_deref(), Ok("config/a%3Bb"));
+        for path in ["/config/..", "/config/%2E", "/subjects//versions"] {
+            assert!(literal_path(path).is_err(), "{path}");
+        }
     }
 }

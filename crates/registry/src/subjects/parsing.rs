@@ -65,9 +65,13 @@ impl State {
         entries.iter().map(|(_, entry)| entry.content().text.len()).sum()
     }
 
-    /// The subjects to which a version refers, directly or not.
-    pub(crate) fn referenced_by<'a>(&'a self, entry: &'a Entry) -> impl Iterator<Item = &'a str> {
-        let entries = self.dependencies(name::context_of(&entry.subject), &entry.content().references);
+    /// The subjects to which a schema of `subject` refers, directly or not.
+    pub(crate) fn referenced_by<'a>(
+        &'a self,
+        subject: &'a str,
+        content: &'a Content,
+    ) -> impl Iterator<Item = &'a str> {
+        let entries = self.dependencies(name::context_of(subject), &content.references);
         entries.unwrap_or_default().into_iter().map(|(_, entry)| &*entry.subject)
     }
 

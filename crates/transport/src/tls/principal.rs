@@ -86,6 +86,7 @@ impl Rule {
             replacement: replacement.to_owned(),
             case,
         };
+        rule.check_references()?;
         Ok((Rule::Replace(Box::new(rule)), &rest[usize::from(case.is_some())..]))
     }
 }
@@ -103,6 +104,25 @@ fn until_slash(text: &str) -> Option<(&str, &str)> {
 }
 
 impl Replace {
+    /// Refuses the references for which Kafka refuses each client. They would give all clients the same principal.
+    fn check_references(&self) -> Result<(), String> {
+        let mut chars = self.replacement.chars();
+        while let Some(c) = chars.next() {
+            let rest = chars.as_str();
+            match (c, rest.strip_prefix('{').and_then(|rest| rest.split_once('}'))) {
+                ('\\', _) => drop(chars.next()),
+                ('$', Some((name, _))) if !self.pattern.capture_names().any(|it| it == Some(name)) => {
+                    return Err(format!("the pattern has no group with the name {name}"));
+                }
+                ('$', None) if self.pattern.captures_len() == 1 && !rest.starts_with('0') => {
+                    return Err("the replacement refers to a group, and the pattern has none".to_owned());
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
     /// Java's `String.replaceAll`, which also replaces an empty match directly after another match.
     fn apply(&self, name: &str) -> Option<String> {
         let (mut mapped, mut copied, mut from) = (String::new(), 0, 0);
@@ -168,6 +188,8 @@ mod tests {
         assert_eq!(principal(rules, "OU=x,CN=Ann,O=Shop").as_deref(), Some("OU=x,CN=Ann,O=Shop"));
         assert_eq!(principal("RULE:CN=a/b/", "CN=ab"), None);
         assert_eq!(principal(r"RULE:CN=(\w+)/$1/", "CN=ännchen"), None);
+        assert_eq!(principal("RULE:CN=([a.]*),O=.*/$1/", "CN=a.,O=x\ry"), None);
+        assert_eq!(principal("RULE:(?s)CN=([a.]*),O=.*/$1/", "CN=a.,O=x\ry").as_deref(), Some("a."));
         assert_eq!(principal("", "CN=a"), None);
     }
 
@@ -186,9 +208,17 @@ mod tests {
 
     #[test]
     fn malformed_rules_are_refused() {
-        for rules in
-            ["default", "DEFAULT/L", "RULE:a/b", "RULE:a/b/X", "RULE:a/b/LU", "RULE:(/b/", "RULE:a)(b/c/"]
-        {
+        for rules in [
+            "default",
+            "DEFAULT/L",
+            "RULE:a/b",
+            "RULE:a/b/X",
+            "RULE:a/b/LU",
+            "RULE:(/b/",
+            "RULE:a)(b/c/",
+            "RULE:a/$1/",
+            "RULE:(?<user>a)/${usr}/",
+        ] {
             let message = PrincipalRules::parse(rules).expect_err(rules).to_string();
             assert!(message.starts_with("ssl.principal.mapping.rules: Invalid rule"), "{message}");
         }

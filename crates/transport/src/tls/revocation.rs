@@ -10,12 +10,13 @@ use std::time::{Duration, Instant};
 
 use klamm_base::lock::Mutex;
 use rustls::pki_types::{CertificateDer, UnixTime};
+use tokio::sync::OwnedMutexGuard;
 
 use crate::handshake_fault::HandshakeFault;
 use crate::x509::certificate::{Certificate, Purpose};
 use crate::x509::fault::CertificateFault;
 use crate::x509::name::shown;
-use crate::x509::revocation_list::RevocationList;
+use crate::x509::revocation_list::{RevocationList, SKEW};
 use crate::x509::trust::Trust;
 
 /// Time after which a list is downloaded again, as in Java, and the same while there is none.
@@ -74,8 +75,10 @@ impl Revocation {
         let mut failure = "it names no revocation list with http".to_owned();
         for url in certificate.extensions.list_urls.iter().filter(|url| url.starts_with("http:")) {
             let entry = self.entry(((*url).to_owned(), issuer.public_key.to_vec()));
-            let mut cached = entry.lock().await;
-            let list = self.refresh(&mut cached, url, issuer).await;
+            let cached = self.refresh(entry.lock_owned().await, url, issuer, now).await?;
+            let list = cached
+                .as_ref()
+                .map_or(Err("it was not downloaded"), |(list, _)| list.as_ref().map_err(String::as_str));
             match list.and_then(|list| list.revokes(certificate, now)) {
                 Ok(is_revoked) => return Ok(is_revoked),
                 Err(why) => failure = format!("cannot use {}: {why}", shown(url)),
@@ -92,28 +95,65 @@ impl Revocation {
         lists.entry(source).or_default().clone()
     }
 
-    /// The previous list stays if the download fails, or brings an older one.
-    async fn refresh<'a>(
+    /// Downloads the list if that is due. This is a task of its own, because a client can make its handshake time out.
+    async fn refresh(
         &self,
-        cached: &'a mut Cached,
+        mut cached: OwnedMutexGuard<Cached>,
         url: &str,
         issuer: &Certificate<'_>,
-    ) -> Result<&'a RevocationList, &'a str> {
-        let is_fresh = cached
-            .as_ref()
-            .is_some_and(|(list, at)| at.elapsed() < if list.is_ok() { REFRESH } else { RETRY });
-        // Set before the download, so that a connection that gives up does not make the next one wait too.
-        let (list, at) = cached
-            .get_or_insert_with(|| (Err("its download has not ended in time".to_owned()), Instant::now()));
-        if !is_fresh {
-            *at = Instant::now();
-            let bytes = (self.download)(url.to_owned()).await;
-            let new = bytes.and_then(|bytes| Ok(RevocationList::parse(&bytes, url, issuer)?));
-            if list.as_ref().ok().is_none_or(|old| new.as_ref().is_ok_and(|new| new.issued >= old.issued)) {
-                *list = new;
-            }
-            *at = Instant::now();
+        now: i64,
+    ) -> Result<OwnedMutexGuard<Cached>, String> {
+        if cached.as_ref().is_some_and(|(list, at)| at.elapsed() < if list.is_ok() { REFRESH } else { RETRY })
+        {
+            return Ok(cached);
         }
-        list.as_ref().map_err(String::as_str)
+        let (download, url, issuer) =
+            ((self.download)(url.to_owned()), url.to_owned(), issuer.bytes.to_vec());
+        let task = tokio::spawn(async move {
+            let new = download.await.and_then(|bytes| {
+                let issuer = Certificate::parse(&issuer).ok_or("its issuer is malformed")?;
+                Ok(RevocationList::parse(&bytes, &url, &issuer)?)
+            });
+            let old = cached.take().and_then(|(old, _)| old.ok());
+            *cached = Some((newer(old, new, now), Instant::now()));
+            cached
+        });
+        task.await.map_err(|_| "the download of its revocation list was cancelled".to_owned())
+    }
+}
+
+/// The previous list stays if the download fails, or brings an older one. A list from the future would keep all later ones out.
+fn newer(
+    old: Option<RevocationList>,
+    new: Result<RevocationList, String>,
+    now: i64,
+) -> Result<RevocationList, String> {
+    match (old, new) {
+        (None, Ok(new)) if new.issued > now + SKEW => Err("it is not valid yet".to_owned()),
+        (Some(old), Ok(new)) if (old.issued..=now + SKEW).contains(&new.issued) => Ok(new),
+        (Some(old), _) => Ok(old),
+        (None, new) => new,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_newer_list_of_the_past_replaces_a_list() {
+        let list = |issued| {
+            let mut list = RevocationList::default();
+            list.issued = issued;
+            list
+        };
+        let kept = |old: Option<i64>, new: Option<i64>| {
+            newer(old.map(list), new.map(list).ok_or_else(String::new), 100).ok().map(|list| list.issued)
+        };
+        assert_eq!(
+            [Some(60), Some(40), None, Some(9_000)].map(|new| kept(Some(50), new)),
+            [60, 50, 50, 50].map(Some)
+        );
+        assert_eq!([Some(60), None, Some(9_000)].map(|new| kept(None, new)), [Some(60), None, None]);
     }
 }

@@ -64,6 +64,7 @@ pub struct Extensions<'a> {
     /// Where complete revocation lists are.
     pub list_urls: Vec<&'a str>,
     pub has_unknown_critical: bool,
+    has_critical_names: bool,
     key_usage: Option<u8>,
     netscape_type: Option<u8>,
     purposes: Option<Vec<String>>,
@@ -92,7 +93,9 @@ impl<'a> Certificate<'a> {
             Some(mut extensions) => Extensions::parse(extensions.sequence().filter(|_| version == 3)?)?,
             None => Extensions::default(),
         };
-        (fields.is_empty() && parts.is_empty() && outer.is_empty()).then_some(Certificate {
+        // RFC 5280 allows an empty subject only with critical alternative names.
+        let is_named = !subject.0.is_empty() || extensions.has_critical_names;
+        (is_named && fields.is_empty() && parts.is_empty() && outer.is_empty()).then_some(Certificate {
             bytes,
             serial_number,
             signed: signed.whole,
@@ -177,6 +180,7 @@ impl<'a> Extensions<'a> {
         let (mut extensions, mut seen) = (Extensions::default(), Vec::new());
         while !list.is_empty() {
             let (oid, is_critical, value) = list.extension()?;
+            extensions.has_critical_names |= is_critical && oid == ALTERNATIVE_NAMES;
             match extensions.read(&oid, value)? {
                 true if seen.contains(&oid) => return None,
                 true => seen.push(oid),

@@ -1,6 +1,8 @@
 //! Distinguished names as Java's `X500Principal.getName` prints them (RFC 2253). ACLs contain these texts, so every
 //! character matters.
 
+use klamm_java::java_trim;
+
 use std::fmt::Write;
 
 use super::der::{self, Der, Element};
@@ -73,7 +75,11 @@ impl<'a> Name<'a> {
 
     /// Whether two names of an issuer are equal. As in Java, the types of strings, case and runs of spaces do not count.
     pub fn matches(self, other: Name<'_>) -> bool {
-        self.0 == other.0 || self.canonical().is_some_and(|own| Some(own) == other.canonical())
+        // Anybody can send a chain, and each of its names is compared with many others.
+        const TRANSLATED_BYTES_MAX: usize = 1024;
+        self.0 == other.0
+            || (self.0.len().max(other.0.len()) <= TRANSLATED_BYTES_MAX
+                && self.canonical().is_some_and(|own| Some(own) == other.canonical()))
     }
 
     /// Whether this name is `base` with any number of more specific parts; `None` if one is malformed, or if
@@ -89,7 +95,7 @@ impl<'a> Name<'a> {
     pub fn canonical(self) -> Option<Vec<String>> {
         let attribute = |attribute: &Attribute<'_>| match text(attribute.1) {
             Some(text) => {
-                let words: Vec<&str> = text.split(' ').filter(|word| !word.is_empty()).collect();
+                let words: Vec<&str> = java_trim(&text).split(' ').filter(|word| !word.is_empty()).collect();
                 format!("{}={}+", attribute.0, escape(&words.join(" ").to_ascii_lowercase()))
             }
             None => print(attribute) + "+",

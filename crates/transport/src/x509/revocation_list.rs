@@ -9,7 +9,7 @@ use super::{signature, time};
 
 const ISSUING_POINT: &str = "2.5.29.28";
 /// Difference of clocks that Java tolerates, in seconds.
-const SKEW: i64 = 900;
+pub const SKEW: i64 = 900;
 
 #[derive(Default)]
 pub struct RevocationList {

@@ -8,7 +8,7 @@ use crate::addresses::{HttpListener, is_host_char};
 use crate::definition::Refusal;
 use crate::fault::ConfigFault;
 use crate::properties::Properties;
-use crate::settings::listeners::{ListenerSettings, SecurityProtocol};
+use crate::settings::listeners::{ListenerSettings, NO_SASL, SecurityProtocol};
 use crate::settings::security::tls::TlsSettings;
 use names::Source;
 
@@ -26,10 +26,6 @@ const NO_LISTENERS: Refusal = Refusal {
 const NO_BROKER: Refusal = Refusal {
     reason: "this node is not a broker",
     advice: "set it on the brokers, or run klamm schema-registry",
-};
-const NO_SASL: Refusal = Refusal {
-    reason: "the broker has no listener of this name with SASL",
-    advice: "name one with SASL_SSL or SASL_PLAINTEXT, or remove the line",
 };
 const NO_CERTIFICATES: Refusal = Refusal {
     reason: "the registry's users need a client certificate, but it would serve them without one",

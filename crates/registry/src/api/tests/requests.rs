@@ -85,6 +85,7 @@ fn subjects_without_rights_cannot_be_reached_indirectly() {
     registry.register(":.c:secret", &record(&[]));
     registry.delete("/subjects/:.c:secret");
     registry.ok("PUT /config/alias", &json!({"alias": "secret"}));
+    registry.ok("PUT /config/secret-alias", &json!({"alias": "open"}));
     registry.denied = Some("secret");
     assert_eq!(registry.get("/subjects"), json!(["open"]));
     assert_eq!(registry.get("/schemas?aliases=true"), json!([registry.get("/subjects/open/versions/1")]));
@@ -93,4 +94,29 @@ fn subjects_without_rights_cannot_be_reached_indirectly() {
     registry.fails("DELETE /subjects/alias", 40301);
     registry.refuses("POST /subjects/open/versions", &referring("Outer", "secret", 1), 40301);
     registry.refuses("PUT /mode/:.c:", &json!({"mode": "IMPORT"}), 40301);
+}
+
+#[test]
+fn incompatibilities_name_no_fields_of_subjects_without_rights() {
+    let mut registry = Registry::default();
+    registry.register("secret", &record(&["salary"]));
+    registry.register("open", &referring("Outer", "secret", 1));
+    let outer =
+        |fields| format!(r#"{{"type":"record","name":"Top","fields":[{{"name":"outer","type":{fields}}}]}}"#);
+    let without_salary = r#"{"type":"record","name":"Outer","fields":[{"name":"row","type":{"type":"record","name":"Row","fields":[]}}]}"#;
+    registry.register("mine", &json!({"schema": outer(without_salary)}));
+    let probe = json!({"schema": outer(r#""Outer""#), "references": [{"name": "Outer", "subject": "open", "version": 1}]});
+    for (denied, is_shown) in [(None, true), (Some("secret"), false)] {
+        registry.denied = denied;
+        for line in
+            ["POST /compatibility/subjects/mine/versions/1?verbose=true", "POST /subjects/mine/versions"]
+        {
+            let response = registry.call(line, &probe).to_string();
+            assert_eq!(
+                (response.contains("salary"), response.contains("the right to read")),
+                (is_shown, !is_shown),
+                "{response}"
+            );
+        }
+    }
 }

@@ -84,7 +84,9 @@ impl Pattern {
         let (head, mut rest) = text.strip_prefix("RULE:[")?.split_once(']')?;
         let (components, format) = head.split_once(':')?;
         let components: usize = components.parse().ok().filter(|count| *count < 10)?;
-        expand(format, |number| (number <= components).then_some(""))?;
+        // In the format, a backslash is an ordinary character.
+        let format = format.replace('\\', r"\\");
+        expand(&format, |number| (number <= components).then_some(""))?;
         let (mut filter, mut substitution) = (None, None);
         if let Some((expression, after)) = rest.strip_prefix('(').and_then(|rest| rest.split_once(')')) {
             (filter, rest) =
@@ -105,7 +107,7 @@ impl Pattern {
             "U" => str::to_uppercase,
             _ => return None,
         };
-        Some(Box::new(Pattern { components, format: format.to_owned(), filter, substitution, case }))
+        Some(Box::new(Pattern { components, format, filter, substitution, case }))
     }
 
     /// `parts` are the realm and the components.
@@ -182,6 +184,11 @@ mod tests {
         ] {
             assert_eq!(user(&rules, principal).as_deref(), name, "{principal}");
         }
+    }
+
+    #[test]
+    fn a_backslash_in_the_format_is_no_escape() {
+        assert_eq!(user(&[r"RULE:[1:$0\$1]"], "alice@CORP").as_deref(), Some(r"CORP\alice"));
     }
 
     #[test]

@@ -33,7 +33,9 @@ impl Jwt<'_> {
         match self.claims.get(claim) {
             None | Some(Value::Null) => Ok(None),
             Some(value) => match value.as_f64() {
-                Some(seconds) if seconds >= 0.0 => Ok(Some((seconds * 1_000.0).round() as i64)),
+                Some(seconds) if (0.0..i64::MAX as f64).contains(&seconds) => {
+                    Ok(Some((seconds * 1_000.0).round() as i64))
+                }
                 _ => Err(format!("the claim {claim} is not a time")),
             },
         }

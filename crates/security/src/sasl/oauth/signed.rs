@@ -128,8 +128,11 @@ impl Validator for SignedValidator {
             return Err(unverified.cause.into());
         }
         let skew_ms = self.settings.clock_skew_ms;
-        let expires_ms = jwt::end_of_session(jwt.required_time_ms("exp")?, skew_ms, now_ms)?;
-        jwt.required_time_ms("iat")?;
+        let end_ms = jwt.required_time_ms("exp")?;
+        let expires_ms = jwt::end_of_session(end_ms, skew_ms, now_ms)?;
+        if end_ms < jwt.required_time_ms("iat")?.max(jwt.time_ms("nbf")?.unwrap_or(0)) {
+            return Err("it expires before it begins".into());
+        }
         if jwt.time_ms("nbf")?.is_some_and(|from_ms| from_ms > now_ms.saturating_add(skew_ms)) {
             return Err("it is not valid yet".into());
         }

@@ -119,10 +119,16 @@ fn times_issuer_audience_and_subject_are_checked() {
         check(json!({"aud": ["x", "other"], "nbf": NOW + 30, "scope": "a b"})),
         Ok(("alice".into(), 60_000))
     );
-    assert_eq!(check(json!({"exp": NOW - 20})), Ok(("alice".into(), 10_000)), "within the clock skew");
+    assert_eq!(
+        check(json!({"iat": NOW - 60, "exp": NOW - 20})),
+        Ok(("alice".into(), 10_000)),
+        "within the clock skew"
+    );
     for (changes, cause) in [
         (json!({"exp": NOW - 30}), "expired 30 seconds ago"),
         (json!({"exp": null}), "exp is missing"),
+        (json!({"exp": 1e300}), "exp is not a time"),
+        (json!({"iat": NOW + 61}), "expires before it begins"),
         (json!({"exp": "soon"}), "exp is not a time"),
         (json!({"iat": null}), "iat is missing"),
         (json!({"nbf": NOW + 31}), "not valid yet"),
