@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+const NAME_IT: &str = "             Commands with -b use it if you name it with --registry.\n";
+
 /// The services of all nodes, from node 1 on.
 pub struct Urls {
     pub consoles: Vec<String>,
@@ -54,7 +56,7 @@ impl Banner<'_> {
 
 ",
             version = env!("CARGO_PKG_VERSION"),
-            services = self.urls.lines("", ""),
+            services = self.urls.lines("", NAME_IT),
             target = format!(" -b {address}"),
         )
     }
@@ -95,7 +97,7 @@ impl ClusterBanner<'_> {
 
 ",
             version = env!("CARGO_PKG_VERSION"),
-            services = urls.lines("", ""),
+            services = urls.lines("", NAME_IT),
             count = nodes.len(),
             addresses = addresses.join(","),
             nodes = (1..).zip(*nodes).map(node).collect::<String>(),
@@ -133,7 +135,7 @@ impl SecureBanner<'_> {
              These log in as the super user admin. app.properties and app.librdkafka log in as app,
              which has no rights until you allow it something.
 {services}
-  log in     {program} profile create secure --use -b {first} \\
+  log in     {program} profile create secure --use -b {first}{registry} \\
                --command-config {client}
   create     {program} topic create greetings
   write      {program} record produce greetings hello
@@ -149,6 +151,7 @@ impl SecureBanner<'_> {
                 "  (log in as admin, with the password in client.librdkafka)",
                 "             It has the same users and passwords. All certificates are signed by ca.pem.\n",
             ),
+            registry = urls.registries.first().map(|url| format!(" --registry {url}")).unwrap_or_default(),
             librdkafka = file("client.librdkafka"),
         )
     }

@@ -16,7 +16,7 @@ const STOPPING: &str = "Ctrl-C or SIGTERM stops a node; a second signal kills it
 
 const SERVE_NOTES: &str = "\
 Settings can also be environment variables, as in Kafka's container image: capitals, and _ for dots, such as
-KAFKA_NODE_ID=1. Without FILE and variables, the node serves clients on this machine.
+KAFKA_NODE_ID=1. Without FILE and variables, the node listens on all interfaces and advertises localhost.
 
 CLUSTER_ID=ID formats the log directories for this cluster before the first start; with FILE, they are otherwise
 formatted only with an option.";

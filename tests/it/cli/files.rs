@@ -63,7 +63,9 @@ fn a_replay_takes_the_records_between_two_times() {
     assert_eq!(dev.ok("record consume b --format %p%v,"), "02,13,15,06,");
     let stderr = |arguments: &str| dev.run(&format!("record consume a {arguments}")).stderr;
     assert!(stderr("--filter total>1").contains(r#"read as: the record contains "total>1""#));
-    assert!(stderr("--from 1000000002").contains("@1000000002") && stderr("-g g").contains("--group g"));
+    assert!(
+        stderr("--from 1000000002").contains("a time is written as") && stderr("-g g").contains("--group g")
+    );
 }
 
 #[test]

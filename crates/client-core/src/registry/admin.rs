@@ -77,6 +77,13 @@ impl Registry {
         Ok(level_in(&self.own_config(&setting("config", Some(subject))).await?))
     }
 
+    /// The names of the fields that were set for the subject itself, other than its level.
+    pub async fn own_fields(&self, subject: &str) -> Result<Vec<String>> {
+        let config = self.own_config(&setting("config", Some(subject))).await?;
+        let names = config.as_object().into_iter().flat_map(|fields| fields.keys());
+        Ok(names.filter(|name| *name != "compatibilityLevel").cloned().collect())
+    }
+
     /// Sets the compatibility level; without a level, removes the one that was set. The other fields of the config stay.
     pub async fn set_level(&self, subject: Option<&str>, level: Option<&str>) -> Result<()> {
         let (path, body) = (setting("config", subject), json!({ "compatibility": level }));

@@ -27,6 +27,8 @@ pub struct ChangedCompatibility {
     pub is_unused: bool,
     pub before: Compatibility,
     pub after: Compatibility,
+    /// Other settings of the subject, because of which it does not inherit the level.
+    pub own_settings: Vec<String>,
 }
 
 impl SchemaChange for SetCompatibility {
@@ -54,16 +56,24 @@ impl SchemaChange for SetCompatibility {
                 None => false,
             };
             let before = registry.level(subject).await?.parse()?;
-            let after = match self.level {
+            let own_settings = match subject.filter(|_| self.level.is_none()) {
+                Some(subject) => registry.own_fields(subject).await?,
+                None => Vec::new(),
+            };
+            let mut after = match self.level {
                 Some(level) => level,
+                None if !own_settings.is_empty() => before,
                 None => registry.level(subject.and_then(context_of)).await?.parse()?,
             };
             if !mode.is_dry_run() {
                 registry
                     .set_level(subject, self.level.map(|level| level.word().to_uppercase()).as_deref())
                     .await?;
+                if !own_settings.is_empty() {
+                    after = registry.level(subject).await?.parse()?;
+                }
             }
-            Ok(ChangedCompatibility { subject: self.subject.clone(), is_unused, before, after })
+            Ok(ChangedCompatibility { subject: self.subject.clone(), is_unused, before, after, own_settings })
         })
     }
 }

@@ -50,5 +50,7 @@ pub enum Content {
 pub enum Remark {
     /// How it is read, unless that is as lines.
     Reading(String),
+    /// It was converted from UTF-16.
+    Utf16,
     Warning(String),
 }

@@ -123,7 +123,7 @@ impl Entries {
         let text =
             text.ok_or_else(|| Fault::invalid("the input begins like UTF-16, but is not valid UTF-16"))?;
         self.reader = BufReader::new(Box::new(Cursor::new(text)));
-        self.remarks.push(Remark::Reading("UTF-16".to_owned()));
+        self.remarks.push(Remark::Utf16);
         Ok(())
     }
 

@@ -17,6 +17,8 @@ struct Table<'a> {
     names: Vec<String>,
     options: &'a Options,
     has_records: bool,
+    /// Where semicolons separate the cells, a point in a number usually separates thousands.
+    has_semicolons: bool,
 }
 
 /// Fails if any row does not fit the header, so that a corrected file can be read again without duplicates.
@@ -42,8 +44,8 @@ pub fn read(text: &str, options: &Options, remarks: &mut Vec<Remark>) -> Result<
         }
         remarks.push(Remark::Warning(format!("the lines above the header in line {line} were left out")));
     }
-    let table =
-        Table::new(names, options).map_err(|fault| fault.context(format!("the header in line {line}")))?;
+    let table = Table::new(names, options, separator)
+        .map_err(|fault| fault.context(format!("the header in line {line}")))?;
     let has = |name: &str| table.has_records && table.names.iter().any(|other| other == name);
     if has("offset") && !has("value_encoding") {
         remarks.push(Remark::Warning(
@@ -103,7 +105,7 @@ fn header_row(rows: &[Row]) -> Option<usize> {
 }
 
 impl<'a> Table<'a> {
-    fn new(mut names: Vec<String>, options: &'a Options) -> Result<Table<'a>> {
+    fn new(mut names: Vec<String>, options: &'a Options, separator: char) -> Result<Table<'a>> {
         names.truncate(used(&names));
         let mut seen = std::collections::HashSet::new();
         for (place, name) in (1..).zip(&names) {
@@ -129,7 +131,12 @@ impl<'a> Table<'a> {
             && (lower.len() == 1 || lower.iter().any(|name| name == "key" || name == "value_encoding"))
             && options.key_column.is_none()
             && options.numbers.is_empty();
-        Ok(Table { names: if has_records { lower } else { names }, options, has_records })
+        Ok(Table {
+            names: if has_records { lower } else { names },
+            options,
+            has_records,
+            has_semicolons: separator == ';',
+        })
     }
 
     /// The row in the form of a JSON line.
@@ -156,6 +163,10 @@ impl<'a> Table<'a> {
         let member = |(name, cell): (String, String)| match self.options.numbers.contains(&name) {
             false => Ok((name, Document::String(cell))),
             true if cell.is_empty() => Ok((name, Document::Null)),
+            true if self.has_semicolons && may_be_thousands(&cell) => Err(Fault::invalid(format!(
+                "the point in {cell:?} in column {name} may separate thousands or decimals"
+            ))
+            .with_remedy("Remove separators of thousands, or separate the cells with commas.")),
             true => match number(&cell) {
                 Some(number) => Ok((name, number)),
                 None => Err(Fault::invalid(format!("{cell:?} in column {name} is not a number like 1234.5"))),
@@ -164,6 +175,12 @@ impl<'a> Table<'a> {
         let value = Document::Object(cells.into_iter().map(member).collect::<Result<_>>()?);
         Ok(Document::Object(vec![("key".into(), key), ("value".into(), value)]))
     }
+}
+
+/// Whether a number looks like `1.000`.
+fn may_be_thousands(text: &str) -> bool {
+    let (whole, rest) = text.trim().trim_start_matches('-').split_once('.').unwrap_or_default();
+    (1..=3).contains(&whole.len()) && !whole.starts_with('0') && rest.len() == 3
 }
 
 fn number(text: &str) -> Option<Document> {

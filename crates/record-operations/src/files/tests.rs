@@ -62,6 +62,7 @@ fn tables_that_could_be_misread_are_refused() {
     }
     for (row, cause) in [
         ("1;1,234", r#""1,234" in column total is not a number like 1234.5"#),
+        ("1;1.000", r#"the point in "1.000" in column total may separate thousands or decimals"#),
         ("id;total", "the row repeats the header"),
         ("Sum", "the row has 1 cells, and the header 2"),
     ] {

@@ -21,22 +21,31 @@ const TIME_MAX: Duration = Duration::from_secs(3);
 
 /// The parts of a topic's records that have a subject, and about which the user has not been warned yet.
 #[derive(Default)]
-pub struct Subjects(Vec<(Part, String)>);
+pub struct Subjects {
+    found: Vec<(Part, String)>,
+    /// The warning that the registry has not answered.
+    unknown: Option<String>,
+}
 
 impl Subjects {
-    /// A registry that does not answer has none.
     pub fn of<'a>(topic: &'a str, registry: Option<&'a Registry>) -> LocalBoxFuture<'a, Subjects> {
         Box::pin(async move {
-            let (mut subjects, Some(registry)) = (Vec::new(), registry) else { return Subjects::default() };
+            let mut subjects = Subjects::default();
+            let Some(registry) = registry else { return subjects };
             for part in [Part::Value, Part::Key] {
                 let subject = format!("{topic}-{}", part.name());
                 match tokio::time::timeout(TIME_MAX, registry.versions(&subject)).await {
-                    Ok(Ok(_)) => subjects.push((part, subject)),
+                    Ok(Ok(_)) => subjects.found.push((part, subject)),
                     Ok(Err(fault)) if !fault.is_retriable() => {}
-                    _ => break,
+                    _ => {
+                        subjects.unknown = Some(format!(
+                            "The Schema Registry did not answer, so it is not known whether records of {topic} need a schema."
+                        ));
+                        break;
+                    }
                 }
             }
-            Subjects(subjects)
+            subjects
         })
     }
 
@@ -54,7 +63,7 @@ impl Subjects {
                 "The {part} is not encoded with the schema of subject {subject}, so consumers that use the registry will fail at this record. Name the subject to encode it."
             )
         };
-        self.0.extract_if(.., lacks_id).map(warning).collect()
+        self.found.extract_if(.., lacks_id).map(warning).chain(self.unknown.take()).collect()
     }
 }
 

@@ -93,9 +93,7 @@ impl Change for Import {
             };
             for remark in remarks {
                 match remark {
-                    Remark::Reading(reading) if reading == "UTF-16" => {
-                        imported.reading.push_str(", in UTF-16")
-                    }
+                    Remark::Utf16 => imported.reading.push_str(", in UTF-16"),
                     Remark::Reading(reading) => imported.reading = reading,
                     Remark::Warning(warning) => imported.warnings.push(warning),
                 }

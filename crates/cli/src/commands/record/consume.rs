@@ -64,7 +64,7 @@ pub async fn run(flags: Consume, context: &Context) -> Done {
     }
     printer.progress.clear();
     if printer.left == limit {
-        explain_nothing(&scan, flags.selection.from, total);
+        explain_nothing(&scan, &flags.selection, total);
     }
     if !flags.follow {
         return Ok(scan.check_complete()?);
@@ -89,6 +89,9 @@ pub fn selection(topic: &str, flags: &Selected) -> Selection {
     }
 }
 
+/// For a number that was read as an offset.
+pub const TIMES: &str = "a time is written as 2026-03-01, or as @ and milliseconds since 1970";
+
 /// Shows a person how their times were read.
 pub fn note_times(flags: &Selected) {
     let from = if let Start::Time(time) = flags.from { Some(time) } else { None };
@@ -100,10 +103,21 @@ pub fn note_times(flags: &Selected) {
 }
 
 /// An empty result may come from an input that was meant in another way.
-fn explain_nothing(scan: &Scan, from: Start, total: i64) {
-    let note = match (from, scan.filter_reading()) {
+fn explain_nothing(scan: &Scan, flags: &Selected, total: i64) {
+    let note = match (flags.from, scan.filter_reading()) {
         (Start::Offset(offset @ 1..), _) if total == 0 => {
-            format!("no partition has offset {offset}; a time is written as @{offset}")
+            format!("no partition has offset {offset}; {TIMES}")
+        }
+        (_, _)
+            if total == 0
+                && let Some(until) = flags.until =>
+        {
+            let from = if let Start::Time(time) = flags.from {
+                format!("from {} ", units::exact_time(time))
+            } else {
+                String::new()
+            };
+            format!("there are no records {from}until {}", units::exact_time(until))
         }
         (Start::Time(time), _) if total == 0 => {
             format!("there are no records from {} on", units::exact_time(time))

@@ -24,8 +24,8 @@ pub async fn run(flags: flags::Replay, context: &Context) -> Done {
         if let Some(filter) = &done.filter {
             page.note(format_args!("the filter was read as: {filter}"));
         }
-        if let (flags::Start::Offset(offset @ 1..), 0) = (flags.selection.from, done.records) {
-            page.note(format_args!("--from was read as an offset; a time is written as @{offset}"));
+        if let (flags::Start::Offset(1..), 0) = (flags.selection.from, done.records) {
+            page.note(format_args!("--from was read as an offset; {}", super::consume::TIMES));
         }
         page.warn_all(&done.warnings);
     };

@@ -46,6 +46,7 @@ impl Source {
                     Remark::Reading(reading) => {
                         notify(Tone::Dim, "note", &format!("the input is read as {reading}"))
                     }
+                    Remark::Utf16 => notify(Tone::Dim, "note", "the input is read as UTF-16"),
                     Remark::Warning(warning) => notify(Tone::Warning, "warning", warning),
                 }
             }

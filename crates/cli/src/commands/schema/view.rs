@@ -97,6 +97,10 @@ pub fn level(page: &mut Page, outcome: &ChangedCompatibility) {
         .as_ref()
         .map_or("default compatibility".to_owned(), |name| format!("compatibility of {name}"));
     page.line(format_args!("{} the {what} from {before} to {after}", page.tense("Changed", "Would change")));
+    if !outcome.own_settings.is_empty() {
+        let own = outcome.own_settings.join(", ");
+        page.warn(format_args!("a subject with settings of its own ({own}) inherits nothing, and gets the level in the registry's configuration file"));
+    }
     if outcome.is_unused {
         page.warn("the subject has no versions yet");
     }
