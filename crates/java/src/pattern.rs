@@ -47,9 +47,12 @@ pub fn in_rust_syntax(text: &str) -> String {
 
 /// Whether an expression has the flag `s` or `d`, with which `.` is the same in Rust's engines.
 fn has_flags_for_dots(text: &str) -> bool {
-    let mut flags =
-        text.split("(?").skip(1).flat_map(|rest| rest.chars().take_while(char::is_ascii_alphabetic));
-    flags.any(|flag| matches!(flag, 's' | 'd'))
+    let (mut previous, mut is_in_flags) = (0, false);
+    text.bytes().any(|byte| {
+        is_in_flags = (previous, byte) == (b'(', b'?') || (is_in_flags && byte.is_ascii_alphabetic());
+        previous = byte;
+        is_in_flags && matches!(byte, b's' | b'd')
+    })
 }
 
 /// Translates `.` in the parts of an expression that are not escaped.
@@ -61,7 +64,10 @@ struct Dots {
 
 impl Dots {
     fn translate(&mut self, text: &str, translated: &mut String) {
+        let mut previous = [' '; 2];
         for c in text.chars() {
+            let is_literal = matches!(previous, [_, '['] | ['[', '^']);
+            previous = [previous[1], c];
             match c {
                 '.' if self.classes == 0 && !self.has_flags => {
                     translated.push_str(r"[^\n\r\x{85}\x{2028}\x{2029}]");
@@ -69,10 +75,7 @@ impl Dots {
                 }
                 '[' => self.classes += 1,
                 // As the first character of a class, `]` is a literal.
-                ']' if translated
-                    .trim_end_matches('^')
-                    .strip_suffix('[')
-                    .is_some_and(|it| !it.ends_with('\\')) => {}
+                ']' if is_literal => {}
                 ']' => self.classes = self.classes.saturating_sub(1),
                 _ => {}
             }

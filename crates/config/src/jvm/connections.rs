@@ -167,11 +167,11 @@ impl ConnectionOptions {
             has("TLSv1.3") && !has("TLSv1.2")
         };
         let proxy = |scheme: &str, usual_port| {
-            let of = |prefix: &str| {
-                let port = property(&format!("{prefix}proxyPort")).and_then(|port| port.parse().ok());
-                Some((property(&format!("{prefix}proxyHost"))?.to_owned(), port.unwrap_or(usual_port)))
-            };
-            of(scheme).or_else(|| of(""))
+            let prefixes =
+                if property(&format!("{scheme}proxyHost")).is_some() { [scheme, ""] } else { ["", scheme] };
+            let port =
+                prefixes.iter().find_map(|prefix| property(&format!("{prefix}proxyPort"))?.parse().ok());
+            Some((property(&format!("{}proxyHost", prefixes[0]))?.to_owned(), port.unwrap_or(usual_port)))
         };
         let direct = system_property_or_empty(variables, "http.nonProxyHosts");
         let password = property("javax.net.ssl.trustStorePassword").map(Password::new);

@@ -27,7 +27,8 @@ pub struct ChangedCompatibility {
     pub is_unused: bool,
     pub before: Compatibility,
     pub after: Compatibility,
-    /// Other settings of the subject, because of which it does not inherit the level.
+    /// Other settings of the subject, because of which it does not inherit the level. It gets the one in the registry's
+    /// configuration file then, which a dry run cannot know: its `after` is the level before.
     pub own_settings: Vec<String>,
 }
 

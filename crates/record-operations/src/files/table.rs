@@ -180,7 +180,10 @@ impl<'a> Table<'a> {
 /// Whether a number looks like `1.000`.
 fn may_be_thousands(text: &str) -> bool {
     let (whole, rest) = text.trim().trim_start_matches('-').split_once('.').unwrap_or_default();
-    (1..=3).contains(&whole.len()) && !whole.starts_with('0') && rest.len() == 3
+    (1..=3).contains(&whole.len())
+        && !whole.starts_with('0')
+        && rest.len() == 3
+        && rest.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 fn number(text: &str) -> Option<Document> {

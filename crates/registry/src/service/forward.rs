@@ -68,7 +68,10 @@ impl Forwarder {
             return Err("credentials that have arrived with https are not sent with http".to_owned());
         }
         let separator = if head.query.is_empty() { "" } else { "?" };
-        let target = escaped(&format!("{}{separator}{}", literal_path(&head.path)?, head.query));
+        // A node that checks rights forwards only to trusted writers.
+        let path =
+            if is_trusted { literal_path(&head.path)? } else { head.path.trim_start_matches('/').to_owned() };
+        let target = escaped(&format!("{path}{separator}{}", head.query));
         let url = Url::parse(&format!("{writer}/{target}")).map_err(|fault| fault.to_string())?;
         let content_type = Some(head.field("content-type")).filter(|value| !value.is_empty());
         let content_type = content_type.as_deref().unwrap_or(CONTENT_TYPE);

@@ -114,6 +114,9 @@ impl Replace {
                 ('$', Some((name, _))) if !self.pattern.capture_names().any(|it| it == Some(name)) => {
                     return Err(format!("the pattern has no group with the name {name}"));
                 }
+                ('$', None) if !rest.starts_with(|next: char| next.is_ascii_digit()) => {
+                    return Err(r"write a group as $1 or ${name}, and a dollar sign as \$".to_owned());
+                }
                 ('$', None) if self.pattern.captures_len() == 1 && !rest.starts_with('0') => {
                     return Err("the replacement refers to a group, and the pattern has none".to_owned());
                 }
@@ -217,6 +220,7 @@ mod tests {
             "RULE:(/b/",
             "RULE:a)(b/c/",
             "RULE:a/$1/",
+            "RULE:(?<user>a)/$user/",
             "RULE:(?<user>a)/${usr}/",
         ] {
             let message = PrincipalRules::parse(rules).expect_err(rules).to_string();

@@ -75,7 +75,7 @@ impl<'a> Name<'a> {
 
     /// Whether two names of an issuer are equal. As in Java, the types of strings, case and runs of spaces do not count.
     pub fn matches(self, other: Name<'_>) -> bool {
-        // Anybody can send a chain, and each of its names is compared with many others.
+        // Any client can send a chain, and each of its names is compared with many others.
         const TRANSLATED_BYTES_MAX: usize = 1024;
         self.0 == other.0
             || (self.0.len().max(other.0.len()) <= TRANSLATED_BYTES_MAX

@@ -96,6 +96,13 @@ pub fn level(page: &mut Page, outcome: &ChangedCompatibility) {
     let what = subject
         .as_ref()
         .map_or("default compatibility".to_owned(), |name| format!("compatibility of {name}"));
+    let after = after.to_string();
+    let expected = if outcome.own_settings.is_empty() {
+        &after
+    } else {
+        "the level in the registry's configuration file"
+    };
+    let after = page.tense(&after, expected);
     page.line(format_args!("{} the {what} from {before} to {after}", page.tense("Changed", "Would change")));
     if !outcome.own_settings.is_empty() {
         let own = outcome.own_settings.join(", ");
