@@ -34,6 +34,20 @@ pub trait Serializer<T: ?Sized>: Send + Sync + 'static {
     fn serialize_key<'a>(&self, topic: &str, data: &'a T) -> Result<Cow<'a, [u8]>, BoxError> {
         self.serialize(topic, data)
     }
+
+    /// The same bytes as those of [`serialize`](Serializer::serialize), if they can be shared without a copy. A producer
+    /// without compression keeps values of 64 KiB or more in this form, and with them their whole buffers, until they are
+    /// acknowledged. [`Standard`] shares [`Bytes`]. Bytes that `serialize` returns as owned are not copied either.
+    ///
+    /// ```
+    /// use klamm_client::{Bytes, Serializer, Standard};
+    ///
+    /// let image = Bytes::from(vec![0; 100_000]);
+    /// assert_eq!(Standard.share(&image).map(|shared| shared.as_ptr()), Some(image.as_ptr()));
+    /// ```
+    fn share(&self, _data: &T) -> Option<Bytes> {
+        None
+    }
 }
 
 /// Turns bytes into keys or values. It is not called for null.
@@ -156,7 +170,6 @@ standard!(String, from | bytes | str::from_utf8(bytes)?.to_owned());
 standard!([u8] as |bytes| bytes);
 standard!(Vec<u8> as |bytes| &bytes[..]);
 standard!(Vec<u8>, from | bytes | bytes.to_vec());
-standard!(Bytes as |bytes| &bytes[..]);
 standard!(Bytes, from | bytes | bytes.clone());
 standard!(() as |_| Vec::new());
 standard!((), from | _ | ());
@@ -164,6 +177,16 @@ standard!((), from | _ | ());
 standard!(uuid::Uuid as |id| id.to_string().into_bytes());
 #[cfg(feature = "uuid")]
 standard!(uuid::Uuid, from | bytes | uuid::Uuid::try_parse_ascii(bytes)?);
+
+impl Serializer<Bytes> for Standard {
+    fn serialize<'a>(&self, _: &str, bytes: &'a Bytes) -> Result<Cow<'a, [u8]>, BoxError> {
+        Ok(bytes[..].into())
+    }
+
+    fn share(&self, bytes: &Bytes) -> Option<Bytes> {
+        Some(bytes.clone())
+    }
+}
 
 fn exactly<const SIZE: usize>(bytes: &[u8], name: &str) -> Result<[u8; SIZE], String> {
     bytes.try_into().map_err(|_| format!("{name} needs {SIZE} bytes, and there are {}", bytes.len()))

@@ -48,6 +48,7 @@ pub use config::LogConfig;
 pub use directory::log_dir::{Checkpoint, LogDir, PartitionDir, Shutdown};
 pub use directory::metadata_dir::MetadataDir;
 pub use directory::topic_id::topic_id_entry;
+pub use disk::no_wait::without_waiting;
 pub use disk::{Disk, DiskFile, DiskSpace};
 pub use fault::{DiskFault, DiskOp, LogFault, Malformed};
 pub use files::cache::FileSource;

@@ -56,4 +56,4 @@ pub use node::{
 pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};
 pub use replication::isr_changes::IsrCounts;
 pub use waiting::schema_lookups::{SchemaLookup, SchemaLookups};
-pub use waiting::slow_work::SlowWork;
+pub use waiting::slow_work::{SlowWork, SlowWorkQueue};

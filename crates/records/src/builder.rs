@@ -8,7 +8,7 @@ use crate::record::{NewHeaders, RecordBody, put_record};
 use crate::varint::VARINT_SIZE_MAX;
 use crate::{
     Compression, CompressionType, Header, NO_PARTITION_LEADER_EPOCH, NO_PRODUCER_EPOCH, NO_PRODUCER_ID,
-    NO_SEQUENCE, NO_TIMESTAMP, Record, Scratch, TimestampType, codec, crc,
+    NO_SEQUENCE, NO_TIMESTAMP, Record, Scratch, SplicedBatch, TimestampType, codec, crc,
 };
 
 /// Everything in a batch's header that does not follow from its records.
@@ -107,8 +107,10 @@ impl std::error::Error for BuildFault {}
 #[derive(Debug)]
 pub struct BatchBuilder {
     options: BatchOptions,
-    /// Room for the header, then the records uncompressed.
+    /// Room for the header, then the records uncompressed, without `shared`.
     batch: BytesMut,
+    /// Values that are not copied, with their positions in `batch`.
+    shared: Vec<(usize, Bytes)>,
     count: i32,
     last_offset: Option<i64>,
     base_timestamp: i64,
@@ -120,7 +122,20 @@ pub struct BatchBuilder {
 #[derive(Clone, Copy, Debug, Default)]
 struct Summed {
     size: usize,
+    /// Number of these bytes that are in shared values.
+    shared: usize,
     crc: u32,
+}
+
+impl Summed {
+    fn add(&mut self, bytes: &[u8]) {
+        (self.size, self.crc) = (self.size + bytes.len(), crc::crc32c_append(self.crc, bytes));
+    }
+
+    /// Position of the first byte in the batch's buffer that is not summed.
+    fn end(self) -> usize {
+        position::RECORDS + self.size - self.shared
+    }
 }
 
 /// Number of new bytes after which their CRC is computed. They are still in the processor's cache then, and usually no longer
@@ -143,6 +158,7 @@ impl BatchBuilder {
         BatchBuilder {
             options,
             batch,
+            shared: Vec::new(),
             count: 0,
             last_offset: None,
             base_timestamp: NO_TIMESTAMP,
@@ -162,9 +178,30 @@ impl BatchBuilder {
         value: Option<&[u8]>,
         headers: &[Header<'_>],
     ) -> Result<(), BuildFault> {
+        self.append_at(self.next_offset()?, timestamp, key, value, headers)
+    }
+
+    /// Like [`BatchBuilder::append`], but a large value is not copied, unless the batch is compressed. Use
+    /// [`BatchBuilder::build_spliced`] then.
+    ///
+    /// # Errors
+    /// [`BuildFault`]; the batch is as before.
+    pub fn append_shared(
+        &mut self,
+        timestamp: i64,
+        key: Option<&[u8]>,
+        value: &Bytes,
+        headers: &[Header<'_>],
+    ) -> Result<(), BuildFault> {
+        let is_shared = value.len() >= SplicedBatch::VALUE_BYTES_MIN
+            && self.options.compression.codec == CompressionType::None;
+        let value = (Some(&value[..]), Some(value).filter(|_| is_shared));
+        self.put(self.next_offset()?, timestamp, key, value, NewHeaders::List(headers))
+    }
+
+    fn next_offset(&self) -> Result<i64, BuildFault> {
         let next = self.last_offset.map_or(Some(self.options.base_offset), |last| last.checked_add(1));
-        let offset = next.ok_or(BuildFault::BadOffset { offset: i64::MAX })?;
-        self.append_at(offset, timestamp, key, value, headers)
+        next.ok_or(BuildFault::BadOffset { offset: i64::MAX })
     }
 
     /// Appends a record at a given offset; compaction leaves gaps.
@@ -179,21 +216,22 @@ impl BatchBuilder {
         value: Option<&[u8]>,
         headers: &[Header<'_>],
     ) -> Result<(), BuildFault> {
-        self.put(offset, timestamp, key, value, NewHeaders::List(headers))
+        self.put(offset, timestamp, key, (value, None), NewHeaders::List(headers))
     }
 
     /// Appends a record of another batch, at its own offset.
     pub(crate) fn append_again(&mut self, record: &Record<'_>) -> Result<(), BuildFault> {
         let Record { offset, timestamp, key, value, headers, .. } = *record;
-        self.put(offset, timestamp, key, value, NewHeaders::Copied(headers))
+        self.put(offset, timestamp, key, (value, None), NewHeaders::Copied(headers))
     }
 
+    /// `shared` is the value too, if it is not to be copied.
     fn put(
         &mut self,
         offset: i64,
         timestamp: i64,
         key: Option<&[u8]>,
-        value: Option<&[u8]>,
+        (value, shared): (Option<&[u8]>, Option<&Bytes>),
         headers: NewHeaders<'_>,
     ) -> Result<(), BuildFault> {
         let offset_delta = self.delta_of(offset)?;
@@ -203,19 +241,25 @@ impl BatchBuilder {
         let base = self.base_of(timestamp);
         let timestamp_delta = timestamp.wrapping_sub(base);
         let body_size = RecordBody::size(timestamp_delta, offset_delta, key, value, headers);
-        if body_size > BATCH_BYTES_MAX.saturating_sub(self.batch.len() + VARINT_SIZE_MAX) {
+        if body_size > BATCH_BYTES_MAX.saturating_sub(self.uncompressed_size() + VARINT_SIZE_MAX) {
             return Err(BuildFault::TooLarge);
         }
 
-        put_record(&mut self.batch, body_size, timestamp_delta, offset_delta, key, value, headers);
+        let (deltas, value) = ((timestamp_delta, offset_delta), (value, shared.is_none()));
+        let position = put_record(&mut self.batch, body_size, deltas, key, value, headers);
+        if let Some(value) = shared {
+            self.summed.add(&self.batch[self.summed.end()..position]);
+            self.summed.add(value);
+            self.summed.shared += value.len();
+            self.shared.push((position, value.clone()));
+        }
         self.count += 1;
         self.last_offset = Some(offset);
         self.base_timestamp = base;
         self.max_timestamp = self.max_timestamp.max(timestamp);
-        let new = &self.batch[position::RECORDS + self.summed.size..];
+        let new = &self.batch[self.summed.end()..];
         if new.len() >= SUMMED_BYTES_MIN && self.options.compression.codec == CompressionType::None {
-            self.summed =
-                Summed { size: self.summed.size + new.len(), crc: crc::crc32c_append(self.summed.crc, new) };
+            self.summed.add(new);
         }
         Ok(())
     }
@@ -263,14 +307,22 @@ impl BatchBuilder {
 
     /// Bytes the batch takes if it stays uncompressed.
     pub fn uncompressed_size(&self) -> usize {
-        self.batch.len()
+        self.batch.len() + self.summed.shared
     }
 
-    /// The batch. Without a codec this copies nothing.
+    /// The batch. Without a codec and shared values this copies nothing.
     ///
     /// # Panics
     /// Without records: Kafka has no such batch outside of compaction.
     pub fn build(self, scratch: &mut Scratch) -> Bytes {
+        self.build_spliced(scratch).joined()
+    }
+
+    /// The same without copying shared values.
+    ///
+    /// # Panics
+    /// As [`BatchBuilder::build`].
+    pub fn build_spliced(self, scratch: &mut Scratch) -> SplicedBatch {
         let header = self.header();
         let mut batch = self.batch;
         if self.options.compression.codec != CompressionType::None {
@@ -278,7 +330,7 @@ impl BatchBuilder {
             codec::compress(self.options.compression, &plain, scratch, &mut batch);
         }
         seal_summed(&mut batch, header, self.summed);
-        batch.freeze()
+        SplicedBatch { bytes: batch.freeze(), values: self.shared }
     }
 
     /// The header, without length and CRC.
@@ -319,7 +371,7 @@ pub(crate) fn seal(batch: &mut [u8], header: BatchHeader) {
 }
 
 fn seal_summed(batch: &mut [u8], mut header: BatchHeader, summed: Summed) {
-    header.length = i32::try_from(batch.len() - BatchHeader::LOG_OVERHEAD)
+    header.length = i32::try_from(batch.len() + summed.shared - BatchHeader::LOG_OVERHEAD)
         .expect("no codec adds a thousandth to what does not shrink");
     let mut head = [0; BatchHeader::SIZE];
     header.write(&mut head);
@@ -328,7 +380,7 @@ fn seal_summed(batch: &mut [u8], mut header: BatchHeader, summed: Summed) {
         0 => crc::crc32c(&batch[position::ATTRIBUTES..]),
         size => {
             let start = crc::crc32c_join(crc::crc32c(&head[position::ATTRIBUTES..]), summed.crc, size);
-            crc::crc32c_append(start, &batch[position::RECORDS + size..])
+            crc::crc32c_append(start, &batch[summed.end()..])
         }
     };
     batch[position::CRC..position::ATTRIBUTES].copy_from_slice(&crc.to_be_bytes());

@@ -21,7 +21,7 @@
 //! - [`record`]: one record's bytes; [`reader`]: the records of a batch; [`legacy_reader`]: the records of
 //!   magic 0/1.
 //! - [`mod@validate`]: a leader's checks before it appends a client's batch.
-//! - [`patch`]: the header fields that a leader sets; [`builder`]: batches from records;
+//! - [`patch`]: the header fields that a leader sets; [`builder`]: batches from records; [`spliced`]: one in pieces;
 //!   [`mod@recompress`]: the same records under another codec; [`compact`]: fewer records;
 //!   [`control`]: control records; [`mod@upgrade`]: magic 0/1 as magic 2.
 //!
@@ -44,6 +44,7 @@ pub mod prefix;
 pub mod reader;
 pub mod recompress;
 pub mod record;
+pub mod spliced;
 pub mod upgrade;
 pub mod validate;
 pub mod varint;
@@ -61,9 +62,10 @@ pub use prefix::BatchPrefix;
 pub use reader::{RecordCursor, RecordFault, RecordReader, RecordTime};
 pub use recompress::recompress;
 pub use record::{Header, Headers, Record};
+pub use spliced::SplicedBatch;
 pub use validate::{
     CheckedIds, Field, IdVerdict, ProduceRules, RecordError, RecordErrorKind, RecordErrors, Refusal,
-    SchemaIdFault, Validated, check_schema_ids, validate,
+    SchemaIdFault, Validated, check_schema_ids, validate, validate_and_keep,
 };
 
 /// "No timestamp" in a record or batch (Kafka: `RecordBatch.NO_TIMESTAMP`).

@@ -199,26 +199,29 @@ fn skip_headers(mut fields: Fields<'_>, count: i32) -> Option<Fields<'_>> {
 }
 
 /// Appends a record: its length, which is `body_size`, and its body. The caller has checked that all
-/// lengths fit an int32.
+/// lengths fit an int32. Returns the position of the value's bytes, which are left out unless `copies_value`.
 pub(crate) fn put_record(
     out: &mut BytesMut,
     body_size: usize,
-    timestamp_delta: i64,
-    offset_delta: i32,
+    (timestamp_delta, offset_delta): (i64, i32),
     key: Option<&[u8]>,
-    value: Option<&[u8]>,
+    (value, copies_value): (Option<&[u8]>, bool),
     headers: NewHeaders<'_>,
-) {
+) -> usize {
     put_varint(out, body_size as i32);
     let start = out.len();
     out.put_u8(0);
     put_varlong(out, timestamp_delta);
     put_varint(out, offset_delta);
     put_nullable(out, key);
-    put_nullable(out, value);
+    put_varint(out, value.map_or(-1, |value| value.len() as i32));
+    let (value, position) = (value.unwrap_or_default(), out.len());
+    let (copied, left_out) = if copies_value { (value, 0) } else { (&[][..], value.len()) };
+    out.put_slice(copied);
     put_varint(out, headers.count());
     headers.put(out);
-    assert_eq!(out.len() - start, body_size, "record body written against its computed size");
+    assert_eq!(out.len() - start + left_out, body_size, "record body written against its computed size");
+    position
 }
 
 fn nullable_size(bytes: Option<&[u8]>) -> usize {

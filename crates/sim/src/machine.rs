@@ -71,6 +71,8 @@ pub enum Turn {
     Write(usize),
     Sync(usize),
     SlowWork,
+    /// A read that waits for the disk of a log directory.
+    Read(usize),
     Background,
     Cleaner,
     /// The controlled shutdown has ended: closes the logs and ends the process.
@@ -219,17 +221,18 @@ impl Machine {
         let directories = self.working(node);
         let writes = directories.clone().filter(|dir| node.write_work(*dir, Writes::All)).map(Turn::Write);
         let syncs = directories.filter(|dir| self.busy_until <= now && node.sync_work(*dir)).map(Turn::Sync);
+        let reads = self.working(node).filter(|dir| node.reads(*dir).has_work()).map(Turn::Read);
         let must_stop = stop_at.is_some_and(|at| node.phase() == Phase::Stopped || at <= now);
         let requests = (0..executor.woken()).map(Turn::Request);
         let others = [
             (self.clocks.when(node.next_deadline()) <= now, Turn::Timers),
-            (node.slow_work(), Turn::SlowWork),
+            (node.slow_work().has_work(), Turn::SlowWork),
             (node.background_work(), Turn::Background),
             (node.cleaner_work(), Turn::Cleaner),
             (must_stop, Turn::Stop),
         ];
         let others = others.into_iter().filter_map(|(is_ready, turn)| is_ready.then_some(turn));
-        writes.chain(syncs).chain(requests).chain(others).collect()
+        writes.chain(syncs).chain(reads).chain(requests).chain(others).collect()
     }
 
     /// The log directories that do not hang.
@@ -259,7 +262,8 @@ impl Machine {
             Turn::Request(index) => executor.poll_woken(index),
             Turn::Write(dir) => return node.write_turn(dir, Writes::All, now),
             Turn::Sync(dir) => return node.sync_turn(dir, now),
-            Turn::SlowWork => return node.take_slow_work().map(SlowWork::run).is_some(),
+            Turn::SlowWork => return node.slow_work().take().map(SlowWork::run).is_some(),
+            Turn::Read(dir) => return node.reads(dir).take().map(SlowWork::run).is_some(),
             Turn::Background => return node.background_turn(now),
             Turn::Cleaner => return node.cleaner_turn(now),
             Turn::Stop => {
@@ -275,13 +279,14 @@ impl Machine {
         true
     }
 
-    /// One turn of every writer, every sync and the slow work; false when there was nothing to do.
+    /// One turn of every writer, every sync, the reads and the slow work; false when there was nothing to do.
     pub fn write(&mut self, now: Now) -> bool {
         let Some(node) = self.node().cloned() else { return false };
         let mut wrote = false;
         for dir in self.working(&node) {
             wrote |= node.write_work(dir, Writes::All) && self.turn(Turn::Write(dir), now);
             wrote |= node.sync_work(dir) && self.turn(Turn::Sync(dir), now);
+            wrote |= self.turn(Turn::Read(dir), now);
         }
         wrote | self.turn(Turn::SlowWork, now)
     }

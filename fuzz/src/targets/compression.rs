@@ -6,6 +6,7 @@ use crate::seeds::files;
 use bytes::BytesMut;
 use klamm_records::codec::{compress, decompress};
 use klamm_records::{BatchView, CodecFault, Compression, CompressionType, Limits, Scratch};
+use lz4_flex::block::decompress_into;
 use std::cell::RefCell;
 
 pub const TARGET: Target = Target {
@@ -18,10 +19,13 @@ pub const TARGET: Target = Target {
 /// Most output of one stream here.
 const OUTPUT_MAX: usize = 1 << 20;
 /// Output that grows by doubling, the window before it, and a codec's states and blocks: the largest block
-/// of an lz4 frame has 4 MiB, and two may be held.
+/// of an lz4 frame has 4 MiB.
 const MEMORY_MAX: usize = 4 * OUTPUT_MAX + (10 << 20);
 /// Outputs up to here are compressed again.
 const AGAIN_MAX: usize = 64 << 10;
+
+/// Position of the first block in a frame without a content size.
+const LZ4_FIRST_BLOCK: usize = 11;
 
 /// The codecs, in the order of their ids.
 pub const CODECS: [CompressionType; 4] =
@@ -56,6 +60,12 @@ fn unpack(
 pub fn run(input: &[u8]) {
     let [choice, ref stream @ ..] = *input else { return };
     let codec = CODECS[usize::from(choice & 3)];
+    if codec == CompressionType::Lz4 {
+        stays_in_its_buffers(
+            stream.get(LZ4_FIRST_BLOCK..).unwrap_or(stream),
+            usize::from(choice) << (choice >> 5),
+        );
+    }
     let (out, result) = with_used(|scratch| unpack(codec, stream, OUTPUT_MAX, scratch));
     let fresh = unpack(codec, stream, OUTPUT_MAX, &mut Scratch::new());
     assert_eq!(
@@ -74,6 +84,20 @@ pub fn run(input: &[u8]) {
     if result.is_ok() && out.len() <= AGAIN_MAX {
         there_and_back(codec, &out);
     }
+}
+
+/// The decoder of LZ4 blocks uses pointers. It must not write around its output, and its result must depend neither on the bytes
+/// around its input nor on those in the output before.
+fn stays_in_its_buffers(block: &[u8], room: usize) {
+    const MARGIN: usize = 64;
+    let results = [0x00, 0xff].map(|filler| {
+        let input = [&[filler; MARGIN], block, &[filler; MARGIN]].concat();
+        let mut output = vec![filler; room + 2 * MARGIN];
+        let written = decompress_into(&input[MARGIN..][..block.len()], &mut output[MARGIN..][..room]).ok();
+        assert!(output[..MARGIN].iter().chain(&output[MARGIN + room..]).all(|byte| *byte == filler));
+        written.map(|written| output[MARGIN..][..written].to_vec())
+    });
+    assert_eq!(results[0], results[1]);
 }
 
 fn there_and_back(codec: CompressionType, plain: &[u8]) {

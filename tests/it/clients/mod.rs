@@ -2,6 +2,7 @@
 
 mod consumer_protocol;
 mod crash;
+mod disks;
 mod groups;
 mod rebalances;
 mod records;

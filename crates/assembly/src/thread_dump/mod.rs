@@ -131,6 +131,6 @@ fn write_directories(text: &mut String, observed: &Observed) -> std::fmt::Result
         writeln!(text, "{written}{synced}, {} syncs since the start", syncs.total())?;
     }
     let pending = |is_pending| if is_pending { "pending" } else { "none" };
-    let (background, slow) = (pending(node.background_work()), pending(node.slow_work()));
+    let (background, slow) = (pending(node.background_work()), pending(node.slow_work().has_work()));
     writeln!(text, "   background work: {background}; slow parts of requests: {slow}")
 }

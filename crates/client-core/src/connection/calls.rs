@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_base::codec::{EncodeError, Message, Writer};
+use klamm_records::SplicedBatch;
 use klamm_wire::ApiKey;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -105,7 +106,7 @@ impl Connection {
     pub(crate) fn begin_with<Q: Request>(
         &self,
         request: &Q,
-        batches: Vec<Bytes>,
+        batches: Vec<SplicedBatch>,
         version_max: i16,
     ) -> Result<impl Future<Output = Result<Q::Response, ClientFault>> + Send + use<Q>, ClientFault> {
         let replying =
@@ -145,7 +146,7 @@ impl Connection {
     pub(crate) fn begin_unanswered_with<Q: Request>(
         &self,
         request: &Q,
-        batches: Vec<Bytes>,
+        batches: Vec<SplicedBatch>,
         version_max: i16,
     ) -> Result<Queued<()>, ClientFault> {
         self.queue_unanswered(Q::KEY, version_max, &encoder(request), batches)
@@ -170,7 +171,7 @@ impl Connection {
         key: ApiKey,
         version_max: i16,
         encode: &Encode<'_>,
-        batches: Vec<Bytes>,
+        batches: Vec<SplicedBatch>,
         timeout: Duration,
     ) -> Result<Replying, ClientFault> {
         let version = self.shared.ranges.version_of(key, version_max)?;
@@ -187,7 +188,7 @@ impl Connection {
         key: ApiKey,
         version_max: i16,
         encode: &Encode<'_>,
-        batches: Vec<Bytes>,
+        batches: Vec<SplicedBatch>,
     ) -> Result<Queued<()>, ClientFault> {
         let version = self.shared.ranges.version_of(key, version_max)?;
         let (frame, _) = self.shared.frame(key, version, encode, batches)?;
@@ -213,7 +214,7 @@ impl Shared {
         key: ApiKey,
         version: i16,
         encode: &Encode<'_>,
-        batches: Vec<Bytes>,
+        batches: Vec<SplicedBatch>,
     ) -> Result<(Frame, i32), ClientFault> {
         let correlation_id = self.next_correlation_id.fetch_add(1, Ordering::Relaxed) & frame::CALL_ID_MASK;
         let frame = frame::request((key, version), correlation_id, &self.options.client_id, encode, batches)?;
@@ -227,7 +228,7 @@ impl Shared {
         key: ApiKey,
         version: i16,
         encode: &Encode<'_>,
-        batches: Vec<Bytes>,
+        batches: Vec<SplicedBatch>,
     ) -> Result<Pending, ClientFault> {
         let (frame, correlation_id) = self.frame(key, version, encode, batches)?;
         let (sender, response) = oneshot::channel();

@@ -2,6 +2,7 @@
 
 use bytes::{BufMut, Bytes};
 use klamm_base::codec::{EncodeError, Message, Reader, Writer};
+use klamm_records::SplicedBatch;
 use klamm_wire::{ApiKey, RequestHeader, ResponseHeader};
 
 use crate::fault::{ClientFault, Unsupported};
@@ -17,7 +18,7 @@ pub type Encode<'a> = dyn Fn(&mut Writer, i16) -> Result<(), EncodeError> + 'a;
 /// An encoded request with its size in front. Record batches are not copied into it.
 pub struct Frame {
     bytes: Bytes,
-    /// The record batches, each with its position in `bytes`.
+    /// The pieces of the record batches, each with its position in `bytes`.
     batches: Vec<(usize, Bytes)>,
 }
 
@@ -44,7 +45,7 @@ pub fn request(
     correlation_id: i32,
     client_id: &str,
     encode: &Encode<'_>,
-    batches: Vec<Bytes>,
+    batches: Vec<SplicedBatch>,
 ) -> Result<Frame, ClientFault> {
     let header = RequestHeader {
         request_api_key: key.key(),
@@ -64,8 +65,13 @@ pub fn request(
     let size = writer.total_len() - size_of::<i32>();
     let size = i32::try_from(size).unwrap_or_else(|_| panic!("a request of {size} bytes"));
     (&mut writer.buf[..size_of::<i32>()]).put_i32(size);
-    assert!(writer.gaps.iter().map(|gap| gap.len).eq(batches.iter().map(Bytes::len)), "a batch for each gap");
-    let batches = writer.gaps.iter().map(|gap| gap.at).zip(batches).collect();
+    assert!(
+        writer.gaps.iter().map(|gap| gap.len).eq(batches.iter().map(SplicedBatch::size)),
+        "a batch for each gap"
+    );
+    let placed = writer.gaps.iter().zip(batches);
+    let batches =
+        placed.flat_map(|(gap, batch)| batch.pieces().into_iter().map(|piece| (gap.at, piece))).collect();
     Ok(Frame { bytes: writer.buf.freeze(), batches })
 }
 

@@ -96,7 +96,8 @@ mod tests {
             }
             Ok(())
         };
-        let batches = sizes.iter().enumerate().map(|(index, size)| vec![index as u8; *size].into());
+        let batches =
+            sizes.iter().enumerate().map(|(index, size)| Bytes::from(vec![index as u8; *size]).into());
         frame::request((ApiKey::Produce, 9), 1, "client", &encode, batches.collect()).expect("a frame")
     }
 

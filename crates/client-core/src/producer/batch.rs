@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use klamm_base::{SortedMap, TopicPartition};
-use klamm_records::{BatchBuilder, BatchOptions, BatchView, Header, Limits, Scratch, patch};
+use klamm_records::{BatchBuilder, BatchOptions, BatchView, Header, Limits, Scratch, SplicedBatch, patch};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
@@ -51,7 +51,7 @@ struct Group {
 
 enum Body {
     Open(BatchBuilder),
-    Sealed(Bytes),
+    Sealed(SplicedBatch),
 }
 
 impl Batch {
@@ -91,7 +91,7 @@ impl Batch {
             Body::Open(builder) => {
                 BATCH_OVERHEAD + self.compressed(builder.uncompressed_size() - BATCH_OVERHEAD)
             }
-            Body::Sealed(bytes) => bytes.len(),
+            Body::Sealed(bytes) => bytes.size(),
         }
     }
 
@@ -134,9 +134,11 @@ impl Batch {
     /// For a sealed batch, and for one that would exceed 2 GiB: [`Batch::has_room`] is false for both.
     pub fn append(&mut self, record: &RecordRef<'_>, timestamp_ms: i64) -> (Arc<BatchResults>, usize) {
         let Body::Open(builder) = &mut self.body else { panic!("a record for a batch that was sent") };
-        builder
-            .append(timestamp_ms, record.key, record.value, record.headers)
-            .unwrap_or_else(|fault| panic!("a record does not fit into its batch: {fault:?}"));
+        let appended = match record.shared_value {
+            Some(value) => builder.append_shared(timestamp_ms, record.key, value, record.headers),
+            None => builder.append(timestamp_ms, record.key, record.value, record.headers),
+        };
+        appended.unwrap_or_else(|fault| panic!("a record does not fit into its batch: {fault:?}"));
         let place = self.places.last().map_or(0, |last| last.end);
         match self.places.last_mut() {
             Some(last) => last.end += 1,
@@ -146,22 +148,23 @@ impl Batch {
     }
 
     /// The encoded batch, with its current sequence number.
-    pub fn seal(&mut self, scratch: &mut Scratch) -> Bytes {
+    pub fn seal(&mut self, scratch: &mut Scratch) -> SplicedBatch {
         if let Body::Open(_) = self.body
-            && let Body::Open(mut builder) = std::mem::replace(&mut self.body, Body::Sealed(Bytes::new()))
+            && let Body::Open(mut builder) =
+                std::mem::replace(&mut self.body, Body::Sealed(SplicedBatch::default()))
         {
             if let Some(sequence) = self.sequence {
                 let Sequence { producer, base } = sequence;
                 builder.set_producer(producer.id, producer.epoch, base);
             }
             self.plain_size = builder.uncompressed_size();
-            let mut bytes = builder.build(scratch);
+            let mut bytes = builder.build_spliced(scratch);
             // A compressed batch gives back the memory that it has saved.
-            if bytes.len() < self.plain_size
+            if bytes.size() < self.plain_size
                 && let Some(memory) = Arc::get_mut(&mut self.memory)
             {
-                bytes = Bytes::copy_from_slice(&bytes);
-                drop(memory.split(memory.num_permits().saturating_sub(bytes.len())));
+                bytes = Bytes::copy_from_slice(&bytes.joined()).into();
+                drop(memory.split(memory.num_permits().saturating_sub(bytes.size())));
             }
             self.body = Body::Sealed(bytes);
         }
@@ -178,10 +181,10 @@ impl Batch {
         }
         self.sequence = Some(sequence);
         if let Body::Sealed(bytes) = &mut self.body {
-            let mut changed = BytesMut::from(&bytes[..]);
+            let mut changed = BytesMut::from(std::mem::take(bytes).joined());
             let Sequence { producer, base } = sequence;
             patch::set_producer(&mut changed, producer.id, producer.epoch, base);
-            *bytes = changed.freeze();
+            *bytes = changed.freeze().into();
         }
     }
 
@@ -244,7 +247,7 @@ impl Batch {
         scratch: &mut Scratch,
         group_of: impl Fn(usize) -> usize,
     ) -> Option<[Group; 2]> {
-        let bytes = self.seal(scratch);
+        let bytes = self.seal(scratch).joined();
         let batch = BatchView::parse(&bytes).ok()?;
         let mut groups =
             [0, 1].map(|_| Group { builder: builder(options, BytesMut::new()), places: Vec::new() });
@@ -287,7 +290,7 @@ impl Batch {
     pub fn answer(mut self, result: Result<Appended, ProduceFault>) -> Option<BytesMut> {
         self.complete(result);
         let Body::Sealed(bytes) = &mut self.body else { return None };
-        std::mem::take(bytes).try_into_mut().ok()
+        std::mem::take(bytes).into_buffer()
     }
 
     fn complete(&mut self, result: Result<Appended, ProduceFault>) {

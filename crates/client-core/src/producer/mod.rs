@@ -43,7 +43,7 @@ use tokio::task::JoinHandle;
 pub use crate::producer::partitioner::Partitioner;
 pub use options::{Acks, ProducerOptions};
 pub use queue::Counts;
-pub use record::{Delivered, NewRecord, ProduceFault, RecordRef};
+pub use record::{Delivered, NewRecord, ProduceFault, RecordRef, SHARED_BYTES_MIN};
 pub use results::{Delivery, OnDelivery};
 pub use transactions::{Operation, State, TransactionFault};
 
@@ -173,6 +173,7 @@ impl Producer {
             partition: record.partition,
             key: record.key.as_deref(),
             value: record.value.as_deref(),
+            shared_value: record.value.as_ref(),
             headers: &headers,
             timestamp_ms: record.timestamp_ms,
         };

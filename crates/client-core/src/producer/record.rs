@@ -30,9 +30,14 @@ pub struct RecordRef<'a> {
     pub partition: Option<i32>,
     pub key: Option<&'a [u8]>,
     pub value: Option<&'a [u8]>,
+    /// The same bytes as `value`, if the batch may keep them instead of a copy.
+    pub shared_value: Option<&'a Bytes>,
     pub headers: &'a [Header<'a>],
     pub timestamp_ms: Option<i64>,
 }
+
+/// Smaller values are copied, even if they are shared.
+pub const SHARED_BYTES_MIN: usize = klamm_records::SplicedBatch::VALUE_BYTES_MIN;
 
 /// Size of a batch without records.
 pub(super) const BATCH_OVERHEAD: usize = 61;

@@ -15,10 +15,9 @@ use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use bytes::Bytes;
 use klamm_base::codec::Records;
 use klamm_base::{SortedMap, SortedSet, TopicPartition, Uuid};
-use klamm_records::Scratch;
+use klamm_records::{Scratch, SplicedBatch};
 use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
 use klamm_wire::{ProduceRequest, ProduceResponse};
 use tokio::task::JoinSet;
@@ -238,7 +237,7 @@ impl Sender {
                 continue;
             };
             let bytes = batch.seal(&mut self.scratch);
-            let records = Records::Gap(bytes.len() as u32);
+            let records = Records::Gap(bytes.size() as u32);
             sealed.push(bytes);
             let data = PartitionProduceData { index: partition.partition, records };
             match topics.last_mut().filter(|last| *last.name == *partition.topic) {
@@ -273,7 +272,7 @@ impl Sender {
         &mut self,
         node: i32,
         connection: &Connection,
-        (request, sealed): (&ProduceRequest, Vec<Bytes>),
+        (request, sealed): (&ProduceRequest, Vec<SplicedBatch>),
         sent: Vec<Sent>,
     ) {
         let has_ids = sent.iter().all(|sent| sent.topic_id != Uuid::ZERO);

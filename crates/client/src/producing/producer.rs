@@ -1,11 +1,12 @@
 //! The producer.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_client_core::producer::{OnDelivery, ProduceFault, Producer, RecordRef};
+use klamm_client_core::producer::{OnDelivery, ProduceFault, Producer, RecordRef, SHARED_BYTES_MIN};
 use klamm_client_core::{HeaderRef, Topic, properties};
 
 use super::delivery::{Delivery, failure};
@@ -112,7 +113,7 @@ impl<K: ?Sized + 'static, V: ?Sized + 'static> KafkaProducer<K, V> {
         self.enqueue(record).await?.await
     }
 
-    /// Copies a record into the batch of its partition. Waits only for the schema id and the metadata of a new topic, and
+    /// Copies a record into the batch of its partition; large values may be [shared](Serializer::share) instead. Waits only for the schema id and the metadata of a new topic, and
     /// while `buffer.memory` is full: at most `max.block.ms` for the id, and as long for the rest.
     ///
     /// # Errors
@@ -132,25 +133,31 @@ impl<K: ?Sized + 'static, V: ?Sized + 'static> KafkaProducer<K, V> {
     pub async fn enqueue(&self, record: ProducerRecord<'_, K, V>) -> Result<Delivery> {
         // Lets other tasks run now and then, among them the one that sends the batches.
         tokio::task::coop::consume_budget().await;
-        let ProducerRecord { topic, partition, timestamp_ms, key, value, headers } = record;
+        let ProducerRecord { topic, partition, timestamp_ms, key, value: data, headers } = record;
         let serialize = || {
             let key = key.map(|key| self.keys.serialize_key(topic, key)).transpose();
             let key = key.map_err(|cause| unserializable(topic, "key", cause))?;
-            let value = value.map(|value| self.values.serialize(topic, value)).transpose();
+            let value = data.map(|data| self.values.serialize(topic, data)).transpose();
             Ok((key, value.map_err(|cause| unserializable(topic, "value", cause))?))
         };
-        let (key, value) = match serialize() {
+        let (key, mut value) = match serialize() {
             Ok(both) => both,
             Err(error) => Box::pin(Error::repeat(error, self.engine.block_timeout, serialize)).await?,
         };
-        let place = RecordRef { partition, timestamp_ms, ..RecordRef::default() };
+        // Spare capacity is freed, because `buffer.memory` counts only the length.
+        let shared = match value.as_mut().filter(|value| value.len() >= SHARED_BYTES_MIN) {
+            Some(Cow::Owned(bytes)) => Some(Bytes::from(std::mem::take(bytes).into_boxed_slice())),
+            Some(Cow::Borrowed(_)) => data.and_then(|data| self.values.share(data)),
+            None => None,
+        };
         if self.engine.interceptors.is_empty() {
-            return self
-                .engine
-                .enqueue(topic, RecordRef { key: key.as_deref(), value: value.as_deref(), ..place }, &headers)
-                .await;
+            let (key, value, shared_value) =
+                (key.as_deref(), shared.as_deref().or(value.as_deref()), shared.as_ref());
+            let record = RecordRef { partition, timestamp_ms, key, value, shared_value, headers: &[] };
+            return self.engine.enqueue(topic, record, &headers).await;
         }
-        let [key, value] = [key, value].map(|bytes| bytes.map(|bytes| Bytes::from(bytes.into_owned())));
+        let owned = |bytes: Cow<'_, [u8]>| Bytes::from(bytes.into_owned());
+        let (key, value) = (key.map(owned), shared.or_else(|| value.map(owned)));
         let record = OutgoingRecord { topic: topic.to_owned(), partition, timestamp_ms, key, value, headers };
         Box::pin(self.engine.intercept(record)).await
     }
@@ -262,9 +269,14 @@ impl Engine {
     async fn intercept(&self, mut record: OutgoingRecord) -> Result<Delivery> {
         self.interceptors.iter().for_each(|interceptor| interceptor.on_send(&mut record));
         let OutgoingRecord { topic, partition, timestamp_ms, key, value, headers } = &record;
-        let (partition, timestamp_ms, key, value) =
-            (*partition, *timestamp_ms, key.as_deref(), value.as_deref());
-        self.enqueue(topic, RecordRef { partition, timestamp_ms, key, value, headers: &[] }, headers).await
+        let (partition, timestamp_ms, shared_value) = (*partition, *timestamp_ms, value.as_ref());
+        let (key, value) = (key.as_deref(), value.as_deref());
+        self.enqueue(
+            topic,
+            RecordRef { partition, timestamp_ms, key, value, shared_value, headers: &[] },
+            headers,
+        )
+        .await
     }
 
     async fn enqueue(&self, topic: &str, record: RecordRef<'_>, headers: &[Header]) -> Result<Delivery> {

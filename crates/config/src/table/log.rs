@@ -15,7 +15,7 @@ pub(super) const ROWS: &[Definition] = &[
         .bounds(Bounds::GzipLevel)
         .cluster()
         .works("Compression level of gzip: 1 to 9, or -1 for its default."),
-    int("compression.lz4.level", 9).between(1, 17).cluster().works("Compression level of lz4, 1 to 17."),
+    int("compression.lz4.level", 9).between(1, 17).cluster().works("Compression level of lz4, 1 to 17. All levels use the fast algorithm of the default."),
     string("compression.type", "producer")
         .one_of(COMPRESSION)
         .cluster()

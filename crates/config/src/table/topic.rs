@@ -98,7 +98,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("compression.lz4.level", 9)
         .between(1, 17)
         .from(&[as_is("compression.lz4.level")])
-        .works("Compression level of lz4, 1 to 17."),
+        .works("Compression level of lz4, 1 to 17. All levels use the fast algorithm of the default."),
     int("compression.zstd.level", 3)
         .between(-131_072, 22)
         .from(&[as_is("compression.zstd.level")])

@@ -21,8 +21,8 @@ use crate::format::file_name::{FileKind, Suffix};
 use crate::segment::Segment;
 use crate::segment::scan::BatchHead;
 
-/// Size of one write.
-const WRITE_BYTES: usize = 1 << 20;
+/// Size of one write. It bounds the size of the cached pages, and so that of the steps in which they reach the disk.
+const WRITE_BYTES: usize = 256 << 10;
 
 /// Neighbouring segments that together fit into one (Kafka: `Cleaner.groupSegmentsBySize`). `end` is the end offset of the
 /// last segment.
@@ -242,7 +242,9 @@ impl Target<'_> {
     fn write(&mut self) -> Result<(), LogFault> {
         let fault = |source| DiskFault::new(DiskOp::Write, self.segment.path(FileKind::Log), source);
         self.rewrite.check_space(self.pending.len()).map_err(fault)?;
-        self.file.write_at(&self.pending, self.written).map_err(fault)?;
+        for (at, part) in (self.written..).step_by(WRITE_BYTES).zip(self.pending.chunks(WRITE_BYTES)) {
+            self.file.write_at(part, at).map_err(fault)?;
+        }
         self.written += self.pending.len() as u64;
         self.pending.clear();
         Ok(())

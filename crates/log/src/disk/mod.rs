@@ -2,12 +2,14 @@
 //!
 //! * [`real`] – the operating system's files; the only module of this crate that uses `std::fs`.
 //! * `sim` (feature `sim`) – a disk in memory that can lose what was not synced.
+//! * [`no_wait`] – reads that give up instead of waiting for the disk.
 //! * `syncs` – a sync of an open file is not tried again after it has failed.
 //!
-//! All calls block. Positions and lengths are bytes. A write either takes all bytes or fails; after a failed
+//! All other calls block. Positions and lengths are bytes. A write either takes all bytes or fails; after a failed
 //! write or sync the caller must not use that file for writing again, because the kernel may have dropped the
 //! dirty pages.
 
+pub mod no_wait;
 pub mod real;
 #[cfg(any(test, feature = "sim"))]
 pub mod sim;
@@ -131,6 +133,9 @@ pub trait Disk: Send + Sync {
 pub trait DiskFile: Send + Sync {
     /// Returns the number of bytes read: 0 at the end of the file, possibly fewer than `buf` has room for.
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
+
+    /// Waits until these bytes are in memory. The read that needs them reports errors.
+    fn load(&self, _position: u64, _len: u32) {}
 
     /// Writes all of `bufs`, one after the other, starting at `position`.
     fn write_vectored_at(&self, bufs: &[IoSlice<'_>], position: u64) -> io::Result<()>;

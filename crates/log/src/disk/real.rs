@@ -1,5 +1,6 @@
 //! The operating system's files.
 
+mod cached;
 mod fcntl;
 mod file_system;
 mod removal;
@@ -13,8 +14,10 @@ use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, UNIX_EPOCH};
 
+use super::no_wait;
 use super::syncs::Syncs;
 use super::{DirEntry, Disk, DiskFile, DiskFileSystem, DiskLock, DiskSpace, EntryKind, FileStat, OpenMode};
 
@@ -31,7 +34,8 @@ impl RealDisk {
     }
 }
 
-struct RealFile(File, Syncs);
+/// The flag is set when the file system has no reads that give up instead of waiting.
+struct RealFile(File, Syncs, AtomicBool);
 
 struct RealLock(#[expect(dead_code, reason = "closing the descriptor releases the lock")] File);
 
@@ -47,11 +51,17 @@ impl Disk for RealDisk {
             OpenMode::CreateOrOpen => options.write(true).create(true).truncate(false),
             OpenMode::CreateOrTruncate => options.write(true).create(true).truncate(true),
         };
-        let file = options.open(path).map_err(|error| explain_not_found(path, error))?;
-        Ok(Arc::new(RealFile(file, Syncs::default())))
+        let file = match mode == OpenMode::Read && no_wait::is_active() {
+            true => cached::open(path)?,
+            false => options.open(path).map_err(|error| explain_not_found(path, error))?,
+        };
+        Ok(Arc::new(RealFile(file, Syncs::default(), AtomicBool::new(false))))
     }
 
     fn stat(&self, path: &Path) -> io::Result<FileStat> {
+        if no_wait::is_active() {
+            return Err(no_wait::give_up());
+        }
         let metadata = fs::metadata(path).map_err(|error| explain_not_found(path, error))?;
         let modified_ms = metadata.mtime() * 1000 + metadata.mtime_nsec() / 1_000_000;
         let changed_ms = metadata.ctime() * 1000 + metadata.ctime_nsec() / 1_000_000;
@@ -139,7 +149,14 @@ fn explain_not_found(path: &Path, error: io::Error) -> io::Error {
 
 impl DiskFile for RealFile {
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        self.0.read_at(buf, position)
+        match no_wait::is_active() {
+            true => cached::read_at(&self.0, &self.2, buf, position),
+            false => self.0.read_at(buf, position),
+        }
+    }
+
+    fn load(&self, position: u64, len: u32) {
+        cached::load(&self.0, position, len);
     }
 
     fn write_vectored_at(&self, bufs: &[IoSlice<'_>], position: u64) -> io::Result<()> {

@@ -12,6 +12,7 @@ use klamm_records::AnyBatch;
 
 use super::Segment;
 use super::scan::{BatchHead, HeaderScan};
+use crate::disk::no_wait;
 use crate::fault::{LogFault, Malformed};
 use crate::format::file_name::FileKind;
 
@@ -87,7 +88,8 @@ impl Segment {
             return Ok(len);
         };
         let (good, bad) = self.verify(position..end, limit, below);
-        if good > position {
+        // The read of the batch after the last one may have given up, and is needed for the check of offsets.
+        if good > position && !no_wait::has_given_up() {
             self.verified.note(position..good);
         }
         match bad {

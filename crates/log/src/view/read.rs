@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{LogView, ReadError};
-use crate::disk::{DiskFile, OpenMode};
+use crate::disk::{DiskFile, OpenMode, no_wait};
 use crate::fault::DiskFault;
 use crate::files::cache::FileSource;
 use crate::format::transaction_index::AbortedTxn;
@@ -17,6 +17,19 @@ pub struct FileSlice {
     pub source: Arc<dyn FileSource>,
     pub position: u64,
     pub len: u32,
+}
+
+impl FileSlice {
+    /// Waits until the bytes are in memory, so that sending them does not wait for the disk. The sender reports errors.
+    pub fn load(&self) {
+        self.source.open().iter().for_each(|file| file.load(self.position, self.len));
+    }
+
+    /// Makes a read that must not wait give up, unless the last byte is in memory.
+    fn touch_last_byte(&self) {
+        let last = self.position + u64::from(self.len.saturating_sub(1));
+        self.source.open().iter().for_each(|file| drop(file.read_at(&mut [0], last)));
+    }
 }
 
 /// Result of a read.
@@ -84,6 +97,10 @@ impl LogView {
             let len = max_bytes.max(head.size).min(limit - head.position);
             let len = segment.verified_len(&head, len, limit, self.offset_after(index))?;
             let slice = slice(segment, head.position, len)?;
+            // The newest bytes are cached if older ones are, such as the header that was just read.
+            if no_wait::is_active() && (head.position + len < limit || limit != upper.position) {
+                slice.touch_last_byte();
+            }
             return Ok(LogRead { start, slice: Some(slice), first_batch_incomplete: false });
         }
         // Compaction may have left nothing between the offset and the bound.

@@ -12,7 +12,7 @@ use crate::lifecycle::housekeeping::Worker;
 use crate::lifecycle::jobs;
 use crate::partitions::Directory;
 use crate::waiting::gather::Wakes;
-use crate::waiting::slow_work::SlowWork;
+use crate::waiting::slow_work::SlowWorkQueue;
 
 impl Node {
     /// Number of log directories; they are named 0, 1, ... below.
@@ -103,14 +103,16 @@ impl Node {
         true
     }
 
-    /// True while parts of requests wait that would block a network thread for too long.
-    pub fn slow_work(&self) -> bool {
-        self.broker.common.host.slow_work.has_work()
+    /// Parts of requests that would block a network thread for too long. They need a thread of their own, since they may read
+    /// from the disk.
+    pub fn slow_work(&self) -> &SlowWorkQueue {
+        &self.broker.common.host.slow_work
     }
 
-    /// Takes the next such part. Needs a thread of its own, since it may read from the disk.
-    pub fn take_slow_work(&self) -> Option<SlowWork<'_>> {
-        self.broker.common.host.slow_work.take()
+    /// The reads that fetches leave to other threads, because they wait for the disk of this directory. Several threads may
+    /// take them.
+    pub fn reads(&self, dir: usize) -> &SlowWorkQueue {
+        &self.directories[dir].reads
     }
 
     /// Moves the log starts that DeleteRecords requests wait for; false when there are none.

@@ -124,14 +124,14 @@ impl Node {
     fn swap(&self, copy: Copy, now: Now, wakes: &mut Wakes) -> Result<(), Failed> {
         let (broker, source, target) = (&self.broker, copy.source.clone(), copy.target.clone());
         let replicas = &broker.replicas;
+        replicas.moves.begin_swap();
+        source.hold_appends();
+        // Not between the steps of the loader: this may write the metadata log too, and then applies its records.
+        self.settle_in(&source.directory, now);
         let pending_actions = broker.metadata.loader.between_steps(|| {
-            replicas.moves.begin_swap();
-            source.hold_appends();
-            // Completes the appends that wait only for this broker.
-            self.settle_in(&source.directory, now);
             let waiting = source.hand_over(wakes);
             let pending_actions = match waiting {
-                Some(_) => self.copy_rest(copy, now, wakes),
+                Some(_) => copy_rest(self, copy, now, wakes),
                 None => {
                     replicas.moves.copies.lock().insert(source.id, copy);
                     Ok(PendingActions::default())
@@ -145,28 +145,14 @@ impl Node {
         })?;
         self.deal_with(pending_actions, now, wakes);
         broker.replicas.update_coordinators(wakes);
+        if source.successor.get().is_none() {
+            return Ok(());
+        }
         let partitions = broker.replicas.partitions.all();
         for directory in [source.directory.clone(), target].into_iter().filter(|it| !it.is_offline()) {
             checkpoints::rewrite(&directory, &partitions).map_err(|fault| (directory, fault))?;
         }
         Ok(())
-    }
-
-    /// Copies the last records of a partition that has no role, and replaces it.
-    fn copy_rest(&self, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
-        let (replicas, source) = (&self.broker.replicas, copy.source.clone());
-        replicas.fetchers.forget(source.id);
-        self.settle_in(&source.directory, now);
-        for _ in 0..LAST_STEPS {
-            match copy.step(now)? {
-                Copied::Bytes(_) => {}
-                Copied::All => return self.replace(copy, now, wakes),
-                Copied::Diverged | Copied::Refused => break,
-            }
-        }
-        // The partition gets its role back, and copying continues.
-        replicas.moves.copies.lock().insert(source.id, copy);
-        Ok(self.take_role(&source, now, wakes))
     }
 
     fn replace(&self, copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
@@ -179,6 +165,7 @@ impl Node {
         let moved = Arc::new(moved);
         moved.hold_appends();
         broker.replicas.partitions.replace(moved.clone());
+        source.successor.get_or_init(|| moved.clone());
         broker.replicas.moves.done(source.id);
         let unique = random_uuid(&mut broker.common.host.rng.clone());
         let directory = source.directory.clone();
@@ -226,4 +213,20 @@ impl Node {
             }
         }
     }
+}
+
+/// Copies the last records of a partition that has no role, and replaces it.
+fn copy_rest(node: &Node, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
+    let (replicas, source) = (&node.broker.replicas, copy.source.clone());
+    replicas.fetchers.forget(source.id);
+    for _ in 0..LAST_STEPS {
+        match copy.step(now)? {
+            Copied::All if copy.is_complete() => return node.replace(copy, now, wakes),
+            Copied::Bytes(_) => {}
+            Copied::All | Copied::Diverged | Copied::Refused => break,
+        }
+    }
+    // The partition gets its role back, and copying continues.
+    replicas.moves.copies.lock().insert(source.id, copy);
+    Ok(node.take_role(&source, now, wakes))
 }

@@ -1,7 +1,7 @@
 //! One partition of this broker.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::{Mutex, MutexGuard, RwLock};
 use klamm_base::{ErrorCode, Mono, TopicIdPartition, TopicPartition, Uuid};
@@ -47,6 +47,8 @@ pub struct Partition {
     pub(super) must_end_cleaning: AtomicBool,
     /// The log has the warning about timestamps in the future.
     pub(super) has_future_warning: AtomicBool,
+    /// The partition in another log directory that has taken over its log and its waiting appends.
+    pub successor: OnceLock<Arc<Partition>>,
     pub counters: Counters,
 }
 
@@ -150,6 +152,7 @@ impl Partition {
             is_starved: AtomicBool::new(false),
             must_end_cleaning: AtomicBool::new(false),
             has_future_warning: AtomicBool::new(false),
+            successor: OnceLock::new(),
             counters: Counters::default(),
         }
     }

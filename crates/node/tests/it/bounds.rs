@@ -312,7 +312,7 @@ fn a_batch_that_decompresses_to_a_large_size_is_slow_work_and_keeps_its_order() 
         let mut other = Client::new(&sim);
         let free = other.send(&mut sim, ApiKey::Produce, 9, &sent(batch(&["of another client"])));
         // All work is done except the slow work.
-        assert!(sim.node().slow_work(), "{codec:?}");
+        assert!(sim.node().slow_work().has_work(), "{codec:?}");
         sim.run();
         let mut offset = |client: &Client, pending| {
             let response: ProduceResponse =
@@ -381,7 +381,7 @@ fn the_batches_of_a_request_share_one_limit_of_work_on_a_shard() {
         ("strongest", vec![(0, plain(16_384))], true),
     ] {
         let pending = client.send(&mut sim, ApiKey::Produce, 9, &produce(topic, &batches));
-        assert_eq!(sim.node().slow_work(), is_elsewhere, "{topic}: {} batches", batches.len());
+        assert_eq!(sim.node().slow_work().has_work(), is_elsewhere, "{topic}: {} batches", batches.len());
         sim.run();
         let response: ProduceResponse = client.receive(&mut sim, pending).expect("answered").expect("open");
         assert!(response.responses[0].partition_responses.iter().all(|partition| partition.error_code == 0));
@@ -412,7 +412,7 @@ fn a_search_by_time_is_slow_work_and_log_ends_are_sent_at_once() {
     };
     let mut told = |timestamps: &[(i32, i64)], is_elsewhere| {
         let pending = client.send(&mut sim, ApiKey::ListOffsets, 7, &ask(timestamps));
-        assert_eq!(sim.node().slow_work(), is_elsewhere, "{timestamps:?}");
+        assert_eq!(sim.node().slow_work().has_work(), is_elsewhere, "{timestamps:?}");
         sim.run();
         let response: ListOffsetsResponse =
             client.receive(&mut sim, pending).expect("answered").expect("open");

@@ -1,5 +1,6 @@
 //! Fetch: which records are read, how many, and when a waiting request completes.
 
+use klamm_log::disk::sim::Faults;
 use klamm_sim::Script;
 use klamm_sim::client::Pending;
 use klamm_sim::requests::{batch, fetch, produce, records};
@@ -129,4 +130,23 @@ fn the_deletion_of_a_topic_completes_its_fetches() {
     script.delete_topic("t");
     let told = answer(&mut script, waiting).expect("woken");
     assert_eq!(told.responses[0].partitions[0].error_code, 3);
+}
+
+#[test]
+fn records_that_are_not_cached_are_read_by_other_threads() {
+    let mut script = Script::with_topic("t", 2);
+    script.produce(&produce("t", &[(0, batch(&["a", "b"])), (1, batch(&["c"]))]));
+    let request = fetch("t", &[(0, 0), (1, 0)]);
+    let cached = script.fetch(&request);
+    script.sim.machine.disk.set_faults(Faults { is_uncached: true, ..Faults::default() });
+    let pending = script.client.send(&mut script.sim, ApiKey::Fetch, 12, &request);
+    assert!(answer(&mut script, pending).is_none() && script.sim.node().reads(0).has_work());
+    script.sim.run();
+    assert_eq!(answer(&mut script, pending), Some(cached));
+    // A reader at the end needs no file.
+    let pending = script.client.send(&mut script.sim, ApiKey::Fetch, 12, &fetch("t", &[(0, 2)]));
+    assert!(!script.sim.node().reads(0).has_work());
+    script.sim.advance(60_000);
+    script.sim.run();
+    assert!(answer(&mut script, pending).is_some_and(|it| it.responses[0].partitions[0].error_code == 0));
 }

@@ -118,7 +118,7 @@ fn heartbeats_and_fetches_of_followers_do_not_wait_behind_clients() {
     let follower = sim.connect();
     assert_eq!(send(&mut sim, &follower, 17, &follower_fetch(1)), RequestClass::Short);
     assert_eq!(send(&mut sim, &follower, 17, &follower_fetch(3_000)), RequestClass::LongOfNode);
-    assert!(follower.is_of_node() && sim.node().slow_work(), "the requests of clients still wait");
+    assert!(follower.is_of_node() && sim.node().slow_work().has_work(), "the requests of clients still wait");
 }
 
 #[test]

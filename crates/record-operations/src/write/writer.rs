@@ -89,6 +89,7 @@ impl Writer {
                 partition: draft.partition,
                 key: draft.key.as_deref(),
                 value: draft.value.as_deref(),
+                shared_value: None,
                 headers: &headers.collect::<Vec<_>>(),
                 timestamp_ms: draft.timestamp,
             };

@@ -6,6 +6,7 @@
 
 use bytes::{BufMut, BytesMut};
 use flate2::{Compress, Crc, Decompress, FlushCompress, FlushDecompress, Status};
+use zlib_rs::crc32::crc32;
 
 use super::Pull;
 
@@ -124,9 +125,7 @@ fn header_size(input: &[u8]) -> Option<usize> {
     }
     if flags & FLAG_HEADER_CRC != 0 {
         let stored = u16::from_le_bytes(*input.get(size..)?.first_chunk::<2>()?);
-        let mut crc = Crc::new();
-        crc.update(&input[..size]);
-        if stored != crc.sum() as u16 {
+        if stored != crc32(0, &input[..size]) as u16 {
             return None;
         }
         size += 2;
@@ -146,10 +145,8 @@ pub(super) fn compress(level: i32, input: &[u8], state: &mut State, out: &mut By
 
     out.put_slice(&[MAGIC[0], MAGIC[1], DEFLATE, 0, 0, 0, 0, 0, 0, 0xff]);
     deflate_all(deflate, input, out);
-    let mut crc = Crc::new();
-    crc.update(input);
-    out.put_u32_le(crc.sum());
-    out.put_u32_le(crc.amount());
+    out.put_u32_le(crc32(0, input));
+    out.put_u32_le(input.len() as u32);
 }
 
 fn deflate_all(deflate: &mut Compress, input: &[u8], out: &mut BytesMut) {

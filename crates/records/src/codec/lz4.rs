@@ -3,22 +3,22 @@
 //!
 //! Written: `04224d18 60 40 82` (independent blocks of 64 KiB, no checksums, no content size). Read:
 //! one frame with independent blocks of up to 4 MiB, with or without checksums and content size; bytes
-//! behind the frame are ignored.
+//! behind the frame are ignored. Unlike the C library, the decoder accepts blocks that end with fewer than five literals.
 //!
-//! The library decodes frames from a reader of its own and cannot borrow each batch in turn. So the frame
-//! is cut into blocks here and fed block by block, and the decoder with its buffers stays for the next
-//! batch. This also detects a frame without its end mark.
+//! The frames are handled here, because the library's reader copies every byte three more times.
 
-use std::io::{BufRead, Read, Write};
+use std::hash::Hasher;
 
 use bytes::{BufMut, BytesMut};
-use lz4_flex::frame::{BlockMode, BlockSize, FrameDecoder, FrameEncoder, FrameInfo};
+use lz4_flex::block::{compress_into, decompress_into, get_maximum_output_size};
+use twox_hash::XxHash32;
 
-use super::{Pull, RETAINED_BYTES_MAX, recycle};
+use super::Pull;
 
 const MAGIC: [u8; 4] = [0x04, 0x22, 0x4d, 0x18];
-/// Magic, flags, block descriptor.
-const FIXED_SIZE: usize = 6;
+/// The flags, the code of the block size and their checksum in frames that are written.
+const DESCRIPTOR: [u8; 3] = [0x60, 0x40, 0x82];
+const BLOCK_BYTES: usize = 64 * 1024;
 /// Version 1, independent blocks: these bits must be so, the two lowest must be clear.
 const FLAGS_MASK: u8 = 0b1110_0011;
 const FLAGS_WANTED: u8 = 0b0110_0000;
@@ -27,43 +27,19 @@ const FLAG_CONTENT_SIZE: u8 = 0x08;
 const FLAG_CONTENT_CHECKSUM: u8 = 0x04;
 /// Top bit of a block's length: the block is stored, not compressed.
 const STORED: u32 = 0x8000_0000;
-
-/// Kept between batches.
-#[derive(Default)]
-pub(super) struct State {
-    decoder: Option<Decoder>,
-    encoder: Option<Box<FrameEncoder<Vec<u8>>>>,
-}
-
-struct Decoder {
-    frames: Box<FrameDecoder<Feed>>,
-    /// The block size code it has buffers for.
-    block_size_code: u8,
-    /// Whether the last frame was read to its end, so that the next may follow.
-    between_frames: bool,
-}
-
-/// The bytes that the decoder may read next.
-#[derive(Default)]
-struct Feed {
-    bytes: Vec<u8>,
-    at: usize,
-}
-
-impl Read for Feed {
-    fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
-        let read = (&self.bytes[self.at..]).read(out)?;
-        self.at += read;
-        Ok(read)
-    }
-}
+/// The room for a block, as multiples of its size. The first suffices for most; no block expands beyond the second, because a
+/// byte adds at most 255 to the length of a match.
+const EXPANSIONS: [usize; 2] = [24, 255];
 
 /// Reads one frame.
-pub(super) struct Reader<'a, 's> {
+pub(super) struct Reader<'a> {
     input: &'a [u8],
-    state: &'s mut State,
     at: Position,
-    flags: u8,
+    block_bytes_max: usize,
+    has_block_checksums: bool,
+    /// The size that the header announces, less the bytes that have come.
+    missing: Option<u64>,
+    content_checksum: Option<XxHash32>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -73,120 +49,115 @@ enum Position {
     End,
 }
 
-impl<'a, 's> Reader<'a, 's> {
-    pub fn open(input: &'a [u8], state: &'s mut State) -> Reader<'a, 's> {
-        Reader { input, state, at: Position::Header, flags: 0 }
+impl<'a> Reader<'a> {
+    pub fn open(input: &'a [u8]) -> Reader<'a> {
+        Reader {
+            input,
+            at: Position::Header,
+            block_bytes_max: 0,
+            has_block_checksums: false,
+            missing: None,
+            content_checksum: None,
+        }
     }
 
     pub fn pull(&mut self, out: &mut Vec<u8>) -> Result<bool, Pull> {
-        if self.at == Position::Header {
-            self.start()?;
+        let from = out.len();
+        while out.len() == from {
+            let read = match self.at {
+                Position::Header => self.header(),
+                Position::Blocks => self.block(out),
+                Position::End => return Ok(false),
+            };
+            read.ok_or(Pull::Corrupt)?;
         }
-        while self.at == Position::Blocks {
-            let ended = self.feed_block()?;
-            let decoder = self.decoder();
-            let block = decoder.frames.fill_buf().map_err(|_| Pull::Corrupt)?;
-            let len = block.len();
-            out.extend_from_slice(block);
-            decoder.frames.consume(len);
-            decoder.between_frames = ended;
-            if ended {
-                self.at = Position::End;
-            } else if len > 0 {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        Ok(true)
     }
 
-    /// Checks the frame header as Kafka does and hands it to a decoder with fitting buffers.
-    fn start(&mut self) -> Result<(), Pull> {
-        let head = self.input.first_chunk::<FIXED_SIZE>().ok_or(Pull::Corrupt)?;
-        let (flags, descriptor) = (head[4], head[5]);
-        let block_size_code = descriptor >> 4;
-        let sizes_known = (4..=7).contains(&block_size_code) && descriptor & 0x0f == 0;
-        if head[..4] != MAGIC || flags & FLAGS_MASK != FLAGS_WANTED || !sizes_known {
-            return Err(Pull::Corrupt);
+    /// Checks the frame header as Kafka does.
+    fn header(&mut self) -> Option<()> {
+        self.take().filter(|magic| *magic == MAGIC)?;
+        let descriptor = self.input;
+        let [flags, sizes] = self.take()?;
+        if flags & FLAGS_MASK != FLAGS_WANTED || !(4..=7).contains(&(sizes >> 4)) || sizes & 0x0f != 0 {
+            return None;
         }
-        let content_size = if flags & FLAG_CONTENT_SIZE != 0 { 8 } else { 0 };
-        let header = FIXED_SIZE + content_size + 1;
-        if self.input.len() < header {
-            return Err(Pull::Corrupt);
+        if flags & FLAG_CONTENT_SIZE != 0 {
+            self.missing = Some(u64::from_le_bytes(self.take()?));
         }
-
-        let kept = self.state.decoder.take();
-        let kept = kept.filter(|kept| kept.between_frames && kept.block_size_code == block_size_code);
-        let decoder = self.state.decoder.insert(kept.unwrap_or_else(|| Decoder::new(block_size_code)));
-        decoder.between_frames = false;
-        decoder.feed(&[&self.input[..header]]);
-        self.input = &self.input[header..];
-        self.flags = flags;
+        let checksum = XxHash32::oneshot(0, &descriptor[..descriptor.len() - self.input.len()]);
+        self.take().filter(|stored| *stored == [(checksum >> 8) as u8])?;
+        self.block_bytes_max = 1 << (8 + 2 * (sizes >> 4));
+        self.has_block_checksums = flags & FLAG_BLOCK_CHECKSUM != 0;
+        self.content_checksum = (flags & FLAG_CONTENT_CHECKSUM != 0).then(|| XxHash32::with_seed(0));
         self.at = Position::Blocks;
-        Ok(())
+        Some(())
     }
 
-    /// Feeds the next block, or the end mark; true for the end mark.
-    fn feed_block(&mut self) -> Result<bool, Pull> {
-        let (length, rest) = self.input.split_first_chunk::<4>().ok_or(Pull::Corrupt)?;
-        let len = (u32::from_le_bytes(*length) & !STORED) as usize;
-        let ended = len == 0;
-        let checksum = if ended { FLAG_CONTENT_CHECKSUM } else { FLAG_BLOCK_CHECKSUM };
-        let size = len + if self.flags & checksum != 0 { 4 } else { 0 };
-        if size > rest.len() {
-            return Err(Pull::Corrupt);
+    /// Appends the next block to `out`, or ends the frame. As in Java, a stored block without bytes is an end mark too.
+    fn block(&mut self, out: &mut Vec<u8>) -> Option<()> {
+        let length = u32::from_le_bytes(self.take()?);
+        let len = (length & !STORED) as usize;
+        if len == 0 {
+            return self.end();
         }
-        let (block, rest) = rest.split_at(size);
+        let block = self.input.split_off(..len).filter(|_| len <= self.block_bytes_max)?;
+        if self.has_block_checksums {
+            self.expect(XxHash32::oneshot(0, block))?;
+        }
+        let from = out.len();
+        if length & STORED != 0 {
+            out.extend_from_slice(block);
+        } else {
+            let written = EXPANSIONS.into_iter().find_map(|expansion| {
+                // The zeros also keep a fault of the decoder from revealing an earlier batch.
+                out.resize(from + self.block_bytes_max.min(len * expansion), 0);
+                decompress_into(block, &mut out[from..]).ok()
+            });
+            out.truncate(from + written.unwrap_or(0));
+            written?;
+        }
+        if let Some(missing) = &mut self.missing {
+            *missing = missing.checked_sub((out.len() - from) as u64)?;
+        }
+        self.content_checksum.iter_mut().for_each(|checksum| checksum.write(&out[from..]));
+        Some(())
+    }
+
+    fn end(&mut self) -> Option<()> {
+        if let Some(checksum) = self.content_checksum.take() {
+            self.expect(checksum.finish_32())?;
+        }
+        self.at = Position::End;
+        self.missing.is_none_or(|missing| missing == 0).then_some(())
+    }
+
+    fn expect(&mut self, checksum: u32) -> Option<()> {
+        (self.take()? == checksum.to_le_bytes()).then_some(())
+    }
+
+    fn take<const N: usize>(&mut self) -> Option<[u8; N]> {
+        let (taken, rest) = self.input.split_first_chunk()?;
         self.input = rest;
-        // A stored block of no bytes counts as the end mark in Java, but not in the library.
-        let length = if ended { &[0; 4] } else { length };
-        self.decoder().feed(&[length, block]);
-        Ok(ended)
-    }
-
-    fn decoder(&mut self) -> &mut Decoder {
-        self.state.decoder.as_mut().expect("a decoder is there from the header on")
+        Some(*taken)
     }
 }
 
-impl Drop for Reader<'_, '_> {
-    fn drop(&mut self) {
-        // Blocks of 1 or 4 MiB are rare; their buffers are not worth keeping.
-        let large = |decoder: &Decoder| decoder.frames.get_ref().bytes.capacity() > RETAINED_BYTES_MAX / 4;
-        if self.state.decoder.as_ref().is_some_and(|d| d.block_size_code > 5 || large(d)) {
-            self.state.decoder = None;
+pub(super) fn compress(input: &[u8], out: &mut BytesMut) {
+    out.put_slice(&MAGIC);
+    out.put_slice(&DESCRIPTOR);
+    for block in input.chunks(BLOCK_BYTES) {
+        let (length_at, from) = (out.len(), out.len() + 4);
+        out.resize(from + get_maximum_output_size(block.len()), 0);
+        let written = compress_into(block, &mut out[from..]).expect("there is room for the maximum size");
+        let len = written.min(block.len());
+        out.truncate(from + len);
+        let is_stored = written >= block.len();
+        if is_stored {
+            out[from..].copy_from_slice(block);
         }
+        out[length_at..from]
+            .copy_from_slice(&(len as u32 | if is_stored { STORED } else { 0 }).to_le_bytes());
     }
-}
-
-impl Decoder {
-    fn new(block_size_code: u8) -> Decoder {
-        let frames = Box::new(FrameDecoder::new(Feed::default()));
-        Decoder { frames, block_size_code, between_frames: true }
-    }
-
-    /// Adds bytes behind those that the decoder has not read yet (none, or a frame header).
-    fn feed(&mut self, parts: &[&[u8]]) {
-        let feed = self.frames.get_mut();
-        feed.bytes.drain(..feed.at);
-        feed.at = 0;
-        for part in parts {
-            feed.bytes.extend_from_slice(part);
-        }
-    }
-}
-
-pub(super) fn compress(input: &[u8], state: &mut State, out: &mut BytesMut) {
-    let fresh = || {
-        let info = FrameInfo::new().block_size(BlockSize::Max64KB).block_mode(BlockMode::Independent);
-        Box::new(FrameEncoder::with_frame_info(info, Vec::new()))
-    };
-    if input.is_empty() {
-        // The library's encoder opens a second frame only when there is something to put in.
-        state.encoder = None;
-    }
-    let encoder = state.encoder.get_or_insert_with(fresh);
-    encoder.write_all(input).expect("writing to memory does not fail");
-    encoder.try_finish().expect("writing to memory does not fail");
-    out.put_slice(encoder.get_ref());
-    recycle(encoder.get_mut());
+    out.put_u32(0);
 }

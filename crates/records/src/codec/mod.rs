@@ -108,8 +108,6 @@ pub struct Scratch {
     gzip: gzip::State,
     #[cfg(feature = "snappy")]
     snappy: snappy::State,
-    #[cfg(feature = "lz4")]
-    lz4: lz4::State,
     #[cfg(feature = "zstd")]
     zstd: zstd::State,
 }
@@ -145,7 +143,7 @@ enum Stream<'a, 's> {
     #[cfg(feature = "snappy")]
     Snappy(snappy::Reader<'a>),
     #[cfg(feature = "lz4")]
-    Lz4(lz4::Reader<'a, 's>),
+    Lz4(lz4::Reader<'a>),
     #[cfg(feature = "zstd")]
     Zstd(zstd::Reader<'a, 's>),
     Unavailable(PhantomData<(&'a (), &'s ())>),
@@ -190,7 +188,7 @@ pub fn compress(compression: Compression, input: &[u8], scratch: &mut Scratch, o
         #[cfg(feature = "snappy")]
         CompressionType::Snappy => snappy::compress(input, &mut scratch.snappy, out),
         #[cfg(feature = "lz4")]
-        CompressionType::Lz4 => lz4::compress(input, &mut scratch.lz4, out),
+        CompressionType::Lz4 => lz4::compress(input, out),
         #[cfg(feature = "zstd")]
         CompressionType::Zstd => zstd::compress(compression.level, input, &mut scratch.zstd, out),
         #[allow(unreachable_patterns, reason = "only without some features")]

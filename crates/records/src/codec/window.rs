@@ -1,5 +1,7 @@
 //! The part of a decompressed batch that is being read.
 
+use bytes::BytesMut;
+
 use super::{CodecFault, Limits, Pull, Scratch, Stream, recycle};
 use crate::CompressionType;
 
@@ -19,6 +21,8 @@ pub(crate) struct Window<'a, 's> {
     /// Bytes decompressed so far.
     produced: u64,
     ended: bool,
+    /// Gets all decompressed bytes, until they are more than the number.
+    copy: Option<(BytesMut, u64)>,
 }
 
 impl<'a, 's> Window<'a, 's> {
@@ -37,7 +41,7 @@ impl<'a, 's> Window<'a, 's> {
             #[cfg(feature = "snappy")]
             CompressionType::Snappy => Stream::Snappy(super::snappy::Reader::open(input)),
             #[cfg(feature = "lz4")]
-            CompressionType::Lz4 => Stream::Lz4(super::lz4::Reader::open(input, &mut scratch.lz4)),
+            CompressionType::Lz4 => Stream::Lz4(super::lz4::Reader::open(input)),
             #[cfg(feature = "zstd")]
             CompressionType::Zstd => {
                 Stream::Zstd(super::zstd::Reader::open(input, limits.zstd_window_log_max, &mut scratch.zstd))
@@ -47,7 +51,17 @@ impl<'a, 's> Window<'a, 's> {
         };
         let buffer = &mut scratch.window;
         buffer.clear();
-        Window { buffer, start: 0, stream, codec, limits: *limits, produced: 0, ended: false }
+        Window { buffer, start: 0, stream, codec, limits: *limits, produced: 0, ended: false, copy: None }
+    }
+
+    /// Appends all decompressed bytes to `copy`, unless they are more than `bytes_max`.
+    pub fn copy_to(&mut self, copy: BytesMut, bytes_max: u64) {
+        self.copy = Some((copy, bytes_max));
+    }
+
+    /// The buffer of [`Window::copy_to`]; `None` if there were too many bytes.
+    pub fn take_copy(&mut self) -> Option<BytesMut> {
+        self.copy.take().map(|(copy, _)| copy)
     }
 
     /// The bytes at hand.
@@ -114,6 +128,12 @@ impl<'a, 's> Window<'a, 's> {
         self.produced += (self.buffer.len() - before) as u64;
         if self.produced > self.limits.decompressed_bytes_max {
             return Err(self.fault(Pull::TooLarge));
+        }
+        match &mut self.copy {
+            Some((copy, bytes_max)) if self.produced <= *bytes_max => {
+                copy.extend_from_slice(&self.buffer[before..])
+            }
+            copy => *copy = None,
         }
         self.ended = !pulled;
         Ok(pulled)

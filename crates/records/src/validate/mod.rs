@@ -16,8 +16,11 @@ mod records;
 mod refusal;
 mod schema_ids;
 
+use bytes::{Bytes, BytesMut};
+
+use crate::builder::seal;
 use crate::{
-    AnyBatch, BatchFault, BatchHeader, BatchView, CompressionType, Limits, RecordFault, Scratch,
+    AnyBatch, Attributes, BatchFault, BatchHeader, BatchView, CompressionType, Limits, RecordFault, Scratch,
     TimestampType,
 };
 
@@ -72,12 +75,34 @@ pub struct Validated {
 /// # Errors
 /// [`Refusal`]; nothing of the set may be appended then.
 pub fn validate(bytes: &[u8], rules: &ProduceRules, scratch: &mut Scratch) -> Result<Validated, Refusal> {
+    validate_and_keep(bytes, rules, 0, scratch).map(|(validated, _)| validated)
+}
+
+/// Like [`validate`], for callers that read the records again. Of a compressed batch with at most `kept_max` bytes of records,
+/// it also returns the uncompressed form, so that it is decompressed only once.
+///
+/// # Errors
+/// As for [`validate`].
+pub fn validate_and_keep(
+    bytes: &[u8],
+    rules: &ProduceRules,
+    kept_max: u64,
+    scratch: &mut Scratch,
+) -> Result<(Validated, Option<Bytes>), Refusal> {
     let batch = the_one_batch(bytes, rules.zstd_allowed)?;
     let header = batch.header();
     check_batch(&batch, rules)?;
     let codec = header.codec().ok_or_else(|| unknown_codec(header))?;
     check_header(header)?;
-    records::walk(&batch, codec, rules, scratch)
+    // Larger records do not fit into the length field of a batch.
+    let kept_max = kept_max.min(i32::MAX as u64 - BatchHeader::SIZE as u64);
+    let (validated, kept) = records::walk(&batch, codec, rules, kept_max, scratch)?;
+    let sealed = |mut plain: BytesMut| {
+        let attributes = Attributes(header.attributes.0 & Attributes::KNOWN & !Attributes::CODEC_MASK);
+        seal(&mut plain, BatchHeader { attributes, ..*header });
+        plain.freeze()
+    };
+    Ok((validated, kept.map(sealed)))
 }
 
 /// Finds the single whole batch of magic 2. What follows it may be a cut-off batch but not another one

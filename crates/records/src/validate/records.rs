@@ -3,39 +3,47 @@
 //! Uncompressed records are read where they lie. Compressed ones pass through a window; a record that
 //! fits is read like an uncompressed one, a larger one field by field, its key and value skipped.
 
+use bytes::BytesMut;
+
 use super::{ProduceRules, RecordError, RecordErrorKind, RecordErrors, Refusal, Validated};
 use crate::codec::Window;
 use crate::reader::{next_shape, split_plain};
 use crate::record::RecordShape;
 use crate::{BatchHeader, BatchView, CompressionType, NO_TIMESTAMP, RecordFault, Scratch, TimestampType};
 
+/// Also returns the decompressed records, behind room for a header, if they have at most `kept_max` bytes.
 pub(super) fn walk(
     batch: &BatchView<'_>,
     codec: CompressionType,
     rules: &ProduceRules,
+    kept_max: u64,
     scratch: &mut Scratch,
-) -> Result<Validated, Refusal> {
+) -> Result<(Validated, Option<BytesMut>), Refusal> {
     let header = batch.header();
     let mut walk = Walk::new(header, rules);
-    let uncompressed_bytes = if codec == CompressionType::None {
+    let (uncompressed_bytes, kept) = if codec == CompressionType::None {
         walk.plain(batch.payload()).map_err(Refusal::Records)?;
-        batch.payload().len() as u64
+        (batch.payload().len() as u64, None)
     } else {
         let mut window = Window::open(codec, batch.payload(), &rules.limits, scratch);
+        if kept_max > 0 {
+            window.copy_to(BytesMut::zeroed(BatchHeader::SIZE), kept_max);
+        }
         walk.compressed(&mut window).map_err(Refusal::Records)?;
-        window.produced()
+        (window.produced(), window.take_copy())
     };
     if walk.errors.total > 0 {
         return Err(Refusal::RecordErrors(walk.errors));
     }
-    Ok(Validated {
+    let validated = Validated {
         header: *header,
         codec,
         record_count: header.record_count,
         max_timestamp: walk.max_timestamp,
         max_timestamp_index: walk.max_timestamp_index,
         uncompressed_bytes,
-    })
+    };
+    Ok((validated, kept))
 }
 
 struct Walk<'r> {

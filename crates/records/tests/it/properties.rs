@@ -48,6 +48,16 @@ proptest! {
     #![proptest_config(klamm_testing::proptest_config!(100))]
 
     #[test]
+    fn validation_keeps_the_uncompressed_batch_randomized(options in any_options(), records in vec(any_record(), 1..60)) {
+        let (batch, mut scratch) = (build(options, &records), Scratch::new());
+        let plain = build(BatchOptions { compression: Compression::NONE, ..options }, &records);
+        let size = (plain.len() - BatchHeader::SIZE) as u64;
+        let mut kept = |max| klamm_records::validate_and_keep(&batch, &lenient(), max, &mut scratch).unwrap().1.map(Vec::from);
+        prop_assert_eq!(kept(size - 1), None);
+        prop_assert_eq!(kept(size), (options.compression.codec != CompressionType::None).then(|| plain.to_vec()));
+    }
+
+    #[test]
     fn what_is_built_validates_and_reads_back_randomized(options in any_options(), records in vec(any_record(), 1..60)) {
         let mut scratch = Scratch::new();
         let batch = build(options, &records);

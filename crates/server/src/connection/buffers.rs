@@ -15,6 +15,8 @@ const KEPT_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// Maximum number of buffers that are kept. More exist only while requests in them are being answered.
 const KEPT_MAX: usize = 4;
+/// Maximum number of large buffers that are kept until the requests in them are answered.
+const LENT_MAX: usize = 6;
 
 /// A growing buffer whose front is split off as frames.
 #[derive(Default)]
@@ -26,16 +28,15 @@ pub struct Buffer {
 
 impl Buffer {
     /// Makes room for `wanted` bytes in all, including those that have arrived. Reuses the front of the
-    /// allocation if all frames in it were dropped, and allocates otherwise.
-    pub fn ensure(&mut self, wanted: usize) {
+    /// allocation if all frames in it were dropped, and exchanges it otherwise.
+    pub fn ensure(&mut self, wanted: usize, buffers: &Buffers) {
         let additional = wanted.saturating_sub(self.bytes.len());
         if self.bytes.capacity() >= wanted || self.bytes.try_reclaim(additional) {
             return;
         }
-        let mut larger = BytesMut::with_capacity(wanted);
-        larger.extend_from_slice(&self.bytes);
-        self.allocated = larger.capacity();
-        self.bytes = larger;
+        let mut other = buffers.with_room(wanted);
+        other.bytes.extend_from_slice(&self.bytes);
+        buffers.note_lent(std::mem::replace(self, other));
     }
 
     /// Whether this is one of the large buffers that connections of a network thread share.
@@ -57,6 +58,8 @@ impl Buffer {
 #[derive(Default)]
 pub struct Buffers {
     kept: RefCell<Vec<Buffer>>,
+    /// Large buffers whose frames may wait for a write on another thread. New ones would cost a page fault for every page.
+    lent: RefCell<Vec<Buffer>>,
 }
 
 impl Buffers {
@@ -74,7 +77,28 @@ impl Buffers {
         }
     }
 
+    /// A large buffer whose frames were dropped, or a new one.
+    fn with_room(&self, wanted: usize) -> Buffer {
+        let mut lent = self.lent.borrow_mut();
+        match lent.iter_mut().position(|buffer| wanted > ROOM_BYTES && buffer.bytes.try_reclaim(wanted)) {
+            Some(at) => lent.remove(at),
+            None => Buffer { bytes: BytesMut::with_capacity(wanted), allocated: wanted },
+        }
+    }
+
+    fn note_lent(&self, mut buffer: Buffer) {
+        let mut lent = self.lent.borrow_mut();
+        if buffer.allocated > ROOM_BYTES && buffer.allocated <= KEPT_BYTES_MAX {
+            if lent.len() == LENT_MAX {
+                lent.remove(0);
+            }
+            buffer.bytes.clear();
+            lent.push(buffer);
+        }
+    }
+
     pub fn clear(&self) {
+        self.lent.borrow_mut().clear();
         self.kept.borrow_mut().clear();
     }
 }
@@ -86,22 +110,22 @@ mod tests {
     #[test]
     fn the_front_is_reused_when_its_frames_are_gone() {
         let mut buffer = Buffer::default();
-        buffer.ensure(1000);
+        buffer.ensure(1000, &Buffers::default());
         buffer.bytes.extend_from_slice(&[7; 900]);
         let address = buffer.bytes.as_ptr();
         let frame = buffer.bytes.split_to(900).freeze();
         drop(frame);
-        buffer.ensure(1000);
+        buffer.ensure(1000, &Buffers::default());
         assert_eq!(buffer.bytes.as_ptr(), address);
     }
 
     #[test]
     fn a_frame_that_is_held_keeps_its_bytes() {
         let mut buffer = Buffer::default();
-        buffer.ensure(1000);
+        buffer.ensure(1000, &Buffers::default());
         buffer.bytes.extend_from_slice(&[7; 900]);
         let frame = buffer.bytes.split_to(880).freeze();
-        buffer.ensure(1000);
+        buffer.ensure(1000, &Buffers::default());
         assert!(buffer.spare() >= 980);
         buffer.bytes.extend_from_slice(&[8; 900]);
         assert_eq!(frame, vec![7; 880]);
@@ -112,12 +136,29 @@ mod tests {
     fn large_buffers_are_not_kept() {
         let buffers = Buffers::default();
         let mut buffer = buffers.take();
-        buffer.ensure(KEPT_BYTES_MAX + 1);
+        buffer.ensure(KEPT_BYTES_MAX + 1, &Buffers::default());
         buffers.put(buffer);
         assert_eq!(buffers.take().allocated, 0);
         let mut buffer = buffers.take();
-        buffer.ensure(ROOM_BYTES);
+        buffer.ensure(ROOM_BYTES, &Buffers::default());
         buffers.put(buffer);
         assert!(buffers.take().allocated >= ROOM_BYTES);
+    }
+
+    #[test]
+    fn a_large_buffer_is_used_again_when_its_frame_is_dropped() {
+        let (buffers, mut buffer, size) = (Buffers::default(), Buffer::default(), 2 * ROOM_BYTES);
+        let mut next_frame = || {
+            buffer.ensure(size, &buffers);
+            buffer.bytes.resize(size, 0);
+            buffer.bytes.split().freeze()
+        };
+        let (first, second) = (next_frame(), next_frame());
+        let address = first.as_ptr();
+        assert_eq!(buffers.lent.borrow().len(), 1);
+        drop(first);
+        let third = next_frame();
+        assert!(third.as_ptr() == address && second.as_ptr() != address);
+        assert_eq!(buffers.lent.borrow().len(), 1, "that of the second frame");
     }
 }

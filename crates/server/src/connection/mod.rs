@@ -48,7 +48,7 @@ use klamm_node::CloseReason;
 use crate::handler::{Peer, Service};
 use crate::scheduling::BySender;
 use crate::scheduling::partner::ThreadKind;
-use crate::scheduling::run_queue::TURN_MAX;
+use crate::scheduling::run_queue::{TURN_MAX, Wants};
 
 pub use eviction::evict;
 use in_flight::InFlight;
@@ -236,7 +236,11 @@ impl<S: Service> Future for Connection<S> {
         let begin = Instant::now();
         let is_bulk = this.placement.is_bulk();
         let is_behind = !is_bulk && (!this.outgoing.is_empty() || this.receive.peek().is_some());
-        if !this.shared.run_queue.begin_turn(&this.memory_use.entry, is_behind, begin, cx) {
+        let wants = Wants {
+            is_behind,
+            has_responses: !this.in_flight.is_empty() && this.memory_use.wakeup.is_woken(),
+        };
+        if !this.shared.run_queue.begin_turn(&this.memory_use.entry, wants, begin, cx) {
             return Poll::Pending;
         }
         // On a busy network thread other programs may interrupt the turn, so only CPU time counts. Otherwise the clock is
@@ -353,10 +357,10 @@ mod tests {
                 entry
             };
             let (hog, heavy) = (used(10_000), Vec::from_iter((0..100).map(|_| used(300))));
-            while queue.begin_turn(&hog, false, Instant::now(), cx) {
+            while queue.begin_turn(&hog, Wants::default(), Instant::now(), cx) {
                 queue.end_turn(&hog, now, Duration::from_secs(1));
             }
-            assert!(!heavy.iter().any(|entry| queue.begin_turn(entry, false, now, cx)));
+            assert!(!heavy.iter().any(|entry| queue.begin_turn(entry, Wants::default(), now, cx)));
             let called = Arc::new(Count::default());
             assert!(connection.as_mut().poll(&mut Context::from_waker(&called.clone().into())).is_pending());
             let mut laps = pin!(queue.run());

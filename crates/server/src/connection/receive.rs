@@ -221,7 +221,7 @@ impl Receive {
         let have = self.buffer.bytes.len();
         if !self.buffer.is_shared() {
             let unfinished = std::mem::replace(&mut self.buffer, buffers.take());
-            self.buffer.ensure(ROOM_BYTES);
+            self.buffer.ensure(ROOM_BYTES, buffers);
             self.buffer.bytes.extend_from_slice(&unfinished.bytes);
         }
         if self.buffer.spare() >= SPARE_BYTES_MIN {
@@ -230,7 +230,7 @@ impl Receive {
         let frame = self.announced().ok().flatten().map_or(0, |size| SIZE_BYTES + size);
         let expected = (SIZE_BYTES + self.trusted_bytes).max(have * 4);
         let least = if have <= MOVED_BYTES_MAX { ROOM_BYTES } else { 0 };
-        self.buffer.ensure(frame.min(expected).max(least));
+        self.buffer.ensure(frame.min(expected).max(least), buffers);
     }
 
     /// Called at the end of a turn: releases memory that the unfinished frame does not need.

@@ -149,7 +149,7 @@ mod tests {
         let enter = || shared.enter(Wakeup::new(), None, Instant::now());
         let connections = async {
             let mut buffer = shared.buffers.take();
-            buffer.ensure(1_000);
+            buffer.ensure(1_000, &Buffers::default());
             shared.buffers.put(buffer);
             for _ in 0..3 {
                 shared.leave(&enter());

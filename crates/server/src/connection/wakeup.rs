@@ -37,6 +37,11 @@ impl Wakeup {
         Wake::wake_by_ref(self);
     }
 
+    /// Whether responses were woken since the last turn.
+    pub fn is_woken(&self) -> bool {
+        self.state.load(Ordering::Acquire) == WOKEN
+    }
+
     /// Returns whether responses were woken since the last turn.
     pub fn begin_turn(&self, task: &Waker) -> bool {
         let mut known = self.task.lock();

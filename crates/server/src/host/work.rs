@@ -5,6 +5,7 @@
 //! | a network thread | writes appended records to the page cache, its own and those appended meanwhile; large batches only if it is a bulk thread |
 //! | `klamm-writer-N` | syncs of one log directory, and the writes that threads leave; measures its space for the console |
 //! | `klamm-append-N` | only with several `log.dirs`: the writes of one of them, instead of network threads and other shared threads, which a hanging disk would stop |
+//! | `klamm-reader-N` | reads of one log directory that the page cache cannot serve; up to eight, started when needed |
 //! | `klamm-background` | the quorum, new metadata, coordinators being loaded, transaction markers |
 //! | `klamm-storage` | flushes of rolled segments, checkpoints, retention, removal, moves |
 //! | `klamm-cleaner` | compaction: one log may take minutes (Kafka: `log.cleaner.threads`) |
@@ -27,10 +28,10 @@ use klamm_node::{Background, Node, PeerResponse, Phase, Recipient, StartFault, T
 use tokio::sync::Notify;
 
 use crate::clock::Clock;
-use crate::handler::RequestKind;
 use crate::host::events;
+use crate::host::readers::{Readers, run_part};
 use crate::observing::counting::Histogram;
-use crate::panics::{in_handler, in_owned_state};
+use crate::panics::in_owned_state;
 use crate::scheduling::partner::ThreadKind;
 use crate::scheduling::priority::lower_priority;
 
@@ -65,6 +66,7 @@ pub struct Work {
     pub flushes: Vec<Histogram>,
     /// The errand of each log directory; see [`Work::on_writer`].
     errands: Vec<Mutex<Option<Errand>>>,
+    readers: Vec<Arc<Readers>>,
 }
 
 type Errand = Box<dyn FnOnce() + Send>;
@@ -87,6 +89,7 @@ impl Work {
     pub fn start(node: Arc<Node>, clock: Clock) -> io::Result<(Arc<Work>, Vec<JoinHandle<()>>)> {
         let flushes = (0..node.directories()).map(|_| Histogram::default()).collect();
         let errands = (0..node.directories()).map(|_| Mutex::default()).collect();
+        let readers = (0..node.directories()).map(|dir| Readers::new(node.clone(), dir)).collect();
         let work = Arc::new(Work {
             node,
             clock,
@@ -101,6 +104,7 @@ impl Work {
             phase: Notify::new(),
             flushes,
             errands,
+            readers,
         });
         let mut joins = Vec::new();
         let threads = work.spawn_all(&mut joins)?;
@@ -131,6 +135,7 @@ impl Work {
     pub fn stop_threads(&self) {
         self.stopping.store(true, Ordering::Release);
         self.node.prepare_stop();
+        self.readers.iter().for_each(|readers| readers.stop());
         if let Some(threads) = self.threads.get() {
             [&threads.writers, &threads.appenders, &threads.background]
                 .into_iter()
@@ -177,6 +182,7 @@ impl Work {
     fn write_pending(&self, writes: Writes) {
         let mut wrote = false;
         for dir in 0..self.node.directories() {
+            self.readers[dir].look_after();
             wrote |= self.write_or_wake(dir, writes);
             if self.node.sync_work(dir) {
                 self.wake(|threads| &threads.writers[dir]);
@@ -185,7 +191,7 @@ impl Work {
         for kind in Background::ALL.into_iter().filter(|kind| kind.has_work(&self.node)) {
             self.wake(|threads| &threads.background[kind as usize]);
         }
-        if self.node.slow_work() {
+        if self.node.slow_work().has_work() {
             self.wake(|threads| &threads.slow_work);
         }
         if wrote {
@@ -377,17 +383,14 @@ impl Work {
         self.write(dir, Writes::Urgent, WRITING_MAX) | self.sync_turn(dir)
     }
 
-    /// Runs parts of requests until the server stops. A panic fails the request, as on a network thread.
+    /// Runs parts of requests until the server stops.
     fn run_slow_work(&self) {
         lower_priority();
         while !self.stopping.load(Ordering::Acquire) {
-            let Some(work) = self.node.take_slow_work() else {
-                thread::park();
-                continue;
-            };
-            let kind = RequestKind { api_key: work.api_key.key(), api_version: work.api_version };
-            // The panic has been logged, and the request fails.
-            let _ = in_handler(kind, || work.run());
+            match self.node.slow_work().take() {
+                Some(work) => run_part(work),
+                None => thread::park(),
+            }
         }
     }
 

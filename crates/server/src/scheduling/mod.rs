@@ -22,10 +22,11 @@
 //! |---|---|---|
 //! | in the socket, while memory is used up ([`pool`]) | all connections | 5 s, after which stalled connections are closed |
 //! | in the socket, while earlier requests are answered (`connection/in_flight`). Produce requests do not wait | its own connection | as long as these take. A waiting Fetch of the metadata log responds at once |
-//! | for a turn on the network thread ([`run_queue`]) | connections that have used less processor time | about 0.25 ms if its client sends few requests |
+//! | for a turn on the network thread ([`run_queue`]) | connections that have used less processor time | about 0.5 ms if its client sends few requests |
 //! | `Long`, `LongOfNode`: for the thread ([`request_threads`]) | one step of each other request | some milliseconds for each |
 //! | `Listing`: for its turn | one listing of each other client address | 0.1 s for each, with 20,000 partitions |
 //! | slow work: for its turn | one batch or search of each other client address | 1 s for each, with batches of 256 MiB |
+//! | Fetch of records that are not in the page cache: for a thread of their log directory (`host/readers`) | one read of each other client address | as long as the disk takes |
 //! | Produce with a schema id that is not cached: for the registry (`node/waiting/schema_lookups`) | one lookup of each other client address | 10 s |
 //! | Produce behind slow work or such a lookup (`node/waiting/slow_work/produce_order`) | its own connection | as long as that takes |
 //!

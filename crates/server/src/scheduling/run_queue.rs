@@ -8,9 +8,16 @@
 //! | calm: no connection is queued, and turns took less than [`LAP_MAX`] in the current [`WINDOW`] or since the thread had nothing to do | at once |
 //! | busy | from the queue. Every lap calls the connections that have used the least, until [`LAP_MAX`] is used |
 //!
-//! So a client with few requests waits for about one lap, however many others have much to do. Those share the rest,
-//! because the sums of waiting connections shrink. Connections with unsent responses, or with more requests than a turn
-//! begins, need throughput rather than short waits, and count as if they had used eight times as much ([`BEHIND`]).
+//! A connection comes before the one that has waited longest only if it has used clearly less ([`OVERTAKING`]), and
+//! only in laps that have half of the thread's time. Otherwise hundreds of equal connections would wait for very different
+//! times, because their sums differ by chance.
+//!
+//! So a client with few requests waits for about two laps, however many others have much to do. Those share the rest, and none
+//! waits for more than twice the time that all of them need for a turn each. A turn that sends the responses to the turn before
+//! keeps its place in the order of arrival, so that a request waits only once.
+//!
+//! Connections with unsent responses, or with more requests than a turn begins, need throughput rather than short waits, and
+//! count as if they had used eight times as much ([`BEHIND`]).
 //! Without that, each of some hundred such connections would use so little that they came before a client with few
 //! requests.
 //!
@@ -52,6 +59,8 @@ const BULK_USED_MAX: Duration = Duration::from_millis(5);
 
 /// Weight of connections with unfinished work, as a power of two.
 const BEHIND: i64 = 3;
+/// Difference of ranks from which a connection overtakes: it has used less than four fifths as much.
+const OVERTAKING: i64 = 322_000;
 
 thread_local! {
     /// How often the network thread had nothing to do.
@@ -86,10 +95,23 @@ impl Usage {
     }
 }
 
+/// What a connection wants its turn for.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Wants {
+    /// It has unsent responses, or requests that arrived before.
+    pub is_behind: bool,
+    /// Requests that it has begun in an earlier turn can continue.
+    pub has_responses: bool,
+}
+
 /// One connection in the order of its thread.
 pub struct Entry {
     usage: Cell<Usage>,
     state: Cell<State>,
+    /// Its rank, and the number of its arrival, while it waits.
+    place: Cell<(i64, u64)>,
+    /// Its last turn came from the queue with a new number of arrival, which the next turn may use again.
+    may_continue: Cell<bool>,
     /// Wakes the connection's task when it is called from the queue.
     waker: Cell<Option<Waker>>,
 }
@@ -107,6 +129,8 @@ impl Entry {
         Entry {
             usage: Cell::new(Usage { seconds: USED_FIRST.as_secs_f64(), at: now }),
             state: Cell::new(State::NotQueued),
+            place: Cell::default(),
+            may_continue: Cell::new(false),
             waker: Cell::new(None),
         }
     }
@@ -133,6 +157,8 @@ pub struct RunQueue {
     start: Instant,
     /// The queued connections, ordered by rank, then by arrival.
     queue: RefCell<SortedMap<(i64, u64), Rc<Entry>>>,
+    /// The ranks of the same connections, by arrival.
+    arrivals: RefCell<SortedMap<u64, i64>>,
     queued: Cell<u64>,
     arrived: Notify,
     /// Begin of the current [`WINDOW`], and the time of the turns since then.
@@ -141,6 +167,9 @@ pub struct RunQueue {
     rests: Cell<u64>,
     /// Time of the turns in the current lap.
     lap: Cell<Duration>,
+    /// Time that laps by rank have had more than laps by arrival, in seconds. The current lap is one by arrival if it is
+    /// positive.
+    lead: Cell<f64>,
 }
 
 impl RunQueue {
@@ -148,11 +177,13 @@ impl RunQueue {
         RunQueue {
             start: now,
             queue: RefCell::default(),
+            arrivals: RefCell::default(),
             queued: Cell::new(0),
             arrived: Notify::new(),
             window: Cell::new((now, Duration::ZERO)),
             rests: Cell::new(RESTS.get()),
             lap: Cell::default(),
+            lead: Cell::default(),
         }
     }
 
@@ -161,9 +192,8 @@ impl RunQueue {
         !self.queue.borrow().is_empty()
     }
 
-    /// Whether the connection's turn begins now. If not, it is queued, and woken when it is called. `is_behind`: it has
-    /// unsent responses, or requests that arrived before.
-    pub fn begin_turn(&self, entry: &Rc<Entry>, is_behind: bool, now: Instant, cx: &Context<'_>) -> bool {
+    /// Whether the connection's turn begins now. If not, it is queued, and woken when it is called.
+    pub fn begin_turn(&self, entry: &Rc<Entry>, wants: Wants, now: Instant, cx: &Context<'_>) -> bool {
         let begins = match entry.state.get() {
             State::Queued => return false,
             State::Called => self.lap.get() < LAP_MAX,
@@ -172,18 +202,24 @@ impl RunQueue {
         if begins {
             entry.state.set(State::NotQueued);
         } else {
-            self.enqueue(entry, is_behind, cx);
+            self.enqueue(entry, wants, cx);
         }
         begins
     }
 
-    fn enqueue(&self, entry: &Rc<Entry>, is_behind: bool, cx: &Context<'_>) {
-        entry.state.set(State::Queued);
+    fn enqueue(&self, entry: &Rc<Entry>, wants: Wants, cx: &Context<'_>) {
+        // A connection that was called too late keeps its place.
+        if entry.state.replace(State::Queued) == State::NotQueued {
+            self.queued.set(self.queued.get() + 1);
+            let continues = wants.has_responses && entry.may_continue.get();
+            entry.may_continue.set(!continues);
+            let number = if continues { entry.place.get().1 } else { self.queued.get() };
+            entry.place.set((entry.usage.get().rank(self.start, wants.is_behind), number));
+        }
         entry.waker.set(Some(cx.waker().clone()));
-        let number = self.queued.get() + 1;
-        self.queued.set(number);
-        let rank = entry.usage.get().rank(self.start, is_behind);
+        let (rank, number) = entry.place.get();
         self.queue.borrow_mut().insert((rank, number), entry.clone());
+        self.arrivals.borrow_mut().insert(number, rank);
         self.arrived.notify_one();
     }
 
@@ -212,10 +248,13 @@ impl RunQueue {
 
     /// Begins a lap. Returns whether connections were called for it.
     fn begin_lap(&self) -> bool {
-        self.lap.set(Duration::ZERO);
+        let (last, lead) = (self.lap.take().as_secs_f64(), self.lead.get());
+        let lead = if lead > 0.0 { lead - last } else { lead + last };
+        // A long lap by rank must not be followed by many by arrival.
+        self.lead.set(if self.is_busy() { lead.min(LAP_MAX.as_secs_f64()) } else { 0.0 });
         let mut called = 0;
         while called < CALLED_MAX
-            && let Some((_, entry)) = { self.queue.borrow_mut().pop_first() }
+            && let Some(entry) = self.take_next()
         {
             called += 1;
             entry.state.set(State::Called);
@@ -224,6 +263,16 @@ impl RunQueue {
             }
         }
         called > 0
+    }
+
+    fn take_next(&self) -> Option<Rc<Entry>> {
+        let (mut queue, mut arrivals) = (self.queue.borrow_mut(), self.arrivals.borrow_mut());
+        let oldest = arrivals.first_key_value().map(|(number, rank)| (*rank, *number))?;
+        let lightest = *queue.first_key_value()?.0;
+        let overtakes = self.lead.get() <= 0.0 && lightest.0 + OVERTAKING < oldest.0;
+        let (rank, number) = if overtakes { lightest } else { oldest };
+        arrivals.remove(&number);
+        queue.remove(&(rank, number))
     }
 
     /// Begins one lap after the other. Never returns.
@@ -240,188 +289,4 @@ impl RunQueue {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::{Arc, Mutex};
-    use std::task::Wake;
-
-    use super::*;
-
-    /// Addresses of the entries that the queue has called.
-    type Called = Arc<Mutex<Vec<usize>>>;
-
-    struct Caller(Called, usize);
-
-    impl Wake for Caller {
-        fn wake(self: Arc<Self>) {
-            self.0.lock().expect("one thread").push(self.1);
-        }
-    }
-
-    struct World {
-        queue: RunQueue,
-        now: Instant,
-        called: Called,
-    }
-
-    impl World {
-        fn new() -> World {
-            let now = Instant::now();
-            World { queue: RunQueue::new(now), now, called: Called::default() }
-        }
-
-        fn begins(&self, entry: &Rc<Entry>) -> bool {
-            self.begins_behind(entry, false)
-        }
-
-        fn begins_behind(&self, entry: &Rc<Entry>, is_behind: bool) -> bool {
-            let waker = Waker::from(Arc::new(Caller(self.called.clone(), Rc::as_ptr(entry).addr())));
-            self.queue.begin_turn(entry, is_behind, self.now, &Context::from_waker(&waker))
-        }
-
-        fn spend(&mut self, entry: &Entry, micros: u64) {
-            let begin = self.now;
-            self.now += Duration::from_micros(micros);
-            self.queue.end_turn(entry, begin, self.now - begin);
-        }
-
-        /// A connection that has used this time.
-        fn entry(&self, micros: u64) -> Rc<Entry> {
-            let entry = Entry::new(self.now);
-            entry.usage.set(Usage { seconds: micros as f64 / 1e6, at: self.now });
-            Rc::new(entry)
-        }
-
-        /// Makes the network thread busy, so that the next turns are queued.
-        fn be_busy(&mut self) {
-            let hog = self.entry(1_000_000);
-            self.now += WINDOW;
-            assert!(self.begins(&hog), "no connection is queued");
-            self.spend(&hog, 600);
-        }
-
-        /// Asserts that a lap calls these connections, in this order.
-        fn expect_calls(&self, entries: &[&Rc<Entry>]) {
-            assert_eq!(self.queue.begin_lap(), !entries.is_empty());
-            let called = std::mem::take(&mut *self.called.lock().expect("one thread"));
-            assert_eq!(called, entries.iter().map(|entry| Rc::as_ptr(entry).addr()).collect::<Vec<_>>());
-        }
-    }
-
-    #[test]
-    fn the_connection_that_has_used_the_least_comes_first() {
-        let mut world = World::new();
-        let [heavy, light, newcomer] =
-            [world.entry(200_000), world.entry(10_000), Rc::new(Entry::new(world.now))];
-        assert!(world.begins(&heavy), "no connection is queued");
-        world.be_busy();
-        for entry in [&heavy, &newcomer, &light, &heavy] {
-            assert!(!world.begins(entry));
-        }
-        world.expect_calls(&[&light, &newcomer, &heavy]);
-        assert!([&light, &newcomer, &heavy].iter().all(|entry| world.begins(entry)));
-        world.expect_calls(&[]);
-    }
-
-    #[test]
-    fn a_network_thread_that_had_nothing_to_do_is_calm() {
-        let mut world = World::new();
-        let [first, second] = [world.entry(0), world.entry(0)];
-        world.be_busy();
-        note_rest();
-        assert!(world.begins(&first));
-        world.spend(&first, 300);
-        assert!(!world.begins(&second));
-    }
-
-    #[test]
-    fn busy_connections_of_a_bulk_thread_alternate() {
-        let mut world = World::new();
-        let [much, less, little] = [world.entry(900_000), world.entry(50_000), world.entry(0)];
-        for entry in [&much, &less, &little] {
-            world.spend(entry, 1_000);
-            entry.limit_bulk_usage();
-        }
-        world.be_busy();
-        assert!(![&less, &much, &little].iter().any(|entry| world.begins(entry)));
-        world.expect_calls(&[&little, &much, &less]);
-    }
-
-    #[test]
-    fn new_requests_come_before_unfinished_work() {
-        let mut world = World::new();
-        let [asks, takes, takes_much] = [world.entry(60_000), world.entry(10_000), world.entry(100_000)];
-        let hog = world.entry(900_000);
-        world.be_busy();
-        assert!(!world.begins_behind(&takes, true) && !world.begins_behind(&takes_much, true));
-        assert!(!world.begins(&asks) && !world.begins(&hog));
-        world.expect_calls(&[&asks, &takes, &takes_much, &hog]);
-    }
-
-    #[test]
-    fn a_lap_ends_when_its_time_is_used() {
-        let mut world = World::new();
-        let all: Vec<_> = (1..=CALLED_MAX as u64 + 4).map(|number| world.entry(number * 10_000)).collect();
-        world.be_busy();
-        assert!(!all.iter().any(|entry| world.begins(entry)));
-        world.expect_calls(&all[..CALLED_MAX].iter().collect::<Vec<_>>());
-        for entry in &all[..3] {
-            assert!(world.begins(entry));
-            world.spend(entry, 100);
-        }
-        assert!(!all.iter().any(|entry| world.begins(entry)), "connections called too late queue again");
-        assert!(world.queue.begin_lap() && world.begins(&all[3]));
-    }
-
-    #[test]
-    fn the_used_time_shrinks_while_a_connection_waits() {
-        let mut world = World::new();
-        let (before, since) = (world.entry(100_000), world.entry(0));
-        world.now += 3 * HALF_LIFE;
-        world.spend(&since, 20_000);
-        let start = world.queue.start;
-        let rank = |entry: &Entry| entry.usage.get().rank(start, false);
-        assert!(rank(&before) < rank(&since), "an eighth of it is left");
-        world.now += HALF_LIFE;
-        world.spend(&before, 10_000);
-        assert!(rank(&before) > rank(&since));
-    }
-
-    #[test]
-    fn connections_that_are_always_ready_get_equal_time() {
-        let mut world = World::new();
-        let all = [world.entry(0), world.entry(300_000), Rc::new(Entry::new(world.now))];
-        let mut turns = [0; 3];
-        let mut woken: Vec<_> = all.iter().map(|entry| Rc::as_ptr(entry).addr()).collect();
-        for _ in 0..60_000 {
-            for address in std::mem::take(&mut woken) {
-                let index =
-                    all.iter().position(|entry| Rc::as_ptr(entry).addr() == address).expect("one of them");
-                if world.begins(&all[index]) {
-                    turns[index] += 1;
-                    // Longer turns mean fewer of them.
-                    world.spend(&all[index], if turns[index] % 2 == 0 { 300 } else { 100 });
-                    woken.push(address);
-                }
-            }
-            world.queue.begin_lap();
-            woken.append(&mut world.called.lock().expect("one thread"));
-        }
-        let (least, most) = (turns.iter().min(), turns.iter().max());
-        assert!(most.zip(least).is_some_and(|(most, least)| most * 9 < least * 10), "{turns:?}");
-    }
-
-    #[test]
-    fn a_single_client_waits_for_one_lap_at_most() {
-        let mut world = World::new();
-        let entry = world.entry(0);
-        let mut queued = 0;
-        for _ in 0..1_000 {
-            while !world.begins(&entry) {
-                queued += 1;
-                assert!(world.queue.begin_lap());
-            }
-            world.spend(&entry, 100);
-        }
-        assert!((1..=700).contains(&queued), "{queued}");
-    }
-}
+mod tests;

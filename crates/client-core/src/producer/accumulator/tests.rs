@@ -65,7 +65,7 @@ fn send(accumulator: &Accumulator) -> Option<(String, u64)> {
 }
 
 fn values(batch: &mut Batch) -> String {
-    let bytes: Bytes = batch.seal(&mut Scratch::default());
+    let bytes: Bytes = batch.seal(&mut Scratch::default()).joined();
     let view = klamm_records::BatchView::parse(&bytes).expect("a batch");
     let (mut scratch, limits) = (Scratch::default(), klamm_records::Limits::default());
     let mut records = view.records(&mut scratch, &limits).expect("records");

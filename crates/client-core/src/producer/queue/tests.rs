@@ -90,7 +90,7 @@ impl Partition {
 }
 
 fn letter(batch: &mut Batch) -> char {
-    let bytes = batch.seal(&mut Scratch::default());
+    let bytes = batch.seal(&mut Scratch::default()).joined();
     char::from(bytes[bytes.len() - 2])
 }
 

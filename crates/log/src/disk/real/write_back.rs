@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::os::fd::{AsFd, BorrowedFd};
 
 /// Number of bytes that are written at a time.
-const STEP_BYTES: i64 = 2 << 20;
+const STEP_BYTES: i64 = 256 << 10;
 
 /// Flags of `sync_file_range`.
 const WRITE: u32 = 2;

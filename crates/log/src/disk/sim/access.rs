@@ -9,6 +9,7 @@ use klamm_base::owned::Mutex;
 
 use super::SimDisk;
 use super::state::{Access, Dir, DirOp, EntryTarget, Fate, FileOp, Inode, State, input_output_error, split};
+use crate::disk::no_wait;
 use crate::disk::syncs::Syncs;
 use crate::disk::{
     DirEntry, Disk, DiskFile, DiskFileSystem, DiskLock, DiskSpace, EntryKind, FileStat, OpenMode,
@@ -273,6 +274,9 @@ impl SimFile {
 impl DiskFile for SimFile {
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         self.with(Access::Look, |state| {
+            if state.faults.is_uncached && no_wait::is_active() {
+                return Err(no_wait::give_up());
+            }
             let content = &state.inodes[self.inode].current;
             let start = content.len().min(position as usize);
             let len = buf.len().min(content.len() - start);

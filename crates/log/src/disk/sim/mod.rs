@@ -45,6 +45,8 @@ pub struct Faults {
     pub failing: SortedSet<PathBuf>,
     /// Nothing at and below these paths can be changed any more: a file system that was remounted.
     pub read_only: SortedSet<PathBuf>,
+    /// No bytes of files are in memory, so every read that must not wait gives up.
+    pub is_uncached: bool,
 }
 
 /// A file system in memory that can crash. Clones share the disk; [`SimDisk::fork`] does not.

@@ -26,6 +26,7 @@ use klamm_replica::Acknowledge;
 pub use self::space::Claim;
 use self::space::Space;
 use super::Partition;
+use crate::waiting::slow_work::SlowWorkQueue;
 pub use stall_detector::CHECK_MS;
 use stall_detector::StallDetector;
 
@@ -49,6 +50,8 @@ pub struct Directory {
     pub waiting_bytes_max: AtomicU64,
     /// Partitions in which a read has failed since the last check.
     pub failed_reads: Mutex<SortedMap<TopicIdPartition, LogFault>>,
+    /// Reads of fetches that have to wait for this disk.
+    pub reads: SlowWorkQueue,
     /// The checkpoints may name deleted partitions, because they could not be written.
     pub has_old_names: AtomicBool,
     /// The checkpoint of topic ids may lack partitions.
@@ -79,6 +82,7 @@ impl Directory {
             syncs: StallDetector::default(),
             waiting_bytes_max: AtomicU64::new(u64::MAX),
             failed_reads: Mutex::default(),
+            reads: SlowWorkQueue::default(),
             has_old_names: AtomicBool::new(false),
             has_new_logs: AtomicBool::new(false),
             logs: AtomicUsize::new(0),

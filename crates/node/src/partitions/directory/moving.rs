@@ -12,7 +12,7 @@ use klamm_log::{
 use klamm_replica::{Acks, AppendWaiters};
 
 use crate::partitions::follower::batches_of;
-use crate::partitions::partition::tell;
+use crate::partitions::partition::{acknowledged_end, tell};
 use crate::partitions::{Claim, Directory, Partition, WaitingRequest, log_config};
 use crate::waiting::gather::Wakes;
 
@@ -141,6 +141,11 @@ impl Copy {
         Ok(if had_caught_up && self.has_caught_up { Copied::All } else { Copied::Bytes(bytes) })
     }
 
+    /// Whether the copy also has the records that were appended to the source, but not yet written at the last step.
+    pub fn is_complete(&self) -> bool {
+        self.log.ends().assigned.offset >= self.source.lock().log.ends().assigned.offset
+    }
+
     /// Syncs the copy and gives it the partition's name. The source takes no more records.
     ///
     /// # Errors
@@ -170,10 +175,13 @@ impl Partition {
     /// Ends this partition's role, because its log is complete in another directory soon. Returns the appends that wait for
     /// the ISR; other waiting requests get NOT_LEADER_OR_FOLLOWER.
     ///
-    /// Does nothing while the controller decides on the ISR: the next leader would not wait for a replica that joins.
+    /// Does nothing while the controller decides on the ISR, because the next leader would not wait for a replica that joins; nor
+    /// while another thread writes or syncs records, because the copy would lack them.
     pub fn hand_over(&self, wakes: &mut Wakes) -> Option<AppendWaiters<WaitingRequest>> {
         let mut state = self.lock();
-        if state.replica.has_pending_isr() {
+        let is_writing =
+            acknowledged_end(&state.log, state.acknowledge).offset < state.log.ends().assigned.offset;
+        if state.replica.has_pending_isr() || is_writing {
             return None;
         }
         // The coordinator of an internal partition is loaded again, and fails its own requests.
@@ -191,7 +199,10 @@ impl Partition {
         let mut state = self.lock();
         state.holds_appends = false;
         for (required_offset, request) in waiting.into_waiters() {
-            match state.replica.append_outcome(Acks::All, required_offset) {
+            // Later records must not answer for lost ones.
+            let is_lost = required_offset > state.log.ends().assigned.offset;
+            let lost = is_lost.then_some(ErrorCode::NotLeaderOrFollower);
+            match lost.or_else(|| state.replica.append_outcome(Acks::All, required_offset)) {
                 Some(error) => request.gather.ended(request.part, error, wakes),
                 None => state.replica.wait_for_append(Acks::All, required_offset, request),
             }
@@ -294,6 +305,21 @@ mod tests {
         assert!(!gather.is_complete());
         lead(&new, &[1], 2);
         assert_eq!((gather.is_complete(), gather.take_failed()), (true, vec![]));
+    }
+
+    #[test]
+    fn a_leader_with_unwritten_records_keeps_its_role() {
+        let (source, wakes) = (partition("t", settings().topic_defaults), &mut Wakes::default());
+        let mut builder = BatchBuilder::new(BatchOptions::default());
+        builder.append(1_000, None, None, &[]).expect("a small record fits");
+        let (batch, since) = (builder.build(&mut Scratch::new()), source.led_since().expect("leads"));
+        source.append_as_coordinator(batch, TransactionCheck::Nothing, since, NOW).expect("appended");
+        let mut copy = copy(&source);
+        assert!(matches!(copy.step(NOW), Ok(Copied::All)) && !copy.is_complete());
+        assert!(source.hand_over(wakes).is_none());
+        write(&source);
+        assert!(source.hand_over(wakes).is_some());
+        assert!(matches!(copy.step(NOW), Ok(Copied::Bytes(1..))) && copy.is_complete());
     }
 
     #[test]

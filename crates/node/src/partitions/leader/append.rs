@@ -24,6 +24,9 @@ use crate::waiting::slow_work::ThreadBudget;
 /// Batches with more bytes of records are not compressed with more than a codec's default effort.
 const STRONG_LEVEL_BYTES_MAX: u64 = 1 << 20;
 
+/// Larger batches are decompressed again when they are needed again, so that one that is refused takes little memory.
+const KEPT_BYTES_MAX: u64 = 4 << 20;
+
 /// One batch on its way into a partition.
 pub struct Append<'a> {
     pub records: Bytes,
@@ -129,7 +132,7 @@ impl Partition {
             Err(_) => (false, None),
         };
         let here = budget.bytes_max(again);
-        if again.is_some() && !is_compressed && append.records.len() as u64 > here {
+        if again.is_some() && append.records.len() as u64 > here {
             return Err(AppendFailure::Slow);
         }
         let max = append.limits.decompressed_max.min(here);
@@ -167,18 +170,26 @@ impl Partition {
             zstd_allowed,
             ..rules(&config, now, limits.decompressed_max)
         };
-        let validated = klamm_records::validate(records, &rules, scratch)
+        let target = BatchHeader::parse(records).ok().and_then(|header| target_compression(&config, &header));
+        let kept_max =
+            if target.is_some() || config.schema_validation.is_some() { KEPT_BYTES_MAX } else { 0 };
+        let (validated, plain) = klamm_records::validate_and_keep(records, &rules, kept_max, scratch)
             .map_err(|refusal| AppendFailure::Refused { refusal, log_start_offset: self.log_start() })?;
-        let is_rewritten = config.cleanup_compact || target_compression(&config, &validated.header).is_some();
+        let is_rewritten = config.cleanup_compact || target.is_some();
         if is_rewritten && validated.uncompressed_bytes > limits.rewritten_max {
             let (bytes, log_start_offset) = (validated.uncompressed_bytes, self.log_start());
             return Err(AppendFailure::TooLargeToRewrite { bytes, log_start_offset });
         }
         if let Some(validation) = &config.schema_validation {
-            let checked = schemas.check(records, (&self.topic, validation), &rules.limits, scratch);
+            let checked = schemas.check(
+                plain.as_ref().unwrap_or(records),
+                (&self.topic, validation),
+                &rules.limits,
+                scratch,
+            );
             checked.map_err(|failure| self.schema_failure(failure))?;
         }
-        let (header, batch) = prepare(&config, &validated, records, now, scratch)
+        let (header, batch) = prepare(&config, &validated, (records, plain), now, scratch)
             .map_err(|error| AppendFailure::Code { error, log_start_offset: self.log_start() })?;
         let Validated { record_count, uncompressed_bytes, .. } = validated;
         Ok(Ready { header, batch, record_count, uncompressed_bytes })
@@ -226,6 +237,9 @@ impl Partition {
 
     /// Removes the waiting request of an append. Returns the outcome of the append so far.
     pub fn give_up_append(&self, acks: Acks, landed: &AppendResult, sleeper: &WaitingRequest) -> ErrorCode {
+        if let Some(successor) = self.successor.get() {
+            return successor.give_up_append(acks, landed, sleeper);
+        }
         let mut state = self.lock();
         state.replica.forget_append(acks, landed.required_offset, |other| sleeper.is(other));
         state.replica.append_outcome(acks, landed.required_offset).unwrap_or(ErrorCode::RequestTimedOut)
@@ -233,7 +247,9 @@ impl Partition {
 
     /// True when an append may wait for other brokers, and so needs a deadline.
     pub fn has_followers(&self) -> bool {
-        self.lock().replica.has_followers()
+        let state = self.lock();
+        // A partition that changes its directory has no role, but its appends continue.
+        state.holds_appends || state.replica.has_followers()
     }
 
     fn append_prepared(
@@ -307,11 +323,11 @@ fn with_append_time(
 }
 
 /// The bytes to append: those of the client, unless the topic needs another codec or the leader's time, or the header
-/// has a wrong maximum timestamp.
+/// has a wrong maximum timestamp. `plain` is the batch without its compression, if validation has kept it.
 fn prepare(
     config: &TopicConfig,
     validated: &Validated,
-    records: &Bytes,
+    (records, plain): (&Bytes, Option<Bytes>),
     now: Now,
     scratch: &mut Scratch,
 ) -> Result<(BatchHeader, Bytes), ErrorCode> {
@@ -320,7 +336,7 @@ fn prepare(
         // The strongest levels would take a minute for a large batch.
         let is_large = validated.uncompressed_bytes > STRONG_LEVEL_BYTES_MAX;
         let target = if is_large { target.at_most_default_level() } else { target };
-        batch = rewritten(config, &batch, target, scratch)?;
+        batch = rewritten(config, &plain.unwrap_or(batch), target, scratch)?;
     }
     let (kind, max_timestamp) = match config.message_timestamp_type {
         TopicTimestampType::LogAppendTime => (TimestampType::LogAppendTime, now.wall_ms),

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_log::{AbortedTransaction, FileSlice, LogFault, LogOffset, LogRead, LogView, ReadError};
+use klamm_log::{
+    AbortedTransaction, FileSlice, LogFault, LogOffset, LogRead, LogView, ReadError, without_waiting,
+};
 use klamm_replica::{FetchWaiter, FollowerFetch, LogOffsetMetadata, NewBytes, ReadBound};
 
 use crate::partitions::partition::{Counters, State, log_offset, metadata};
@@ -108,25 +110,51 @@ impl Partition {
     /// Fencing, role and storage errors of [`klamm_replica::PartitionState::leader`], `OFFSET_OUT_OF_RANGE`, and
     /// `CORRUPT_MESSAGE` where no batch is.
     pub fn read(&self, read: &Read, before: Option<&PartitionRead>) -> Result<PartitionRead, ErrorCode> {
-        Counters::add(&self.counters.fetch_requests, 1);
-        let place = before.map(|before| before.start).filter(|place| place.offset == read.fetch_offset);
         loop {
-            let look = self.look(read)?;
-            match read_view(read, look, place) {
-                // The segment went away between the look and the read: look again.
-                Err(ReadError::Outdated) => {}
-                Err(ReadError::OutOfRange { .. }) => return Err(ErrorCode::OffsetOutOfRange),
-                Err(ReadError::Fault(fault)) => {
-                    Counters::add(&self.counters.failed_fetch_requests, 1);
-                    let code = fault_code(&fault);
-                    if !fault.is_temporary() {
-                        self.directory.failed_reads.lock().insert(self.id, fault);
-                    }
-                    return Err(code);
-                }
-                Ok(found) => return Ok(found),
+            let found =
+                read_view(read, self.look(read).inspect_err(|_| self.count_fetch())?, place(read, before));
+            if let Some(found) = self.outcome(found) {
+                return found;
             }
         }
+    }
+
+    /// Like [`Partition::read`], but `None` if the lookup or the records would need the disk.
+    pub fn read_cached(
+        &self,
+        read: &Read,
+        before: Option<&PartitionRead>,
+    ) -> Option<Result<PartitionRead, ErrorCode>> {
+        match self.look(read) {
+            Ok(look) => self.outcome(without_waiting(|| read_view(read, look, place(read, before)))?),
+            Err(error) => {
+                self.count_fetch();
+                Some(Err(error))
+            }
+        }
+    }
+
+    /// `None` if the segment went away between the look and the read.
+    fn outcome(&self, found: Result<PartitionRead, ReadError>) -> Option<Result<PartitionRead, ErrorCode>> {
+        let outcome = match found {
+            Err(ReadError::Outdated) => return None,
+            Err(ReadError::OutOfRange { .. }) => Err(ErrorCode::OffsetOutOfRange),
+            Err(ReadError::Fault(fault)) => {
+                Counters::add(&self.counters.failed_fetch_requests, 1);
+                let code = fault_code(&fault);
+                if !fault.is_temporary() {
+                    self.directory.failed_reads.lock().insert(self.id, fault);
+                }
+                Err(code)
+            }
+            Ok(found) => Ok(found),
+        };
+        self.count_fetch();
+        Some(outcome)
+    }
+
+    fn count_fetch(&self) {
+        Counters::add(&self.counters.fetch_requests, 1);
     }
 
     /// The response to a consumer that should read from a follower near to it; `None`: it should read here.
@@ -189,7 +217,7 @@ impl Partition {
             true => state.replica.check_epoch(read.current_leader_epoch)?,
             false => state.replica.leader(read.current_leader_epoch)?.leader_epoch(),
         };
-        // A read could hang, and all connections of this thread with it.
+        // A read could hang.
         if self.directory.stalls(state.acknowledge) {
             return Err(ErrorCode::KafkaStorageError);
         }
@@ -235,6 +263,11 @@ fn diverging_epoch(state: &State, read: &Read) -> Result<Option<(i32, i64)>, Err
     }
     let diverges = epoch < read.last_fetched_epoch || end_offset < read.fetch_offset;
     Ok(diverges.then_some((epoch, end_offset)))
+}
+
+/// Where an earlier read of the same request began, if this one begins there too.
+fn place(read: &Read, before: Option<&PartitionRead>) -> Option<LogOffsetMetadata> {
+    before.map(|before| before.start).filter(|place| place.offset == read.fetch_offset)
 }
 
 fn read_view(read: &Read, look: Look, place: Option<LogOffsetMetadata>) -> Result<PartitionRead, ReadError> {

@@ -1,6 +1,6 @@
 //! Parts of requests that would block a network thread for too long. The thread that takes them
-//! ([`Node::take_slow_work`](crate::Node::take_slow_work)) runs one at a time, and the requests wait for the results.
-//! Client addresses take turns.
+//! ([`Node::slow_work`](crate::Node::slow_work)) runs one at a time, and the requests wait for the results.
+//! Client addresses take turns. Each log directory has such a queue too, for reads ([`Node::reads`](crate::Node::reads)).
 //!
 //! * `thread_budget` – which batches of a Produce request are slow work
 //! * `produce_order` – later Produce requests of the same connection wait until the slow ones have appended

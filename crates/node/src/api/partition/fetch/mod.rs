@@ -18,10 +18,12 @@
 //!
 //! * [`asked`] – what the request names; [`response`] – what each partition answers; [`quota`] – throttled consumers
 //! * [`idle`] – partitions that are not read for followers; [`sender`] – consumer or broker
+//! * [`reading`] – reads the partitions
 
 mod asked;
 mod idle;
 mod quota;
+mod reading;
 mod response;
 mod sender;
 
@@ -41,6 +43,7 @@ use klamm_wire::{ApiKey, FetchRequest, FetchResponse};
 use self::asked::{asked, forgotten, may_exist};
 use self::idle::Skipping;
 use self::quota::FetchQuota;
+use self::reading::Reading;
 use self::response::{FetchedPartition, refuse, respond};
 pub use self::sender::is_of_follower;
 use self::sender::{is_node, is_other_broker, replica_of};
@@ -205,20 +208,6 @@ struct Fetch<'a> {
     max_bytes: i32,
 }
 
-/// Result of reading all partitions.
-struct Reading {
-    /// The result of each part, in order; `Err` is the partition's error.
-    found: Vec<Result<PartitionRead, ErrorCode>>,
-    /// The read that was made for each part.
-    reads: Vec<Read>,
-    bytes: u64,
-    /// There is an error or a diverging epoch, so the response must not wait.
-    urgent: bool,
-    /// Parts without records until then, because their follower is throttled.
-    throttled: Vec<usize>,
-    throttled_until: Option<Mono>,
-}
-
 impl<'a> Fetch<'a> {
     fn new(
         (replicas, metadata): (&'a ReplicaManager, &'a MetadataManager),
@@ -269,7 +258,7 @@ impl<'a> Fetch<'a> {
 
     /// Reads the partitions. Without enough bytes, waits and reads again. Returns also the throttle time.
     async fn answers(mut self, skipping: Option<Skipping<'_>>) -> (Vec<FetchedPartition>, i32) {
-        let first = self.read(None);
+        let first = self.read(None).await;
         if let Some(skipping) = &skipping {
             self.skip_idle(&first, skipping);
         }
@@ -295,7 +284,7 @@ impl<'a> Fetch<'a> {
         let deadline = self.replicas.common.host.timers.arm(at, gather.clone());
         gather.wait().await;
         drop((deadline, places));
-        let second = self.read(Some(&first));
+        let second = self.read(Some(&first)).await;
         (self.into_responses(second), 0)
     }
 
@@ -306,108 +295,6 @@ impl<'a> Fetch<'a> {
             {
                 *target = Target::Idle;
             }
-        }
-    }
-
-    /// Reads all partitions in order until the response is full. The first batch is always complete.
-    fn read(&self, before: Option<&Reading>) -> Reading {
-        // The second read comes when the wait of the first is over.
-        let is_limited = before.is_none() && self.follower.is_some();
-        let throttled_until =
-            is_limited.then(|| self.replicas.fetchers.throttles.send_at(self.context.now.mono)).flatten();
-        let mut reading = Reading {
-            found: Vec::new(),
-            reads: Vec::new(),
-            bytes: 0,
-            urgent: false,
-            throttled: Vec::new(),
-            throttled_until,
-        };
-        reading.found.reserve_exact(self.parts.len());
-        reading.reads.reserve_exact(self.parts.len());
-        let mut left = self.max_bytes;
-        for (at, Part { fetch, target, .. }) in self.parts.iter().enumerate() {
-            let is_throttled = throttled_until.is_some() && self.is_throttled(target);
-            if is_throttled {
-                reading.throttled.push(at);
-            }
-            let max_bytes = if is_throttled { 0 } else { fetch.max_bytes.min(left) };
-            let read = Read {
-                fetch_offset: fetch.fetch_offset,
-                current_leader_epoch: fetch.current_leader_epoch,
-                last_fetched_epoch: fetch.last_fetched_epoch,
-                bound: self.bound,
-                from_followers: self.from_followers,
-                max_bytes: max_bytes.max(0) as u32,
-                min_one_batch: reading.bytes == 0 && !is_throttled,
-            };
-            let found = match target {
-                // Kafka's error after an exception about a negative size.
-                Target::Here(_) if max_bytes < 0 => Err(ErrorCode::UnknownServerError),
-                Target::Here(partition) => {
-                    let found = match before.map(|before| &before.found[at]) {
-                        Some(before) => partition.read(&read, before.as_ref().ok()),
-                        None => self.read_first(partition, fetch, &read),
-                    };
-                    found.map_err(|error| self.doubt(error, partition, &read))
-                }
-                Target::NotReadable(error) | Target::Unknown(error) => Err(*error),
-                Target::Idle => Err(ErrorCode::None),
-            };
-            match &found {
-                Ok(found) => {
-                    left = left.saturating_sub_unsigned(found.size_in_bytes()).max(0);
-                    reading.bytes += u64::from(found.size_in_bytes());
-                    reading.urgent |= found.diverging_epoch.is_some() || found.preferred_replica.is_some();
-                }
-                // An unknown partition does not end the waiting (Kafka: `erroneous`).
-                Err(_) => reading.urgent |= !matches!(target, Target::Unknown(_)),
-            }
-            reading.found.push(found);
-            reading.reads.push(read);
-        }
-        reading
-    }
-
-    /// Whether the copies of the follower that fetches are limited.
-    fn is_throttled(&self, target: &Target) -> bool {
-        let (Some(follower), Target::Here(partition)) = (&self.follower, target) else { return false };
-        partition.config().leader_throttled.contains(partition.id.partition, self.replicas.common.node_id)
-            && !partition.is_in_sync(follower.replica_id)
-    }
-
-    /// The first read of a request. It refers consumers to a follower near to them, and takes note of how far a follower has
-    /// come, unless that has to truncate its log first.
-    fn read_first(
-        &self,
-        partition: &Arc<Partition>,
-        fetch: &PartitionFetch,
-        read: &Read,
-    ) -> Result<PartitionRead, ErrorCode> {
-        if let Some(rack) = &self.rack {
-            let (image, listener) = (self.replicas.common.image.get(), &self.context.connection.listener);
-            let referred = partition.refer(read, |broker| image.is_in_rack(broker, rack, listener))?;
-            if let Some(referred) = referred {
-                return Ok(referred);
-            }
-        }
-        let found = partition.read(read, None)?;
-        let follower = self.follower.as_ref().filter(|_| found.diverging_epoch.is_none());
-        if let Some(ReplicaState { replica_id, replica_epoch }) = follower {
-            let fetched = found.of_follower(*replica_id, *replica_epoch, fetch.log_start_offset);
-            self.replicas.follower_fetched(partition, &fetched, self.context.now)?;
-        }
-        Ok(found)
-    }
-
-    /// The error for a consumer. A broker without contact to the controller may still lead a partition that has
-    /// another leader. A consumer that has read more from the new leader must not get the error that its offset does
-    /// not exist, because it would skip records or read old ones again. Kafka returns this error.
-    fn doubt(&self, error: ErrorCode, partition: &Partition, read: &Read) -> ErrorCode {
-        let is_above_end = error == ErrorCode::OffsetOutOfRange && read.fetch_offset > partition.log_start();
-        match is_above_end && self.follower.is_none() && self.metadata.is_outdated(self.context.now.mono) {
-            true => ErrorCode::NotLeaderOrFollower,
-            false => error,
         }
     }
 

@@ -1,0 +1,147 @@
+//! Reads the partitions of a fetch. What is not in memory is read by the threads of its log directory.
+
+use std::sync::Arc;
+
+use klamm_base::{ErrorCode, Mono};
+use klamm_log::FileSlice;
+use klamm_replica::fetch_session::PartitionFetch;
+use klamm_wire::ApiKey;
+use klamm_wire::fetch::ReplicaState;
+
+use super::{Fetch, Part, Target};
+use crate::partitions::{Partition, PartitionRead, Read};
+
+/// Result of reading all partitions.
+pub(super) struct Reading {
+    /// The result of each part, in order; `Err` is the partition's error.
+    pub found: Vec<Result<PartitionRead, ErrorCode>>,
+    /// The read that was made for each part.
+    pub reads: Vec<Read>,
+    pub bytes: u64,
+    /// There is an error or a diverging epoch, so the response must not wait.
+    pub urgent: bool,
+    /// Parts without records until then, because their follower is throttled.
+    pub throttled: Vec<usize>,
+    pub throttled_until: Option<Mono>,
+}
+
+impl Fetch<'_> {
+    /// Reads all partitions in order until the response is full. The first batch is always complete.
+    pub(super) async fn read(&self, before: Option<&Reading>) -> Reading {
+        // The second read comes when the wait of the first is over.
+        let is_limited = before.is_none() && self.follower.is_some();
+        let throttled_until =
+            is_limited.then(|| self.replicas.fetchers.throttles.send_at(self.context.now.mono)).flatten();
+        let mut reading = Reading {
+            found: Vec::new(),
+            reads: Vec::new(),
+            bytes: 0,
+            urgent: false,
+            throttled: Vec::new(),
+            throttled_until,
+        };
+        reading.found.reserve_exact(self.parts.len());
+        reading.reads.reserve_exact(self.parts.len());
+        let mut left = self.max_bytes;
+        for (at, Part { fetch, target, .. }) in self.parts.iter().enumerate() {
+            let is_throttled = throttled_until.is_some() && self.is_throttled(target);
+            if is_throttled {
+                reading.throttled.push(at);
+            }
+            let max_bytes = if is_throttled { 0 } else { fetch.max_bytes.min(left) };
+            let read = Read {
+                fetch_offset: fetch.fetch_offset,
+                current_leader_epoch: fetch.current_leader_epoch,
+                last_fetched_epoch: fetch.last_fetched_epoch,
+                bound: self.bound,
+                from_followers: self.from_followers,
+                max_bytes: max_bytes.max(0) as u32,
+                min_one_batch: reading.bytes == 0 && !is_throttled,
+            };
+            let found = match target {
+                // Kafka's error after an exception about a negative size.
+                Target::Here(_) if max_bytes < 0 => Err(ErrorCode::UnknownServerError),
+                Target::Here(partition) => {
+                    let found = match before.map(|before| &before.found[at]) {
+                        Some(before) => self.read_one(partition, read, before.as_ref().ok()).await,
+                        None => self.read_first(partition, fetch, &read).await,
+                    };
+                    found.map_err(|error| self.doubt(error, partition, &read))
+                }
+                Target::NotReadable(error) | Target::Unknown(error) => Err(*error),
+                Target::Idle => Err(ErrorCode::None),
+            };
+            match &found {
+                Ok(found) => {
+                    left = left.saturating_sub_unsigned(found.size_in_bytes()).max(0);
+                    reading.bytes += u64::from(found.size_in_bytes());
+                    reading.urgent |= found.diverging_epoch.is_some() || found.preferred_replica.is_some();
+                }
+                // An unknown partition does not end the waiting (Kafka: `erroneous`).
+                Err(_) => reading.urgent |= !matches!(target, Target::Unknown(_)),
+            }
+            reading.found.push(found);
+            reading.reads.push(read);
+        }
+        reading
+    }
+
+    /// Whether the copies of the follower that fetches are limited.
+    fn is_throttled(&self, target: &Target) -> bool {
+        let (Some(follower), Target::Here(partition)) = (&self.follower, target) else { return false };
+        partition.config().leader_throttled.contains(partition.id.partition, self.replicas.common.node_id)
+            && !partition.is_in_sync(follower.replica_id)
+    }
+
+    /// The first read of a request. It refers consumers to a follower near to them, and takes note of how far a follower has
+    /// come, unless that has to truncate its log first.
+    async fn read_first(
+        &self,
+        partition: &Arc<Partition>,
+        fetch: &PartitionFetch,
+        read: &Read,
+    ) -> Result<PartitionRead, ErrorCode> {
+        if let Some(rack) = &self.rack {
+            let (image, listener) = (self.replicas.common.image.get(), &self.context.connection.listener);
+            let referred = partition.refer(read, |broker| image.is_in_rack(broker, rack, listener))?;
+            if let Some(referred) = referred {
+                return Ok(referred);
+            }
+        }
+        let found = self.read_one(partition, *read, None).await?;
+        let follower = self.follower.as_ref().filter(|_| found.diverging_epoch.is_none());
+        if let Some(ReplicaState { replica_id, replica_epoch }) = follower {
+            let fetched = found.of_follower(*replica_id, *replica_epoch, fetch.log_start_offset);
+            self.replicas.follower_fetched(partition, &fetched, self.context.now)?;
+        }
+        Ok(found)
+    }
+
+    async fn read_one(
+        &self,
+        partition: &Arc<Partition>,
+        read: Read,
+        before: Option<&PartitionRead>,
+    ) -> Result<PartitionRead, ErrorCode> {
+        if let Some(found) = partition.read_cached(&read, before) {
+            return found;
+        }
+        let (source, request) = (partition.clone(), (ApiKey::Fetch, self.context.api_version));
+        let from_disk = move |_: &mut _| {
+            source.read(&read, None).inspect(|found| found.slice.iter().for_each(FileSlice::load))
+        };
+        Box::pin(partition.directory.reads.run(request, self.context.connection.client_address, from_disk))
+            .await
+    }
+
+    /// The error for a consumer. A broker without contact to the controller may still lead a partition that has
+    /// another leader. A consumer that has read more from the new leader must not get the error that its offset does
+    /// not exist, because it would skip records or read old ones again. Kafka returns this error.
+    fn doubt(&self, error: ErrorCode, partition: &Partition, read: &Read) -> ErrorCode {
+        let is_above_end = error == ErrorCode::OffsetOutOfRange && read.fetch_offset > partition.log_start();
+        match is_above_end && self.follower.is_none() && self.metadata.is_outdated(self.context.now.mono) {
+            true => ErrorCode::NotLeaderOrFollower,
+            false => error,
+        }
+    }
+}
