@@ -27,6 +27,13 @@ pub fn tool(jars: &Path, dir: &Path, class: &str) -> Command {
     tool
 }
 
+/// The producer and the consumer of `JavaClient.java`.
+pub fn client(jars: &Path, dir: &Path) -> Command {
+    let mut client = java(jars, dir, &[]);
+    client.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/JavaClient.java"));
+    client
+}
+
 fn java(jars: &Path, dir: &Path, options: &[&str]) -> Command {
     let mut java = Command::new("java");
     let logging = concat!(env!("CARGO_MANIFEST_DIR"), "/../../interop/lib/kafka-broker/log4j2.xml");

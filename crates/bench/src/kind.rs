@@ -16,6 +16,10 @@ const SHORT_DELAYS: [&str; 3] =
     ["log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=100", "log.cleaner.backoff.ms=500"];
 /// Name of the log directory in a node's directory.
 pub const DATA: &str = "data";
+pub const SECOND_DATA: &str = "data-2";
+/// Names of Valgrind's files in a node's directory.
+pub const PROFILE: &str = "profile";
+pub const SYSTEM_CALLS: &str = "system-calls";
 /// Maximum number of controllers.
 const VOTERS: usize = 3;
 
@@ -26,6 +30,10 @@ pub enum Kind {
     Before(PathBuf),
     /// Path of the binary.
     Klamm(PathBuf),
+    /// Path of a binary whose node gets two log directories.
+    TwoDirectories(PathBuf),
+    /// Path of a binary that runs under Valgrind.
+    Counted(PathBuf),
     /// The directory with the jars of the broker.
     Kafka(PathBuf),
 }
@@ -47,7 +55,8 @@ impl Kind {
         match self {
             Kind::Floor => "floor",
             Kind::Before(_) => "before",
-            Kind::Klamm(_) => "klamm",
+            Kind::Klamm(_) | Kind::Counted(_) => "klamm",
+            Kind::TwoDirectories(_) => "two-dirs",
             Kind::Kafka(_) => "kafka",
         }
     }
@@ -62,7 +71,7 @@ impl Kind {
                 format
             }
             Kind::Kafka(jars) => kafka::tool(jars, place.dir, "kafka.tools.StorageTool"),
-            Kind::Floor | Kind::Before(_) | Kind::Klamm(_) => return Ok(()),
+            _ => return Ok(()),
         };
         fs::write(&file, place.properties())?;
         let formatted =
@@ -93,9 +102,26 @@ impl Kind {
                 };
                 command
             }
+            Kind::TwoDirectories(binary) => {
+                let dirs = [DATA, SECOND_DATA].map(|name| place.dir.join(name).display().to_string());
+                let mut command = Kind::Klamm(binary.clone()).command(place)?;
+                command.args(["--override", &format!("log.dirs={}", dirs.join(","))]);
+                command
+            }
+            Kind::Counted(binary) => under_valgrind(&Kind::Klamm(binary.clone()).command(place)?, place.dir),
             Kind::Kafka(jars) => kafka::command(jars, place.dir, &place.file()),
         })
     }
+}
+
+/// The command that runs `program` under Valgrind, with its output in `dir`.
+fn under_valgrind(program: &Command, dir: &Path) -> Command {
+    let mut valgrind = Command::new("valgrind");
+    valgrind.args(["--tool=callgrind", "--compress-strings=no", "--trace-syscalls=yes", "--fair-sched=yes"]);
+    valgrind.arg(format!("--callgrind-out-file={}", dir.join(PROFILE).display()));
+    valgrind.arg(format!("--log-file={}", dir.join(SYSTEM_CALLS).display()));
+    valgrind.arg(program.get_program()).args(program.get_args());
+    valgrind
 }
 
 impl Place<'_> {

@@ -5,13 +5,16 @@
 //! * [`certificate`] – the servers' certificate for TLS
 //! * [`load`] – the clients; they send the same bytes to all servers
 //! * [`server`] – a server of one or several nodes: start, processor time, memory, failures; [`kind`] – its commands
-//! * [`cases`] – the measurements; [`rounds`] – their order; [`report`] – tables, ratios, limits
+//! * [`cases`] – the measurements; [`rounds`] – their order; [`report`] – tables, ratios, limits; [`chart`]
+//! * [`counts`] – instructions, system calls and allocations for each request
 //! * [`words`] – the protocol's primitive types
 //!
 //! The README.md of this crate explains the figures.
 
 mod cases;
 mod certificate;
+mod chart;
+mod counts;
 mod floor;
 mod kafka;
 mod kind;
@@ -26,11 +29,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use cases::effort::Effort;
-use cases::{CASES, Case, DURABLE_CASES, HOUSEKEEPING_CASES, TLS_CASES};
+use cases::{BEYOND_FLOOR, CASES, Case, DIRECTORY_CASES, DURABLE_CASES, TLS_CASES};
 use certificate::Certificate;
 use kind::Kind;
 use report::Report;
 use rounds::Contest;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use server::Server;
 
 const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
@@ -44,13 +48,18 @@ const USAGE: &str = "usage: cargo xtask bench [OPTION ...]
                     --nodes or --ci
   --durable         Klamm's topics have klamm.durability=commit. With --kafka, it is compared with Kafka's defaults
                     and with flush.messages=1, which the topics of --before have too. Not with --tls or --ci
+  --two-dirs        compare Klamm with two log directories to Klamm with one. Not with other servers, --tls, --durable or --ci
   --cases A,B,...   cases to run (default: all)
   --rounds N        number of rounds (default: 5, with --ci or --tls 3)
   --write FILE      replace a table of a page, between the lines <!-- table, nodes: N --> and <!-- end of table -->;
-                    with --tls the first line is <!-- table, TLS -->, with --durable <!-- table, durable, nodes: N -->
+                    with --tls the first line is <!-- table, TLS -->, with --durable <!-- table, durable, nodes: N -->,
+                    with --two-dirs <!-- table, two directories -->
+  --chart FILE      with --kafka, also write a chart of the ratios of processor time, as SVG
   --json            print one JSON object per line instead of the table
   --short           less data in each round
   --ci              short rounds; fail when a ratio of CPU is above its limit in crates/bench/limits.txt
+  --counts          count instructions, system calls and allocations of single requests instead, with Valgrind; fail when
+                    one is above its limit in crates/bench/counts.txt. Only with --klamm and --dir
   --dir DIR         directory for the servers' data (default: the directory for temporary files)";
 
 struct Options {
@@ -61,9 +70,12 @@ struct Options {
     kafka: Option<PathBuf>,
     tls: bool,
     durable: bool,
+    two_dirs: bool,
+    counts: bool,
     cases: Vec<&'static Case>,
     rounds: usize,
     write: Option<PathBuf>,
+    chart: Option<PathBuf>,
     json: bool,
     short: bool,
     ci: bool,
@@ -100,7 +112,8 @@ fn usage() -> String {
     format!(
         "{USAGE}\n\ncases with one node: {one}\nwith several: {several}\nwith --tls: {tls}\nwith --durable: {durable}\n\
          with these two, --cases may name the others too\n\
-         compaction and deletion need --before, or --durable with --kafka"
+         the minimal broker cannot run these, which need --kafka or --before: {}",
+        BEYOND_FLOOR.join(", ")
     )
 }
 
@@ -122,14 +135,23 @@ fn options(arguments: &[String]) -> Option<Options> {
         kafka: None,
         tls: false,
         durable: false,
+        two_dirs: false,
+        counts: false,
         cases: Vec::new(),
         rounds: 0,
         write: None,
+        chart: None,
         json: false,
         short: false,
         ci: false,
         dir: std::env::temp_dir(),
     };
+    let has = |wanted: &dyn Fn(&str) -> bool| arguments.iter().any(|argument| wanted(argument));
+    if has(&|it| it == "--counts")
+        && has(&|it| it.starts_with("--") && !["--counts", "--klamm", "--dir"].contains(&it))
+    {
+        return None;
+    }
     let mut arguments = arguments.iter();
     while let Some(argument) = arguments.next() {
         match argument.as_str() {
@@ -142,8 +164,11 @@ fn options(arguments: &[String]) -> Option<Options> {
             "--rounds" => options.rounds = arguments.next()?.parse().ok().filter(|rounds| *rounds > 0)?,
             "--tls" => options.tls = true,
             "--durable" => options.durable = true,
+            "--two-dirs" => options.two_dirs = true,
+            "--counts" => options.counts = true,
             "--json" => options.json = true,
             "--write" => options.write = Some(arguments.next()?.into()),
+            "--chart" => options.chart = Some(arguments.next()?.into()),
             "--short" => options.short = true,
             "--ci" => (options.ci, options.short) = (true, true),
             "--cases" => {
@@ -158,17 +183,20 @@ fn options(arguments: &[String]) -> Option<Options> {
 
 /// Adds the defaults that depend on other options. None if the options contradict each other.
 fn complete(mut options: Options) -> Option<Options> {
-    let has_floor =
-        options.before.is_none() && !(options.kafka.is_some() && (options.durable || options.tls));
+    let has_only_floor = options.before.is_none() && options.kafka.is_none() && !options.two_dirs;
+    let has_java = options.kafka.is_some();
     let (nodes, tls) = (options.nodes, options.tls);
-    let fits =
-        |case: &&Case| case.on.fits(nodes, tls) && !(has_floor && HOUSEKEEPING_CASES.contains(&case.name));
+    let fits = |case: &&Case| {
+        case.on.fits(nodes, tls)
+            && !(has_only_floor && BEYOND_FLOOR.contains(&case.name))
+            && (has_java || case.name != "java-lz4")
+    };
     if options.cases.is_empty() {
         let is_default = |case: &&Case| match options {
             Options { tls: true, .. } => TLS_CASES.contains(&case.name),
             Options { durable: true, .. } if !DURABLE_CASES.contains(&case.name) => false,
-            // Its figures are not limited, and it writes gigabytes.
-            Options { ci: true, .. } if case.name == "busy-disk" => false,
+            Options { two_dirs: true, .. } => DIRECTORY_CASES.contains(&case.name),
+            Options { ci: true, .. } if !report::has_limit(case.name) => false,
             _ => fits(case),
         };
         options.cases = CASES.iter().filter(is_default).collect();
@@ -179,7 +207,11 @@ fn complete(mut options: Options) -> Option<Options> {
     let fits = options.cases.iter().all(fits);
     let conflicts =
         options.tls && (options.nodes > 1 || options.ci) || options.durable && (options.tls || options.ci);
-    (fits && !conflicts).then_some(options)
+    let has_other = options.kafka.is_some() || options.before.is_some() || options.nodes > 1;
+    let conflicts =
+        conflicts || options.two_dirs && (has_other || options.tls || options.durable || options.ci);
+    let lacks_kafka = options.chart.is_some() && options.kafka.is_none();
+    (fits && !conflicts && !lacks_kafka).then_some(options)
 }
 
 /// Runs all servers at the same time, with their data in one directory that is deleted at the end. True if no ratio is
@@ -187,14 +219,23 @@ fn complete(mut options: Options) -> Option<Options> {
 fn run(options: &Options) -> io::Result<bool> {
     let home = options.dir.join(format!("klamm-bench-{}", std::process::id()));
     std::fs::create_dir_all(&home)?;
-    let measured = measure(options, &home);
+    let passed = match options.counts {
+        true => counts::run(&options.klamm, &home),
+        false => measure(options, &home).and_then(|report| show(options, &report)),
+    };
     std::fs::remove_dir_all(&home)?;
-    let report = measured?;
+    passed
+}
+
+fn show(options: &Options, report: &Report) -> io::Result<bool> {
     match options {
         Options { json: true, .. } => report.print_json(),
         Options { write: Some(file), .. } => write_table(file, options, &report.markdown())?,
         Options { kafka: Some(_), .. } => print!("{}", report.markdown()),
         _ => report.print_table(),
+    }
+    if let Some(file) = &options.chart {
+        std::fs::write(file, chart::svg(&report.shares_of_kafka()))?;
     }
     let failures = if options.ci { report.above_limits() } else { Vec::new() };
     failures.iter().for_each(|line| eprintln!("bench: {line}"));
@@ -205,6 +246,7 @@ fn write_table(file: &Path, options: &Options, table: &str) -> io::Result<()> {
     let page = std::fs::read_to_string(file)?;
     let name = match options {
         Options { tls: true, .. } => "TLS".to_owned(),
+        Options { two_dirs: true, .. } => "two directories".to_owned(),
         Options { durable: true, nodes, .. } => format!("durable, nodes: {nodes}"),
         Options { nodes, .. } => format!("nodes: {nodes}"),
     };
@@ -217,6 +259,9 @@ fn write_table(file: &Path, options: &Options, table: &str) -> io::Result<()> {
 /// The servers to measure. The others are compared with the first one.
 fn kinds(options: &Options) -> io::Result<Vec<Kind>> {
     let klamm = Kind::Klamm(options.klamm.clone());
+    if options.two_dirs {
+        return Ok(vec![klamm, Kind::TwoDirectories(options.klamm.clone())]);
+    }
     let kafka = options.kafka.clone().map(Kind::Kafka);
     let (first, last) = match (options.before.clone().map(Kind::Before), kafka) {
         (Some(before), kafka) => (before, kafka),
@@ -241,6 +286,9 @@ fn measure(options: &Options, home: &Path) -> io::Result<Report> {
         Options { tls: true, .. } => Effort::TLS,
         _ => Effort::FULL,
     };
+    // For `idle-10000`. Servers inherit the limit.
+    let files = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files })?;
     let kinds = kinds(options)?;
     let certificate = options.tls.then(|| enable_tls(&options.klamm, home)).transpose()?;
     let servers = kinds.into_iter().map(|kind| Server::start(kind, home, options.nodes, certificate.clone()));

@@ -43,7 +43,7 @@ impl Report {
 
     pub fn print_table(&self) {
         let (first, klamm) = (self.servers[FIRST], self.servers[KLAMM]);
-        println!("{:<14} {:<13} {first:>10} {klamm:>10} {:>7}   of the rounds", "", "", "ratio");
+        println!("{:<17} {:<15} {first:>10} {klamm:>10} {:>7}   of the rounds", "", "", "ratio");
         for row in &self.rows {
             let (floor, klamm) = (median(&row.values[FIRST]), median(&row.values[KLAMM]));
             let ratios = row.ratios(FIRST);
@@ -51,10 +51,10 @@ impl Report {
             let range =
                 least.zip(most).map_or(String::new(), |(least, most)| format!("{least:.2}-{most:.2}"));
             let (case, figure, ratio) = (row.case, row.figure, median(&ratios));
-            println!("{case:<14} {figure:<13} {floor:>10.3} {klamm:>10.3} {ratio:>6.2}x   {range}");
+            println!("{case:<17} {figure:<15} {floor:>10.3} {klamm:>10.3} {ratio:>6.2}x   {range}");
         }
         println!(
-            "{:<14} {:<13} {:>10.1} {:>10.1}",
+            "{:<17} {:<15} {:>10.1} {:>10.1}",
             "at the end", "MB", self.memory[FIRST], self.memory[KLAMM]
         );
     }
@@ -65,7 +65,7 @@ impl Report {
         let mut line = |text: String| table.push_str(&(text + "\n"));
         let others: Vec<usize> = (0..self.servers.len()).filter(|server| *server != KLAMM).collect();
         let titles: Vec<&str> = self.servers.iter().map(|server| title(server)).collect();
-        let shares = others.iter().map(|other| format!(" Klamm / {} |", titles[*other]));
+        let shares = others.iter().map(|other| format!(" {} / {} |", titles[KLAMM], titles[*other]));
         line(format!("| Case | Figure | {} |{}", titles.join(" | "), shares.collect::<String>()));
         line(format!("|---|---|{}", "--:|".repeat(self.servers.len() + others.len())));
         for row in &self.rows {
@@ -84,6 +84,17 @@ impl Report {
         table
     }
 
+    /// For each case, the ratio of Klamm's processor time to Kafka's.
+    pub fn shares_of_kafka(&self) -> Vec<(&'static str, f64)> {
+        let Some(kafka) = self.servers.iter().position(|server| *server == "kafka") else {
+            return Vec::new();
+        };
+        let of_cpu = self.rows.iter().filter(|row| row.figure.starts_with("CPU"));
+        let mut shares: Vec<_> = of_cpu.map(|row| (row.case, median(&row.ratios(kafka)))).collect();
+        shares.dedup_by_key(|(case, _)| *case);
+        shares
+    }
+
     pub fn print_json(&self) {
         for row in &self.rows {
             let lists = self.servers.iter().zip(&row.values).map(|(server, values)| {
@@ -91,8 +102,11 @@ impl Report {
                 format!(",\"{server}\":[{}]", values.join(","))
             });
             let (case, figure, ratio) = (row.case, row.figure, median(&row.ratios(FIRST)));
-            let lists = lists.collect::<String>();
-            println!("{{\"case\":\"{case}\",\"figure\":\"{figure}\"{lists},\"ratio\":{ratio:.4}}}");
+            let (lists, ratio) = (
+                lists.collect::<String>(),
+                if ratio.is_nan() { "null".to_owned() } else { format!("{ratio:.4}") },
+            );
+            println!("{{\"case\":\"{case}\",\"figure\":\"{figure}\"{lists},\"ratio\":{ratio}}}");
         }
         let memory =
             self.servers.iter().zip(&self.memory).map(|(server, mb)| format!(",\"{server}\":[{mb:.1}]"));
@@ -122,11 +136,12 @@ impl Row {
     }
 }
 
+/// NaN without values.
 fn median(values: &[f64]) -> f64 {
     let mut values = values.to_vec();
     values.sort_by(f64::total_cmp);
     match values.len() {
-        0 => 0.0,
+        0 => f64::NAN,
         len if len % 2 == 1 => values[len / 2],
         len => (values[len / 2 - 1] + values[len / 2]) / 2.0,
     }
@@ -135,11 +150,16 @@ fn median(values: &[f64]) -> f64 {
 /// Three significant digits at most.
 fn significant(value: f64) -> String {
     match value.abs() {
+        size if size.is_nan() => String::new(),
         size if size >= 100.0 => format!("{value:.0}"),
         size if size >= 10.0 => format!("{value:.1}"),
         size if size >= 0.1 => format!("{value:.2}"),
         _ => format!("{value:.3}"),
     }
+}
+
+pub fn has_limit(case: &str) -> bool {
+    limits(LIMITS).any(|(limited, ..)| limited == case)
 }
 
 fn limits(text: &str) -> impl Iterator<Item = (&str, String, f64)> {
@@ -157,6 +177,7 @@ fn title(server: &str) -> &str {
         "klamm" => "Klamm",
         "kafka" => "Kafka",
         "kafka-flush" => "Kafka with flush",
+        "two-dirs" => "Two directories",
         other => other,
     }
 }
@@ -188,7 +209,7 @@ mod tests {
         report.add(case, FIRST, vec![("CPU us", 1.0)]);
         report.add(case, KLAMM, vec![("CPU us", 9.0)]);
         assert_eq!(report.above_limits().len(), 1, "two of four do");
-        assert_eq!((median(&[3.0, 1.0]), median(&[])), (2.0, 0.0));
+        assert!(median(&[3.0, 1.0]) == 2.0 && median(&[]).is_nan());
     }
 
     #[test]

@@ -1,12 +1,13 @@
 //! Runs the cases on the servers, which take turns in each round.
 
 use std::io;
+use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::cases::effort::Effort;
 use crate::cases::turn::Turn;
-use crate::cases::{Case, Rounds, WARM_UP};
+use crate::cases::{BEYOND_FLOOR, Case, Rounds, WARM_UP};
 use crate::load::connection::Setting;
 use crate::report::Report;
 use crate::server::Server;
@@ -31,6 +32,7 @@ pub struct Contest {
     servers: Vec<Server>,
     columns: Vec<Column>,
     effort: Effort,
+    jars: Option<PathBuf>,
     /// Number of turns so far, which makes the names of topics unique.
     turns: usize,
 }
@@ -51,7 +53,8 @@ impl Contest {
         if let Some(server) = servers.iter().position(|server| is_durable && server.is_kafka()) {
             columns.push(Column { name: "kafka-flush", server, setting: Some(FLUSH) });
         }
-        Contest { servers, columns, effort, turns: 0 }
+        let jars = servers.iter().find_map(Server::jars).map(Path::to_owned);
+        Contest { servers, columns, effort, jars, turns: 0 }
     }
 
     pub fn run(mut self, cases: &[&Case], rounds: usize) -> io::Result<Report> {
@@ -80,8 +83,11 @@ impl Contest {
         }
         for at in order {
             let (Column { name, server, setting }, topic) = (self.columns[at], self.next_topic(case.name));
-            let turn =
-                &mut Turn { server: &mut self.servers[server], topic: &topic, setting, effort: self.effort };
+            if name == "floor" && BEYOND_FLOOR.contains(&case.name) {
+                continue;
+            }
+            let (effort, jars) = (self.effort, self.jars.as_deref());
+            let turn = &mut Turn { server: &mut self.servers[server], topic: &topic, setting, effort, jars };
             let failed = |error| io::Error::other(format!("{} on {name}: {error}", case.name));
             let figures = (case.run)(turn).map_err(failed)?;
             if let Some(report) = &mut report {
@@ -96,7 +102,13 @@ impl Contest {
         let enough = WARM_CPU_SECONDS * self.servers[kafka].ports().len() as f64;
         while self.servers[kafka].cpu_seconds()? < enough {
             let (topic, effort) = (&self.next_topic("warm-up"), self.effort);
-            WARM_UP(&mut Turn { server: &mut self.servers[kafka], topic, setting: None, effort })?;
+            WARM_UP(&mut Turn {
+                server: &mut self.servers[kafka],
+                topic,
+                setting: None,
+                effort,
+                jars: None,
+            })?;
         }
         Ok(())
     }

@@ -9,10 +9,11 @@ use std::process::{Child, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use rustix::fs::{Advice, fadvise};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::certificate::Certificate;
-use crate::kind::{DATA, Kind, Place};
+use crate::kind::{DATA, Kind, Place, SECOND_DATA};
 use crate::load::connection::Connection;
 use crate::load::requests::ping;
 
@@ -70,7 +71,17 @@ impl Server {
     }
 
     pub fn is_kafka(&self) -> bool {
-        matches!(self.kind, Kind::Kafka(_))
+        self.jars().is_some()
+    }
+
+    /// The directory with the jars, if this is Kafka.
+    pub fn jars(&self) -> Option<&Path> {
+        if let Kind::Kafka(jars) = &self.kind { Some(jars) } else { None }
+    }
+
+    /// A directory that is deleted at the end.
+    pub fn home(&self) -> &Path {
+        &self.home
     }
 
     /// The port of the node with this id.
@@ -80,6 +91,11 @@ impl Server {
 
     pub fn port(&self) -> u16 {
         self.nodes[0].port
+    }
+
+    /// Process id and directory of the first node.
+    pub fn first_process(&self) -> (u32, &Path) {
+        (self.nodes[0].process.id(), &self.nodes[0].dir)
     }
 
     pub fn ports(&self) -> Vec<u16> {
@@ -159,17 +175,36 @@ impl Server {
         self.wait_for(index)
     }
 
-    /// Waits until no node has files of a deleted topic. Otherwise the next turn would be charged with their removal.
-    pub fn wait_for_removal(&self, topic: &str) -> io::Result<()> {
-        let is_of_topic = |entry: fs::DirEntry| {
+    /// The directories of a topic's partitions on all nodes. The minimal broker has none.
+    fn directories(&self, topic: &str) -> Vec<PathBuf> {
+        let is_of_topic = |entry: &fs::DirEntry| {
             let name = entry.file_name().to_string_lossy().into_owned();
             let partition = name.strip_prefix(topic).and_then(|rest| rest.strip_prefix('-'));
             partition.is_some_and(|rest| rest.starts_with(|first: char| first.is_ascii_digit()))
         };
-        // The minimal broker has no such directory.
-        let entries = |node: &Node| fs::read_dir(node.dir.join(DATA)).into_iter().flatten().flatten();
+        let dirs = self.nodes.iter().flat_map(|node| [DATA, SECOND_DATA].map(|name| node.dir.join(name)));
+        let entries = dirs.flat_map(fs::read_dir).flatten().flatten();
+        entries.filter(is_of_topic).map(|entry| entry.path()).collect()
+    }
+
+    fn with_files(&self, topic: &str, act: fn(fs::File) -> io::Result<()>) -> io::Result<()> {
+        let mut files = self.directories(topic).into_iter().flat_map(fs::read_dir).flatten();
+        files.try_for_each(|entry| act(fs::File::open(entry?.path())?))
+    }
+
+    pub fn sync_files(&self, topic: &str) -> io::Result<()> {
+        self.with_files(topic, |file| file.sync_data())
+    }
+
+    /// Removes the synced files of a topic from the page cache.
+    pub fn evict_files(&self, topic: &str) -> io::Result<()> {
+        self.with_files(topic, |file| Ok(fadvise(file, 0, None, Advice::DontNeed)?))
+    }
+
+    /// Waits until no node has files of a deleted topic. Otherwise the next turn would be charged with their removal.
+    pub fn wait_for_removal(&self, topic: &str) -> io::Result<()> {
         let began = Instant::now();
-        while self.nodes.iter().flat_map(entries).any(is_of_topic) {
+        while !self.directories(topic).is_empty() {
             if began.elapsed() > REMOVAL_MAX {
                 return Err(io::Error::other(format!("the files of {topic} are not removed")));
             }

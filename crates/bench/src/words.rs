@@ -131,6 +131,7 @@ pub mod api {
     pub const PRODUCE: (i16, i16) = (0, 7);
     pub const FETCH: (i16, i16) = (1, 4);
     pub const METADATA: (i16, i16) = (3, 1);
+    pub const OFFSET_COMMIT: (i16, i16) = (8, 2);
     pub const FIND_COORDINATOR: (i16, i16) = (10, 1);
     pub const API_VERSIONS: (i16, i16) = (18, 0);
     pub const CREATE_TOPICS: (i16, i16) = (19, 2);

@@ -24,7 +24,7 @@ fn measure(repo: &Repo, options: &[&str]) -> io::Result<()> {
         return succeed(cargo().args(["run", "--quiet", "--package", "klamm-bench", "--", "--help"]));
     }
     // Continuous integration has a release build already; published figures are those of the profile that is shipped.
-    let profile = if options.contains(&"--ci") { "release" } else { "dist" };
+    let profile = if options.contains(&"--ci") || options.contains(&"--counts") { "release" } else { "dist" };
     let mut bench = cargo();
     bench.args(["run", "--profile", profile, "--quiet", "--package", "klamm-bench", "--"]);
     for option in options {

@@ -1,4 +1,5 @@
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -37,17 +38,17 @@ public final class Bench {
     private final Map<String, Double> figures = new HashMap<>();
     private final String topic;
     private final int records;
-    private final byte[] value;
+    private final byte[][] values;
 
-    private Bench(String line) {
+    private Bench(String line) throws IOException {
         words = Arrays.stream(line.split("\t")).map(word -> word.split("=", 2))
             .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
         topic = words.get("topic");
         records = number("records");
-        value = new byte[number("size")];
-        for (int at = 0; at < value.length; at++) {
-            value[at] = (byte) at;
-        }
+        byte[] text = Files.readAllBytes(Path.of(words.get("values")));
+        int size = number("size");
+        values = new byte[text.length / size][];
+        Arrays.setAll(values, at -> Arrays.copyOfRange(text, at * size, (at + 1) * size));
     }
 
     public static void main(String[] arguments) throws Exception {
@@ -84,6 +85,7 @@ public final class Bench {
     }
 
     private ProducerRecord<byte[], byte[]> record(long number) {
+        byte[] value = values[(int) (number % values.length)];
         return new ProducerRecord<>(topic, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), value);
     }
 
@@ -144,7 +146,7 @@ public final class Bench {
             stop(cpuNanos, started);
             check("records", count, records);
             check("sum of keys", numbers, count * (count - 1) / 2);
-            check("bytes", bytes, count * value.length);
+            check("bytes", bytes, count * values[0].length);
         }
     }
 

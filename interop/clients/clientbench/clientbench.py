@@ -1,7 +1,10 @@
 """Compares Klamm's client with librdkafka and the Java client on one broker; README.md describes the method."""
 import argparse
 import dataclasses
+import json
+import random
 import sys
+import tempfile
 import time
 
 import confluent_kafka
@@ -29,11 +32,25 @@ class Case:
     # Records per second while latencies are measured.
     rate: int
     has_tls: bool = False
+    codec: str = "none"
 
 
 SMALL, LARGE = Case(100, 600_000, 5_000), Case(100_000, 3_000, 400)
 CASES = {"small": SMALL, "small-tls": dataclasses.replace(SMALL, has_tls=True),
-         "large": LARGE, "large-tls": dataclasses.replace(LARGE, has_tls=True)}
+         "large": LARGE, "large-tls": dataclasses.replace(LARGE, has_tls=True),
+         "lz4": Case(1_000, 150_000, 5_000, codec="lz4"), "zstd": Case(1_000, 100_000, 5_000, codec="zstd")}
+# Size of the text from which the values are cut.
+VALUES_BYTES = 2_000_000
+
+
+def events() -> bytes:
+    """JSON whose names repeat and whose numbers do not. It compresses to about a third."""
+    chance, text = random.Random(1), bytearray()
+    while len(text) < VALUES_BYTES:
+        event = {"user": f"{chance.getrandbits(40):x}", "event": chance.choice(["click", "view", "purchase", "search"]),
+                 "price": chance.randrange(10_000), "session": chance.randrange(1_000_000)}
+        text += json.dumps(event).encode()
+    return bytes(text[:VALUES_BYTES])
 
 
 class Comparison:
@@ -41,7 +58,7 @@ class Comparison:
 
     def __init__(self, server: broker.Broker, clients: programs.Programs, case: Case, options: argparse.Namespace) -> None:
         self.server, self.clients, self.case, self.options = server, clients, case, options
-        self.settings = Settings(*server.listener(case.has_tls), options.linger_ms, options.batch_size)
+        self.settings = Settings(*server.listener(case.has_tls), options.linger_ms, options.batch_size, case.codec)
 
     def records(self, mode: str) -> int:
         usual = self.case.rate * LATENCY_SECONDS if mode == "latency" else self.case.records
@@ -55,6 +72,7 @@ class Comparison:
                 return self.run(client, mode, new)
         figures = self.clients.run({"client": client, "mode": mode, "topic": topic, "partitions": broker.PARTITIONS,
                                     "records": records, "size": self.case.size, "rate": self.case.rate,
+                                    "values": self.options.values,
                                     **self.settings.words(client)})
         if mode == "latency":
             return figures
@@ -95,7 +113,10 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> int:
     options, results, started = parse_options(), [], time.monotonic()
-    with broker.running() as server:
+    with broker.running() as server, tempfile.NamedTemporaryFile(prefix="klamm-values-") as values:
+        values.write(events())
+        values.flush()
+        options.values = values.name
         for name in options.cases:
             with programs.started() as clients:
                 comparison = Comparison(server, clients, CASES[name], options)

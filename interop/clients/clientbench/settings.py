@@ -15,13 +15,14 @@ class Settings:
     login: Login
     linger_ms: int
     batch_size: int
+    codec: str
 
     def words(self, client: str) -> dict[str, object]:
         """The settings of the producer and of the consumer, each with its prefix."""
         both, producer, consumer = self.of_librdkafka() if client == "librdkafka" else self.of_java()
         both = both | {"bootstrap.servers": self.bootstrap, "enable.metrics.push": "false"}
         producer = producer | {"acks": "all", "enable.idempotence": "true", "max.in.flight.requests.per.connection": 5,
-                               "compression.type": "none", "linger.ms": self.linger_ms, "batch.size": self.batch_size}
+                               "compression.type": self.codec, "linger.ms": self.linger_ms, "batch.size": self.batch_size}
         return {f"{role}.{name}": value for role, own in (("producer", producer), ("consumer", CONSUMER | consumer))
                 for name, value in (both | own).items()}
 

@@ -28,7 +28,8 @@ pub fn compaction(turn: &mut Turn<'_>) -> io::Result<Figures> {
     (0..turn.effort.flow_bytes >> 20).try_for_each(|batch| write(batch * KEYS / 2, OLD))?;
     let size = || fs::metadata(turn.server.first_segment(turn.topic)).map(|found| found.len());
     let before = size()?;
-    let figures = measure(turn, || {
+    let mut took = Duration::ZERO;
+    let mut figures = measure(turn, || {
         write(0, Duration::ZERO)?;
         let began = Instant::now();
         // The file is missing for a moment while it is replaced.
@@ -38,8 +39,10 @@ pub fn compaction(turn: &mut Turn<'_>) -> io::Result<Figures> {
             }
             thread::sleep(Duration::from_millis(20));
         }
+        took = began.elapsed();
         Ok(())
     })?;
+    figures.push(("s/GB", took.as_secs_f64() * 1e9 / before as f64));
     turn.delete(turn.topic)?;
     Ok(figures)
 }

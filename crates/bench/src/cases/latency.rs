@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use super::turn::{FLOWS, Figures, Turn, percentile};
 use crate::load::batches::filled;
 use crate::load::flow::{self, Amount};
-use crate::load::paced;
+use crate::load::paced::{self, Paced};
 use crate::server::Failure;
 
 /// 1,000 records per second, which Kafka sustains on two cores.
@@ -27,7 +27,16 @@ pub fn end_to_end(turn: &mut Turn<'_>) -> io::Result<Figures> {
     let (record, (pace, count)) = (filled(1024, 0), pace(turn));
     turn.with_topic(1, |leaders| {
         begin(leaders[0], turn.topic)?;
-        let work = || paced::end_to_end(leaders[0], turn.topic, &record, 1, pace, count);
+        let work = || {
+            paced::end_to_end(Paced {
+                port: leaders[0],
+                topic: turn.topic,
+                batch: &record,
+                first: 1,
+                every: pace,
+                count,
+            })
+        };
         let (mut latencies, cpu) = turn.with_cpu(work)?;
         let (p50, p99) = (percentile(&mut latencies, 50), percentile(&mut latencies, 99));
         Ok(vec![("CPU us", cpu * 1e6 / count as f64), ("p50 ms", p50), ("p99 ms", p99)])
@@ -67,7 +76,16 @@ pub fn catch_up(turn: &mut Turn<'_>) -> io::Result<Figures> {
     let others = turn.server.ports().len() - 1;
     let leader = turn.connect()?.wait_for_replicas(&paced_topic, others, CATCH_UP_MAX)?[0];
     begin(leader, &paced_topic)?;
-    let run = |first, count| paced::end_to_end(leader, &paced_topic, &record, first, pace, count);
+    let run = |first, count| {
+        paced::end_to_end(Paced {
+            port: leader,
+            topic: &paced_topic,
+            batch: &record,
+            first,
+            every: pace,
+            count,
+        })
+    };
     let mut before = run(1, count)?;
     let meanwhile = |is_copied: &AtomicBool| {
         let mut sent = Vec::new();
@@ -106,7 +124,7 @@ fn copy(turn: &mut Turn<'_>, missing: u16) -> io::Result<Range<Instant>> {
 }
 
 /// Runs `work`, and on another thread `meanwhile`, whose flag is set when `work` is done.
-fn beside<T, U: Send>(
+pub fn beside<T, U: Send>(
     work: impl FnOnce() -> io::Result<T>,
     meanwhile: impl FnOnce(&AtomicBool) -> io::Result<U> + Send,
 ) -> io::Result<(T, U)> {
@@ -121,16 +139,16 @@ fn beside<T, U: Send>(
 }
 
 /// Writes the first record. Kafka's followers may begin to copy a new partition only after a second.
-fn begin(leader: u16, topic: &str) -> io::Result<()> {
+pub fn begin(leader: u16, topic: &str) -> io::Result<()> {
     flow::produce_to_each(&[leader], topic, &filled(1024, 0), Amount::exactly(1)).map(drop)
 }
 
-fn paced_topic(turn: &Turn<'_>) -> String {
+pub fn paced_topic(turn: &Turn<'_>) -> String {
     format!("{}-paced", turn.topic)
 }
 
 /// Interval and number of the records of `e2e`.
-fn pace(turn: &Turn<'_>) -> (Duration, usize) {
+pub fn pace(turn: &Turn<'_>) -> (Duration, usize) {
     let pace = if turn.server.ports().len() == 1 { PACE } else { PACE_OF_CLUSTERS };
     (pace, (turn.effort.paced_for.as_nanos() / pace.as_nanos()) as usize)
 }

@@ -1,16 +1,21 @@
 //! The table of measurements. Each case deletes the topics that it creates.
 //!
-//! * [`throughput`], [`latency`], [`housekeeping`], [`failures`] – the cases
+//! * [`throughput`], [`latency`], [`crowds`], [`cold`], [`java`], [`housekeeping`], [`failures`] – the cases
 //! * [`turn`] – what a case gets; [`effort`] – how much work it does
 
+mod cold;
+mod crowds;
 pub mod effort;
 mod failures;
 mod housekeeping;
+mod java;
 mod latency;
 mod throughput;
 pub mod turn;
 
 use std::io;
+
+use klamm_records::CompressionType::{self, Gzip, Lz4, Snappy, Zstd};
 
 use crate::server::Failure;
 use turn::{Figures, Turn};
@@ -59,18 +64,31 @@ const fn case(name: &'static str, on: On, rounds: Rounds, run: Run) -> Case {
     Case { name, on, rounds, run }
 }
 
-pub const CASES: [Case; 19] = [
+pub const CASES: &[Case] = &[
     // First, because it restarts the server.
     case("start", On::OneNode, Rounds::Cold, failures::start),
     case("produce-all", On::Cluster, Rounds::Warm, throughput::produce_to_all),
     case("produce-16k", On::OneNode, Rounds::Warm, WARM_UP),
     case("produce-1m", On::Any, Rounds::Warm, |turn| throughput::produce(turn, 1024, 1 << 20)),
     case("small-records", On::OneNode, Rounds::Warm, |turn| throughput::produce(turn, 100, 16 << 10)),
+    case("produce-lz4", On::OneNode, Rounds::Warm, |turn| throughput::produce_compressed(turn, Lz4)),
+    case("produce-zstd", On::OneNode, Rounds::Warm, |turn| throughput::produce_compressed(turn, Zstd)),
+    case("produce-snappy", On::OneNode, Rounds::Warm, |turn| throughput::produce_compressed(turn, Snappy)),
+    case("produce-gzip", On::OneNode, Rounds::Warm, |turn| throughput::produce_compressed(turn, Gzip)),
+    case("none-to-lz4", On::OneNode, Rounds::Warm, |turn| {
+        throughput::recompress(turn, CompressionType::None, Lz4)
+    }),
+    case("lz4-to-zstd", On::OneNode, Rounds::Warm, |turn| throughput::recompress(turn, Lz4, Zstd)),
+    case("produce-500-conns", On::OneNode, Rounds::Warm, crowds::producers),
+    case("java-lz4", On::OneNode, Rounds::Warm, java::produce_and_consume),
     case("consume-16k", On::Any, Rounds::Warm, |turn| throughput::consume(turn, 16 << 10)),
     case("consume-1m", On::Any, Rounds::Warm, |turn| throughput::consume(turn, 1 << 20)),
     case("ping", On::OneNode, Rounds::Warm, throughput::ping),
     case("spread-1000", On::OneNode, Rounds::Warm, throughput::spread),
     case("e2e", On::Any, Rounds::Warm, latency::end_to_end),
+    case("groups-50", On::OneNode, Rounds::Warm, crowds::groups),
+    case("idle-10000", On::OneNode, Rounds::Warm, crowds::idle_connections),
+    case("cold-reader", On::OneNode, Rounds::Warm, cold::reader),
     case("busy-disk", On::OneNode, Rounds::Warm, latency::busy_disk),
     case("compaction", On::OneNode, Rounds::Warm, housekeeping::compaction),
     case("deletion", On::OneNode, Rounds::Warm, housekeeping::deletion),
@@ -86,8 +104,20 @@ pub const CASES: [Case; 19] = [
 pub const WARM_UP: Run = |turn| throughput::produce(turn, 1024, 16 << 10);
 
 /// The cases that run with TLS, and with durable topics, unless others are named.
-pub const TLS_CASES: [&str; 5] = ["produce-16k", "produce-1m", "consume-16k", "e2e", "handshakes"];
+pub const TLS_CASES: [&str; 6] =
+    ["produce-16k", "produce-1m", "consume-16k", "consume-1m", "e2e", "handshakes"];
 pub const DURABLE_CASES: [&str; 6] =
     ["produce-16k", "produce-1m", "spread-1000", "e2e", "compaction", "deletion"];
 /// The cases that the minimal broker cannot run.
-pub const HOUSEKEEPING_CASES: [&str; 2] = ["compaction", "deletion"];
+pub const BEYOND_FLOOR: [&str; 8] = [
+    "none-to-lz4",
+    "lz4-to-zstd",
+    "java-lz4",
+    "groups-50",
+    "idle-10000",
+    "cold-reader",
+    "compaction",
+    "deletion",
+];
+/// The cases that run with two log directories, unless others are named.
+pub const DIRECTORY_CASES: [&str; 3] = ["produce-16k", "produce-1m", "e2e"];

@@ -3,8 +3,11 @@
 use std::io;
 use std::time::Instant;
 
+use klamm_records::CompressionType;
+
 use super::turn::{FLOWS, Figures, Turn, percentile};
-use crate::load::batches::filled;
+use crate::load::batches::{Batch, compressed, filled};
+use crate::load::connection::Setting;
 use crate::load::flow::{self, Amount, Produced};
 use crate::load::{handshakes, members, transactions};
 
@@ -22,18 +25,29 @@ const SPREAD: usize = 1000;
 /// Number of members of `group-1000`, and of partitions.
 const MEMBERS: usize = 1000;
 
-const CPU_PER_GB: &str = "CPU s/GB";
+pub const CPU_PER_GB: &str = "CPU s/GB";
 
 pub fn produce(turn: &Turn<'_>, record: usize, size: usize) -> io::Result<Figures> {
-    let batch = filled(record, size);
-    let amount = Amount { times: turn.times(&batch), within: turn.effort.produce_max };
-    turn.with_topic(FLOWS, |leaders| {
-        let (mut produced, cpu) =
-            turn.with_cpu(|| flow::produce_to_each(leaders, turn.topic, &batch, amount))?;
-        let mut figures = per_gigabyte(&produced, cpu);
-        figures.push(("p99 ms", percentile(&mut produced.latencies, 99)));
-        Ok(figures)
-    })
+    produce_batch(turn, &filled(record, size), &[])
+}
+
+pub fn produce_compressed(turn: &Turn<'_>, codec: CompressionType) -> io::Result<Figures> {
+    produce_batch(turn, &compressed(codec), &[])
+}
+
+/// Sends batches with one codec to a topic whose `compression.type` is another.
+pub fn recompress(turn: &Turn<'_>, from: CompressionType, to: CompressionType) -> io::Result<Figures> {
+    produce_batch(turn, &compressed(from), &[("compression.type", to.name())])
+}
+
+fn produce_batch(turn: &Turn<'_>, batch: &Batch, settings: &[Setting]) -> io::Result<Figures> {
+    let amount = Amount { times: turn.times(batch), within: turn.effort.produce_max };
+    let leaders = turn.create_with(turn.topic, FLOWS, settings)?;
+    let (mut produced, cpu) = turn.with_cpu(|| flow::produce_to_each(&leaders, turn.topic, batch, amount))?;
+    turn.delete(turn.topic)?;
+    let mut figures = per_gigabyte(&produced, cpu);
+    figures.push(("p99 ms", percentile(&mut produced.latencies, 99)));
+    Ok(figures)
 }
 
 pub fn produce_to_all(turn: &mut Turn<'_>) -> io::Result<Figures> {

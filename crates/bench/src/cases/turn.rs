@@ -1,6 +1,7 @@
 //! What a case gets for one measurement, and the steps that cases share.
 
 use std::io;
+use std::path::Path;
 use std::time::Duration;
 
 use super::effort::Effort;
@@ -22,6 +23,8 @@ pub struct Turn<'a> {
     /// A setting for all topics that the case creates.
     pub setting: Option<Setting>,
     pub effort: Effort,
+    /// The directory with Kafka's jars, if it is measured.
+    pub jars: Option<&'a Path>,
 }
 
 impl Turn<'_> {
@@ -31,7 +34,13 @@ impl Turn<'_> {
 
     /// Creates a topic with a replica on each node. Returns the ports of the leaders.
     pub fn create(&self, topic: &str, partitions: usize) -> io::Result<Vec<u16>> {
-        self.connect()?.create(topic, partitions, self.server.ports().len(), self.setting.as_slice())
+        self.create_with(topic, partitions, &[])
+    }
+
+    /// The same with further settings.
+    pub fn create_with(&self, topic: &str, partitions: usize, settings: &[Setting]) -> io::Result<Vec<u16>> {
+        let settings = [settings, self.setting.as_slice()].concat();
+        self.connect()?.create(topic, partitions, self.server.ports().len(), &settings)
     }
 
     pub fn delete(&self, topic: &str) -> io::Result<()> {

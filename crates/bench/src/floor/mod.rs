@@ -1,4 +1,4 @@
-//! The minimum of a broker: read frames, check and stamp batches, append them to one file for each partition, send a
+//! The minimum of a broker: read frames, check, decompress and stamp batches, append them to one file for each partition, send a
 //! response; return records by sendfile. It remembers nothing across restarts, has no settings, and does not protect
 //! clients from each other.
 //!

@@ -1,5 +1,6 @@
 //! One file, and where each batch begins in it.
 
+use std::cell::RefCell;
 use std::fs::File;
 use std::io;
 use std::net::TcpStream;
@@ -8,9 +9,10 @@ use std::path::Path;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use bytes::BytesMut;
 use klamm_records::crc::crc32c;
 use klamm_records::header::position;
-use klamm_records::patch;
+use klamm_records::{BatchView, CompressionType, Limits, Scratch, codec, patch};
 
 use crate::words::{Take, malformed};
 
@@ -50,6 +52,7 @@ impl Partition {
         if batch.len() < position::RECORDS || crc32c(&batch[position::ATTRIBUTES..]) != stored {
             return Err(malformed());
         }
+        decompress(batch)?;
         let mut state = self.lock();
         let base_offset = state.next_offset;
         patch::set_base_offset(batch, base_offset);
@@ -100,4 +103,20 @@ impl Partition {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Decompresses the records, as every broker must that checks them, and drops the result.
+fn decompress(batch: &[u8]) -> io::Result<()> {
+    thread_local! {
+        static BUFFERS: RefCell<(Scratch, BytesMut)> = RefCell::default();
+    }
+    let batch = BatchView::parse(batch).map_err(|_| malformed())?;
+    let Some(kind) = batch.header().codec().filter(|kind| *kind != CompressionType::None) else {
+        return Ok(());
+    };
+    BUFFERS.with_borrow_mut(|(scratch, records)| {
+        records.clear();
+        codec::decompress(kind, batch.payload(), &Limits::default(), scratch, records)
+            .map_err(io::Error::other)
+    })
 }

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use klamm_records::{BatchBuilder, BatchOptions, Scratch};
+use klamm_records::{BatchBuilder, BatchOptions, Compression, CompressionType, Scratch};
 
 /// Bytes of records of one batch on the wire, and how many records.
 #[derive(Clone)]
@@ -24,6 +24,32 @@ pub fn filled(record: usize, batch: usize) -> Batch {
         records += 1;
     }
     Batch { bytes: builder.build(&mut Scratch::default()).to_vec(), records }
+}
+
+/// A batch with 64 KiB of values that are 1 KiB of JSON each, and compress to about two fifths with zstd.
+pub fn compressed(codec: CompressionType) -> Batch {
+    let options = BatchOptions { compression: Compression::of(codec), ..BatchOptions::default() };
+    let (mut builder, mut random, now_ms) = (BatchBuilder::new(options), 1, wall_ms());
+    for _ in 0..63 {
+        builder.append(now_ms, None, Some(&json(&mut random)), &[]).expect("the batch is small");
+    }
+    Batch { records: builder.count() as usize, bytes: builder.build(&mut Scratch::default()).to_vec() }
+}
+
+/// 1 KiB of events whose names repeat, and whose numbers do not.
+pub fn json(random: &mut u64) -> Vec<u8> {
+    const EVENTS: [&str; 4] = ["click", "view", "purchase", "search"];
+    let mut text = String::new();
+    while text.len() < 1024 {
+        *random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        let (user, event, price) = (*random >> 24, EVENTS[(*random >> 62) as usize], (*random >> 8) % 10_000);
+        text += &format!(
+            r#"{{"user":"{user:x}","event":"{event}","price":{price},"session":{}}},"#,
+            *random % 999_983
+        );
+    }
+    text.truncate(1024);
+    text.into_bytes()
 }
 
 /// A batch with a value of 1 KiB for each key, and with timestamps of this age.

@@ -46,3 +46,12 @@ pub fn repeated<T>(
         thread::sleep(PAUSE);
     }
 }
+
+/// Commits an offset of a topic's first partition for a group without members.
+pub fn commit(coordinator: &mut Connection, group: &str, topic: &str, offset: usize) -> io::Result<()> {
+    let mut commit = request(api::OFFSET_COMMIT);
+    // No generation, member or retention time.
+    commit.text(group).i32(-1).text("").i64(-1);
+    commit.i32(1).text(topic).i32(1).i32(0).i64(offset as i64).text("");
+    repeated(coordinator, &framed(commit), |take| take.skip("itii").and_then(|()| Ok((take.i16()?, ()))))
+}

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, Read};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Barrier, Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -57,12 +57,18 @@ pub fn on_each(
 ) -> io::Result<Duration> {
     let opened = ports.iter().map(|port| Connection::open(*port)).collect::<io::Result<Vec<_>>>()?;
     let began = Instant::now();
-    let work = &work;
+    // Starting hundreds of threads takes long while the first ones keep the processors busy.
+    let (work, all_started) = (&work, &Barrier::new(ports.len()));
     thread::scope(|scope| {
         let threads: Vec<_> = opened
             .into_iter()
             .enumerate()
-            .map(|(number, connection)| scope.spawn(move || work(number, connection)))
+            .map(|(number, connection)| {
+                scope.spawn(move || {
+                    all_started.wait();
+                    work(number, connection)
+                })
+            })
             .collect();
         let join =
             |thread: thread::ScopedJoinHandle<'_, io::Result<()>>| thread.join().expect("no load panics");
@@ -86,7 +92,7 @@ fn pipelined(connection: &mut Connection, frame: &[u8], amount: Amount) -> io::R
 }
 
 /// Runs a producer for each pair of a port and the partitions that each of its requests has the batch for.
-fn produce_to(
+pub fn produce_to(
     targets: &[(u16, Vec<usize>)],
     topic: &str,
     batch: &Batch,

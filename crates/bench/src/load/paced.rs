@@ -12,6 +12,7 @@ use klamm_records::header::position;
 use super::FETCH_WAIT;
 use super::batches::Batch;
 use super::connection::Connection;
+use super::coordinator;
 use super::requests::{fetch, produce};
 
 /// Length of the time that the producer writes into a batch, before the last byte, which is the number of headers.
@@ -42,42 +43,69 @@ pub fn acknowledgements(
     })
 }
 
-/// Sends `count` records, one in every interval, to a partition that has `first` records; returns their latencies to a
-/// consumer, in the order of arrival.
-pub fn end_to_end(
-    port: u16,
-    topic: &str,
-    batch: &Batch,
-    first: usize,
-    every: Duration,
-    count: usize,
+/// Records for one partition, which has `first` records before them.
+#[derive(Clone, Copy)]
+pub struct Paced<'a> {
+    pub port: u16,
+    pub topic: &'a str,
+    /// It has one record.
+    pub batch: &'a Batch,
+    pub first: usize,
+    pub every: Duration,
+    pub count: usize,
+}
+
+/// Sends the records; returns their latencies to a consumer, in the order of arrival.
+pub fn end_to_end(paced: Paced<'_>) -> io::Result<Vec<Duration>> {
+    let consumer = Connection::open(paced.port)?;
+    with_producer(paced, |began| receive(consumer, paced, began, &mut |_| Ok(())))
+}
+
+/// Sends the records; returns their latencies to the consumers of several groups, which commit after every 100 records.
+pub fn to_groups(paced: Paced<'_>, groups: usize) -> io::Result<Vec<Duration>> {
+    let join = |number| {
+        let group = format!("{}-{number}", paced.topic);
+        let mut coordinator = coordinator::find(paced.port, coordinator::GROUP, &group)?;
+        coordinator::commit(&mut coordinator, &group, paced.topic, paced.first)?;
+        Ok((group, coordinator, Connection::open(paced.port)?))
+    };
+    let joined = (0..groups).map(join).collect::<io::Result<Vec<_>>>()?;
+    let consume = |(group, mut coordinator, consumer): (String, Connection, Connection), began| {
+        receive(consumer, paced, began, &mut |offset| match offset % 100 {
+            0 => coordinator::commit(&mut coordinator, &group, paced.topic, offset),
+            _ => Ok(()),
+        })
+    };
+    with_producer(paced, |began| {
+        thread::scope(|scope| {
+            let running: Vec<_> =
+                joined.into_iter().map(|it| scope.spawn(move || consume(it, began))).collect();
+            let ended = running.into_iter().map(|thread| thread.join().expect("no load panics"));
+            Ok(ended.collect::<io::Result<Vec<_>>>()?.concat())
+        })
+    })
+}
+
+/// `consume` gets the time from which the stamps in the records count.
+fn with_producer(
+    paced: Paced<'_>,
+    consume: impl FnOnce(Instant) -> io::Result<Vec<Duration>>,
 ) -> io::Result<Vec<Duration>> {
-    assert_eq!(batch.records, 1, "one record per batch");
-    let producer = Connection::open(port)?;
-    let responses = producer.try_clone()?;
-    let consumer = Connection::open(port)?;
-    let began = Instant::now();
+    assert_eq!(paced.batch.records, 1, "one record per batch");
+    let producer = Connection::open(paced.port)?;
+    let (mut responses, began) = (producer.try_clone()?, Instant::now());
     thread::scope(|scope| {
-        let sending = scope.spawn(|| send(producer, topic, batch, began, every, count));
-        let acknowledged = scope.spawn(move || {
-            let mut responses = responses;
-            (0..count).try_for_each(|_| responses.produced())
-        });
-        let latencies = receive(consumer, topic, batch.bytes.len(), first, began, count);
+        let sending = scope.spawn(|| send(producer, paced, began));
+        let acknowledged = scope.spawn(move || (0..paced.count).try_for_each(|_| responses.produced()));
+        let latencies = consume(began);
         sending.join().expect("no load panics")?;
         acknowledged.join().expect("no load panics")?;
         latencies
     })
 }
 
-fn send(
-    mut producer: Connection,
-    topic: &str,
-    batch: &Batch,
-    began: Instant,
-    every: Duration,
-    count: usize,
-) -> io::Result<()> {
+fn send(mut producer: Connection, paced: Paced<'_>, began: Instant) -> io::Result<()> {
+    let Paced { topic, batch, every, count, .. } = paced;
     let mut frame = produce(topic, &[0], &batch.bytes);
     let start = frame.len() - batch.bytes.len();
     for number in 0..count {
@@ -93,14 +121,14 @@ fn send(
     Ok(())
 }
 
+/// `has_read` gets the offset after each record.
 fn receive(
     mut consumer: Connection,
-    topic: &str,
-    size: usize,
-    first: usize,
+    paced: Paced<'_>,
     began: Instant,
-    count: usize,
+    has_read: &mut dyn FnMut(usize) -> io::Result<()>,
 ) -> io::Result<Vec<Duration>> {
+    let (Paced { topic, first, count, .. }, size) = (paced, paced.batch.bytes.len());
     let mut latencies = Vec::with_capacity(count);
     let mut records = Vec::new();
     while latencies.len() < count {
@@ -112,6 +140,7 @@ fn receive(
         for batch in records.chunks_exact(size) {
             let stamp = batch[..size - 1].last_chunk().map_or(0, |stamp| u64::from_be_bytes(*stamp));
             latencies.push(now.saturating_sub(Duration::from_nanos(stamp)));
+            has_read(first + latencies.len())?;
         }
     }
     Ok(latencies)

@@ -21,7 +21,14 @@ fn help_succeeds_and_an_unknown_option_fails() {
 
 #[test]
 fn tls_is_refused_where_it_cannot_be_measured() {
-    for options in ["--tls --nodes 3", "--tls --ci", "--tls --durable", "--cases handshakes"] {
+    for options in [
+        "--tls --nodes 3",
+        "--tls --ci",
+        "--tls --durable",
+        "--cases handshakes",
+        "--tls --two-dirs",
+        "--tls --counts",
+    ] {
         assert_eq!(bench(options).status.code(), Some(2), "{options}");
     }
     let alone = bench("--tls");

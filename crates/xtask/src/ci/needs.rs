@@ -25,6 +25,7 @@ pub enum Need {
     Mkfs,
     /// The program `ip`, which configures network namespaces.
     Iproute,
+    Valgrind,
     /// The release build of this checkout.
     Klamm,
 }
@@ -69,6 +70,7 @@ impl Need {
             Need::Kerberos => "MIT Kerberos with its KDC",
             Need::Mkfs => "mkfs.ext4 or mkfs.xfs",
             Need::Iproute => "ip of iproute2",
+            Need::Valgrind => "Valgrind",
             Need::Klamm => "the release build of klamm",
         }
     }
@@ -92,6 +94,7 @@ impl Need {
             Need::Kerberos => run("dpkg", &[&["--status"], KERBEROS].concat()),
             Need::Mkfs => ["/sbin/mkfs.ext4", "/sbin/mkfs.xfs"].iter().all(|mkfs| run(mkfs, &["-V"])),
             Need::Iproute => ["ip", "/sbin/ip"].iter().any(|ip| run(ip, &["-V"])),
+            Need::Valgrind => run("valgrind", &["--version"]),
             Need::Klamm => crate::repo::Repo::open().klamm_binary("release").is_file(),
         }
     }
@@ -113,6 +116,7 @@ impl Need {
             Need::Kerberos => debian(KERBEROS),
             Need::Mkfs => debian(&["e2fsprogs", "xfsprogs"]),
             Need::Iproute => debian(&["iproute2"]),
+            Need::Valgrind => debian(&["valgrind"]),
             Need::Klamm => None,
         }
     }

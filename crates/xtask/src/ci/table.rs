@@ -140,6 +140,14 @@ const BEFORE_SUITES: &[Step] = &[
         run: Run::Check(|repo| bench::run(repo, &["--ci"])),
     },
     Step {
+        name: "counts",
+        meaning: "instructions, system calls and allocations for each request",
+        needs: &[Need::Klamm, Need::Valgrind],
+        seconds: 40,
+        covers: &["crates/bench"],
+        run: Run::Check(|repo| bench::run(repo, &["--counts"])),
+    },
+    Step {
         name: "package",
         meaning: "a release archive and a Debian package",
         needs: &[Need::Klamm],

@@ -1,7 +1,7 @@
 //! The steps that run whatever has changed: some for every commit, and all others in eight turns.
 
 /// Steps that run for every commit.
-pub const ALWAYS: [&str; 7] = ["fmt", "tidy", "shape", "clippy", "lint", "test", "build"];
+pub const ALWAYS: [&str; 8] = ["fmt", "tidy", "shape", "clippy", "lint", "test", "build", "counts"];
 
 /// All other steps, in groups of about the same duration. The number of a commit selects one group, so eight consecutive commits
 /// run every step. The groups are listed, not computed, so that a new step or duration moves no other step to another turn.

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use klamm_client::Bytes;
+
 pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 /// Maximum time of one poll or flush.
@@ -21,6 +23,8 @@ pub struct Job {
     pub size: usize,
     /// Records per second, for latencies.
     rate: u32,
+    /// The values of the records, which repeat.
+    values: Vec<Bytes>,
     words: BTreeMap<String, String>,
 }
 
@@ -33,13 +37,15 @@ impl Job {
         };
         let words = words.map(split).collect::<std::result::Result<BTreeMap<_, _>, _>>()?;
         let word = |name: &str| words.get(name).cloned().ok_or_else(|| format!("{name} is missing"));
+        let (text, size) = (std::fs::read(word("values")?)?, word("size")?.parse()?);
         Ok(Job {
             client: word("client")?,
             mode: word("mode")?,
             topic: word("topic")?,
             partitions: word("partitions")?.parse()?,
             records: word("records")?.parse()?,
-            size: word("size")?.parse()?,
+            size,
+            values: text.chunks_exact(size).map(Bytes::copy_from_slice).collect(),
             rate: word("rate")?.parse()?,
             words,
         })
@@ -50,8 +56,8 @@ impl Job {
         self.words.iter().filter_map(move |(name, value)| Some((name.strip_prefix(prefix)?, value.as_str())))
     }
 
-    pub fn value(&self) -> Vec<u8> {
-        (0..=u8::MAX).cycle().take(self.size).collect()
+    pub fn value(&self, number: u64) -> &Bytes {
+        &self.values[number as usize % self.values.len()]
     }
 
     /// Number of records after which a producer collects its acknowledgements.

@@ -5,7 +5,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
-use klamm_client::{Config, Delivery, KafkaConsumer, KafkaProducer, Offset, ProducerRecord, TopicPartition};
+use klamm_client::{
+    Bytes, Config, Delivery, KafkaConsumer, KafkaProducer, Offset, ProducerRecord, TopicPartition,
+};
 use tokio::runtime::Runtime;
 use tokio::task::JoinSet;
 
@@ -16,18 +18,19 @@ fn config(job: &Job, prefix: &'static str) -> Config {
     job.settings(prefix).fold(Config::default(), |config, (name, value)| config.set(name, value))
 }
 
-async fn enqueue(producer: &KafkaProducer, job: &Job, number: u64, value: &[u8]) -> Result<Delivery> {
-    Ok(producer.enqueue(ProducerRecord::new(&job.topic).key(&number.to_be_bytes()).value(value)).await?)
+async fn enqueue(producer: &KafkaProducer<[u8], Bytes>, job: &Job, number: u64) -> Result<Delivery> {
+    let key = number.to_be_bytes();
+    Ok(producer.enqueue(ProducerRecord::new(&job.topic).key(&key[..]).value(job.value(number))).await?)
 }
 
 #[tokio::main]
 pub async fn produce(job: &Job) -> Result<Figures> {
-    let (producer, value) = (KafkaProducer::new(&config(job, "producer."))?, job.value());
-    enqueue(&producer, job, 0, &value).await?.await?;
+    let producer = KafkaProducer::new(&config(job, "producer."))?;
+    enqueue(&producer, job, 0).await?.await?;
     let (mut pending, mut acknowledged, interval) = (VecDeque::new(), 1, job.collect_interval());
     let stopwatch = Stopwatch::start();
     for number in 1..job.records {
-        pending.push_back(enqueue(&producer, job, number, &value).await?);
+        pending.push_back(enqueue(&producer, job, number).await?);
         if number % interval == 0 {
             acknowledged += collect(&mut pending)?;
         }
@@ -110,7 +113,7 @@ async fn receive(mut consumer: KafkaConsumer, job: &Job, received: impl Fn(u64))
 
 /// The main thread sends, as with the other clients: tokio's timers would send in bursts, once per millisecond.
 pub fn latency(job: &Job) -> Result<Figures> {
-    let (runtime, timeline, value) = (Runtime::new()?, Arc::new(Timeline::new(job)), job.value());
+    let (runtime, timeline) = (Runtime::new()?, Arc::new(Timeline::new(job)));
     let _context = runtime.enter();
     let producer = KafkaProducer::new(&config(job, "producer."))?;
     let consumer = KafkaConsumer::new(&config(job, "consumer."))?;
@@ -121,7 +124,7 @@ pub fn latency(job: &Job) -> Result<Figures> {
     let mut deliveries = JoinSet::new();
     let mut send = |number| {
         timeline.sent.mark(number);
-        let delivery = runtime.block_on(enqueue(&producer, job, number, &value))?;
+        let delivery = runtime.block_on(enqueue(&producer, job, number))?;
         let timeline = timeline.clone();
         deliveries.spawn(async move { delivery.await.map(|_| timeline.acknowledged.mark(number)) });
         Ok(())

@@ -35,8 +35,9 @@ impl<F: Fn(u64) + Send + Sync> ProducerContext for OnAcknowledged<F> {
     }
 }
 
-fn record<'a>(job: &'a Job, key: &'a [u8; 8], value: &'a [u8]) -> BaseRecord<'a, [u8], [u8], usize> {
-    BaseRecord::with_opaque_to(&job.topic, u64::from_be_bytes(*key) as usize).key(&key[..]).payload(value)
+fn record<'a>(job: &'a Job, key: &'a [u8; 8]) -> BaseRecord<'a, [u8], [u8], usize> {
+    let number = u64::from_be_bytes(*key);
+    BaseRecord::with_opaque_to(&job.topic, number as usize).key(&key[..]).payload(&job.value(number)[..])
 }
 
 /// Handles the delivery reports that have arrived, and sleeps if there are none. `poll` with a short timeout would spin, and
@@ -56,11 +57,11 @@ fn drain<C: ProducerContext>(producer: &BaseProducer<C>) {
 }
 
 pub fn produce(job: &Job) -> Result<Figures> {
-    let (acknowledged, value, interval) = (AtomicU64::new(0), job.value(), job.collect_interval());
+    let (acknowledged, interval) = (AtomicU64::new(0), job.collect_interval());
     let count = OnAcknowledged(|_| _ = acknowledged.fetch_add(1, Ordering::Relaxed));
     let producer: BaseProducer<_> = config(job, "producer.").create_with_context(count)?;
     let send = |number: u64| loop {
-        match producer.send(record(job, &number.to_be_bytes(), &value)) {
+        match producer.send(record(job, &number.to_be_bytes())) {
             Err((KafkaError::MessageProduction(RDKafkaErrorCode::QueueFull), _)) => {
                 collect_or_sleep(&producer)
             }
@@ -108,7 +109,7 @@ fn receive(job: &Job, received: impl Fn(u64)) -> Result<Figures> {
 
 /// A thread of the producer handles each delivery report as soon as it arrives.
 pub fn latency(job: &Job) -> Result<Figures> {
-    let (timeline, value) = (Arc::new(Timeline::new(job)), job.value());
+    let timeline = Arc::new(Timeline::new(job));
     let mark = OnAcknowledged({
         let timeline = timeline.clone();
         move |number| timeline.acknowledged.mark(number)
@@ -116,7 +117,7 @@ pub fn latency(job: &Job) -> Result<Figures> {
     let producer: ThreadedProducer<_> = config(job, "producer.").create_with_context(mark)?;
     let send = |number: u64| {
         timeline.sent.mark(number);
-        Ok(producer.send(record(job, &number.to_be_bytes(), &value)).map_err(|(error, _)| error)?)
+        Ok(producer.send(record(job, &number.to_be_bytes())).map_err(|(error, _)| error)?)
     };
     thread::scope(|scope| {
         let reader = scope.spawn(|| receive(job, |number| timeline.received.mark(number)));
