@@ -263,10 +263,11 @@ impl Loading {
         Ok(Verdict { good_bytes: window.position, bad })
     }
 
-    /// Whether the gap between `end` and a batch comes from a flipped bit in its base offset, and not from compaction.
+    /// Whether the gap between `end` and a batch comes from damage to its base offset, and not from compaction.
     ///
-    /// The next batch, the next segment or the recovery point shows where the batch really ends. Without any of them,
-    /// only a large gap counts: a follower copies gaps, also after the topic's policy has changed to `delete`.
+    /// The next batch or the next segment shows where the batch really ends. Without them, one flipped bit must explain
+    /// the gap, and the recovery point must contradict it or it must be large: a follower copies gaps, also after the
+    /// topic's policy has changed to `delete`.
     fn has_flipped_offset(
         &self,
         segment: &Segment,
@@ -274,11 +275,15 @@ impl Loading {
         position: u32,
         end: i64,
     ) -> Result<bool, LogFault> {
-        if batch.base_offset <= end || (batch.base_offset ^ end).count_ones() != 1 {
+        let is_one_bit = (batch.base_offset ^ end).count_ones() == 1;
+        let after = position + batch.size_in_bytes() as u32;
+        // A compacted segment has too many gaps to read ahead at each of them.
+        let is_usual = self.open.config.compact && !is_one_bit && after < segment.size();
+        if batch.base_offset <= end || is_usual {
             return Ok(false);
         }
         let mut next = None;
-        let walked = segment.walk(position + batch.size_in_bytes() as u32, segment.size(), |head| {
+        let walked = segment.walk(after, segment.size(), |head| {
             next = Some(head.base_offset);
             Ok(false)
         });
@@ -294,7 +299,7 @@ impl Loading {
             return Ok(false);
         }
         let is_large = !self.open.config.compact && batch.base_offset - end >= LARGE_GAP;
-        Ok(is_large || next == Some(unflipped_end) || self.checkpointed == unflipped_end)
+        Ok(next == Some(unflipped_end) || (is_one_bit && (is_large || self.checkpointed == unflipped_end)))
     }
 
     /// Checks that a batch follows the previous one, and updates the state. Returns the offset after the batch.

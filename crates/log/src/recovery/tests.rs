@@ -246,6 +246,7 @@ fn a_flipped_bit_in_a_base_offset_does_not_make_a_log_longer() {
         assert_eq!(end_after_start(with_offsets_moved(2..3, 4, compact), 3, clean), 2);
     }
     assert_eq!(end_after_start(with_offsets_moved(2..3, 1 << 30, false), 0, false), 2);
+    assert_eq!(end_after_start(with_offsets_moved(1..2, 0x0110, false), 3, false), 1);
 }
 
 #[test]
