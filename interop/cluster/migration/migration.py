@@ -124,6 +124,8 @@ def migrate(variant: str, is_secure: bool, version: str) -> None:
             if voter != first:
                 quorum.add(voter)
         admin = AdminClient({"bootstrap.servers": quorum.bootstrap, "log_level": 0, **quorum.login().librdkafka()})
+        # The first metadata makes librdkafka close its bootstrap connections, which fails the requests on them.
+        admin.list_topics(timeout=PATIENCE)
         topics = [NewTopic(Records.TOPIC, PARTITIONS, 3), NewTopic(Transactions.TOPIC, 1, 3)]
         for created in admin.create_topics(topics).values():
             created.result(PATIENCE)
