@@ -17,8 +17,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use klamm_assembly::{
-    Properties, RealDisk, Resolved, Settings, SettingsFindings, StoppedBy, ignored_options, parse_properties,
-    properties_of_variables, text_variables,
+    Properties, RealDisk, Resolved, Settings, SettingsFindings, StoppedBy, available_memory, bitnami,
+    ignored_options, parse_properties, properties_of_variables, text_variables,
 };
 use klamm_server::listener::host_name;
 use klamm_server::logging::{self, Levels};
@@ -58,6 +58,7 @@ pub fn run(arguments: &ServeArguments) -> Result<StoppedBy, CommandFault> {
         false => BTreeMap::new(),
     };
     let (settings, origin) = read(arguments, &variables)?;
+    let variables = bitnami::translate(&variables).map_err(CommandFault::Variables)?;
     logging::init(Levels::of_variables(|name| variables.get(name).map(String::as_str)));
     logging::adopt(&settings.observing);
     for option in ignored_options(&text_variables(std::env::vars_os()), settings.observing.http.is_some()) {
@@ -114,6 +115,7 @@ fn first_start<'a>(
 pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
     let variables = text_variables(std::env::vars_os());
     let (properties, origin, unresolved) = properties(arguments, &variables)?;
+    let variables = bitnami::translate(&variables).map_err(CommandFault::Variables)?;
     let machine = host_name();
     let configuration = Configuration {
         name: origin.to_string(),
@@ -122,6 +124,7 @@ pub fn check(arguments: &ServeArguments) -> Result<ExitCode, CommandFault> {
         variables: &variables,
         formats: first_start(arguments, &variables, &machine),
         check_security: &check_files,
+        memory: available_memory(),
     };
     let now_ms = Clock::start().now().wall_ms;
     let mut out = Vec::new();
@@ -165,13 +168,18 @@ pub fn properties(
         Some(file) => read_file(file)?,
         None => Properties::new(),
     };
-    let from_variables = properties_of_variables(variables).map_err(CommandFault::Variables)?;
+    let from_variables =
+        bitnami::translate(variables).and_then(|variables| properties_of_variables(&variables));
+    let from_variables = from_variables.map_err(CommandFault::Variables)?;
     let origin = Origin {
         file: arguments.file.clone(),
         variables: !from_variables.is_empty(),
         hidden: Box::default(),
     };
     properties.extend(from_variables);
+    if bitnami::is_meant(variables) && origin.file.is_none() {
+        properties.extend(Vec::from_iter(bitnami::defaults(&properties)));
+    }
     if properties.is_empty() && origin.file.is_none() {
         properties.extend(DEFAULTS.map(|(name, value)| (name.to_owned(), value.to_owned())));
     }

@@ -66,6 +66,23 @@ fn a_directory_is_examined_without_a_change() {
 }
 
 #[test]
+fn a_metrics_reporter_and_limits_beyond_the_memory_are_named() {
+    let node = configured(&[]);
+    let reporter =
+        "metric.reporters=com.linkedin.kafka.cruisecontrol.metricsreporter.CruiseControlMetricsReporter";
+    let (code, text) = check(&[&node.file, "--override", reporter]);
+    assert!(code == Some(3) && text.contains("stop working") && text.contains("klamm balance"), "{text}");
+    let limits = [
+        "--override",
+        "klamm.memory.max.bytes=268435456",
+        "--override",
+        "queued.max.request.bytes=268435456",
+    ];
+    let (_, text) = check(&[&[node.file.as_str()][..], &limits].concat());
+    assert!(text.contains("or lower queued.max.request.bytes"), "{text}");
+}
+
+#[test]
 fn a_running_node_is_not_disturbed() {
     let node = configured(&[]);
     let running = Node::serve(klamm().args(["serve", &node.file]));

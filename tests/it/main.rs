@@ -23,6 +23,7 @@ mod scripts;
 mod secure;
 mod serializers;
 mod stopping;
+mod supervisors;
 mod tls;
 mod validation;
 mod variables;

@@ -27,7 +27,7 @@ pub fn get(port: u16, path: &str) -> (u16, String) {
 }
 
 /// A cluster of three nodes, and the port of each for metrics and health.
-fn observed(dir: &Path) -> (Node, String, Vec<u16>) {
+pub fn observed(dir: &Path) -> (Node, String, Vec<u16>) {
     let mut node = dev_with(dir, "klamm.http.listener=127.0.0.1:0");
     let servers = addresses(&mut node).join(",");
     let port = |id: u8| {

@@ -16,7 +16,7 @@ fn text(path: &Path) -> &str {
 }
 
 /// `klamm serve` as the compose file for one node of Kafka's image runs it, with other ports.
-fn container(dir: &Path) -> Command {
+pub fn container(dir: &Path) -> Command {
     let (host, broker, controller) = (free_port(), free_port(), free_port());
     let mut command = klamm();
     command.arg("serve").envs([

@@ -15,7 +15,7 @@ mod security;
 mod signals;
 mod thread_dump;
 
-pub use boot::serve;
+pub use boot::{available_memory, serve};
 pub use console::check_console;
 pub use fault::ServerFault;
 pub use registry::{check_validation, registry_properties, serve_registry};
@@ -25,6 +25,7 @@ pub use signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, forward_signals
 // Used by the `klamm` program, which depends on this crate and the server only.
 pub use klamm_base::rng::{Rng, random_uuid};
 pub use klamm_client_core::properties::Resolved;
+pub use klamm_config::bitnami;
 pub use klamm_config::environment::{EnvironmentFault, text_variables};
 pub use klamm_config::jvm::ignored_options;
 pub use klamm_config::properties::MalformedEscape;

@@ -19,6 +19,7 @@
 //! - [`zookeeper`]: lines for a file of a cluster with ZooKeeper; `jvm`: variables and options of Java
 
 mod addresses;
+pub mod bitnami;
 pub mod definition;
 pub mod docs;
 pub mod environment;

@@ -38,8 +38,8 @@ pub mod topic_name;
 
 pub use broker_watch::{BrokerWatch, DeadBroker, PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
 pub use controller::{
-    ApiError, Controller, ControllerOptions, Decision, ElectionsOutsideIsr, FeaturesUpdated, LogState,
-    ResponseBudget, TopicRights, UncleanElection, update_failed,
+    ApiError, BalanceEvent, BalanceTurn, Controller, ControllerOptions, Decision, ElectionsOutsideIsr,
+    FeaturesUpdated, LogState, ResponseBudget, TopicRights, UncleanElection, update_failed,
 };
 pub use delta::{Changes, ImageHistory, LogBatch, Published};
 pub use image::MetadataImage;

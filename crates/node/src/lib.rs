@@ -50,8 +50,8 @@ pub use metadata::raft_client::quorum::QuorumView;
 pub use node::{
     Background, BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
     GroupsMetrics, LoadTimes, Node, NodeMetrics, NodeOptions, PartitionMetrics, PartitionName,
-    RegistrationState, ReplicaSync, RuntimeMetrics, ScrubCounts, Services, SessionMetrics, TopicMetrics,
-    TransactionsMetrics,
+    RegistrationState, ReplicaSync, RuntimeMetrics, ScrubCounts, Services, SessionMetrics, Standing,
+    StopRisk, TopicMetrics, TransactionsMetrics,
 };
 pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};
 pub use replication::isr_changes::IsrCounts;

@@ -9,11 +9,12 @@
 //! - [`change`]: changes and dry runs; [`command_line`]: their commands; [`fault`]: errors; [`units`]: durations and sizes
 //! - [`cluster`]: nodes, disks, problems and history
 //! - [`page`]: long lists; [`brokers`]: partial results when brokers are down, the layout of topics, offsets
-//! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions
+//! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions; [`balance`]: moves that the controller plans
 //! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
 //! - [`access`]: ACLs, users and quotas; [`schemas`]: the Schema Registry; [`words`]: enums that people type
 
 pub mod access;
+pub mod balance;
 pub mod brokers;
 pub mod change;
 pub mod cluster;

@@ -23,5 +23,6 @@ mod x509;
 pub use detached::Detached;
 pub use halves::{ReadHalf, WriteHalf};
 pub use java_options::{java_options, set_java_options};
+pub use stores::SECRET_FILES;
 pub use stream::{BufferSizes, Stream};
 pub use tls::{HandshakeFault, TlsAcceptor, TlsConnector, TlsSetupFault, looks_like_tls};

@@ -2,30 +2,55 @@
 
 use crate::Findings;
 use crate::repo::Repo;
-use std::path::PathBuf;
+use klamm_config::definition::{Bounds, Status};
 
-const SETTINGS: &str = "docs/reference/settings.md";
+/// Each file with its text.
+fn pages() -> [(&'static str, String); 2] {
+    [("docs/reference/settings.md", settings()), ("packaging/helm/klamm/settings.yaml", chart_settings())]
+}
 
 /// Writes the pages.
 pub fn write(repo: &Repo) -> Findings {
-    let path = path_of(repo);
-    match std::fs::write(&path, settings()) {
-        Ok(()) => Findings::new(),
-        Err(error) => vec![format!("{}: {error}", path.display())],
-    }
+    let write = |(file, text)| Some(format!("{file}: {}", std::fs::write(repo.root.join(file), text).err()?));
+    pages().into_iter().filter_map(write).collect()
 }
 
 /// Finds pages that no longer say what the tables say.
 pub fn check(repo: &Repo) -> Findings {
-    match std::fs::read_to_string(path_of(repo)) {
-        Ok(text) if text == settings() => Findings::new(),
-        Ok(_) => vec![format!("{SETTINGS} differs from the table of settings; run cargo xtask docs")],
-        Err(error) => vec![format!("{SETTINGS}: {error}")],
-    }
+    let check = |(file, wanted)| match std::fs::read_to_string(repo.root.join(file)) {
+        Ok(text) if text == wanted => None,
+        Ok(_) => Some(format!("{file} differs from the table of settings; run cargo xtask docs")),
+        Err(error) => Some(format!("{file}: {error}")),
+    };
+    pages().into_iter().filter_map(check).collect()
 }
 
-fn path_of(repo: &Repo) -> PathBuf {
-    repo.root.join(SETTINGS)
+/// What the Helm chart needs to refuse a wrong name or value.
+fn chart_settings() -> String {
+    let mut text = "# Written by `cargo xtask docs` from the table of settings. The chart checks the value `config` with it.\n".to_owned();
+    for row in klamm_config::table::broker().values() {
+        let mut rules = vec![format!("kind: {}", row.kind.java_name())];
+        match row.bounds {
+            Bounds::Range { min, max } => {
+                rules.push(format!("min: {min}"));
+                rules.extend(max.is_finite().then(|| format!("max: {max}")));
+            }
+            Bounds::OneOf(allowed) => rules.push(format!("oneOf: {allowed:?}")),
+            Bounds::Elements { allowed, .. } if !allowed.is_empty() => {
+                rules.push(format!("listOf: {allowed:?}"))
+            }
+            _ => {}
+        }
+        if let Status::Refused(refusal) = row.status {
+            rules.push(format!(
+                "refused: {:?}, default: {:?}",
+                refusal.reason,
+                row.default_text().unwrap_or_default()
+            ));
+        }
+        text += &format!("{}: {{{}}}\n", row.name, rules.join(", "));
+    }
+    text
 }
 
 fn settings() -> String {

@@ -9,7 +9,9 @@
 //! clean-shutdown markers, and unlocks the directories.
 
 mod controlled_shutdown;
+mod memory;
 mod space;
+mod supervisor;
 
 use std::io;
 use std::sync::Arc;
@@ -41,6 +43,7 @@ use crate::security::NodeSecurity;
 use crate::signals::{StopSignals, StoppedBy};
 use crate::thread_dump::{self, ThreadDumps};
 use controlled_shutdown::{LIFECYCLE_LOGGER, WAITING_LOG_DELAY, leave_cluster};
+pub use memory::available_memory;
 
 const LOGGER: &str = "kafka.server.KafkaRaftServer";
 
@@ -64,6 +67,7 @@ pub fn serve(settings: Settings, ready: impl FnOnce(&Settings)) -> Result<Stoppe
         Some(descriptors) => settings.with_descriptors(descriptors),
         None => settings,
     };
+    let settings = settings.with_memory(available_memory());
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -96,6 +100,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     };
     let node_id = settings.identity.node_id;
     let (subject, mut http_tasks) = (Subject::default(), JoinSet::new());
+    http_tasks.spawn_local(supervisor::write_status(subject.clone()));
     http.map(|http| open_http(http, &mut http_tasks, &subject)).transpose()?;
     tokio::select! {
         biased;
@@ -137,6 +142,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         announce(&settings);
         logging::bound(&settings.observing);
         ready(&settings);
+        supervisor::notify("READY=1");
         run_until_stopped(&mut signals, &mut serving.tasks, &work, registry, &settings).await;
         drop(console.take());
     }
@@ -167,6 +173,7 @@ async fn run_until_stopped(
         _ = tasks.join_next() => std::process::abort(),
         () = registry.failed() => std::process::abort(),
     }
+    supervisor::notify("STOPPING=1");
     let shutdown = async {
         registry.stop().await;
         tokio::select! {
@@ -354,6 +361,11 @@ fn announce(settings: &Settings) {
 }
 
 fn name_ignored_settings(settings: &Settings) {
+    match settings.memory_note() {
+        Some((true, text)) => warn!(target: LOGGER, "{text}"),
+        Some((false, text)) => info!(target: LOGGER, "{text}"),
+        None => {}
+    }
     if !settings.unknown.is_empty() {
         let names: Vec<_> = settings.unknown.iter().map(|name| with_suggestion(name)).collect();
         warn!(target: LOGGER, "unknown settings: {}", names.join(", "));

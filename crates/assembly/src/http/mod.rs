@@ -8,6 +8,7 @@
 //! | `/healthz` | 200 while the process serves clients |
 //! | `/readyz` | 200 while the node is unfenced and all log directories are online |
 //! | `/readyz?in-sync` | the same, and all replicas of the node are in sync |
+//! | `/status` | lines for scripts: whether the node is ready, is safe to stop, and has metadata |
 //!
 //! Other responses give the reason. Only GET and HEAD are supported, and each connection serves one request.
 //! `klamm_http` has the connections and their limits.
@@ -25,6 +26,7 @@ use klamm_server::metrics::Observed;
 use tokio::net::TcpListener;
 
 use crate::fault::ServerFault;
+pub use page::status;
 
 /// Name of the listener in error messages.
 const NAME: &str = "klamm.http.listener";

@@ -1,9 +1,9 @@
 //! What each path answers.
 
 use klamm_http::{Head, Response, Status};
-use klamm_node::{Condition, ReplicaSync};
+use klamm_node::{Condition, ReplicaSync, Standing, StopRisk};
 use klamm_server::host::work::Work;
-use klamm_server::metrics::{Dialects, Format};
+use klamm_server::metrics::{Dialects, Format, Observed};
 
 use super::Subject;
 
@@ -16,7 +16,8 @@ const INDEX: &str = "\
 /livez            fails if the node must be restarted
 /healthz          also fails during the start
 /readyz           also fails if the broker is fenced or a log directory is offline
-/readyz?in-sync   also fails if replicas on this node are not in sync";
+/readyz?in-sync   also fails if replicas on this node are not in sync
+/status           whether the node is ready, is safe to stop, and has metadata";
 
 /// The response to a request.
 pub async fn respond(head: &Head, subject: &Subject) -> Response {
@@ -37,6 +38,7 @@ pub async fn respond(head: &Head, subject: &Subject) -> Response {
         }
         ("/livez", _) => verdict(live(condition.as_ref())),
         ("/", _) => Response::text(Status::Ok, INDEX),
+        ("/status", _) => Response::text(Status::Ok, status(subject.as_deref()).trim_end()),
         ("/healthz", _) => verdict(healthy(condition.as_ref())),
         ("/readyz", Some(observed)) if head.has_flag("in-sync") => {
             let Work { node, clock, .. } = &*observed.work;
@@ -49,6 +51,28 @@ pub async fn respond(head: &Head, subject: &Subject) -> Response {
             "not found; try /metrics, /healthz, /livez, /readyz, or / for a description",
         ),
     }
+}
+
+/// The text of `/status`. Scripts read the word after each colon.
+pub fn status(observed: Option<&Observed>) -> String {
+    let Some(Work { node, clock, .. }) = observed.map(|observed| &*observed.work) else {
+        return "ready: no (starting)\n".to_owned();
+    };
+    let reasons = ready(Some(&node.condition()));
+    let ready = if reasons.is_empty() { "yes".to_owned() } else { format!("no ({})", reasons.join("; ")) };
+    let standing = Standing::of(node, clock.now());
+    let stop = match standing.stop_risk {
+        None => "safe".to_owned(),
+        Some(StopRisk::Lagging(id)) => format!("later (other replicas of {id} have to be in sync first)"),
+        Some(StopRisk::NoController) => "later (no controller responds)".to_owned(),
+        Some(StopRisk::VoterDown(id)) => format!("later (the quorum needs controller {id}, which is down)"),
+        Some(StopRisk::TooFewReplicas(id)) => format!("disruptive ({id} has too few other replicas)"),
+        Some(StopRisk::Quorum) => {
+            "disruptive (the other controllers are too few, or not known to be up)".to_owned()
+        }
+    };
+    let metadata = if standing.has_metadata_log { "present" } else { "empty" };
+    format!("ready: {ready}\nstop: {stop}\nmetadata: {metadata}\n")
 }
 
 fn verdict(reasons: Vec<String>) -> Response {

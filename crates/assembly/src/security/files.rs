@@ -3,6 +3,7 @@
 use std::os::unix::fs::MetadataExt;
 
 use klamm_config::settings::security::tls::TlsOptions;
+use klamm_transport::SECRET_FILES;
 
 /// Versions of the key store and the trust store. A version is `None` if there is no such file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -24,7 +25,8 @@ impl Files {
             options.trust_store.as_ref().map(|it| &it.source),
         ];
         Files(sources.map(|source| {
-            let file = source?.path()?.metadata().ok()?;
+            let path = source?.path()?;
+            let file = path.join(SECRET_FILES[1]).metadata().or_else(|_| path.metadata()).ok()?;
             Some(Version { inode: file.ino(), bytes: file.len(), changed: (file.ctime(), file.ctime_nsec()) })
         }))
     }

@@ -9,6 +9,7 @@
 //! | `delete NAME...` | asks first |
 
 mod acl;
+mod balance;
 mod cluster;
 mod config;
 mod doctor;
@@ -65,6 +66,12 @@ pub enum Noun {
     /// Move partitions between brokers
     #[command(subcommand)]
     Reassignment(reassignment::Verb),
+    /// Even out replicas, leaders and disks over the brokers
+    #[command(after_help = balance::EXAMPLES)]
+    Balance(balance::Flags),
+    /// Empty a broker or a log directory so that it can be removed
+    #[command(subcommand)]
+    Broker(balance::broker::Verb),
     /// Save the addresses and credentials of clusters under names
     #[command(subcommand)]
     Profile(profile::Verb),
@@ -85,6 +92,8 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         Noun::Schema(verb) => schema::run(verb, context).await,
         Noun::Transaction(verb) => transaction::run(verb, context).await,
         Noun::Reassignment(verb) => reassignment::run(verb, context).await,
+        Noun::Balance(flags) => balance::run(flags, context).await,
+        Noun::Broker(verb) => balance::broker::run(verb, context).await,
         Noun::Profile(verb) => profile::run(verb, context),
         Noun::Doctor(flags) => doctor::run(flags, context).await,
     }

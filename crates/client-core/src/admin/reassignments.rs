@@ -24,7 +24,7 @@ pub struct Reassignment {
 pub async fn list_reassignments(
     cluster: &Cluster,
 ) -> Result<BTreeMap<TopicPartition, Reassignment>, ClientFault> {
-    let request = ListPartitionReassignmentsRequest { timeout_ms: timeout_ms(cluster), topics: None };
+    let request = ListPartitionReassignmentsRequest { timeout_ms: timeout_ms(cluster), ..Default::default() };
     let response = cluster.send_to_quorum(&request, |response| response.error_code).await?;
     ClientFault::check(response.error_code, response.error_message)?;
     let partitions = response.topics.into_iter().flat_map(|topic| {

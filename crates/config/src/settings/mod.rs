@@ -3,6 +3,7 @@
 //! [`Settings`] is immutable. A dynamic change makes a new one ([`Settings::with_dynamic`]); readers take the current
 //! `Arc` at each decision, so that no change needs a restart.
 
+mod balance;
 mod client_metrics;
 mod console;
 mod consumer_groups;
@@ -31,7 +32,7 @@ mod values;
 mod views;
 
 use crate::definition::{Default, Status};
-use crate::fault::ConfigFault;
+use crate::fault::{ConfigFault, Conflict};
 use crate::properties::Properties;
 use crate::table;
 use crate::value::Value;
@@ -43,6 +44,8 @@ use topic::{TopicConfig, TopicValues};
 use values::Values;
 
 pub use crate::addresses::{HttpListener, Voter};
+pub use crate::table::balance::balance_state;
+pub use balance::{BalanceMode, BalanceSettings};
 pub use client_metrics::check_client_metrics;
 pub use console::ConsoleSettings;
 pub use consumer_groups::{
@@ -84,6 +87,7 @@ pub struct Settings {
     pub sockets: SocketSettings,
     pub fetch: FetchSettings,
     pub replication: ReplicationSettings,
+    pub balance: BalanceSettings,
     pub limits: LimitSettings,
     pub observing: ObservingSettings,
     pub registry: RegistrySettings,
@@ -136,17 +140,23 @@ impl Settings {
     /// `max.connections.per.ip` are lowered to three quarters of them, and that of `klamm.max.open.files` to an eighth.
     pub fn with_descriptors(&self, descriptors: u64) -> Settings {
         let most = i64::try_from(descriptors - descriptors / 4).unwrap_or(i64::MAX);
-        let mut layers = self.layers.clone();
         let files = i64::try_from(descriptors / 8).unwrap_or(i64::MAX);
         let lowered = [
             ("klamm.max.open.files", files.max(16)),
             ("max.connections", most),
             ("max.connections.per.ip", most - most / 4),
         ];
-        for (name, most) in lowered {
-            if let Default::Number(default) = table::broker()[name].default {
-                layers.machine.insert(name.to_string(), default.min(most.max(1)).to_string());
-            }
+        self.with_lower_defaults(&lowered)
+    }
+
+    /// These settings with defaults that are at most these values.
+    fn with_lower_defaults(&self, lowered: &[(&str, i64)]) -> Settings {
+        let mut layers = self.layers.clone();
+        for &(name, most) in lowered {
+            let default =
+                if let Default::Number(default) = table::broker()[name].default { default } else { most };
+            let default = layers.machine.get(name).and_then(|text| text.parse().ok()).unwrap_or(default);
+            layers.machine.insert(name.to_string(), default.min(most.max(1)).to_string());
         }
         match Settings::resolve(layers.merged(), layers) {
             Ok(settings) => self.carry_over_to(settings),
@@ -203,6 +213,7 @@ impl Settings {
             sockets: SocketSettings::from_values(&values),
             fetch: FetchSettings::from_values(&values),
             replication: ReplicationSettings::from_values(&values),
+            balance: BalanceSettings::from_values(&values)?,
             limits: LimitSettings::from_values(&values),
             observing: ObservingSettings::from_values(&values)?,
             registry: RegistrySettings::of_broker(values.originals())?,
@@ -248,6 +259,18 @@ impl Settings {
         }
         let mut originals = layers.merged();
         group_rules::clamp(&mut originals);
+        // A directory that has left `log.dirs` must not cost the broker its other dynamic settings.
+        if let Some(cordoned) = originals.get_mut("cordoned.log.dirs") {
+            let is_known = |dir: &String| {
+                dir == "*" || self.log.dirs.iter().any(|known| known.as_os_str() == dir.as_str())
+            };
+            let dirs = cordoned.split(',').map(str::trim).filter(|dir| !dir.is_empty()).map(str::to_owned);
+            let (known, missing): (Vec<_>, Vec<_>) = dirs.partition(is_known);
+            if !missing.is_empty() {
+                *cordoned = known.join(",");
+                faults.push(Conflict::CordonedUnknown { missing }.into());
+            }
+        }
         match Settings::resolve(originals, layers.clone()) {
             Ok(settings) => (self.carry_over_to(settings), faults),
             Err(fault) => {

@@ -1,7 +1,7 @@
 //! Broker properties that Kafka does not have: limits on memory and state that clients can cause.
 //! docs/reference/bounds.md lists all limits.
 
-use crate::definition::{Bounds, Definition, int, long};
+use crate::definition::{Bounds, Definition, Kind, int, long, null};
 
 pub(super) const ROWS: &[Definition] = &[
     long("klamm.group.memory.max.bytes", 268_435_456)
@@ -43,6 +43,9 @@ pub(super) const ROWS: &[Definition] = &[
     long("klamm.max.rewritten.batch.bytes", 134_217_728)
         .bounds(Bounds::Range { min: 1_048_576.0, max: f64::INFINITY })
         .works("Maximum decompressed size of a batch that is compacted or gets another codec."),
+    null("klamm.memory.max.bytes", Kind::Long).at_least(128 << 20).works(
+        "Memory of the node, by default that of its control group; below 2 GiB it lowers the defaults of other limits.",
+    ),
     long("klamm.queued.max.decoded.bytes", 33_554_432)
         .bounds(Bounds::Range { min: 1_048_576.0, max: f64::INFINITY })
         .works("Maximum memory of all decoded requests; when it is exceeded, connections are closed."),

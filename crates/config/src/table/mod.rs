@@ -9,6 +9,7 @@
 //! | client metrics | 3 | `ClientMetricsConfigs` |
 
 mod authorization;
+pub(crate) mod balance;
 mod client_metrics;
 mod console;
 mod group;
@@ -53,6 +54,7 @@ static BROKER: LazyLock<Table> = LazyLock::new(|| {
         sockets::ROWS,
         log::ROWS,
         replication::ROWS,
+        balance::ROWS,
         groups::ROWS,
         limits::ROWS,
         observing::ROWS,
@@ -67,7 +69,8 @@ static BROKER: LazyLock<Table> = LazyLock::new(|| {
         tokens::ROWS,
     ])
 });
-static BROKER_DYNAMIC: LazyLock<Table> = LazyLock::new(|| table(&[quotas::DYNAMIC_ROWS]));
+static BROKER_DYNAMIC: LazyLock<Table> =
+    LazyLock::new(|| table(&[quotas::DYNAMIC_ROWS, balance::DYNAMIC_ROWS]));
 static TOPIC: LazyLock<Table> = LazyLock::new(|| table(&[topic::ROWS]));
 static GROUP: LazyLock<Table> = LazyLock::new(|| table(&[group::ROWS]));
 static CLIENT_METRICS: LazyLock<Table> = LazyLock::new(|| table(&[client_metrics::ROWS]));

@@ -238,3 +238,13 @@ fn settings_of_groups_and_subscriptions_are_checked() {
     assert_eq!(described(&entries, "streams.assignor.name").0.as_deref(), Some("sticky"));
     assert_eq!(entries.len(), 21, "internal ones only if they are set");
 }
+
+#[test]
+fn the_cordon_of_a_removed_directory_leaves_the_other_dynamic_settings_in_effect() {
+    let one = |name: &str, value: &str| [(name.to_owned(), value.to_owned())].into();
+    let settings = klamm_config::Settings::dev("/a".as_ref(), 1, 2, &[]).unwrap();
+    let (settings, faults) =
+        settings.with_dynamic(&one("message.max.bytes", "77"), &one("cordoned.log.dirs", "/gone,/a"));
+    assert_eq!((settings.topic_defaults.max_message_bytes, settings.log.cordoned_dirs.len()), (77, 1));
+    assert!(faults[0].to_string().ends_with("Missing entries : /gone"), "{faults:?}");
+}

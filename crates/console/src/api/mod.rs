@@ -1,6 +1,7 @@
 //! The routes under `/api/v1`, one file for each subject. Their logic is in `klamm_operations`.
 
 mod access;
+mod balance;
 mod cluster;
 mod configs;
 mod groups;
@@ -25,5 +26,6 @@ pub fn routes() -> Routes {
     topics::routes(&mut api);
     configs::routes(&mut api);
     reassignments::routes(&mut api);
+    balance::routes(&mut api);
     api
 }

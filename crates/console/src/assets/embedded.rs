@@ -17,7 +17,7 @@ const FILES: &[(&str, &[u8])] = files! {
     "pages/groups/" ["cells.js" "dialogs.js" "group.js" "lag.js" "list.js" "reset.js" "tables.js"
         "topic-tab.js"]
     "pages/overview/" ["activity.js" "logs.js" "node.js" "overview.css" "overview.js" "shared.js"]
-    "pages/reassignments/" ["dialogs.js" "list.js"]
+    "pages/reassignments/" ["balance.js" "dialogs.js" "list.js"]
     "pages/records/" ["data.js" "detail.js" "download.js" "pages.js" "produce.js" "records.css" "rows.js"
         "selection.js" "status.js" "tail.js" "topic-tab.js" "transfer.js" "types.js"]
     "pages/schemas/" ["dialogs.js" "list.js" "register.js" "schemas.css" "subject.js" "terms.js"]

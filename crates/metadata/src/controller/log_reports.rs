@@ -97,6 +97,11 @@ impl LogReports {
         before.is_none()
     }
 
+    /// Whether the last heartbeat of a broker was one of Kafka.
+    pub(super) fn is_kafka(&self, broker: i32) -> bool {
+        self.0.get(&broker).is_some_and(|found| found.logs.is_none())
+    }
+
     /// The report of a broker about a partition in a leader epoch.
     pub(super) fn of(&self, broker: &BrokerRegistration, id: TopicIdPartition, leader_epoch: i32) -> Report {
         let Some(found) = self.0.get(&broker.id).filter(|it| it.epoch == broker.epoch) else {

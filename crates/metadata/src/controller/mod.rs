@@ -15,16 +15,18 @@
 //! - `activation`, `alter_partition`, `broker_registration`, `controller_registration`, `heartbeat`, `create_topics`,
 //!   `create_partitions`, `delete_topics`, `directory_assignment`, `features`, `leader_election`,
 //!   `periodic_elections`, `producer_ids`, `reassignments`, `configs`: one concern each
+//! - `balancing`: moves replicas without a request for each
 //! - [`security`]: ACLs, quotas, SCRAM users and delegation tokens
 //! - [`elections_outside_isr`]: finds the elections that may have lost records
 //! - `log_reports`: what brokers know about partitions without a leader
-//! - `fencing`, `leadership`, `partition_change`, `reassignment`, `assignment`: code that several of them use
+//! - `fencing`, `leadership`, `partition_change`, `assignment`: code that several of them use
 //!
 //! Kafka: `QuorumController` and its control managers.
 
 mod activation;
 mod alter_partition;
 mod assignment;
+mod balancing;
 mod broker_registration;
 mod configs;
 mod controller_registration;
@@ -43,7 +45,6 @@ mod log_reports;
 mod partition_change;
 mod periodic_elections;
 mod producer_ids;
-mod reassignment;
 mod reassignments;
 mod requests;
 pub mod rights;
@@ -56,6 +57,7 @@ use klamm_base::{Mono, SortedMap, Uuid};
 use klamm_config::Settings;
 
 pub use activation::ActivationFault;
+pub use balancing::{BalanceEvent, BalanceTurn};
 pub use decision::{ApiError, Decision, RECORDS_PER_BATCH_MAX, ResponseBudget};
 pub use elections_outside_isr::{ElectionsOutsideIsr, UncleanElection};
 pub use features::{FeaturesUpdated, update_failed};
@@ -70,6 +72,7 @@ use crate::delta::ImageHistory;
 use crate::image::{ConfigMap, ConfigResource, MetadataImage};
 use crate::record::VersionedRecord;
 use crate::records::NoOpRecord;
+use balancing::Balancing;
 use heartbeat::Heartbeats;
 use log_reports::LogReports;
 use periodic_elections::PeriodicElections;
@@ -106,6 +109,7 @@ pub struct Controller {
     /// Log offset of each broker's registration. A broker may be unfenced when it has read the log up to there.
     registration_offsets: SortedMap<i32, i64>,
     elections: PeriodicElections,
+    balancing: Balancing,
     next_no_op: Mono,
 }
 
@@ -141,11 +145,13 @@ impl Controller {
             log_reports: LogReports::default(),
             registration_offsets: latest.cluster.brokers().map(|broker| (broker.id, last_offset)).collect(),
             elections: PeriodicElections::default(),
+            balancing: Balancing::default(),
             next_no_op: Mono::NEVER,
             latest,
             options,
         };
         controller.refresh_settings();
+        controller.balancing.follow(&controller.latest, &controller.settings);
         let session_timeout_ms = i64::from(controller.options.settings.lifecycle.session_timeout_ms);
         controller.heartbeats = Heartbeats::new(session_timeout_ms, &controller.view(), now);
         controller.elections = PeriodicElections::new(&controller.settings.elections, now);
@@ -251,6 +257,7 @@ impl Controller {
             let (settings, _rejected) = self.settings.with_dynamic(configs.cluster(), configs.get(&own));
             self.dynamic = layers.map(|layer| layer.cloned());
             self.settings = Arc::new(settings);
+            self.balancing.follow(&self.latest, &self.settings);
         }
     }
 }

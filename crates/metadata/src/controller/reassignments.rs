@@ -44,7 +44,11 @@ impl Controller {
     ) -> Result<Decision<ListPartitionReassignmentsResponse>, ApiError> {
         let named = request.topics.iter().flatten();
         self.view().check_named(named.map(|topic| topic.partition_indexes.len()).sum())?;
-        Ok(Decision::answer(list(&self.view(), request)))
+        let mut response = list(&self.view(), request);
+        if request.klamm_balance {
+            response.klamm_balance = self.balance_status();
+        }
+        Ok(Decision::answer(response))
     }
 }
 
@@ -103,7 +107,7 @@ fn alter_one(
     }
 }
 
-fn start(
+pub(super) fn start(
     view: &View<'_>,
     topic: &TopicImage,
     (id, partition): (i32, &PartitionRegistration),
@@ -143,7 +147,7 @@ fn factor_in_the_end(partition: &PartitionRegistration) -> usize {
     replicas.iter().filter(|id| !partition.removing_replicas.contains(id)).count()
 }
 
-fn cancel(
+pub(super) fn cancel(
     view: &View<'_>,
     topic: &TopicImage,
     (id, partition): (i32, &PartitionRegistration),

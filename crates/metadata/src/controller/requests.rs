@@ -97,7 +97,9 @@ impl Controller {
             next_offset: self.next_offset(),
         };
         let view = view_of(&self.latest, &self.settings, &self.log_reports);
-        heartbeat::decide(&view, &mut self.heartbeats, &heartbeat, request)
+        let mut decision = heartbeat::decide(&view, &mut self.heartbeats, &heartbeat, request)?;
+        decision.response.klamm_balance = self.balancing.heartbeat(&self.latest, request, now);
+        Ok(decision)
     }
 
     /// AllocateProducerIds.

@@ -12,6 +12,7 @@ use super::common::Common;
 use super::coordinators::Coordinators;
 use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::metadata::image::ImageView;
+use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
 use crate::partitions::{BatchLimits, Directory, Partition, Partitions, PlannedReplicas};
@@ -39,6 +40,7 @@ pub struct ReplicaManager {
     pub planned: PlannedReplicas,
     /// Replicas that move between log directories.
     pub moves: Moves,
+    pub balancer: Balancer,
     /// Copy the logs of partitions that other brokers lead.
     pub fetchers: Fetchers,
     /// Waiting fetches of brokers that copy partitions of this one.

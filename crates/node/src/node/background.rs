@@ -3,12 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use klamm_balance::State;
 use klamm_base::Now;
 
 use super::Node;
 use crate::lifecycle::housekeeping::Worker;
 use crate::lifecycle::jobs;
 use crate::partitions::Directory;
+use crate::partitions::directory::balancer::Local;
 use crate::waiting::gather::Wakes;
 
 /// A kind of slow work, with a thread of its own.
@@ -17,7 +19,7 @@ pub enum Background {
     /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers.
     Cluster,
     /// Flushes of rolled segments, checkpoints of offsets and of the write-ahead log, log starts, retention, removal,
-    /// moves between directories.
+    /// moves between directories, balancing.
     Storage,
 }
 
@@ -57,6 +59,8 @@ fn has_cluster_work(node: &Node) -> bool {
 fn has_storage_work(node: &Node) -> bool {
     node.directories.iter().any(|directory| directory.writer.has_flush_work() || is_checkpoint_due(directory))
         || node.broker.replicas.moves.has_work()
+        || node.broker.replicas.balancer.has_work()
+        || node.broker.metadata.controller.has_balance_work()
         || jobs::has_claimed_starts(&node.broker)
         || node.housekeeping.lock().has_job(Worker::Storage)
 }
@@ -93,7 +97,31 @@ fn storage_turn(node: &Node, now: Now) -> bool {
     let mut ready = node.directories.iter().filter(|directory| !directory.is_slow(now.mono));
     ready.any(|directory| checkpoint_turn(node, directory) | node.flush_turn(directory, now))
         | node.moves_turn(now)
+        | balance_turn(node, now)
         | node.job_turn(Worker::Storage, now)
+}
+
+/// Does the part of the controller and that of the broker in balancing; false when neither is due.
+fn balance_turn(node: &Node, now: Now) -> bool {
+    let (replicas, common) = (&node.broker.replicas, &node.broker.common);
+    let is_due = replicas.balancer.take_work();
+    if is_due {
+        let local = Local {
+            directories: &replicas.directories,
+            partitions: &replicas.partitions.all(),
+            moves: &replicas.moves,
+            settings: &common.settings(),
+            is_paused: State::read(common.image.get().configs.cluster()).0.is_paused,
+        };
+        if replicas.balancer.turn(&local, now.mono) {
+            node.heartbeat_at_once();
+        }
+    }
+    let has_run = node.broker.metadata.controller.balance_turn(now);
+    if is_due || has_run {
+        node.note_next_chore();
+    }
+    is_due || has_run
 }
 
 fn is_checkpoint_due(directory: &Directory) -> bool {

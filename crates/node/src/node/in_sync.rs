@@ -3,7 +3,8 @@
 
 use std::sync::Arc;
 
-use klamm_base::Now;
+use klamm_base::{Now, TopicPartition};
+use klamm_config::Settings;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::PartitionRegistration;
 
@@ -21,6 +22,46 @@ pub struct ReplicaSync {
     pub out_of_sync: Vec<(Arc<str>, i32)>,
 }
 
+/// Why the stop of this node would make something unavailable.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StopRisk {
+    /// The partition would be below `min.insync.replicas`, until its other replicas are in sync.
+    Lagging(TopicPartition),
+    /// No controller responds, so no other broker can take over.
+    NoController,
+    /// The quorum would have no majority, until this voter is up again.
+    VoterDown(i32),
+    TooFewReplicas(TopicPartition),
+    /// There are too few other voters, or this node cannot see whether they are up, because they are no brokers.
+    Quorum,
+}
+
+/// What a program that starts and stops nodes has to know about one.
+#[derive(Clone, Debug)]
+pub struct Standing {
+    /// A risk that passes comes before one that does not.
+    pub stop_risk: Option<StopRisk>,
+    /// Whether the node has ever stored a record of the metadata log.
+    pub has_metadata_log: bool,
+}
+
+impl Standing {
+    /// Costs as much as there are partitions in the cluster.
+    pub fn of(node: &Node, now: Now) -> Standing {
+        let common = &node.broker.common;
+        let (image, quorum) = (common.image.get(), node.broker.metadata.raft.quorum());
+        let voters = Vec::from_iter(quorum.voters.iter().map(|voter| voter.key.id));
+        let risks = [
+            node.broker.metadata.is_outdated(now.mono).then_some(StopRisk::NoController),
+            risk_for_partitions(&image, &common.settings(), common.node_id),
+            risk_for_quorum(&image, &voters, common.node_id),
+        ];
+        let is_lasting = |risk: &StopRisk| matches!(risk, StopRisk::TooFewReplicas(_) | StopRisk::Quorum);
+        let stop_risk = risks.into_iter().flatten().min_by_key(is_lasting);
+        Standing { stop_risk, has_metadata_log: quorum.log_end.offset > 0 }
+    }
+}
+
 impl Node {
     /// Costs as much as there are partitions in the cluster.
     pub fn replica_sync(&self, now: Now) -> ReplicaSync {
@@ -32,6 +73,33 @@ impl Node {
             || (has_committed() && !broker.metadata.is_outdated(now.mono));
         sync
     }
+}
+
+fn risk_for_partitions(image: &MetadataImage, settings: &Settings, node_id: i32) -> Option<StopRisk> {
+    let mut lasting = None;
+    for topic in image.topics.iter() {
+        let min_isr =
+            settings.min_insync_replicas(image.configs.topic(&topic.name)).max(1).unsigned_abs() as usize;
+        let is_needed = |it: &PartitionRegistration| it.isr.contains(&node_id) && it.isr.len() <= min_isr;
+        for (number, partition) in topic.partitions().filter(|(_, partition)| is_needed(partition)) {
+            let id = TopicPartition::new(topic.name.clone(), number);
+            if partition.replicas.len() - partition.adding_replicas.len() > min_isr {
+                return Some(StopRisk::Lagging(id));
+            }
+            lasting.get_or_insert(StopRisk::TooFewReplicas(id));
+        }
+    }
+    lasting
+}
+
+fn risk_for_quorum(image: &MetadataImage, voters: &[i32], node_id: i32) -> Option<StopRisk> {
+    let others = || voters.iter().copied().filter(|id| *id != node_id);
+    let majority = voters.len() / 2 + 1;
+    if !voters.contains(&node_id) || others().filter(|id| image.cluster.is_active(*id)).count() >= majority {
+        return None;
+    }
+    let down = others().find(|id| image.cluster.broker(*id).is_some_and(|broker| !broker.is_active()));
+    Some(down.filter(|_| others().count() >= majority).map_or(StopRisk::Quorum, StopRisk::VoterDown))
 }
 
 fn of_image(image: &MetadataImage, node_id: i32) -> ReplicaSync {

@@ -12,6 +12,7 @@ use super::Node;
 use crate::broker::Broker;
 pub use crate::coordinators::{GroupOffset, GroupsMetrics, LoadTimes, RuntimeMetrics, TransactionsMetrics};
 use crate::host::peers::FetcherId;
+use crate::lifecycle::registration::Phase;
 pub use crate::lifecycle::scrubber::ScrubCounts;
 use crate::metadata::raft_client::quorum::QuorumView;
 use crate::partitions::{Directory, LogMetrics, TopicCounts};
@@ -83,6 +84,8 @@ pub struct DirectoryMetrics {
     pub is_offline: bool,
     /// Whether only the directory's reserve is free.
     pub is_full: bool,
+    /// Bytes that producers can still write; `None` while that is unknown.
+    pub room_bytes: Option<i64>,
     /// Its writes or syncs do not end.
     pub is_stalled: bool,
     /// Gets no new partitions (KIP-1066).
@@ -103,6 +106,8 @@ pub struct PartitionMetrics {
     /// -1 without a leader.
     pub leader: i32,
     pub replicas: usize,
+    /// Number of those that a reassignment adds.
+    pub adding: usize,
     pub isr: usize,
     pub has_preferred_leader: bool,
     pub is_reassigning: bool,
@@ -168,8 +173,14 @@ impl Node {
     pub fn condition(&self) -> Condition {
         let broker = &*self.broker;
         let offline = self.directory_metrics().into_iter().filter(|directory| directory.is_offline);
+        // During the start, the metadata may still have the registration of the last process.
+        let is_starting = matches!(
+            self.phase(),
+            Phase::Registering | Phase::CatchingUp | Phase::Recovery | Phase::Unfencing
+        );
         Condition {
-            is_fenced: is_fenced(&broker.common.image.get(), broker) == Some(true),
+            is_fenced: is_fenced(&broker.common.image.get(), broker)
+                .is_some_and(|is_fenced| is_fenced || is_starting),
             offline_directories: offline.map(|directory| directory.path).collect(),
             has_failed: self.fault().is_some(),
         }
@@ -182,6 +193,7 @@ impl Node {
             path: path.to_owned(),
             is_offline: online.is_none(),
             is_full: online.is_some_and(|directory| directory.space.is_full()),
+            room_bytes: online.and_then(|directory| directory.space.room()),
             is_stalled: online.is_some_and(|directory| directory.is_stalled()),
             is_cordoned: settings.log.cordoned_dirs.iter().any(|cordoned| cordoned == path),
         };
@@ -250,6 +262,7 @@ fn topic_metrics(broker: &Broker, topic: &klamm_metadata::image::TopicImage) -> 
             partition,
             leader: registration.leader,
             replicas: registration.replicas.len(),
+            adding: registration.adding_replicas.len(),
             isr: registration.isr.len(),
             has_preferred_leader: registration.has_preferred_leader(),
             is_reassigning: !registration.adding_replicas.is_empty()

@@ -36,7 +36,7 @@ mod timed;
 pub use background::Background;
 pub use end_offsets::PartitionName;
 pub use failover::Failover;
-pub use in_sync::ReplicaSync;
+pub use in_sync::{ReplicaSync, Standing, StopRisk};
 pub use metrics::{
     BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, GroupOffset, GroupsMetrics, LoadTimes,
     NodeMetrics, PartitionMetrics, RegistrationState, RuntimeMetrics, ScrubCounts, SessionMetrics,

@@ -103,7 +103,7 @@ impl Node {
         };
         match copy.step(now)? {
             Copied::Bytes(bytes) => {
-                let rate = settings.log.move_bytes_per_second;
+                let rate = broker.replicas.moves.rate(settings.log.move_bytes_per_second);
                 broker.replicas.moves.throttle.lock().count(bytes as u64, rate, now.mono);
             }
             Copied::All => return self.swap(copy, now, wakes),

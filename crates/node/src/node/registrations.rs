@@ -11,7 +11,7 @@ use klamm_wire::{
 use super::Node;
 use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::lifecycle::hand_over::Replica;
-use crate::lifecycle::registration::{LifecycleRequest, requests};
+use crate::lifecycle::registration::{LifecycleRequest, Phase, requests};
 
 impl Node {
     /// Delivers the responses to requests that did not leave this node. Two atomic reads when there are none.
@@ -47,7 +47,15 @@ impl Node {
                     .events
                     .read::<BrokerHeartbeatRequest>(response, |it| it.error_code)
                 {
-                    Ok(response) => lifecycle.apply_heartbeat(&response, now.mono),
+                    Ok(response) => {
+                        lifecycle.apply_heartbeat(&response, now.mono);
+                        let (balancer, common) = (&self.broker.replicas.balancer, &self.broker.common);
+                        if lifecycle.phase() == Phase::Running
+                            && balancer.responded(response.klamm_balance, &common.settings())
+                        {
+                            lifecycle.heartbeat_at_once(now.mono);
+                        }
+                    }
                     Err(_) => lifecycle.request_failed(now.mono),
                 }
             }

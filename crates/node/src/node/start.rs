@@ -46,6 +46,7 @@ use crate::metadata::image::ImageCell;
 use crate::metadata::loader::MetadataLoader;
 use crate::metadata::loader::load::Loaded;
 use crate::metadata::raft_client::metadata_log::metadata_partition;
+use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
@@ -323,6 +324,7 @@ fn replica_manager(
         doubt: Doubt::default(),
         planned: PlannedReplicas::default(),
         moves: Moves::default(),
+        balancer: Balancer::default(),
         fetchers: Fetchers::default(),
         follower_waits: FollowerWaits::default(),
         isr_changes: IsrChanges::default(),

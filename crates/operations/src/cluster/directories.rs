@@ -2,12 +2,14 @@
 
 use klamm_client_core::admin::log_dirs::{LogDirDescription, describe_log_dirs};
 use klamm_client_core::{Cluster, ErrorCode};
+use klamm_wire::{DescribeLogDirsRequest, DescribeLogDirsResponse};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::forecast::Forecast;
 use super::nodes;
 use crate::brokers::ask::{self, Missing};
+use crate::brokers::layout::Layout;
 use crate::{Fault, FaultKind, Result};
 
 /// A log directory of a broker.
@@ -86,10 +88,25 @@ pub async fn list(cluster: &Cluster) -> Result<DirectoryList> {
 }
 
 /// Fails at once if the broker refuses connections.
-pub(super) async fn describe(cluster: &Cluster, node_id: i32) -> Result<Vec<LogDirDescription>> {
+pub(crate) async fn describe(cluster: &Cluster, node_id: i32) -> Result<Vec<LogDirDescription>> {
     cluster.node(node_id).await?;
     describe_log_dirs(cluster, node_id).await.map_err(Fault::from).map_err(|fault| match fault.kind {
         FaultKind::Forbidden => fault.with_remedy("The user needs the permission Describe on the cluster."),
         _ => fault,
     })
+}
+
+/// The live brokers that may get no replicas, as far as they respond.
+pub(crate) async fn cordoned_brokers(cluster: &Cluster, layout: &Layout) -> Vec<i32> {
+    let request = DescribeLogDirsRequest { topics: Some(Vec::new()) };
+    let responses = ask::each(layout.brokers.keys().copied(), |id| cluster.send_to_node(id, &request)).await;
+    let is_cordoned = |response: &DescribeLogDirsResponse| {
+        let mut online = response.results.iter().filter(|directory| directory.error_code == 0).peekable();
+        online.peek().is_some() && online.all(|directory| directory.is_cordoned)
+    };
+    responses
+        .into_iter()
+        .filter(|(_, response)| response.as_ref().is_ok_and(is_cordoned))
+        .map(|(id, _)| id)
+        .collect()
 }

@@ -29,7 +29,7 @@ pub struct Move {
 }
 
 impl Move {
-    pub(super) fn new(id: &TopicPartition, from: Vec<i32>, to: Vec<i32>) -> Move {
+    pub(crate) fn new(id: &TopicPartition, from: Vec<i32>, to: Vec<i32>) -> Move {
         Move { topic: id.topic.to_string(), partition: id.partition, from, to }
     }
 

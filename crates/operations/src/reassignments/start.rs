@@ -16,6 +16,7 @@ use crate::brokers::layout::Layout;
 use crate::brokers::moving::{self, Moving};
 use crate::brokers::permission;
 use crate::brokers::sizes::Sizes;
+use crate::cluster::directories;
 use crate::topics::selection::{all_succeeded, select};
 use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
@@ -69,7 +70,8 @@ impl Change for StartReassignment {
             permission::may_alter_cluster(cluster).await.map_err(refusal)?;
             let moving = moving::load(cluster).await?;
             self.check_state(&layout, &ids, &moving)?;
-            let outcome = outcome(cluster, &layout, self.moves(&layout, &ids)?).await;
+            let cordoned = directories::cordoned_brokers(cluster, &layout).await;
+            let outcome = outcome(cluster, &layout, self.moves(&layout, &ids, &cordoned)?).await;
             if let Some(rate) = self.throttle.filter(|_| !outcome.moves.is_empty()) {
                 let mut copies = Copies::running(&moving);
                 outcome.moves.iter().for_each(|change| copies.add(change.id(), &change.from, &change.to));
@@ -124,7 +126,7 @@ impl StartReassignment {
         }
     }
 
-    fn moves(&self, layout: &Layout, ids: &[TopicPartition]) -> Result<Vec<Move>> {
+    fn moves(&self, layout: &Layout, ids: &[TopicPartition], cordoned: &[i32]) -> Result<Vec<Move>> {
         let now = |id| {
             layout
                 .partition(id)
@@ -134,24 +136,36 @@ impl StartReassignment {
         let before: Vec<Vec<Assignment>> = topics.collect::<Result<_>>()?;
         let mut after = before.clone();
         if self.replicas.is_empty() {
-            let goal = self.goal(layout, &before);
+            let goal = self.goal(layout, &before, cordoned);
             plan(&goal, &mut after).map_err(|factor| too_few(factor, goal.targets.len()))?;
         } else {
             after.iter_mut().flatten().for_each(|partition| partition.replicas.clone_from(&self.replicas));
         }
         let pairs = ids.iter().zip(before.into_iter().flatten().zip(after.into_iter().flatten()));
         let moves = pairs.map(|(id, (from, to))| Move::new(id, from.replicas, to.replicas));
-        Ok(moves.filter(|change| change.from != change.to).collect())
+        let moves = Vec::from_iter(moves.filter(|change| change.from != change.to));
+        let named = moves.iter().flat_map(|change| change.to.iter().map(move |id| (change, id)));
+        let spread = moves.iter().take(1).flat_map(|change| self.brokers.iter().map(move |id| (change, id)));
+        if let Some((change, id)) = named.chain(spread).find(|(_, id)| cordoned.contains(id)) {
+            return Err(Fault::new(FaultKind::Conflict, format!("{} cannot move: broker {id} is cordoned", change.id()))
+                .with_remedy(format!("No new list of replicas may name it. Move the replica off it too, or run `klamm broker recommission {id}`.")));
+        }
+        Ok(moves)
     }
 
-    fn goal<'a>(&self, layout: &'a Layout, topics: &[Vec<Assignment>]) -> Goal<'a> {
+    fn goal<'a>(&self, layout: &'a Layout, topics: &[Vec<Assignment>], cordoned: &[i32]) -> Goal<'a> {
         let stays = |broker: &i32| {
             !self.exclude.contains(broker) && (self.brokers.is_empty() || self.brokers.contains(broker))
         };
         let used = topics.iter().flatten().flat_map(|partition| &partition.replicas).copied();
         Goal {
             racks: &layout.brokers,
-            targets: layout.brokers.keys().copied().filter(stays).collect_by_inserting(),
+            targets: layout
+                .brokers
+                .keys()
+                .copied()
+                .filter(|id| stays(id) && !cordoned.contains(id))
+                .collect_by_inserting(),
             leaving: used.filter(|broker| !stays(broker)).collect_by_inserting(),
             factor: self.replication_factor.map(|factor| factor.get().into()),
             balance: !self.brokers.is_empty(),

@@ -184,9 +184,13 @@ impl Scan {
         })
     }
 
+    fn is_crowded(&self) -> bool {
+        self.lanes.values().map(PartitionReader::held).sum::<usize>() > HELD_MAX
+    }
+
     /// The matches before which no partition can have another one.
     fn take(&mut self, limit: usize) -> Vec<ConsumedRecord> {
-        let is_crowded = self.lanes.values().map(PartitionReader::held).sum::<usize>() > HELD_MAX;
+        let is_crowded = self.is_crowded();
         let has_turn = |lane: &PartitionReader| if is_crowded { lane.has_match() } else { !lane.is_done() };
         let turns = self.readable().filter(|(_, lane)| has_turn(lane));
         let mut turns: BinaryHeap<_> =
@@ -228,6 +232,8 @@ impl Scan {
                 Ok(chunk) if Some(partition) == urgent && chunk.first_batch().is_none() => {
                     faults.insert(partition, no_records(chunk.offset));
                 }
+                // It is fetched again. Small responses can have huge records.
+                Ok(_) if Some(partition) != urgent && self.is_crowded() => {}
                 Ok(chunk) => self.work.has_advanced |= self.accept(chunk).await && Some(partition) == urgent,
                 Err(fault) if is_passing(&fault) => drop(faults.insert(partition, fault)),
                 Err(fault) => return Err(fault),

@@ -101,7 +101,7 @@ fn write_replicas(text: &mut Text, metrics: &NodeMetrics, late_before_ms: i64) {
         logs(metrics).filter(|log| log.is_offline).count(),
     );
     let is_under_replicated =
-        |partition: &PartitionMetrics, _: &LogMetrics| partition.isr < partition.replicas;
+        |partition: &PartitionMetrics, _: &LogMetrics| partition.isr < partition.replicas - partition.adding;
     gauge(
         "underreplicatedpartitions",
         "Led partitions with replicas out of sync.",
@@ -157,6 +157,11 @@ fn write_directories(text: &mut Text, metrics: &NodeMetrics) {
     for directory in &metrics.directories {
         let path = directory.path.to_string_lossy();
         family.add(&[("logDirectory", &path)], u8::from(directory.is_offline));
+    }
+    let mut family =
+        text.gauge("klamm_log_directory_free_bytes", "Free space of a log directory, without its reserve.");
+    for (directory, bytes) in metrics.directories.iter().filter_map(|it| Some((it, it.room_bytes?))) {
+        family.add(&[("logDirectory", &directory.path.to_string_lossy())], bytes);
     }
     let full = metrics.directories.iter().filter(|directory| directory.is_full).count();
     text.number(

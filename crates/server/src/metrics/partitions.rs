@@ -19,7 +19,7 @@ const OF_LOGS: [LogFigure; 4] = [
 
 const OF_LEADERS: [LogFigure; 6] = [
     ("underreplicated", "Whether replicas are out of sync.", |partition, _| {
-        (partition.isr < partition.replicas).into()
+        (partition.isr < partition.replicas - partition.adding).into()
     }),
     ("underminisr", "Whether fewer than min.insync.replicas replicas are in sync.", |partition, log| {
         (partition.isr < min_isr(partition, log)).into()
@@ -156,6 +156,7 @@ pub mod example {
             let is_leader = leader == node_id;
             let high_watermark = if is_leader { 100 } else { 90 };
             PartitionMetrics {
+                adding: 0,
                 partition,
                 leader,
                 replicas: 3,

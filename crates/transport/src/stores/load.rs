@@ -10,7 +10,7 @@ use rustls::sign::CertifiedKey;
 
 use super::contents::Contents;
 use super::fault::StoreFault;
-use super::{identity, jks, pem, pkcs12};
+use super::{SECRET_FILES, identity, jks, pem, pkcs12};
 use crate::x509::certificate::Certificate;
 use crate::x509::der;
 use crate::x509::trust::Trust;
@@ -28,7 +28,13 @@ const SYSTEM_FILES: [&str; 4] = [
 
 /// Loads the keys of a store, which must have at least one.
 pub fn keys(store: &KeyStore) -> Result<Vec<Arc<CertifiedKey>>, StoreFault> {
-    let keys = contents(&store.source)?.keys;
+    let keys = match &store.source {
+        StoreSource::PemFile(folder) if folder.is_dir() => {
+            let [key, chain] = SECRET_FILES.map(|name| read(&folder.join(name)));
+            pem::parse(&[key?, chain?].join(&b'\n'))?.keys
+        }
+        source => contents(source)?.keys,
+    };
     let (is_pem, store_password) = match &store.source {
         StoreSource::BinaryFile { password, .. } => (false, password.as_ref()),
         StoreSource::PemFile(_) | StoreSource::PemText(_) => (true, None),

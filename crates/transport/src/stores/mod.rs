@@ -14,3 +14,6 @@ mod jks;
 pub mod load;
 pub mod pem;
 mod pkcs12;
+
+/// The key and the certificates in a directory with the layout of Kubernetes' TLS Secrets.
+pub const SECRET_FILES: [&str; 2] = ["tls.key", "tls.crt"];

@@ -20,6 +20,36 @@ pub struct BrokerHeartbeatRequest {
     /// The logs of partitions without a leader. Only Klamm's brokers send the field, and Kafka's controller skips it.
     #[kafka(nullable = "0+", default = null, tag = 19276, tagged = "0+")]
     pub klamm_logs: Option<Vec<LogReport>>,
+    /// At most one part of a report, if a controller of Klamm has asked for it.
+    #[kafka(tag = 19277, tagged = "0+")]
+    pub klamm_usage: Vec<UsageReport>,
+}
+
+/// A part of the sizes of a broker's replicas.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct UsageReport {
+    /// The parts of a report are numbered from 0.
+    pub part: i32,
+    pub is_last: bool,
+    pub topics: Vec<TopicUsage>,
+    /// In the last part: the log directories that may get replicas.
+    pub disks: Vec<DiskUsage>,
+    /// In the last part: the number of replicas that balancing has to move between the log directories.
+    pub directory_moves: i32,
+}
+
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct TopicUsage {
+    pub topic_id: Uuid,
+    pub partitions: Vec<i32>,
+    /// The bytes of each of `partitions`.
+    pub sizes: Vec<i64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct DiskUsage {
+    pub total_bytes: i64,
+    pub usable_bytes: i64,
 }
 
 /// The log of a replica, while its partition has no leader.
@@ -49,4 +79,14 @@ pub struct BrokerHeartbeatResponse {
     #[kafka(default = true)]
     pub is_fenced: bool,
     pub should_shut_down: bool,
+    /// Only between nodes of Klamm.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_balance: BalanceRequest,
+}
+
+/// What the controller asks of a broker while it balances the cluster.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct BalanceRequest {
+    pub report_usage: bool,
+    pub even_out_directories: bool,
 }

@@ -9,6 +9,9 @@ pub struct ListPartitionReassignmentsRequest {
     pub timeout_ms: i32,
     #[kafka(nullable = "0+", default = null)]
     pub topics: Option<Vec<ListPartitionReassignmentsTopics>>,
+    /// Asks for the status of balancing. Kafka skips the field.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_balance: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -25,6 +28,43 @@ pub struct ListPartitionReassignmentsResponse {
     #[kafka(nullable = "0+")]
     pub error_message: Option<String>,
     pub topics: Vec<OngoingTopicReassignment>,
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_balance: BalanceStatus,
+}
+
+/// What the active controller does to balance the cluster.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct BalanceStatus {
+    /// False for Kafka's controller, which does not send the field.
+    pub is_supported: bool,
+    /// The values of `klamm.balance.*` in the controller, with the stored state.
+    pub settings: Vec<BalanceSetting>,
+    /// Whether the last run was cancelled.
+    pub was_cancelled: bool,
+    /// The brokers that are being decommissioned.
+    pub leaving: Vec<LeavingBroker>,
+    /// Number of moves that have not started, and the bytes that they copy.
+    pub queued_moves: i64,
+    pub queued_bytes: i64,
+    /// Why no move starts.
+    #[kafka(nullable = "0+", default = null)]
+    pub waiting: Option<String>,
+    pub obstacle_count: i64,
+    /// The first things that cannot move, with their reasons.
+    pub obstacles: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct LeavingBroker {
+    pub broker_id: i32,
+    /// Number of partitions that name it.
+    pub replicas: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct BalanceSetting {
+    pub name: String,
+    pub value: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

@@ -26,6 +26,7 @@ pub enum Need {
     /// The program `ip`, which configures network namespaces.
     Iproute,
     Valgrind,
+    Fakeroot,
     /// The release build of this checkout.
     Klamm,
 }
@@ -71,6 +72,7 @@ impl Need {
             Need::Mkfs => "mkfs.ext4 or mkfs.xfs",
             Need::Iproute => "ip of iproute2",
             Need::Valgrind => "Valgrind",
+            Need::Fakeroot => "fakeroot",
             Need::Klamm => "the release build of klamm",
         }
     }
@@ -95,6 +97,7 @@ impl Need {
             Need::Mkfs => ["/sbin/mkfs.ext4", "/sbin/mkfs.xfs"].iter().all(|mkfs| run(mkfs, &["-V"])),
             Need::Iproute => ["ip", "/sbin/ip"].iter().any(|ip| run(ip, &["-V"])),
             Need::Valgrind => run("valgrind", &["--version"]),
+            Need::Fakeroot => run("fakeroot", &["--version"]),
             Need::Klamm => crate::repo::Repo::open().klamm_binary("release").is_file(),
         }
     }
@@ -117,6 +120,7 @@ impl Need {
             Need::Mkfs => debian(&["e2fsprogs", "xfsprogs"]),
             Need::Iproute => debian(&["iproute2"]),
             Need::Valgrind => debian(&["valgrind"]),
+            Need::Fakeroot => debian(&["fakeroot"]),
             Need::Klamm => None,
         }
     }

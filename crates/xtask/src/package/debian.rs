@@ -6,6 +6,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+const NEEDRESTART: &str = "etc/needrestart/conf.d/klamm.conf";
 const CONFIGURATION: &str = "etc/klamm/server.properties";
 /// The log directory of the sample configuration, and that of the service.
 const LOG_DIRS: [&str; 2] = ["log.dirs=/tmp/kraft-combined-logs", "log.dirs=/var/lib/klamm"];
@@ -21,6 +22,11 @@ pub fn write(repo: &Repo, tree: &Path, out: &Path) -> io::Result<PathBuf> {
     assert!(sample.contains(LOG_DIRS[0]), "the sample configuration names its log directory");
 
     copy(&repo.root.join("packaging/klamm.service"), &content.join("usr/lib/systemd/system/klamm.service"))?;
+    copy(
+        &repo.root.join("packaging/debian/mounts"),
+        &content.join("usr/lib/systemd/system-generators/klamm-mounts"),
+    )?;
+    copy(&repo.root.join("packaging/debian/needrestart.conf"), &content.join(NEEDRESTART))?;
     fs::create_dir_all(content.join("etc/klamm"))?;
     fs::write(content.join(CONFIGURATION), sample.replace(LOG_DIRS[0], LOG_DIRS[1]))?;
     std::os::unix::fs::symlink("/opt/klamm/bin/klamm", content.join("usr/bin/klamm"))?;
@@ -30,7 +36,7 @@ pub fn write(repo: &Repo, tree: &Path, out: &Path) -> io::Result<PathBuf> {
     for script in ["postinst", "prerm"] {
         copy(&repo.root.join("packaging/debian").join(script), &control.join(script))?;
     }
-    fs::write(control.join("conffiles"), format!("/{CONFIGURATION}\n"))?;
+    fs::write(control.join("conffiles"), format!("/{CONFIGURATION}\n/{NEEDRESTART}\n"))?;
     fs::write(control.join("control"), description(&program))?;
 
     let architecture = architecture();

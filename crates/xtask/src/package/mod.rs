@@ -2,7 +2,7 @@
 //!
 //! Both contain the same directory `klamm` with the layout of Kafka's archive; the Debian package installs it as
 //! `/opt/klamm`, with `share` as `/usr/share`, and adds the service.
-//! `packaging/container/Containerfile` builds an image from the archive.
+//! `packaging/container` builds an image from the archive.
 
 mod debian;
 
@@ -16,13 +16,18 @@ use std::process::Command;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Files of the repository that are copied into the directory, and their places there.
-const FILES: [(&str, &str); 5] = [
+const FILES: [(&str, &str); 6] = [
     ("LICENSE", "LICENSE"),
     ("packaging/README.md", "README.md"),
     ("packaging/klamm.service", "klamm.service"),
+    ("packaging/container/health", "container/health"),
     ("packaging/container/install", "container/install"),
     ("packaging/container/run", "container/run"),
 ];
+
+/// The manual, and the files that it refers to. They keep their places below `share/doc/klamm`.
+const MANUAL: [&str; 6] =
+    ["README.md", "ARCHITECTURE.md", "LICENSE", "docs", "packaging/compose", "packaging/helm"];
 
 /// Shells, with the folder and the name of their script.
 const COMPLETIONS: [(&str, &str, &str); 3] = [
@@ -65,6 +70,9 @@ fn lay_out(repo: &Repo, binary: &Path, tree: &Path) -> io::Result<()> {
     for (file, place) in FILES {
         copy(&repo.root.join(file), &tree.join(place))?;
     }
+    MANUAL
+        .iter()
+        .try_for_each(|path| copy(&repo.root.join(path), &tree.join("share/doc/klamm").join(path)))?;
     write_manual(&klamm, &tree.join("share"))?;
     // From its place in `bin`, the program makes relative links.
     execute(Command::new(&klamm).arg("install-links").arg(tree).stdout(io::stderr()))
@@ -80,7 +88,12 @@ fn write_manual(klamm: &Path, share: &Path) -> io::Result<()> {
     execute(Command::new(klamm).arg("man").arg(share.join("man/man1")).stdout(io::stderr()))
 }
 
+/// Copies a file, or a directory with its content.
 fn copy(file: &Path, to: &Path) -> io::Result<()> {
+    if file.is_dir() {
+        return fs::read_dir(file)?
+            .try_for_each(|entry| entry.and_then(|it| copy(&it.path(), &to.join(it.file_name()))));
+    }
     let named = |error| io::Error::other(format!("{}: {error}", file.display()));
     fs::create_dir_all(to.parent().expect("a file is in a directory"))?;
     fs::copy(file, to).map(drop).map_err(named)

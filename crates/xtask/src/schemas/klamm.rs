@@ -3,7 +3,7 @@
 use super::definition::{Default, Definition, Field};
 use klamm_base::codec::{FieldDefault, FieldSchema, Kind, Listener, MessageSchema, MessageType, Type};
 
-/// The tag of the fields that only Klamm has.
+/// The first tag of the fields that only Klamm has.
 const OWN_TAG: u32 = 19276;
 
 /// Every message of every crate, sorted by name.
@@ -39,7 +39,7 @@ fn definition(schema: &MessageSchema) -> Definition {
         flexible: schema.flexible,
         listeners,
         latest_version_unstable: schema.latest_version_unstable,
-        fields: schema.body.fields.iter().filter(|it| it.tag != Some(OWN_TAG)).map(field).collect(),
+        fields: schema.body.fields.iter().filter(|it| it.tag < Some(OWN_TAG)).map(field).collect(),
     }
 }
 

@@ -31,8 +31,13 @@ const CRATES: &[Entry] = &[
     pure("security", &["base", "java", "config"]),
     pure("raft", &["base", "wire-derive"]),
     pure("replica", &["base"]),
+    // The controller and the command line run the same planner (ADR 0016).
+    pure("balance", &["base", "config"]),
     // The metadata log and its snapshots are batches that hold the quorum's control records too (ADR 0002).
-    pure("metadata", &["base", "java", "wire-derive", "wire", "records", "config", "security", "raft"]),
+    pure(
+        "metadata",
+        &["base", "java", "wire-derive", "wire", "records", "config", "security", "raft", "balance"],
+    ),
     pure("coordinator", &["base", "java", "wire-derive", "wire", "config"]),
     pure("log", &["base", "java", "records"]),
     pure(
@@ -46,6 +51,7 @@ const CRATES: &[Entry] = &[
             "security",
             "raft",
             "replica",
+            "balance",
             "metadata",
             "coordinator",
             "log",
@@ -70,7 +76,7 @@ const CRATES: &[Entry] = &[
     // The console and the command line use a cluster only as clients, through the same operations (ADR 0010).
     with_io(
         "operations",
-        &["base", "java", "wire", "records", "config", "security", "schema", "client-core"],
+        &["base", "java", "wire", "records", "config", "security", "schema", "balance", "client-core"],
     ),
     with_io(
         "record-operations",

@@ -34,9 +34,9 @@ impl List {
     }
 }
 
-fn show(page: &mut Page, list: &ReassignmentList) {
-    let is_stalled = list.items.iter().any(|item| !item.waiting_for.is_empty());
-    page.table(&list.items)
+pub fn running_table(page: &mut Page, items: &[RunningMove]) {
+    let is_stalled = items.iter().any(|item| !item.waiting_for.is_empty());
+    page.table(items)
         .column("TOPIC", |item| &item.change.topic)
         .column("PARTITION", |item| item.change.partition)
         .column("FROM", |item| &item.change.from)
@@ -44,6 +44,10 @@ fn show(page: &mut Page, list: &ReassignmentList) {
         .column("COPIED", |item| item.copied_bytes.map(bytes))
         .column("TOTAL", |item| item.total_bytes.map(bytes))
         .column_if(is_stalled, "BROKERS-DOWN", |item| Cell::list(&item.waiting_for).tone(Tone::Bad));
+}
+
+fn show(page: &mut Page, list: &ReassignmentList) {
+    running_table(page, &list.items);
     if list.items.is_empty() {
         page.note("no reassignments found");
     }

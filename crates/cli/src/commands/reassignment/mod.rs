@@ -1,7 +1,7 @@
 //! `klamm reassignment`
 
-mod list;
-mod start;
+pub mod list;
+pub mod start;
 
 use std::num::NonZeroU64;
 

@@ -17,7 +17,7 @@ const PARTITION = { title: 'Partition', cell: (/** @type {{ topic: string, parti
 /** @param {string} text */
 const words = (text) => text.split(/[\s,]+/).filter(Boolean);
 /** @param {number | null} megabytes */
-const inBytes = (megabytes) => megabytes && Math.round(megabytes * 1e6);
+export const inBytes = (megabytes) => megabytes && Math.round(megabytes * 1e6);
 
 /** @param {boolean} required */
 function throttleField(required) {
@@ -46,7 +46,7 @@ const STARTS = {
 };
 
 /** @param {Broker} broker */
-function brokerLabel({ id, rack, alive }) {
+export function brokerLabel({ id, rack, alive }) {
   return `${id}${rack === null ? '' : ` (rack ${plainName(rack)})`}${alive ? '' : ' (down)'}`;
 }
 

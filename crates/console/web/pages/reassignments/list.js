@@ -7,6 +7,7 @@ import { remoteList } from '../../kit/list.js';
 import { changeButton, meter, nameLink, pageHeader, stat, stats } from '../../kit/parts.js';
 import { empty, missingNotice, notice, toast } from '../../kit/states.js';
 import { path } from '../../kit/url.js';
+import { balancing } from './balance.js';
 import { cancel, electLeaders, reassign, removeThrottle, setThrottle } from './dialogs.js';
 
 /** @import { Column } from '../../kit/table.js' */
@@ -57,6 +58,7 @@ export default function reassignments() {
   const actions = [changeButton('Elect preferred leaders', () => electLeaders()), changeButton('Reassign', start, { kind: 'primary', icon: 'move' })];
   return [
     pageHeader({ title: 'Reassignments', actions }),
+    balancing(),
     remoteList({
       label: 'Reassignments', columns: COLUMNS, key: (move) => `${move.topic} ${move.partition}`, sort: 'topic', every: 2000, above: summary,
       load: (query, signal) => api.get('/reassignments', query, signal),

@@ -99,7 +99,7 @@ fn check_room(view: &View<'_>, more_bytes: usize) -> Result<(), ApiError> {
     Err(ApiError::new(ErrorCode::PolicyViolation, message))
 }
 
-fn record(resource: &ConfigResource, name: &str, value: Option<String>) -> VersionedRecord {
+pub(super) fn record(resource: &ConfigResource, name: &str, value: Option<String>) -> VersionedRecord {
     let record = ConfigRecord {
         resource_type: resource.resource_type.id(),
         resource_name: resource.name.clone(),

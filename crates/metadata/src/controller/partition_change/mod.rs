@@ -14,13 +14,13 @@
 //! Unlike in Kafka, a broker that is no longer a replica is neither in the ELR nor the last known leader.
 
 mod best_replica;
+mod reassignment;
 
 use klamm_base::Uuid;
 use klamm_base::sorting::sort;
 
 use self::best_replica::Candidates;
 use super::log_reports::Report;
-use super::reassignment;
 use crate::RecordOptions;
 use crate::image::{LeaderRecoveryState, NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration};
 use crate::record::VersionedRecord;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use klamm_config::ConfigFault;
 use klamm_log::{LogFault, SnapshotId};
-use klamm_metadata::{DeadBroker, NotApplied, UncleanElection};
+use klamm_metadata::{BalanceEvent, DeadBroker, NotApplied, UncleanElection};
 use klamm_raft::ReplicaKey;
 use klamm_wire::ApiKey;
 
@@ -26,6 +26,8 @@ pub enum MetadataEvent {
     BrokerDead(DeadBroker),
     /// This node's controller has fenced a broker that sends no heartbeats.
     SessionExpired { broker_id: i32 },
+    /// This node's controller balances the cluster.
+    Balance(BalanceEvent),
     /// `controller.quorum.voters` does not contain the active controller.
     ControllerNotAmongVoters { controller: i32, voters: Vec<i32> },
     /// This controller is not among the voters of the quorum.
@@ -47,6 +49,7 @@ impl MetadataEvent {
         match self {
             MetadataEvent::SnapshotFailed { .. } | MetadataEvent::SettingLeftOut { .. } => Severity::Error,
             MetadataEvent::UncleanElections(_)
+            | MetadataEvent::Balance(BalanceEvent::Blocked(_))
             | MetadataEvent::ControllerNotAmongVoters { .. }
             | MetadataEvent::WithoutVote { .. }
             | MetadataEvent::WithoutVoters { .. }
@@ -55,6 +58,7 @@ impl MetadataEvent {
             | MetadataEvent::NotApplied(_) => Severity::Warn,
             MetadataEvent::SnapshotWritten { .. }
             | MetadataEvent::MetadataCleaned { .. }
+            | MetadataEvent::Balance(_)
             | MetadataEvent::BrokerDead(_)
             | MetadataEvent::SessionExpired { .. } => Severity::Info,
         }
@@ -75,9 +79,9 @@ impl MetadataEvent {
             | MetadataEvent::WithoutVoters { .. }
             | MetadataEvent::ControllerLost { .. } => "org.apache.kafka.raft.KafkaRaftClient",
             MetadataEvent::UncleanElections(_) => "org.apache.kafka.controller.PartitionChangeBuilder",
-            MetadataEvent::BrokerDead(_) | MetadataEvent::SessionExpired { .. } => {
-                "org.apache.kafka.controller.ReplicationControlManager"
-            }
+            MetadataEvent::Balance(_)
+            | MetadataEvent::BrokerDead(_)
+            | MetadataEvent::SessionExpired { .. } => "org.apache.kafka.controller.ReplicationControlManager",
             MetadataEvent::SettingLeftOut { .. } => "kafka.server.DynamicBrokerConfig",
         }
     }
@@ -142,6 +146,7 @@ impl fmt::Display for MetadataEvent {
                     "{request} of this node has failed: {why}; see the log of the node that has received it"
                 )
             }
+            MetadataEvent::Balance(event) => event.fmt(f),
             MetadataEvent::NotApplied(found) => write!(f, "{found}; {}", found.advice()),
             MetadataEvent::SettingLeftOut { fault } => write!(f, "ignored a stored setting: {fault}"),
         }

@@ -111,6 +111,7 @@ pub fn heartbeat(
             ),
             RequestedState::Fenced | RequestedState::ShutDown => Vec::new(),
         }),
+        klamm_usage: Vec::from_iter(broker.replicas.balancer.next_part()),
     }
 }
 

@@ -12,15 +12,16 @@
 //! in which they were made.
 //!
 //! * [`deferred`] – responses that wait for the commit; [`requests`] – requests of brokers
-//! * [`watch`] – finds brokers whose process has ended
+//! * [`watch`] – finds brokers whose process has ended; [`balancing`] – runs its turns
 
+mod balancing;
 mod deferred;
 pub mod requests;
 mod watch;
 
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 
 use klamm_base::owned::Mutex;
@@ -49,6 +50,8 @@ pub struct QuorumController {
     events: Arc<EventLog>,
     unclean_elections: AtomicU64,
     elections_from_elr: AtomicU64,
+    /// A turn of balancing waits for the storage thread, or runs there.
+    is_balance_due: AtomicBool,
     active: Mutex<Option<Active>>,
     pub watch: SharedWatch,
 }
@@ -112,6 +115,7 @@ impl QuorumController {
             events,
             unclean_elections: AtomicU64::new(0),
             elections_from_elr: AtomicU64::new(0),
+            is_balance_due: AtomicBool::new(false),
             active: Mutex::new(None),
         }
     }
@@ -225,6 +229,9 @@ impl QuorumController {
                 self.events.add(MetadataEvent::SessionExpired { broker_id });
             }
         }
+        if active.controller.next_balance_turn() <= now.mono {
+            self.is_balance_due.store(true, Ordering::Release);
+        }
         if active.next_token_check <= now.mono {
             let removal = active.controller.remove_expired_delegation_tokens(now.wall_ms);
             active.next_token_check =
@@ -237,7 +244,11 @@ impl QuorumController {
     }
 
     pub fn next_deadline(&self) -> Mono {
-        let next = |active: &Active| active.controller.next_deadline().min(active.next_token_check);
+        let next = |active: &Active| {
+            let balance =
+                if self.has_balance_work() { Mono::NEVER } else { active.controller.next_balance_turn() };
+            active.controller.next_deadline().min(active.next_token_check).min(balance)
+        };
         self.active.lock().as_ref().map_or(Mono::NEVER, next)
     }
 

@@ -3,8 +3,9 @@
 //! * `space` – whether it is full; `stall_detector` – whether it is slow or stalled
 //! * [`checkpoints`] – its offset files; [`deletion_queue`] – removes deleted files
 //! * [`placement`] – in which directory a new log is created; [`planned`] – replicas that do not exist yet
-//! * [`moves`] – replicas that move between log directories; [`moving`] – copies one
+//! * [`moves`] – replicas that move between log directories; [`moving`] – copies one; [`balancer`] – chooses some
 
+pub mod balancer;
 pub mod checkpoints;
 pub mod deletion_queue;
 pub mod moves;

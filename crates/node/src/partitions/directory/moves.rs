@@ -9,7 +9,7 @@
 //! name and its records; the next start takes the one in the directory that the metadata names.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
 use klamm_base::owned::Mutex;
 use klamm_base::{Mono, SortedMap, TopicIdPartition};
@@ -38,6 +38,8 @@ pub struct Moves {
     /// While a copy takes the place of a log: the requests that wait for that.
     swap: Mutex<Option<Vec<Arc<Gather>>>>,
     pub(crate) throttle: Mutex<Throttle>,
+    /// Bytes per second that balancing allows while it moves replicas.
+    limit: AtomicI64,
     /// The partition of the last step: the next one is that of another.
     last: Mutex<Option<TopicIdPartition>>,
     /// When the next step is allowed, in microseconds.
@@ -53,6 +55,7 @@ impl Default for Moves {
             left: Mutex::default(),
             swap: Mutex::default(),
             throttle: Mutex::default(),
+            limit: AtomicI64::new(i64::MAX),
             last: Mutex::default(),
             next_due: AtomicU64::new(Mono::NEVER.0),
             has_work: AtomicBool::new(false),
@@ -135,10 +138,22 @@ impl Moves {
 
     /// `replica.alter.log.dirs.io.max.bytes.per.second` may have changed.
     pub fn set_rate(&self, rate: i64, now: Mono) {
-        self.throttle.lock().set_rate(rate, now);
+        self.throttle.lock().set_rate(self.rate(rate), now);
         if self.next_due() < Mono::NEVER {
             self.again_at(now);
         }
+    }
+
+    /// Limits all moves to `limit` bytes per second, besides `rate`, the value of Kafka's setting.
+    pub fn set_limit(&self, limit: i64, rate: i64, now: Mono) {
+        if self.limit.swap(limit, Ordering::Relaxed) != limit {
+            self.set_rate(rate, now);
+        }
+    }
+
+    /// The rate in effect with this value of Kafka's setting.
+    pub fn rate(&self, setting: i64) -> i64 {
+        setting.min(self.limit.load(Ordering::Relaxed))
     }
 
     /// The next step is due then.

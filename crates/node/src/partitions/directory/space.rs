@@ -99,6 +99,11 @@ impl Space {
         self.usable.load(Relaxed)
     }
 
+    /// Free space above the reserve, if the file system tells it.
+    pub fn room(&self) -> Option<i64> {
+        (self.usable() < UNKNOWN / 2).then(|| (self.usable() - self.reserve()).max(0))
+    }
+
     pub fn reserve(&self) -> i64 {
         self.reserve.load(Relaxed)
     }

@@ -81,6 +81,7 @@ fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Rep
     for found in not_applied(image, settings) {
         report.add(Section::Data, &found, Some(&found.advice()));
     }
+    examine_batch_sizes(settings, image, report);
     let (cluster, own) = (image.configs.cluster(), image.configs.broker(settings.identity.node_id));
     refused_stored(own).into_iter().for_each(|line| report.add(Section::Refused, &line, None));
     let stored = settings.findings_of_dynamic(cluster, own);
@@ -91,6 +92,25 @@ fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Rep
     }
     let names: Vec<String> = stored.without_effect.iter().map(|name| format!("{name} (stored)")).collect();
     report.names(Section::WithoutEffect, &names);
+}
+
+/// Little memory lowers the size of requests below that of batches which a topic allows.
+fn examine_batch_sizes(settings: &Settings, image: &MetadataImage, report: &mut Report) {
+    const LIMIT: &str = "socket.request.max.bytes";
+    let (stored, _) =
+        settings.with_dynamic(image.configs.cluster(), image.configs.broker(settings.identity.node_id));
+    let limit = settings.sockets.all_listeners.request_max_bytes;
+    let sizes = image
+        .topics
+        .iter()
+        .map(|topic| (stored.topic_config(image.configs.topic(&topic.name)).max_message_bytes, &topic.name));
+    if let Some((bytes, topic)) =
+        sizes.max().filter(|(bytes, _)| *bytes > limit && settings.is_lowered(LIMIT))
+    {
+        let what =
+            format!("topic {topic} allows batches of {bytes} bytes, but with this memory {LIMIT} is {limit}");
+        report.add(Section::Data, &what, Some(&format!("set {LIMIT}, or give the node more memory")));
+    }
 }
 
 fn examine_version(image: &MetadataImage, report: &mut Report) {

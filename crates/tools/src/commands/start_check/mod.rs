@@ -14,6 +14,7 @@ mod data;
 mod groups;
 mod metadata;
 mod report;
+mod reporters;
 mod segments;
 
 use std::collections::BTreeMap;
@@ -37,6 +38,8 @@ pub struct Configuration<'a> {
     pub formats: Option<crate::commands::storage::fresh::FirstStart<'a>>,
     /// Reads key stores and logins as a start does, and returns why they cannot be used.
     pub check_security: &'a dyn Fn(&Settings) -> Vec<String>,
+    /// The bytes that the process may use.
+    pub memory: Option<u64>,
 }
 
 /// Prints the report and returns the exit code.
@@ -61,15 +64,25 @@ pub fn run(configuration: &Configuration<'_>, env: &mut Environment<'_>) -> io::
         {
             report.note(format!("Warning: {line}."));
         }
+        if let Some((is_warning, text)) = settings.with_memory(configuration.memory).memory_note() {
+            report.note(format!("{}: {text}.", if is_warning { "Warning" } else { "Note" }));
+        }
     }
 
     let file = configuration.properties;
     // Accepts what only Kafka supports, because the directories are of interest then too.
     match Settings::for_tool(file) {
-        Ok(settings) => data::examine(&settings, configuration.formats, &mut report, env),
+        Ok(settings) => data::examine(
+            &settings.with_memory(configuration.memory),
+            configuration.formats,
+            &mut report,
+            env,
+        ),
         Err(_) => report.note("The data directories are examined when the settings are valid."),
     }
-    report.names(Section::WithoutEffect, &findings.without_effect);
+    let reporters = reporters::examine(file, &mut report);
+    let harmless = findings.without_effect.iter().filter(|name| !reporters.contains(&name.as_str()));
+    report.names(Section::WithoutEffect, &Vec::from_iter(harmless.cloned()));
     let unknown: Vec<String> = findings.unknown.iter().map(|name| with_suggestion(name)).collect();
     report.names(Section::Unknown, &unknown);
     let has_http = file.get("klamm.http.listener").is_some_and(|listener| !listener.trim().is_empty());

@@ -13,16 +13,18 @@ pub enum Section {
     Unreadable,
     Data,
     Environment,
+    Reporters,
     WithoutEffect,
     Unknown,
 }
 
 impl Section {
-    const ALL: [Section; 6] = [
+    const ALL: [Section; 7] = [
         Section::Refused,
         Section::Unreadable,
         Section::Data,
         Section::Environment,
+        Section::Reporters,
         Section::WithoutEffect,
         Section::Unknown,
     ];
@@ -33,6 +35,7 @@ impl Section {
             Section::Unreadable => "Could not be read:",
             Section::Data => "In the data directories, and no longer works:",
             Section::Environment => "In the environment, and ignored:",
+            Section::Reporters => "Metrics reporters, which are Java classes and stop working:",
             Section::WithoutEffect => "Settings without effect, which can stay:",
             Section::Unknown => "Unknown settings, which are ignored as by Kafka:",
         }
@@ -104,7 +107,8 @@ impl Report {
     }
 
     fn result(&self) -> (u8, String) {
-        let losses = self.count(Section::Data) + self.count(Section::Environment);
+        let losses =
+            self.count(Section::Data) + self.count(Section::Environment) + self.count(Section::Reporters);
         match (self.count(Section::Refused), self.count(Section::Unreadable), losses) {
             (0, 0, 0) => (0, "ready for Klamm".to_owned()),
             (0, 0, 1) => (3, "Klamm starts, but one thing no longer works".to_owned()),

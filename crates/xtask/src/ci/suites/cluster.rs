@@ -29,6 +29,19 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "cluster/mixed", arguments: &[], variables: &[] },
     },
     Step {
+        name: "balance",
+        meaning: "brokers are added and removed under load and failures, also with nodes of Kafka",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 150,
+        covers: &[
+            "crates/balance",
+            "crates/metadata/src/controller/balancing",
+            "crates/operations/src/balance",
+            "crates/cli/src/commands/balance",
+        ],
+        run: Run::Suite { folder: "cluster/balance", arguments: &[], variables: &[] },
+    },
+    Step {
         name: "quorum",
         meaning: "controllers of Klamm and Kafka elect each other and lose no change",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],

@@ -18,6 +18,27 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "operations/metrics", arguments: &[], variables: &[] },
     },
     Step {
+        name: "monitoring",
+        meaning: "alerts fire for their causes, and the metrics of rules and dashboard exist",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 40,
+        covers: &["packaging/helm/klamm/monitoring", "crates/server/src/metrics"],
+        run: Run::Suite { folder: "operations/monitoring", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "deployment",
+        meaning: "the image, the compose files, the guide and the Helm chart work, and lose no record",
+        needs: &[Need::Python, Need::Iproute, Need::Fakeroot, Need::Klamm],
+        seconds: 360,
+        covers: &[
+            "packaging",
+            "docs/operations/production.md",
+            "crates/assembly/src/boot",
+            "crates/assembly/src/http",
+        ],
+        run: Run::Suite { folder: "operations/deployment", arguments: &[], variables: &[] },
+    },
+    Step {
         name: "console",
         meaning: "the web console works in Chromium, also while a node fails",
         needs: &[Need::Node, Need::Chromium, Need::Klamm],

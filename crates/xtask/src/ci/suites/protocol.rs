@@ -67,6 +67,18 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "protocol/hostile", arguments: &["--ci"], variables: &[] },
     },
     Step {
+        name: "hostile-small",
+        meaning: "a node that is given 256 MiB stays below that while others attack",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 97,
+        covers: &["crates/config/src/settings/limits"],
+        run: Run::Suite {
+            folder: "protocol/hostile",
+            arguments: &["--ci", "--override", "klamm.memory.max.bytes=268435456"],
+            variables: &[],
+        },
+    },
+    Step {
         name: "hostile-secure",
         meaning: "a normal client is served while others attack TLS, SASL and ACLs",
         needs: &[Need::Python, Need::Klamm],

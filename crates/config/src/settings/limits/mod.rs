@@ -1,10 +1,14 @@
 //! Limits on memory and state that clients can cause; Kafka does not have them.
 
+mod memory;
+
 use super::values::Values;
 
 /// Maximum sizes in bytes, and maximum numbers. docs/reference/bounds.md tells what happens beyond each.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LimitSettings {
+    /// Memory of the node; `None` until the host has found it.
+    pub memory: Option<u64>,
     /// Memory of one decoded request.
     pub decoded_request: usize,
     /// Memory of all decoded requests.
@@ -40,6 +44,7 @@ impl LimitSettings {
         let int = |name| usize::try_from(values.int(name)).unwrap_or(0);
         let long = |name| u64::try_from(values.long(name)).unwrap_or(0);
         LimitSettings {
+            memory: values.optional_long(memory::MEMORY).map(i64::unsigned_abs),
             decoded_request: int("klamm.max.decoded.request.bytes"),
             decoded_requests: long("klamm.queued.max.decoded.bytes"),
             response: int("klamm.max.response.bytes"),

@@ -1,0 +1,81 @@
+//! Follows the moves that have started: cleans up after them, cancels them, and reports those without progress.
+
+use super::{Executor, Turn};
+use crate::{Cause, Obstacle, Partition, Run, RunningMove};
+
+/// Time after which a move to a broker that is down is cancelled. A restart usually takes less.
+const TARGET_DOWN_MAX_MS: i64 = 60_000;
+/// Time without progress after which a move is reported.
+const STALL_MS: i64 = 300_000;
+
+impl Executor {
+    pub(super) fn follow_running(&mut self, turn: &mut Turn<'_>) {
+        let (cluster, before) = (turn.cluster, std::mem::take(&mut self.progress));
+        let is_cancelled = turn.step.state.run == Some(Run::Cancelled);
+        let mut has_optional = false;
+        for running in std::mem::take(&mut turn.step.state.moves) {
+            // The throttles of a deleted topic are gone with it.
+            let Some(partition) = cluster.partition(&running.partition) else { continue };
+            if !partition.is_moving() {
+                turn.lists.remove(cluster, &running);
+                if partition.replicas == running.to && partition.leader != running.to.first().copied() {
+                    turn.step.elect.push(running.partition);
+                }
+                continue;
+            }
+            // If another tool has replaced the reassignment, only the throttles are left to remove when it ends.
+            if partition.target().eq(running.to.iter().copied()) {
+                let is_optional = !running.from.iter().any(|id| turn.goal.leaving.contains_key(id));
+                has_optional |= is_optional;
+                if (is_cancelled && is_optional) || self.has_lost_target(&running, turn) {
+                    // A cancellation removes the new replicas, also those that are in sync.
+                    let min_isr = cluster.topic(&running.partition.topic).map_or(1, |topic| topic.min_isr);
+                    let kept = running.from.iter().filter(|id| partition.isr.contains(id)).count();
+                    let is_safe = kept >= min_isr.min(partition.isr.len()).max(1);
+                    turn.step.cancel.extend(is_safe.then(|| running.partition.clone()));
+                }
+                self.note_progress(&running, partition, before.get(&running.partition).copied(), turn);
+            }
+            turn.step.state.moves.push(running);
+        }
+        if is_cancelled && !has_optional {
+            turn.step.state.run = None;
+        }
+    }
+
+    fn has_lost_target(&self, running: &RunningMove, turn: &Turn<'_>) -> bool {
+        running.adding().any(|id| {
+            turn.goal.leaving.contains_key(&id)
+                || self.triggers.down_ms(id, turn.now) >= Some(TARGET_DOWN_MAX_MS)
+        })
+    }
+
+    fn note_progress(
+        &mut self,
+        running: &RunningMove,
+        partition: &Partition,
+        before: Option<(i64, klamm_base::Mono)>,
+        turn: &mut Turn<'_>,
+    ) {
+        let lacking = partition.bytes.unwrap_or(0) * partition.adding.len() as i64 - partition.copied_bytes;
+        let (least, since) = before.filter(|(least, _)| *least <= lacking).unwrap_or((lacking, turn.now));
+        self.progress.insert(running.partition.clone(), (least, since));
+        if turn.now.ms_since(since) < STALL_MS {
+            return;
+        }
+        let down = running.adding().find(|id| self.triggers.down_ms(*id, turn.now).is_some());
+        let cause = match (partition.leader, down) {
+            (None, _) => Some(Box::new(Cause::NoLeader)),
+            (_, Some(broker)) => Some(Box::new(Cause::Down { broker })),
+            // Kafka's brokers report no sizes to the controller, so their progress is unknown.
+            _ if partition.bytes.is_none() || running.adding().any(|id| !has_sizes(id, turn)) => return,
+            _ => None,
+        };
+        let partition = Some(running.partition.clone());
+        turn.step.status.obstacles.push(Obstacle { partition, ..Obstacle::general(Cause::Stalled(cause)) });
+    }
+}
+
+fn has_sizes(broker: i32, turn: &Turn<'_>) -> bool {
+    turn.cluster.broker(broker).is_some_and(|broker| !broker.disks.is_empty())
+}

@@ -1,0 +1,7 @@
+//! Plans for chosen clusters, and the executor in a simulated one.
+
+mod build;
+mod directories;
+mod executor;
+mod plans;
+mod world;
