@@ -100,7 +100,7 @@ try_debian() {
   configured "$root/etc/klamm/server.properties" "$root/opt/klamm/bin/klamm" "$work/debian-data"
 }
 
-# Runs the steps of the Containerfile in a directory, with this system's /usr instead of the base image.
+# Runs the steps of the Containerfile in a directory, with this system's /usr instead of the base image and its packages.
 try_container() {
   if ! unshare --mount --pid --fork true 2>/dev/null; then
     echo "left out: no mount namespace here"
@@ -121,7 +121,8 @@ try_container() {
   read -r host broker controller < <(free_ports 3)
   cat >"$work/container.sh" <<END
 mount --rbind /usr '$root/usr' && mount --rbind /dev '$root/dev'
-chroot '$root' $(sed -n 's/^RUN //p' "$file")
+mount -t tmpfs none '$root/usr/local'
+chroot '$root' $(sed -n 's/^RUN //p' "$file" | tail -n 1)
 exec chroot --userspec="\$(sed -n 's/^appuser:[^:]*:\([0-9]*:[0-9]*\):.*/\1/p' '$root/etc/passwd')" '$root' \
   env -i PATH=/usr/bin:/bin $(sed -n 's/^CMD \["\(.*\)"\]/\1/p' "$file") KAFKA_NODE_ID=1 \
   KAFKA_PROCESS_ROLES=broker,controller KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER \

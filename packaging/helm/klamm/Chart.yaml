@@ -1,0 +1,7 @@
+apiVersion: v2
+name: klamm
+description: Klamm, a broker for Apache Kafka clients, with its Schema Registry and web console
+type: application
+version: 0.1.0
+appVersion: 0.1.0
+kubeVersion: ">=1.27.0-0"

@@ -1,0 +1,164 @@
+# Alert rules for Prometheus. The name of the job that scrapes the nodes of a cluster must contain "klamm".
+groups:
+  - name: klamm
+    rules:
+      - alert: KlammNodeDown
+        expr: up{job=~".*klamm.*"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          description: >-
+            Read the node's log; its last line says why it has ended. Start it again, or replace its disk or machine. Stop
+            no other node meanwhile.
+      - alert: KlammClusterDown
+        expr: max by (job) (up{job=~".*klamm.*"}) == 0 or absent(up{job=~".*klamm.*"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node answers"
+          description: >-
+            If clients work, Prometheus does not reach the nodes, and no other alert can fire. Otherwise start all nodes, in
+            any order, and format no disk. The log of a node says what it waits for.
+      - alert: KlammNoActiveController
+        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount{job=~".*klamm.*"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No controller is active"
+          description: >-
+            Clients continue, but no failed leader is replaced and nothing can be changed. Start a majority of the
+            controllers, and check that they reach each other. Do not format their disks.
+      - alert: KlammPartitionsOffline
+        expr: max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount{job=~".*klamm.*"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Partitions have no leader"
+          description: >-
+            They can be neither read nor written. `klamm cluster health` names them and the brokers that have their
+            records; start these. `klamm topic elect-leaders --unclean` gives up the missing records, and is the last
+            resort.
+      - alert: KlammBelowMinIsr
+        expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount{job=~".*klamm.*"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Partitions refuse records with acks=all"
+          description: >-
+            They have fewer in-sync replicas than min.insync.replicas. `klamm cluster health` names the brokers that are
+            down or behind; start them, or free their disks. If a broker will not return, `klamm broker decommission`
+            copies its replicas to others.
+      - alert: KlammUnderReplicated
+        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions{job=~".*klamm.*"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replicas are out of sync"
+          description: >-
+            One more failure may stop producers. `klamm cluster health` names the brokers. If they run, look for a slow
+            disk or network, and for a throttle that was left behind: `klamm reassignment list`.
+      - alert: KlammUncleanElection
+        # After an outage, the first sample may be above 0 already.
+        expr: >-
+          increase(kafka_controller_controllerstats_uncleanleaderelections_total{job=~".*klamm.*"}[15m]) > 0
+          or (kafka_controller_controllerstats_uncleanleaderelections_total{job=~".*klamm.*"} > 0
+          unless kafka_controller_controllerstats_uncleanleaderelections_total{job=~".*klamm.*"} offset 15m)
+        labels: {severity: critical}
+        annotations:
+          summary: "A leader was elected that may lack acknowledged records"
+          description: >-
+            The log of this controller names the partitions. Tell the owners of the topics, whose producers may have to
+            send records again. Keep the files named *.truncated and *.damaged until that is settled.
+      - alert: KlammLogDirectoryOffline
+        expr: kafka_log_logmanager_offlinelogdirectorycount{job=~".*klamm.*"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A log directory of {{ $labels.instance }} has failed"
+          description: >-
+            Other brokers lead its partitions if they have replicas. The node's log names the directory and the error.
+            Repair or replace the disk, and restart the node.
+      - alert: KlammLogDirectoryStalled
+        expr: klamm_log_directories_stalled{job=~".*klamm.*"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A disk of {{ $labels.instance }} does not respond"
+          description: >-
+            Its replicas leave the ISR until it responds again. Look at the kernel's log, and at the limits of a cloud
+            volume. If it stays so, stop the node and replace the disk.
+      - alert: KlammLogDirectoryFull
+        expr: klamm_log_directories_full{job=~".*klamm.*"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A log directory of {{ $labels.instance }} refuses records"
+          description: >-
+            Enlarge the disk, or lower the retention of the largest topics, which `klamm cluster disks BROKER` lists.
+            Producers continue by themselves when there is space. Never delete files in a log directory.
+      - alert: KlammLogDirectoryFillingUp
+        expr: predict_linear(klamm_log_directory_free_bytes{job=~".*klamm.*"}[6h], 24 * 3600) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} will run out of space within a day"
+          description: >-
+            That is the trend of the last six hours, without what retention will delete. If other brokers have room, run
+            `klamm balance start`. Otherwise enlarge the disks, add a broker, or lower the retention.
+      - alert: KlammDamagedSegment
+        expr: increase(klamm_log_scrub_errors_total{job=~".*klamm.*"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged records"
+          description: >-
+            The broker copies the partition again if other replicas are in sync; its log names the segment and says so.
+            Check the disk and the memory of the machine, and delete the directory named *-stray afterwards.
+      - alert: KlammMetadataBehind
+        expr: kafka_server_broker_metadata_metrics_last_applied_record_lag_ms{job=~".*klamm.*"} > 60000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The metadata of {{ $labels.instance }} is out of date"
+          description: >-
+            The broker may tell clients wrong leaders. Its log says why it does not reach the active controller. If all
+            brokers are behind, see whether a controller is active; if only one, check its clock too.
+      - alert: KlammHangingTransaction
+        expr: kafka_server_replicamanager_partitionswithlatetransactionscount{job=~".*klamm.*"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction on {{ $labels.instance }} is open for longer than its timeout"
+          description: >-
+            Consumers with read_committed stop at it, and compaction does too. `klamm transaction hanging` finds it, and
+            prints the command that aborts it.
+      - alert: KlammOutOfRequestMemory
+        expr: increase(klamm_connections_closed_for_memory_total{job=~".*klamm.*"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} closes connections for lack of memory"
+          description: >-
+            The node's log names the clients, which send or read too slowly. If they are ordinary clients, give the node
+            more memory, or raise queued.max.request.bytes and klamm.queued.max.response.bytes.
+      - alert: KlammFileDescriptors
+        expr: process_open_fds{job=~".*klamm.*"} / process_max_fds{job=~".*klamm.*"} > 0.7
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses most of its file descriptors"
+          description: >-
+            New clients will soon have to wait. Look for a client that does not close its connections, or raise the limit
+            of open files, with systemd LimitNOFILE, and restart the node.
+      - alert: KlammGroupNotConsuming
+        # The marker of a transaction leaves a lag of 1.
+        expr: >-
+          max by (job, consumergroup, topic) (kafka_consumergroup_lag{job=~".*klamm.*"}) > 1
+          and sum by (job, consumergroup, topic) (changes(kafka_consumergroup_current_offset_sum{job=~".*klamm.*"}[15m])) == 0
+          and on (job, consumergroup) kafka_consumergroup_members{job=~".*klamm.*"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.consumergroup }} has members, but commits nothing for {{ $labels.topic }}"
+          description: >-
+            Records wait, so the consumers hang, fail at one record, or keep rebalancing. `klamm group describe` shows the
+            members and the lag of each partition; continue with their logs.

@@ -1,0 +1,94 @@
+{{/* Refuses values that values.schema.json cannot judge, so that no pod starts with them. */}}
+{{- $values := .Values }}
+{{- $name := include "klamm.name" . }}
+{{- if or (gt (len $name) 41) (not (regexMatch "^[a-z][-a-z0-9]*$" $name)) }}
+{{- fail (printf "the names of pods and Services begin with %s, which must begin with a letter, have no dots and at most 41 characters; choose another name for the release" $name) }}
+{{- end }}
+{{- if and (not $values.controllers.separate) (lt (int $values.brokers.replicas) (int $values.controllers.replicas)) }}
+{{- fail "brokers.replicas is below controllers.replicas, and the controllers are brokers; for a small cluster set controllers.replicas=1" }}
+{{- end }}
+{{- if and $values.auth.users (not $values.auth.secretName) }}
+{{- fail "auth.users needs auth.secretName" }}
+{{- end }}
+{{- if and $values.racks.enabled (not $values.racks.labelIsOnPods) (or (ne $values.racks.label "topology.kubernetes.io/zone") (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version)) }}
+{{- fail "racks: a pod reads the label from itself, and Kubernetes copies only topology.kubernetes.io/zone there, from 1.35 on; if something else does it, set racks.labelIsOnPods=true" }}
+{{- end }}
+
+{{- with $values.external }}
+{{- if .type }}
+{{- if or (not .host) (and (eq .type "LoadBalancer") (not (contains "{id}" .host))) }}
+{{- fail "external.host must name the brokers for clients outside, with a LoadBalancer each one by {id}, such as kafka-{id}.example.com" }}
+{{- end }}
+{{- if and (ne (include "klamm.protocol" $) "SASL_SSL") (not .allowInsecure) }}
+{{- fail "external.type needs tls.secretName and auth.secretName, or external.allowInsecure=true" }}
+{{- end }}
+{{- else if .host }}
+{{- fail "external.host needs external.type" }}
+{{- end }}
+{{- end }}
+
+{{- $known := .Files.Get "settings.yaml" | fromYaml }}
+{{- $own := concat (include "klamm.ownSettings" (dict "root" . "role" "broker") | fromYaml | keys) (list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "broker.rack" "log.dir" "authorizer.class.name" "security.inter.broker.protocol" "metadata.log.dir" "controller.quorum.voters" "controller.quorum.auto.join.enable" "klamm.console.listener" "klamm.schema.registry.listeners") }}
+{{- $patterns := dict "BOOLEAN" "^(?i:true|false)$" "SHORT" "^-?[0-9]{1,5}$" "INT" "^-?[0-9]{1,10}$" "LONG" "^-?[0-9]{1,19}$" "DOUBLE" "^-?[0-9.]+([eE][-+]?[0-9]+)?$" }}
+{{- $largest := dict "SHORT" 32767.0 "INT" 2147483647.0 }}
+{{- range $setting, $value := $values.config }}
+{{- $text := include "klamm.text" $value | trim }}
+{{- $rule := get $known $setting | default dict }}
+{{- $wrong := printf "config: %s cannot be %q" $setting $text }}
+{{- $max := hasKey $rule "max" | ternary $rule.max (get $largest (toString $rule.kind)) }}
+{{- if has $setting $own }}
+{{- fail (printf "config: the chart sets %s; change the value that it follows from" $setting) }}
+{{- else if not $rule }}
+{{- if not (regexMatch "^(listener\\.name\\.|config\\.providers\\.|confluent\\.|allow\\.everyone\\.if\\.no\\.acl\\.found$)" $setting) }}
+{{- fail (printf "config: %s is not a setting of a node" $setting) }}
+{{- end }}
+{{- else if and $rule.refused (ne $text $rule.default) }}
+{{- fail (printf "%s: %s" $wrong $rule.refused) }}
+{{- else if not (regexMatch (get $patterns $rule.kind) $text) }}
+{{- fail (printf "%s: its type is %s" $wrong $rule.kind) }}
+{{- else if and (hasKey $rule "min") (lt (float64 $text) (float64 $rule.min)) }}
+{{- fail (printf "%s: its minimum is %s" $wrong (include "klamm.text" $rule.min)) }}
+{{- else if and $max (gt (float64 $text) (float64 $max)) }}
+{{- fail (printf "%s: its maximum is %s" $wrong (include "klamm.text" $max)) }}
+{{- else if and $rule.oneOf (not (has $text ($rule.oneOf | default list))) }}
+{{- fail (printf "%s: it is one of %s" $wrong (join ", " $rule.oneOf)) }}
+{{- else if $rule.listOf }}
+{{- range splitList "," $text | compact }}
+{{- if not (has (trim .) $rule.listOf) }}
+{{- fail (printf "%s: it is a list of %s" $wrong (join ", " $rule.listOf)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- $settings := include "klamm.chosenSettings" . | fromJson }}
+{{- range $setting, $value := $settings }}
+{{- if and (regexMatch "^(default|offsets\\.topic|transaction\\.state\\.log)\\.replication\\.factor$" $setting) (gt (int $value) (int $values.brokers.replicas)) }}
+{{- fail (printf "config: %s is %s, above brokers.replicas" $setting $value) }}
+{{- end }}
+{{- end }}
+{{- if gt (get $settings "min.insync.replicas" | int) (get $settings "default.replication.factor" | int) }}
+{{- fail "config: min.insync.replicas is above default.replication.factor" }}
+{{- end }}
+
+{{- /* These need a connection to Kubernetes; `helm template` finds nothing. */}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $before := dig "metadata" "annotations" "klamm/layout" "" . }}
+{{- if ne $before (include "klamm.layout" $) }}
+{{- fail (printf "the cluster was installed with %q, and cannot change to %q" $before (include "klamm.layout" $)) }}
+{{- end }}
+{{- end }}
+{{- $passwords := list "klamm-node" }}
+{{- range $values.auth.users }}{{ $passwords = append $passwords .name }}{{ end }}
+{{- range list (list $values.tls.secretName (list "tls.crt" "tls.key" "ca.crt")) (list $values.auth.secretName $passwords) }}
+{{- $keys := last . }}
+{{- with $secret := and (first .) (lookup "v1" "Secret" $.Release.Namespace (first .)) }}
+{{- range $keys }}
+{{- if not (dig "data" . "" $secret) }}
+{{- fail (printf "the Secret %s has no key %s" $secret.metadata.name .) }}
+{{- else if and (eq . "klamm-node") (not (regexMatch "^[-A-Za-z0-9+/=_.]{16,}\\s*$" (get $secret.data . | b64dec))) }}
+{{- fail (printf "klamm-node in the Secret %s must have at least 16 characters: letters, digits and -+/=_." $secret.metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,48 @@
+{{- $name := include "klamm.name" . }}
+{{- $brokers := include "klamm.selector" (dict "root" . "role" "broker") | fromYaml }}
+
+{{- /* Nodes need each other before they are ready, and clients reach a broker that is catching up by the name of its pod. */}}
+{{- $services := dict
+  (printf "%s-nodes" $name) (dict "clusterIP" "None" "publishNotReadyAddresses" true "selector" (include "klamm.selector" (dict "root" .) | fromYaml) "ports" (list (dict "name" "metrics" "port" 9404)))
+  $name (dict "selector" $brokers "ports" (list (dict "name" "tcp-kafka" "port" 9092))) }}
+{{- if .Values.registry.enabled }}
+{{- $_ := set $services (printf "%s-registry" $name) (dict "selector" $brokers "ports" (list (dict "name" "registry" "port" 8081))) }}
+{{- end }}
+{{- if .Values.console.enabled }}
+{{- /* A login is known to one node. */}}
+{{- $_ := set $services (printf "%s-console" $name) (dict "sessionAffinity" "ClientIP" "selector" $brokers "ports" (list (dict "name" "console" "port" 8080))) }}
+{{- end }}
+{{- range $service, $spec := $services }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $service }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- include "klamm.labels" $ | nindent 4 }}
+spec: {{- toYaml $spec | nindent 2 }}
+{{- end }}
+
+{{- with $external := .Values.external }}
+{{- range $id := until (empty .type | ternary 0 (int $.Values.brokers.replicas)) }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-{{ $id }}-external
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- include "klamm.labels" $ | nindent 4 }}
+  annotations: {{ toJson $external.annotations | replace "{id}" (toString $id) }}
+spec:
+  type: {{ $external.type }}
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $id }}}
+  ports:
+    - name: tcp-kafka
+      port: {{ $external.port }}
+      targetPort: 9095
+      {{- if eq $external.type "NodePort" }}
+      nodePort: {{ add $external.port $id }}
+      {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,108 @@
+# The defaults give three nodes that are brokers and controllers, without TLS and logins, for clients in the same
+# Kubernetes cluster. docs/operations/kubernetes.md describes the rest. Values marked "fixed" cannot change after the
+# installation.
+
+image:
+  repository: klamm
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Fixed. Default: derived from the namespace and the name of the release.
+clusterId: ""
+clusterDomain: cluster.local
+
+# Settings of server.properties for all nodes. Topics get three replicas, or one on each broker.
+config: {}
+
+brokers:
+  # `helm upgrade` moves replicas off the brokers that it removes, and onto those that it adds.
+  replicas: 3
+  # The size and class are fixed here; to grow a volume, edit its claim.
+  storage: {size: 20Gi, className: null}
+  resources:
+    requests: {cpu: 500m}
+    limits: {memory: 2Gi}
+  # Default: pods prefer different machines.
+  affinity: {}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  podLabels: {}
+
+controllers:
+  # Fixed. 1, 3 or 5.
+  replicas: 3
+  # Fixed. If false, the first brokers are the controllers, and the values below are not used.
+  separate: false
+  storage: {size: 5Gi, className: null}
+  resources:
+    requests: {cpu: 100m}
+    limits: {memory: 2Gi}
+  affinity: {}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  podLabels: {}
+
+racks:
+  # Spreads pods over zones, and replicas too.
+  enabled: false
+  # The label of machines. Kubernetes copies the zone to pods from 1.35 on.
+  label: topology.kubernetes.io/zone
+  # Confirms that something else copies the label to the pods.
+  labelIsOnPods: false
+
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt turns on TLS for all listeners; whether it is on is fixed. Nodes follow
+  # its renewals without a restart.
+  secretName: ""
+
+auth:
+  # A Secret with passwords turns on logins and ACLs; whether they are on is fixed. It has the key klamm-node for the
+  # nodes, and the name of each user.
+  secretName: ""
+  # - name: billing
+  #   superUser: false
+  #   acls:  # the flags of `klamm acl create`
+  #     - {preset: consumer, topic: orders, group-prefix: billing-}
+  users: []
+
+external:
+  # LoadBalancer or NodePort gives each broker a Service for clients outside Kubernetes.
+  type: ""
+  # The name at which they reach a broker; {id} stands for its id, here and in annotations.
+  host: ""
+  # With NodePort, the port of broker 0; each further broker has the next one.
+  port: 9095
+  annotations: {}
+  # Confirms access from outside without TLS or without logins.
+  allowInsecure: false
+
+console:
+  enabled: true
+  # Names at which browsers reach it, such as that of an Ingress.
+  hostNames: []
+
+registry:
+  enabled: true
+
+# For the Prometheus operator and Grafana's sidecar. Metrics are always served, on port 9404.
+monitoring:
+  podMonitor: false
+  rules: false
+  dashboard: false
+  labels: {}
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+priorityClassName: ""
+# A pod waits for up to half of it until other replicas are in sync, and needs the rest for a clean stop.
+terminationGracePeriodSeconds: 600
