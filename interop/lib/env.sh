@@ -153,3 +153,18 @@ with_loop_devices() {
 python() {
   "$INTEROP_WORK/venv/bin/python" "$@"
 }
+
+# need_conda NAME PACKAGE...: programs from conda-forge in the folder NAME, which is added to PATH.
+need_conda() {
+  [[ $(cat "$INTEROP_WORK/$1/.installed" 2>/dev/null) == "$*" ]] || alone install_conda "$@"
+  export PATH=$INTEROP_WORK/$1/bin:$PATH
+}
+
+install_conda() {
+  local prefix=$INTEROP_WORK/$1
+  [[ $(cat "$prefix/.installed" 2>/dev/null) != "$*" ]] || return 0
+  command -v micromamba >/dev/null || cannot_run "micromamba is not installed"
+  rm -rf "$prefix"
+  fetch micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "${@:2}"
+  echo "$*" >"$prefix/.installed"
+}

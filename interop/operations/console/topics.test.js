@@ -76,3 +76,24 @@ test('a throttled reassignment is shown and cancelled', async ({ page, cluster }
   assert.equal(await applyChange(page), 'klamm reassignment unthrottle');
   await page.getByText('is still set').waitFor({ state: 'detached' });
 });
+
+// The disk may be full of other files.
+suite({ nodes: 4, settings: { 'klamm.balance.disk.max.percent': 100 } })('a broker is decommissioned, and gets its share again', async ({ page, cluster }) => {
+  await cluster.api('POST', '/topics', { name: 'spread', partitions: 8, replication_factor: 3 });
+  await page.goto('/reassignments');
+  await press(page, 'Decommission');
+  const broker = (id) => page.getByRole('dialog').getByRole('checkbox', { name: new RegExp(`${id}`) });
+  await broker(3).check();
+  await broker(4).check();
+  await page.getByRole('dialog').getByText('cannot move: it has 3 replicas').waitFor();
+  await broker(3).uncheck();
+  await page.getByRole('table', { name: 'Brokers before and after' }).waitFor();
+  await assertAccessible(page);
+  assert.equal(await applyChange(page), 'klamm broker decommission 4');
+  await page.getByText('Broker 4 is safe to stop').waitFor();
+  await press(page, 'Recommission broker 4');
+  assert.equal(await applyChange(page), 'klamm broker recommission 4');
+  await press(page, 'Balance');
+  await page.getByRole('cell', { name: /^0 → \d+$/ }).first().waitFor();
+  assert.equal(await applyChange(page), 'klamm balance start');
+});

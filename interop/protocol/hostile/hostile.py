@@ -46,6 +46,7 @@ STOCK_KAFKA = dataclasses.replace(KAFKA, options=(
 # Settings that limit the broker's memory pools.
 POOLS = ("queued.max.request.bytes", "klamm.queued.max.response.bytes", "klamm.queued.max.decoded.bytes",
          "klamm.group.memory.max.bytes")
+MEMORY = "klamm.memory.max.bytes"
 BESIDE_POOLS_MB = 64
 # Maximum number of additional descriptors: the first use of an internal topic creates its files.
 FILES_MAX = 32
@@ -99,7 +100,7 @@ class Victim:
         for index in range(80):
             assert asks.produce(connection, "big", index % 4, filling) == 0
         self.advertised = asks.advertised(self)
-        self.settings = asks.settings(self, NODE, [*POOLS, "socket.request.max.bytes"])
+        self.settings = asks.settings(self, NODE, [*POOLS, MEMORY, "socket.request.max.bytes"])
         self.steady = Honest("steady", self.broker, home, self.ca)
         self.newcomer = Honest("newcomer", self.broker, home, self.ca)
         assert self.steady.wait_for_rounds(30), "the honest client completed no round within 30 s"
@@ -110,7 +111,7 @@ class Victim:
 
     def memory_max(self):
         pools = [int(self.settings[name] or 0) for name in POOLS]
-        return sum(max(0, pool) for pool in pools) / MB + BESIDE_POOLS_MB
+        return min(sum(max(0, pool) for pool in pools) / MB + BESIDE_POOLS_MB, int(self.settings[MEMORY]) / MB)
 
     def tidy(self):
         """Deletes the topics that an attack created. Returns their number, or None if that failed."""

@@ -1,0 +1,271 @@
+"""Runs the compose files and the guide for production, and installs the chart with Helm on Kubernetes' API server and controllers.
+
+    deployment.py [SCENARIO ...]
+"""
+import base64
+import contextlib
+import functools
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import ssl
+import sys
+import tempfile
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+import guide
+from acknowledged import Records
+from certificates import Authority
+from containers import Container, Engine, run
+from control_plane import CORE, NAMESPACE, ControlPlane
+from kubelet import Kubelet
+from wait import wait_for
+
+DOMAIN = f"klamm-nodes.{NAMESPACE}.svc.cluster.local"
+PARTITIONS = 10
+# The nodes share a disk, which may be full of other files.
+CONFIG = {"klamm.balance.disk.max.percent": 100, "offsets.topic.num.partitions": 3}
+# Wrong values, and what Helm has to say.
+MISTAKES: list[tuple[object, str]] = [
+    ({"broker": {"replicas": 3}}, "'broker' not allowed"),
+    ({"brokers": {"replicas": 2}}, "below controllers.replicas"),
+    ({"controllers": {"replicas": 2}}, "/controllers/replicas"),
+    ({"brokers": {"resources": {"limits": {"memory": "512m"}}}}, "/brokers/resources/limits/memory"),
+    ({"clusterId": "production"}, "/clusterId"),
+    ({"config": {"log.retention.hour": 1}}, "is not a setting"),
+    ({"config": {"log.retention.hours": "7d"}}, "its type is INT"),
+    ({"config": {"num.partitions": 0}}, "its minimum is 1"),
+    ({"config": {"message.max.bytes": 3_000_000_000}}, "its maximum is 2147483647"),
+    ({"config": {"compression.type": "lzo"}}, "it is one of"),
+    ({"config": {"log.cleanup.policy": "compact,remove"}}, "it is a list of"),
+    ({"config": {"client.quota.callback.class": "x.Y"}}, "Java plug-ins"),
+    ({"config": {"listeners": "PLAINTEXT://:9092"}}, "the chart sets listeners"),
+    ({"config": {"default.replication.factor": 4}}, "above brokers.replicas"),
+    ({"config": {"min.insync.replicas": 4}}, "min.insync.replicas is above"),
+    ({"auth": {"users": [{"name": "ann"}]}}, "needs auth.secretName"),
+    ({"external": {"type": "LoadBalancer", "host": "kafka.test"}}, "{id}"),
+    ({"external": {"type": "NodePort", "host": "kafka.test"}}, "allowInsecure"),
+    ({"racks": {"enabled": True}}, "from 1.35 on"),
+]
+
+
+def get(url: str, context: ssl.SSLContext | None = None, login: str = "") -> int:
+    request = urllib.request.Request(url, headers={"Authorization": f"Basic {base64.b64encode(login.encode()).decode()}"} if login else {})
+    try:
+        with urllib.request.urlopen(request, context=context, timeout=30) as response:
+            return response.status
+    except urllib.error.HTTPError as refusal:
+        return refusal.code
+
+
+def klamm(container: Container, words: str) -> str:
+    done = container.execute(["klamm", *words.split()])
+    assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
+    return done.stdout
+
+
+class Suite:
+    def __init__(self, home: pathlib.Path) -> None:
+        self.home, self.engine = home, Engine(home, os.environ["IMAGE"])
+
+    @functools.cached_property
+    def kubelet(self) -> Kubelet:
+        return Kubelet(self.engine, ControlPlane(self.home))
+
+    def helm(self, verb: str, values: Mapping[str, object]) -> None:
+        done = self.kubelet.api.helm(verb, "klamm", {"config": CONFIG, **values})
+        assert done.returncode == 0, done.stderr
+
+    def json(self, words: str, pod: str = "klamm-1") -> Any:
+        return json.loads(klamm(self.kubelet.pods[pod].container, f"{words} -o json"))
+
+    def secret(self, method: str, name: str, files: Mapping[str, str]) -> None:
+        path = f"{CORE}/secrets" + (f"/{name}" if method == "PUT" else "")
+        self.kubelet.api.call(method, path, {"metadata": {"name": name}, "stringData": files})
+
+    def remove(self) -> None:
+        api = self.kubelet.api
+        api.uninstall("klamm")
+        api.call("DELETE", f"{CORE}/persistentvolumeclaims")
+        wait_for("no claim is left", lambda: not api.call("GET", f"{CORE}/persistentvolumeclaims")["items"])
+        assert not self.kubelet.failures, self.kubelet.failures
+
+    @contextlib.contextmanager
+    def services(self, services: Mapping[str, Any]) -> Iterator[list[Container]]:
+        """Runs services of a compose file until their health checks pass."""
+        containers = []
+        for name, service in services.items():
+            mounts = {volume["target"]: pathlib.Path(tempfile.mkdtemp(dir=self.home)) / "volume" for volume in service["volumes"]}
+            for path, folder in mounts.items():
+                # A new volume gets the owner and the content of the image's folder.
+                run("cp", "-a", f"{self.engine.root}{path}", folder)
+            containers.append(Container(self.engine, name, service.get("user", self.engine.config["User"]), service["environment"], mounts))
+            self.engine.name([name], containers[-1].address)
+            containers[-1].start(self.engine.config["Cmd"])
+        check = self.engine.config["Healthcheck"]["Test"][1:]
+        wait_for("all are healthy", lambda: all(it.execute(check).returncode == 0 for it in containers), retried=ValueError)
+        yield containers
+        assert containers[0].stop() == 0
+        for container in containers[1:]:
+            container.stop(signal.SIGKILL)
+
+    def compose(self) -> None:
+        """Both compose files serve records, the console and the registry. So does a service that was written for Bitnami's image."""
+        for file, first in (("one-node", "klamm"), ("three-nodes", "klamm-1")):
+            read = json.loads(run("docker-compose", "--file", f"{os.environ['PACKAGING']}/compose/{file}.yaml", "config", "--format", "json"))
+            with self.services(read["services"]) as (container, *_):
+                klamm(container, f"topic create greetings -b {first}:19092")
+                klamm(container, f"record produce greetings hello -b {first}:19092")
+                assert "hello" in klamm(container, f"record consume greetings -b {first}:19092")
+                assert get(f"http://{container.address}:8080/api/v1/topics") == get(f"http://{first}:8081/subjects") == 200
+        variables = {"NODE_ID": "0", "PROCESS_ROLES": "controller,broker", "LISTENERS": "PLAINTEXT://:9092,CONTROLLER://:9093",
+                     "CONTROLLER_QUORUM_VOTERS": "0@kafka:9093", "CONTROLLER_LISTENER_NAMES": "CONTROLLER",
+                     "ADVERTISED_LISTENERS": "PLAINTEXT://kafka:9092"}
+        environment = {f"KAFKA_CFG_{name}": value for name, value in variables.items()} | {"KAFKA_KRAFT_CLUSTER_ID": "abcdefghijklmnopqrstuw"}
+        with self.services({"kafka": {"user": "1001:0", "environment": environment, "volumes": [{"target": "/bitnami"}]}}) as (container,):
+            assert "cluster.id=abcdefghijklmnopqrstuw" in (container.mounts["/bitnami"] / "kafka/data/meta.properties").read_text()
+            assert container.execute(["kafka-topics.sh", "--bootstrap-server", "kafka:9092", "--list"]).returncode == 0
+
+    def guide(self) -> None:
+        guide.follow(self.engine)
+
+    def mistakes(self) -> None:
+        """Wrong values fail at `helm install`."""
+        for values, expected in MISTAKES:
+            done = self.kubelet.api.helm("install", "klamm", values, "--dry-run=server")
+            assert done.returncode != 0 and expected in done.stderr, (values, done.stderr)
+        # Only the program knows this rule.
+        done = self.kubelet.api.helm("install", "klamm", {"config": {"group.consumer.session.timeout.ms": 10_000}})
+        assert done.returncode != 0 and "klamm-check" in done.stderr, done
+        assert "group.consumer.session.timeout.ms" in next(self.home.glob("klamm-check-*.log")).read_text()
+        self.kubelet.api.call("DELETE", f"/apis/batch/v1/namespaces/{NAMESPACE}/jobs/klamm-check?propagationPolicy=Background")
+        self.kubelet.api.uninstall("klamm")
+        right = {"config": {"log.retention.ms": 604_800_000_000, "log.cleaner.min.cleanable.ratio": 0.25}}
+        done = self.kubelet.api.helm("template", "klamm", right | {"monitoring": dict.fromkeys(("podMonitor", "rules", "dashboard"), True)})
+        assert "log.retention.ms=604800000000" in done.stdout and f'up{{job="{NAMESPACE}/klamm"}}' in done.stdout, done
+
+    def life(self) -> None:
+        """The defaults: first start, rolling update, a lost volume, and from 3 to 5 to 3 brokers, all under load."""
+        kubelet, api = self.kubelet, self.kubelet.api
+        kubelet.held.add("klamm-2")
+        self.helm("install", {})
+        wait_for("klamm-0 waits", lambda: "Waiting for klamm-2 " in (self.home / "klamm-0.log").read_text(), retried=OSError)
+        kubelet.held.clear()
+        api.wait_until_updated()
+        wait_for("three voters", lambda: len(self.json("cluster quorum")["voters"]) == 3)
+        self.json(f"topic create {Records.TOPIC} --partitions {PARTITIONS}")
+        refused = api.helm("upgrade", "klamm", {"controllers": {"separate": True}})
+        assert "cannot change" in refused.stderr, refused
+        with Records(",".join(f"klamm-{number}.{DOMAIN}:9092" for number in range(3)), PARTITIONS) as records:
+            records.wait_for_more()
+            changed = {"config": CONFIG | {"log.retention.hours": 72, "min.insync.replicas": 1}}
+            self.helm("upgrade", changed)
+            api.wait_until_updated()
+            assert "72" in klamm(kubelet.pods["klamm-0"].container, "config get broker 0 log.retention.hours")
+            assert self.json(f"config get topic {Records.TOPIC} min.insync.replicas")["items"][0]["value"]["text"] == "1"
+            self.lose_volume("klamm-0")
+            records.wait_for_more()
+            first = kubelet.pods["klamm-0"]
+            self.helm("upgrade", changed | {"brokers": {"replicas": 5}})
+            self.json("balance status --wait")
+            assert min(node["replicas"] for node in self.json("cluster describe")["nodes"]) >= PARTITIONS * 3 // 5
+            self.helm("upgrade", changed)
+            api.wait_until_updated()
+            records.wait_for_more()
+            assert kubelet.pods["klamm-0"] is first, "scaling has restarted a pod"
+        records.check()
+        wait_for("brokers 3 and 4 are unregistered", lambda: len(self.json("cluster describe")["nodes"]) == 3)
+        self.json("cluster health --wait 1m")
+        # The volumes stay, and refuse other controllers.
+        api.uninstall("klamm")
+        kubelet.may_end = {f"klamm-{number}" for number in range(3)}
+        self.helm("install", {"controllers": {"separate": True}})
+        wait_for("a broker refuses", lambda: "The volume belongs to a cluster with" in (self.home / "klamm-1.log").read_text())
+        wait_for("no quorum is founded", lambda: "Waiting for klamm-0 klamm-1" in (self.home / "klamm-controller-0.log").read_text(), retried=OSError)
+        self.remove()
+        kubelet.may_end = set()
+
+    def lose_volume(self, name: str) -> None:
+        api, old = self.kubelet.api, self.kubelet.pods[name]
+        api.call("DELETE", f"{CORE}/persistentvolumeclaims/data-{name}")
+        api.call("DELETE", f"{CORE}/pods/{name}")
+        wait_for("the pod is replaced", lambda: self.kubelet.pods[name] is not old)
+        api.wait_until_updated()
+        data = self.kubelet.pods[name].container.mounts["/var/lib/kafka/data"]
+        assert data != old.container.mounts["/var/lib/kafka/data"]
+        directory = (data / "logs/meta.properties").read_text().partition("directory.id=")[2].split()[0]
+
+        def voters() -> str:
+            status = klamm(self.kubelet.pods[name].container, "kafka-metadata-quorum --bootstrap-server localhost:9092 describe --status")
+            return next(line for line in status.splitlines() if line.startswith("CurrentVoters"))
+
+        wait_for("the new volume has the vote", lambda: directory in voters() and voters().count('"id"') == 3)
+
+    def secure(self) -> None:
+        """Separate controllers, racks, TLS with a renewal, users with ACLs, and access from outside."""
+        authority = Authority(self.home / "authority")
+        context = ssl.create_default_context(cafile=authority.certificate)
+
+        def certificate(method: str) -> bytes:
+            own = authority.issue("klamm", hosts=f"DNS:*.{DOMAIN},DNS:*.kafka.test")
+            self.secret(method, "tls", {"tls.key": own.key.read_text(), "tls.crt": own.certificate.read_text(), "ca.crt": authority.certificate.read_text()})
+            return own.der()
+
+        def presented(host: str, port: int) -> bytes | None:
+            with context.wrap_socket(socket.create_connection((host, port)), server_hostname=host) as connection:
+                return connection.getpeercert(binary_form=True)
+
+        certificate("POST")
+        passwords = {"klamm-node": "0123456789abcdef+/=\n", "admin": "it's \"$x\" \\", "app": "app-secret"}
+        self.secret("POST", "passwords", passwords)
+        acls = [{"preset": "producer,consumer", "topic": Records.TOPIC, "group": "*"}]
+        values = {"controllers": {"separate": True}, "racks": {"enabled": True, "labelIsOnPods": True}, "tls": {"secretName": "tls"},
+                  "auth": {"secretName": "passwords", "users": [{"name": "admin", "superUser": True}, {"name": "app", "acls": acls}]},
+                  "external": {"type": "LoadBalancer", "host": "b{id}.kafka.test"}}
+        self.helm("install", values)
+        self.kubelet.api.wait_until_updated()
+        for number in range(3):
+            self.engine.name([f"b{number}.kafka.test"], self.kubelet.pods[f"klamm-{number}"].container.address)
+        assert [node["rack"] for node in self.json("cluster describe")["nodes"] if node["is_broker"]] == ["zone-a", "zone-b", "zone-c"]
+        self.json(f"topic create {Records.TOPIC} --partitions 3")
+        login = {"security.protocol": "SASL_SSL", "ssl.ca.location": str(authority.certificate), "sasl.mechanism": "SCRAM-SHA-512",
+                 "sasl.username": "app", "sasl.password": passwords["app"]}
+        with Records("b0.kafka.test:9095", 3, login) as records:
+            records.wait_for_more()
+            renewed = certificate("PUT")
+            for host, port in ((f"klamm-controller-1.{DOMAIN}", 9093), ("b2.kafka.test", 9095), (f"klamm-0.{DOMAIN}", 8081)):
+                wait_for(f"{host} has the new certificate", lambda: presented(host, port) == renewed)  # noqa: B023
+            self.helm("upgrade", values)
+            records.wait_for_more()
+        records.check()
+        for url in (f"https://klamm-0.{DOMAIN}:8080/api/v1/topics", f"https://klamm-0.{DOMAIN}:8081/subjects"):
+            assert (get(url, context), get(url, context, f"admin:{passwords['admin']}")) == (401, 200), url
+        self.remove()
+
+
+def main() -> None:
+    home = pathlib.Path(tempfile.mkdtemp(prefix="klamm-deployment-"))
+    home.chmod(0o755)
+    suite = Suite(home)
+    try:
+        for name in sys.argv[1:] or ("compose", "guide", "mistakes", "life", "secure"):
+            began = time.monotonic()
+            getattr(suite, name)()
+            print(f"ok {name} ({time.monotonic() - began:.0f} s)", flush=True)
+    except BaseException:
+        for log in sorted(filter(pathlib.Path.exists, home.glob("*.log"))):
+            print(f"--- {log.name}\n{log.read_text()[-2000:]}")
+        print(*(suite.kubelet.failures if "kubelet" in vars(suite) else ()), f"The other logs are in {home}.", sep="\n")
+        raise
+    shutil.rmtree(home, ignore_errors=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# The image, the compose files, the Helm chart and the guide for production, without a container engine; see deployment.py. Needs root.
+source "$(dirname "$0")/../../lib/env.sh"
+export PATH=$PATH:/usr/sbin:/sbin
+[[ $(id -u) == 0 ]] || forbidden "this suite creates namespaces: run it as root"
+isolated=(unshare --net --mount --pid --fork --kill-child --mount-proc)
+"${isolated[@]}" true 2>/dev/null || forbidden "this machine allows no network namespaces"
+need_python
+need_klamm
+need_conda kubernetes kubernetes-server=1.34 kubernetes-helm=4 etcd skopeo docker-compose
+
+packages=${CARGO_TARGET_DIR:-$repo/target}/package
+[[ $(find "$packages" -name 'klamm-*.tar.gz' -newer "$KLAMM_BIN" 2>/dev/null) ]] || (cd "$repo" && cargo xtask package release)
+[[ $(find "$packages" -name klamm-image.tar 2>/dev/null) ]] || fetch "$repo/packaging/container/build.sh" "$packages"
+export IMAGE=$packages/klamm-image.tar PACKAGING=$repo/packaging
+"${isolated[@]}" "$INTEROP_WORK/venv/bin/python" "$interop/operations/deployment/deployment.py" "$@"

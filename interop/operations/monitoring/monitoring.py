@@ -1,0 +1,99 @@
+"""promtool shows that each alert fires for its cause. Prometheus scrapes three nodes: every metric of the rules and the dashboard
+exists, every panel has data, and no alert is pending."""
+import json
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+import urllib.parse
+import urllib.request
+from typing import Any
+
+from nodes import Cluster, free_port
+from wait import wait_for
+
+RULES = pathlib.Path(os.environ["MONITORING"], "alerts.yaml")
+DASHBOARD = json.loads(RULES.with_name("dashboard.json").read_text())
+GROUP = ',consumergroup="g"'
+STUCK = {f'kafka_consumergroup_lag{GROUP},topic="t"': "5x99", f"kafka_consumergroup_members{GROUP}": "1x99"}
+OFFSETS = f'kafka_consumergroup_current_offset_sum{GROUP},topic="t"'
+
+
+def of(metric: str, well: str, ill: str, others: dict[str, str] | None = None) -> tuple[dict[str, str], dict[str, str]]:
+    return {metric: well, **(others or {})}, {metric: ill, **(others or {})}
+
+
+# For each alert, series with a value for each minute: those for which it is silent after 90 minutes, and those for which it fires.
+CASES = {
+    "KlammNodeDown": of("up", "1x87 0x9", "1x80 0x19"),
+    "KlammClusterDown": ({"up": "1x99"}, {}),
+    "KlammNoActiveController": of("kafka_controller_kafkacontroller_activecontrollercount", "1x99", "1x80 0x19"),
+    "KlammPartitionsOffline": of("kafka_controller_kafkacontroller_offlinepartitionscount", "0x89 1x9", "0x80 2x19"),
+    "KlammBelowMinIsr": of("kafka_server_replicamanager_underminisrpartitioncount", "0x88 1x9", "0x80 1x19"),
+    "KlammUnderReplicated": of("kafka_server_replicamanager_underreplicatedpartitions", "0x80 1x19", "0x70 1x29"),
+    "KlammUncleanElection": of("kafka_controller_controllerstats_uncleanleaderelections_total", "0 1x98", "_x85 1x9"),
+    "KlammLogDirectoryOffline": of("kafka_log_logmanager_offlinelogdirectorycount", "0x99", "0x80 1x19"),
+    "KlammLogDirectoryStalled": of("klamm_log_directories_stalled", "0x99", "0x80 1x19"),
+    "KlammLogDirectoryFull": of("klamm_log_directories_full", "0x99", "0x80 1x19"),
+    "KlammLogDirectoryFillingUp": of("klamm_log_directory_free_bytes", "5000-1x99", "1000-1x99"),
+    "KlammDamagedSegment": of("klamm_log_scrub_errors_total", "0 1x98", "0x85 1x9"),
+    "KlammMetadataBehind": of("kafka_server_broker_metadata_metrics_last_applied_record_lag_ms", "500x99", "0+1000x99"),
+    "KlammHangingTransaction": of("kafka_server_replicamanager_partitionswithlatetransactionscount", "0x99", "0x80 1x19"),
+    "KlammOutOfRequestMemory": of("klamm_connections_closed_for_memory_total", "0 1x98", "0x85 1x9"),
+    "KlammFileDescriptors": of("process_open_fds", "50x99", "80x99", {"process_max_fds": "100x99"}),
+    "KlammGroupNotConsuming": of(OFFSETS, "0+1x99", "0+1x40 41x59", STUCK),
+}
+
+
+def test_rules(home: pathlib.Path) -> None:
+    def case(series: dict[str, str], firing: list[str]) -> object:
+        inputs = [{"series": re.sub(r"^(\w+)(.*)", r'\1{job="klamm",instance="a"\2}', name), "values": values} for name, values in series.items()]
+        # Another node answers.
+        inputs += [{"series": 'up{job="klamm",instance="b"}', "values": "1x99"}] if series else []
+        samples = [{"labels": f'{{alertname="{alert}"}}', "value": 1} for alert in firing]
+        query = {"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "90m", "exp_samples": samples}
+        return {"interval": "1m", "input_series": inputs, "promql_expr_test": [query]}
+
+    assert list(CASES) == re.findall(r"alert: (\w+)", RULES.read_text())
+    tests = [test for alert, (well, ill) in CASES.items() for test in (case(well, []), case(ill, [alert]))]
+    (file := home / "tests.yaml").write_text(json.dumps({"rule_files": [str(RULES)], "tests": tests}))
+    subprocess.run(["promtool", "check", "rules", RULES], check=True)
+    subprocess.run(["promtool", "test", "rules", file], check=True)
+
+
+def test_nodes(home: pathlib.Path) -> None:
+    ports, own = {node: free_port() for node in (1, 2, 3)}, free_port()
+    scraped = {"job_name": "klamm", "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in ports.values()]}]}
+    (file := home / "prometheus.yaml").write_text(json.dumps({
+        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(RULES)], "scrape_configs": [scraped]}))
+
+    def query(expression: str) -> list[Any]:
+        with urllib.request.urlopen(f"http://127.0.0.1:{own}/api/v1/query?query={urllib.parse.quote(expression)}") as response:
+            return json.load(response)["data"]["result"]
+
+    with Cluster(home, ports, ports, settings=["klamm.log.dir.reserve.bytes=0", "offsets.topic.num.partitions=3"],
+                 own={node: [f"klamm.http.listener=127.0.0.1:{port}"] for node, port in ports.items()}) as cluster:
+        for words in ("topic create t --replication-factor 3 -b", "record produce t x -b", "config set topic t flush.messages=1 -b", "record produce t y -b",
+                      "kafka-console-consumer --topic t --group g --from-beginning --max-messages 2 --bootstrap-server"):
+            subprocess.run([os.environ["KLAMM_BIN"], *words.split(), cluster.bootstrap], check=True, capture_output=True)
+        line = ["prometheus", f"--config.file={file}", f"--storage.tsdb.path={home}/series", f"--web.listen-address=127.0.0.1:{own}"]
+        with subprocess.Popen(line, stderr=subprocess.DEVNULL) as prometheus:
+            try:
+                panels = [target["expr"] for panel in DASHBOARD["panels"] for target in panel["targets"]]
+                for metric in set(re.findall(r"(\w+)\{job=", RULES.read_text() + " ".join(panels) + json.dumps(DASHBOARD["templating"]))):
+                    wait_for(f"{metric} exists", lambda: query(metric), 30, OSError)  # noqa: B023
+                for panel in panels:
+                    filled = panel.replace("$job", "klamm").replace("$instance", ".*").replace("$__rate_interval", "10s").removesuffix(" > 0")
+                    wait_for(f"{panel} has data", lambda: query(filled), 30)  # noqa: B023
+                # Other programs may be filling the disk.
+                wait_for("no alert is pending", lambda: not query('ALERTS{alertname!="KlammLogDirectoryFillingUp"}'))
+            finally:
+                prometheus.kill()
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory(prefix="klamm-monitoring-") as folder:
+        test_rules(pathlib.Path(folder))
+        test_nodes(pathlib.Path(folder))
+    print(f"ok: {len(CASES)} alerts, {len(DASHBOARD['panels'])} panels")
