@@ -40,6 +40,15 @@ pub enum Cause {
     Full {
         broker: i32,
     },
+    /// The target of a move is down, and a cancellation would remove a replica that the partition needs.
+    TargetLost {
+        broker: i32,
+    },
+    /// Someone else has set a rate for a broker that copies.
+    Throttled {
+        broker: i32,
+        setting: &'static str,
+    },
     /// A move has made no progress, for this other cause or because records arrive faster than they are copied.
     Stalled(Option<Box<Cause>>),
     /// A value of the stored state cannot be read.
@@ -93,6 +102,14 @@ impl fmt::Display for Cause {
             Cause::Full { broker } => write!(
                 f,
                 "a disk of broker {broker} is fuller than klamm.balance.disk.max.percent, so the broker gets no replicas"
+            ),
+            Cause::TargetLost { broker } => write!(
+                f,
+                "its new broker {broker} is down, and it needs its other new replica; start the broker, or name other replicas with `kafka-reassign-partitions --execute --additional`"
+            ),
+            Cause::Throttled { broker, setting } => write!(
+                f,
+                "broker {broker} or the cluster has a value of {setting}, which overrides klamm.balance.bytes.per.second; `klamm config unset` removes it"
             ),
             Cause::Stalled(Some(cause)) => write!(f, "no progress for 5 minutes, because {cause}"),
             Cause::Stalled(None) => f.write_str(

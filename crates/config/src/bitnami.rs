@@ -72,7 +72,8 @@ pub fn translate(variables: &BTreeMap<String, String>) -> Result<BTreeMap<String
                 .iter()
                 .fold(format!("KAFKA_{rest}"), |name, (theirs, ours)| name.replace(theirs, ours)),
             None if CLUSTER_IDS.contains(&variable.as_str()) && !value.is_empty() => "CLUSTER_ID".to_owned(),
-            None if variable == "KAFKA_ENABLE_KRAFT" => continue,
+            // Its KAFKA_LOG_DIR is for the text log, and does not mean `log.dir`.
+            None if ["KAFKA_ENABLE_KRAFT", "KAFKA_LOG_DIR"].contains(&variable.as_str()) => continue,
             None => variable.clone(),
         };
         if translated.insert(name.clone(), value.clone()).is_some_and(|other| other != *value) {
@@ -117,6 +118,7 @@ mod tests {
             ("KAFKA_KRAFT_CLUSTER_ID", "a"),
             ("KAFKA_CFG_LISTENER_NAME_A_SCRAM_SHA_256_X", ""),
             ("KAFKA_NODE_ID", "0"),
+            ("KAFKA_LOG_DIR", "/logs"),
         ]);
         assert_eq!(
             names.unwrap(),

@@ -52,6 +52,10 @@ MISTAKES: list[tuple[object, str]] = [
     ({"auth": {"users": [{"name": "ann"}]}}, "needs auth.secretName"),
     ({"external": {"type": "LoadBalancer", "host": "kafka.test"}}, "{id}"),
     ({"external": {"type": "NodePort", "host": "kafka.test"}}, "allowInsecure"),
+    ({"external": {"type": "NodePort", "host": "kafka.test", "allowInsecure": True}}, "range of node ports"),
+    ({"config": {"log.retention.ms": 2**53 + 1}}, "in quotes"),
+    ({"auth": {"secretName": "s", "users": [{"name": "ann", "acls": [{"preset": "consumer", "topic": "t"}]}]}}, "resources: topic, group"),
+    ({"auth": {"secretName": "s", "users": [{"name": "ann", "acls": [{"operation": "read"}]}]}}, "names no topic"),
     ({"racks": {"enabled": True}}, "from 1.35 on"),
 ]
 
@@ -150,6 +154,14 @@ class Suite:
         right = {"config": {"log.retention.ms": 604_800_000_000, "log.cleaner.min.cleanable.ratio": 0.25}}
         done = self.kubelet.api.helm("template", "klamm", right | {"monitoring": dict.fromkeys(("podMonitor", "rules", "dashboard"), True)})
         assert "log.retention.ms=604800000000" in done.stdout and f'up{{job="{NAMESPACE}/klamm"}}' in done.stdout, done
+
+    def single(self) -> None:
+        """One node, to which a second broker is added."""
+        for brokers in (1, 2):
+            self.helm("install" if brokers == 1 else "upgrade", {"brokers": {"replicas": brokers}, "controllers": {"replicas": 1}})
+            self.kubelet.api.wait_until_updated()
+            wait_for("all are registered", lambda: len(self.json("cluster describe", "klamm-0")["nodes"]) == brokers)  # noqa: B023
+        self.remove()
 
     def life(self) -> None:
         """The defaults: first start, rolling update, a lost volume, and from 3 to 5 to 3 brokers, all under load."""
@@ -255,7 +267,7 @@ def main() -> None:
     home.chmod(0o755)
     suite = Suite(home)
     try:
-        for name in sys.argv[1:] or ("compose", "guide", "mistakes", "life", "secure"):
+        for name in sys.argv[1:] or ("compose", "guide", "mistakes", "single", "life", "secure"):
             began = time.monotonic()
             getattr(suite, name)()
             print(f"ok {name} ({time.monotonic() - began:.0f} s)", flush=True)

@@ -1,7 +1,7 @@
 //! Follows the moves that have started: cleans up after them, cancels them, and reports those without progress.
 
 use super::{Executor, Turn};
-use crate::{Cause, Obstacle, Partition, Run, RunningMove};
+use crate::{Cause, Move, Obstacle, Partition, Run, RunningMove};
 
 /// Time after which a move to a broker that is down is cancelled. A restart usually takes less.
 const TARGET_DOWN_MAX_MS: i64 = 60_000;
@@ -13,13 +13,15 @@ impl Executor {
         let (cluster, before) = (turn.cluster, std::mem::take(&mut self.progress));
         let is_cancelled = turn.step.state.run == Some(Run::Cancelled);
         let mut has_optional = false;
-        for running in std::mem::take(&mut turn.step.state.moves) {
+        for mut running in std::mem::take(&mut turn.step.state.moves) {
             // The throttles of a deleted topic are gone with it.
             let Some(partition) = cluster.partition(&running.partition) else { continue };
             if !partition.is_moving() {
                 turn.lists.remove(cluster, &running);
                 if partition.replicas == running.to && partition.leader != running.to.first().copied() {
                     turn.step.elect.push(running.partition);
+                } else if is_cancelled {
+                    restore_order(running, partition, turn);
                 }
                 continue;
             }
@@ -32,7 +34,24 @@ impl Executor {
                     let min_isr = cluster.topic(&running.partition.topic).map_or(1, |topic| topic.min_isr);
                     let kept = running.from.iter().filter(|id| partition.isr.contains(id)).count();
                     let is_safe = kept >= min_isr.min(partition.isr.len()).max(1);
-                    turn.step.cancel.extend(is_safe.then(|| running.partition.clone()));
+                    let down = running.adding().find(|id| self.triggers.down_ms(*id, turn.now).is_some());
+                    let id = running.partition.clone();
+                    if is_safe {
+                        turn.step.cancel.push(id);
+                    } else if let Some(broker) = down {
+                        let (partition, cause) = (Some(id), Cause::TargetLost { broker });
+                        turn.step.status.obstacles.push(Obstacle {
+                            partition,
+                            cause,
+                            is_required: !is_optional,
+                        });
+                    }
+                }
+                // Tools remove all throttles of a topic.
+                let adding = Vec::from_iter(running.adding());
+                let added = turn.lists.add(cluster, &running.partition, [&running.from, &adding]);
+                for (own, added) in running.throttled.iter_mut().zip(added) {
+                    own.extend(Vec::from_iter(added.into_iter().filter(|id| !own.contains(id))));
                 }
                 self.note_progress(&running, partition, before.get(&running.partition).copied(), turn);
             }
@@ -73,6 +92,23 @@ impl Executor {
         };
         let partition = Some(running.partition.clone());
         turn.step.status.obstacles.push(Obstacle { partition, ..Obstacle::general(Cause::Stalled(cause)) });
+    }
+}
+
+/// A cancellation leaves the former replicas in another order, and so with another preferred leader.
+fn restore_order(
+    RunningMove { partition: id, from: to, .. }: RunningMove,
+    partition: &Partition,
+    turn: &mut Turn<'_>,
+) {
+    let from = partition.replicas.clone();
+    let is_allowed = |id: &i32| {
+        from.contains(id)
+            && !turn.goal.leaving.contains_key(id)
+            && turn.cluster.broker(*id).is_some_and(|it| !it.is_cordoned)
+    };
+    if from != to && from.len() == to.len() && to.iter().all(is_allowed) {
+        turn.step.start.push(Move { partition: id, from, to, bytes: 0, is_required: false });
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use klamm_base::{SortedMap, SortedSet, TopicPartition};
 
 use super::{LIST_BYTES_MAX, Resource, SettingChange, Step};
-use crate::{BrokerState, Cluster, RunningMove};
+use crate::{BrokerState, Cause, Cluster, Obstacle, RunningMove};
 
 /// Settings of a broker: the bytes per second that it sends as a leader, and receives as a follower.
 pub const RATES: [&str; 2] = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
@@ -97,6 +97,10 @@ pub(super) fn set_rates(cluster: &Cluster, rate: i64, step: &mut Step) {
             true => before.get(&broker.id).copied(),
             false => None,
         };
+        let foreign =
+            RATES.into_iter().zip(&broker.rates).find(|(_, value)| rate.is_some() && is_foreign(value));
+        let cause = |(setting, _)| Cause::Throttled { broker: broker.id, setting };
+        step.status.obstacles.extend(foreign.map(cause).map(Obstacle::general));
         for (name, value) in RATES.into_iter().zip(&broker.rates).filter(|(_, value)| !is_foreign(value)) {
             step.state.rates.extend(rate.map(|rate| (broker.id, rate)));
             let wanted = rate.map(|rate| rate.to_string());

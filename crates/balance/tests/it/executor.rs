@@ -49,6 +49,7 @@ fn a_run_ends_with_preferred_leaders_and_leaves_only_the_throttles_of_others() {
     let before = throttles(&world.cluster);
     start(&mut world);
     assert_eq!(world.broker(2).rates, [Some("7".into()), Some("52428800".into())]);
+    assert!(matches!(world.status.obstacles[0].cause, Cause::Throttled { broker: 2, .. }));
     world.settings.bytes_per_second = 5;
     world.step(1, true);
     assert_eq!(world.broker(4).rates, [Some("5".into()), Some("5".into())]);
@@ -66,8 +67,10 @@ fn a_pause_lets_moves_finish_and_a_cancellation_does_not() {
     assert_eq!((world.cluster.replicas_on(4), &world.status.waiting), (2, &Some(Waiting::Paused)));
     world.change(|state| state.is_paused = false);
     world.step(1, true);
+    let running = world.state().moves;
     world.change(|state| state.run = Some(Run::Cancelled));
     world.until(is_idle);
+    assert!(running.iter().all(|it| world.partition(&it.partition).replicas == it.from), "{running:?}");
     assert_eq!((world.cluster.replicas_on(4), world.cancelled, throttles(&world.cluster)), (2, 2, vec![]));
 }
 
@@ -90,6 +93,17 @@ fn a_dead_target_is_replaced_and_an_emptied_broker_is_unregistered_after_its_sto
 }
 
 #[test]
+fn throttles_that_a_tool_removes_are_set_again() {
+    let mut world = world("----", &[]);
+    start(&mut world);
+    let set = std::mem::take(&mut world.topic("t").throttled);
+    world.step(1, true);
+    assert_eq!(world.topic("t").throttled, set);
+    world.until(is_idle);
+    assert!(throttles(&world.cluster).is_empty());
+}
+
+#[test]
 fn a_move_stays_if_the_partition_needs_its_new_replica() {
     let cluster = Cluster::new(brokers("-----"), vec![topic("t", [partition(&[1, 4, 5], GB)])]);
     let (mut world, id) = (World::new(cluster, settings(&[]), |_| 1000 * GB), TopicPartition::new("t", 0));
@@ -103,7 +117,7 @@ fn a_move_stays_if_the_partition_needs_its_new_replica() {
     world.partition(&id).isr.push(2);
     (0..40).for_each(|_| world.step(10, true));
     assert_eq!(world.partition(&id).isr, [1, 2]);
-    assert!(world.status.obstacles.iter().any(|it| it.to_string().ends_with("because broker 3 is down")));
+    assert!(world.status.obstacles.iter().any(|it| it.to_string().contains("its new broker 3 is down")));
 }
 
 #[test]

@@ -192,7 +192,10 @@ impl World {
             self.cluster.brokers.retain(|broker| broker.id != *id);
         }
         for change in &step.start {
-            self.check(change, &step.state);
+            // A cancelled move gets its former order back at any time.
+            if self.state().run != Some(Run::Cancelled) || change.adding().next().is_some() {
+                self.check(change, &step.state);
+            }
             self.reassign(&change.partition, &change.to);
             self.started += 1;
         }

@@ -115,9 +115,13 @@ impl Decommission {
     /// do the same, and overwrite it with one that it has read a moment earlier.
     async fn store(&self, cluster: &Cluster) -> Result<()> {
         for attempt in 0..STORE_ATTEMPTS {
+            // The controller unregisters an empty broker that is down, and removes its entry.
+            let registered = nodes::registered(cluster).await?.nodes;
             let controller = Controller::load(cluster).await?;
             let mut state = controller.state.clone();
-            state.decommission.extend(self.leaving());
+            state.decommission.extend(
+                self.leaving().filter(|(id, _)| attempt == 0 || registered.iter().any(|it| it.id == *id)),
+            );
             if attempt > 0 && state == controller.state {
                 return Ok(());
             }

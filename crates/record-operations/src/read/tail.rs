@@ -31,6 +31,8 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum size of a response without a pace, and maximum number of matches from one of its partitions.
 const BYTES_UNPACED: usize = 2 << 20;
 const MATCHES_UNPACED: usize = 20_000;
+/// Cost of arrivals above which no further partition is added to them.
+const COST_MAX: usize = 64 << 20;
 
 pub struct Tail {
     source: Source,
@@ -128,6 +130,8 @@ impl Tail {
             self.start_polls();
             for (partition, chunk) in self.polls.responses(self.refresh_interval()).await {
                 match chunk {
+                    // It is fetched again. Small responses can have huge records.
+                    Ok(_) if arrivals.cost > COST_MAX => {}
                     Ok(chunk) => self.accept(chunk, &mut arrivals).await,
                     Err(fault) if is_passing(&fault) => drop(self.failed.insert(partition, fault)),
                     Err(fault) => return Err(fault),

@@ -14,6 +14,24 @@
 {{- fail "racks: a pod reads the label from itself, and Kubernetes copies only topology.kubernetes.io/zone there, from 1.35 on; if something else does it, set racks.labelIsOnPods=true" }}
 {{- end }}
 
+{{- range $user := $values.auth.users }}
+{{- range $acl := .acls }}
+{{- $named := list }}
+{{- range keys $acl }}
+{{- if has (trimSuffix "-prefix" .) (list "topic" "group" "transactional-id" "cluster") }}{{ $named = trimSuffix "-prefix" . | append $named }}{{ end }}
+{{- end }}
+{{- $needed := list }}
+{{- range get $acl "preset" | splitList "," | compact }}
+{{- $needed = get (dict "producer" (list "topic") "transactional-producer" (list "topic" "transactional-id") "consumer" (list "topic" "group")) . | concat $needed }}
+{{- end }}
+{{- if not $named }}
+{{- fail (printf "an ACL of %s names no topic, group, transactional-id or cluster" $user.name) }}
+{{- else if and $needed (ne (uniq $needed | sortAlpha | toString) (uniq $named | sortAlpha | toString)) }}
+{{- fail (printf "the preset %s of %s needs exactly these resources: %s" $acl.preset $user.name (uniq $needed | join ", ")) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- with $values.external }}
 {{- if .type }}
 {{- if or (not .host) (and (eq .type "LoadBalancer") (not (contains "{id}" .host))) }}
@@ -21,6 +39,9 @@
 {{- end }}
 {{- if and (ne (include "klamm.protocol" $) "SASL_SSL") (not .allowInsecure) }}
 {{- fail "external.type needs tls.secretName and auth.secretName, or external.allowInsecure=true" }}
+{{- end }}
+{{- if and (eq .type "NodePort") (eq (int .port) 9095) }}
+{{- fail "NodePort needs an external.port in the range of node ports, usually 30000 to 32767" }}
 {{- end }}
 {{- else if .host }}
 {{- fail "external.host needs external.type" }}
@@ -38,6 +59,8 @@
 {{- $max := hasKey $rule "max" | ternary $rule.max (get $largest (toString $rule.kind)) }}
 {{- if has $setting $own }}
 {{- fail (printf "config: the chart sets %s; change the value that it follows from" $setting) }}
+{{- else if and (kindIs "float64" $value) (ge (float64 $value) 9007199254740992.0) }}
+{{- fail (printf "config: put the value of %s in quotes, because Helm rounds such a large number" $setting) }}
 {{- else if not $rule }}
 {{- if not (regexMatch "^(listener\\.name\\.|config\\.providers\\.|confluent\\.|allow\\.everyone\\.if\\.no\\.acl\\.found$)" $setting) }}
 {{- fail (printf "config: %s is not a setting of a node" $setting) }}

@@ -12,18 +12,20 @@
 
 {{- /* The program judges what the chart cannot: combinations of settings, certificates and keys. Status 3 is a warning. */}}
 {{- if or .Values.config .Values.tls.secretName .Values.auth.secretName }}
-{{- $variables := printf "base=/tmp/base POD=%s-0 DOMAIN=%s ROLE=broker VOTERS=%d" (include "klamm.name" .) (include "klamm.domain" .) (ternary 0 1 .Values.controllers.separate) }}
+{{- /* The only controller would ask to be formatted first. */}}
+{{- $isVoter := and (not .Values.controllers.separate) (gt (int .Values.controllers.replicas) 1) }}
+{{- $variables := printf "base=/tmp/base POD=%s-0 DOMAIN=%s ROLE=broker VOTERS=%d" (include "klamm.name" .) (include "klamm.domain" .) (ternary 1 0 $isVoter) }}
+{{- with .Values.external.type }}
+{{- $variables = printf "%s EXTERNAL_TYPE=%s EXTERNAL_HOST=%s EXTERNAL_PORT=%d" $variables . (squote $.Values.external.host) (int $.Values.external.port) }}
+{{- end }}
 {{- $base := printf "cat >$base <<'END'%s\nEND" (include "klamm.properties" (dict "root" . "role" "broker")) }}
 {{- $check := printf "CLUSTER_ID=%s klamm serve --check $file || (($? == 3))" (include "klamm.clusterId" .) }}
 {{ include "klamm.job" (dict "root" . "name" "check" "hooks" "pre-install,pre-upgrade" "weight" -1 "script" (list $variables $base (.Files.Get "scripts/settings") $check | join "\n")) }}
 {{- end }}
 
 {{- /* The first start stores this setting for the cluster, and that value overrides the files. */}}
-{{- $minimum := printf "min.insync.replicas=%s" (get (include "klamm.chosenSettings" . | fromJson) "min.insync.replicas") }}
-{{- with lookup "v1" "ConfigMap" .Release.Namespace (include "klamm.name" .) | dig "data" "server.properties" "" }}
-{{- if not (has $minimum (splitList "\n" .)) }}
-{{ include "klamm.job" (dict "root" $ "name" "minimum" "hooks" "post-upgrade" "weight" -1 "script" (printf "wait_for_broker 0\nklamm config set broker default %s --yes" $minimum)) }}
-{{- end }}
+{{- with get .Values.config "min.insync.replicas" }}
+{{ include "klamm.job" (dict "root" $ "name" "minimum" "hooks" "post-upgrade" "weight" -1 "script" (printf "wait_for_broker 0\nklamm config set broker default min.insync.replicas=%d --yes" (int .))) }}
 {{- end }}
 
 {{- if .Values.auth.users }}

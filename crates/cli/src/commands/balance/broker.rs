@@ -62,7 +62,7 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
                 let verb = page.tense("Recommissioned", "Would recommission");
                 page.line(format_args!("{verb} {subject}broker {broker}.")).warn_all(warnings);
                 page.note(
-                    "replicas that have moved stay where they are; `klamm balance start` evens them out",
+                    "running moves finish unless `klamm balance cancel` stops them; `klamm balance start` evens out the replicas",
                 );
             };
             context.change(&Recommission { broker, log_dir }, flags, describe).await

@@ -12,6 +12,7 @@ use klamm_config::settings::BalanceSettings;
 use klamm_operations::balance::{
     self, BalancePlan, Control, ControlBalance, Controlled, Driver, Overrides, StartBalance,
 };
+use klamm_operations::{Fault, FaultKind};
 
 use super::reassignment::start::rate;
 use crate::change::ChangeFlags;
@@ -48,7 +49,7 @@ enum Verb {
     },
     /// Show the moves, and what keeps others from starting
     Status {
-        /// First wait until the cluster is balanced
+        /// First wait until the run has ended
         #[arg(short, long)]
         wait: bool,
     },
@@ -87,8 +88,7 @@ pub async fn run(Flags { verb, settings }: Flags, context: &Context) -> Done {
         None => return preview(&settings, context).await,
         Some(Verb::Start { wait, flags }) => return start(settings, wait, flags, context).await,
         Some(_) if !settings.is_empty() => {
-            let fault =
-                klamm_operations::Fault::invalid("--throttle and --setting need `klamm balance start`");
+            let fault = Fault::invalid("--throttle and --setting need `klamm balance start`");
             return Err(fault.with_remedy("It also changes the settings of a run that is active.").into());
         }
         Some(Verb::Status { wait }) => return status(wait, context).await,
@@ -127,6 +127,9 @@ async fn start(settings: Overrides, wait: bool, flags: ChangeFlags, context: &Co
     let driver =
         if must_drive.get() { Some(Driver::new(&cluster, &change.settings, None).await?) } else { None };
     let status = wait::until_done(&cluster, driver, &[]).await?;
+    if status.was_cancelled {
+        return Err(Fault::new(FaultKind::Conflict, "balancing was cancelled").into());
+    }
     let text = if status.obstacle_count == 0 { "" } else { ", as far as possible" };
     notify(Tone::Good, "done", &format!("the cluster is balanced{text}"));
     Ok(())

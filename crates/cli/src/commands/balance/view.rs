@@ -17,7 +17,7 @@ pub fn plan(page: &mut Page, plan: &BalancePlan, verb: &str) -> bool {
     let (size, rate, time) =
         (bytes(plan.copy_bytes), bytes(plan.bytes_per_second), Duration::from_secs(plan.seconds));
     match (moves, plan.copy_bytes) {
-        (0, _) => page.line("No replica has to move."),
+        (0, _) => page.line("No replica has to move, apart from any that are moving already."),
         (_, 0) => page.line(format_args!("{verb} {}; no records are copied.", count(moves, "partition"))),
         _ => page.line(format_args!(
             "{verb} {}. Copying {size} at {rate}/s takes at least {}.",

@@ -98,9 +98,6 @@ async fn watch(cluster: &Cluster, brokers: &[i32]) -> Result<BalanceStatus> {
     let mut watcher = Watcher::new();
     loop {
         match watcher.tolerate(balance::status(cluster).await)? {
-            Some(status) if status.was_cancelled && brokers.is_empty() => {
-                return Err(Fault::new(FaultKind::Conflict, "balancing was cancelled"));
-            }
             Some(status) if status.is_done(brokers) => return Ok(status),
             Some(status) => watcher.show(&status),
             None => {}
