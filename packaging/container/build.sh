@@ -53,7 +53,7 @@ blob() {
 
 # The place in the archive of the blob with this descriptor.
 place() {
-  sed 's|.*"sha256:\([0-9a-f]*\)".*|blobs/sha256/\1|' <<<"$1"
+  [[ $1 =~ sha256:([0-9a-f]+) ]] && echo "blobs/sha256/${BASH_REMATCH[1]}"
 }
 
 umask 022

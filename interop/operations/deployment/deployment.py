@@ -55,7 +55,7 @@ MISTAKES: list[tuple[object, str]] = [
     ({"external": {"type": "NodePort", "host": "kafka.test", "allowInsecure": True}}, "range of node ports"),
     ({"config": {"log.retention.ms": 2**53 + 1}}, "in quotes"),
     ({"auth": {"secretName": "s", "users": [{"name": "ann", "acls": [{"preset": "consumer", "topic": "t"}]}]}}, "resources: topic, group"),
-    ({"auth": {"secretName": "s", "users": [{"name": "ann", "acls": [{"operation": "read"}]}]}}, "names no topic"),
+    ({"auth": {"secretName": "s", "users": [{"name": "ann", "acls": [{"operation": "read", "deny": True}]}]}}, "names no topic"),
     ({"racks": {"enabled": True}}, "from 1.35 on"),
 ]
 
