@@ -4,6 +4,9 @@
 
 use klamm_base::Mono;
 
+/// Maximum time by which bytes may come later than they were allowed without lowering the average. A fetch takes a while.
+const LATE_MICROS_MAX: u64 = 500_000;
+
 /// The bytes that are counted, as the time that they are worth at the current rate.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Throttle {
@@ -19,7 +22,8 @@ impl Throttle {
         self.set_rate(rate, now);
         let micros = u128::from(bytes) * 1_000_000 / u128::from(rate.max(1).unsigned_abs());
         let micros = u64::try_from(micros).unwrap_or(u64::MAX);
-        self.free_at = Mono(self.free_at.max(now).0.saturating_add(micros));
+        let is_continued = now.0.saturating_sub(self.free_at.0) <= LATE_MICROS_MAX;
+        self.free_at = Mono(if is_continued { self.free_at } else { now }.0.saturating_add(micros));
     }
 
     /// Applies another limit to the bytes that were counted before.
@@ -49,9 +53,9 @@ mod tests {
         while now < Mono(10_000_000) {
             throttle.count(300_000, 1_000_000, now);
             copied += 300_000;
-            now = throttle.wait_until(now).expect("the limit is reached");
+            now = throttle.wait_until(now).expect("the limit is reached").plus_ms(100);
         }
-        assert!((10_000_000..=10_300_000).contains(&copied), "{copied}");
+        assert!((9_900_000..=10_300_000).contains(&copied), "{copied}");
         assert_eq!(throttle.wait_until(now.plus_ms(1)), None);
     }
 

@@ -50,10 +50,10 @@ class Balanced(Cluster):
     def fill(self, topic: str, factor: int, sizes: Iterable[int]) -> None:
         sizes = list(sizes)
         self.run(f"topic create {topic} --partitions {len(sizes)} --replication-factor {factor}")
-        producer = Producer({"bootstrap.servers": self.bootstrap, "log_level": 0})
+        producer = Producer({"bootstrap.servers": self.bootstrap, "batch.size": 16_384, "log_level": 0})
         for partition, size in enumerate(sizes):
-            for start in range(0, size, 50_000):
-                producer.produce(topic, bytes(min(50_000, size - start)), partition=partition)
+            for start in range(0, size, 10_000):
+                producer.produce(topic, bytes(min(10_000, size - start)), partition=partition)
             assert producer.flush(PATIENCE) == 0
 
     def running_moves(self) -> list[Any]:

@@ -5,7 +5,7 @@ Each attack is a process (attack.py), and so are the two honest clients (honest.
   - no round of an honest client fails, and none of `newcomer` takes longer than ten seconds,
   - p99 of the rounds of `steady` is at most three times its value without an attack, or below a floor of 10 ms; this is
     printed but not checked while other processes use more than a quarter of the machine,
-  - the peak memory of the broker, as the kernel reports it, is at most the sum of its pools and 64 MB,
+  - the peak memory of the broker, as the kernel reports it, is at most the sum of its pools and 64 MB, or a given klamm.memory.max.bytes,
   - the broker's log has no panic,
   - ten seconds later the broker has as many connections as before, and about as many descriptors.
 With --secure, all clients use TLS and log in (logins.py), and the attacks of attacks/security.py run too. The log must
@@ -111,7 +111,9 @@ class Victim:
 
     def memory_max(self):
         pools = [int(self.settings[name] or 0) for name in POOLS]
-        return min(sum(max(0, pool) for pool in pools) / MB + BESIDE_POOLS_MB, int(self.settings[MEMORY]) / MB)
+        if any(line.startswith(MEMORY) for line in self.overrides):
+            return int(self.settings[MEMORY]) / MB
+        return sum(max(0, pool) for pool in pools) / MB + BESIDE_POOLS_MB
 
     def tidy(self):
         """Deletes the topics that an attack created. Returns their number, or None if that failed."""

@@ -21,6 +21,8 @@ pub struct Placement<'a> {
     pub held: Vec<SortedMap<usize, Vec<usize>>>,
     /// Number of replicas that were shifted.
     pub steps: usize,
+    /// Number of racks of the hosts.
+    racks: usize,
 }
 
 /// A broker with its planned replicas.
@@ -51,6 +53,8 @@ pub struct Part<'a> {
     pub hosts: Vec<usize>,
     /// It may move for the sake of balance.
     pub is_movable: bool,
+    /// It has exactly one replica in each rack, so none can change its rack. This saves most of the time of a plan.
+    fills_racks: bool,
 }
 
 impl<'a> Placement<'a> {
@@ -75,7 +79,8 @@ impl<'a> Placement<'a> {
         let hosts: Vec<_> = cluster.brokers.iter().zip(cluster.arriving()).map(host).collect();
         let targets = (0..hosts.len()).filter(|place| hosts[*place].is_target).collect();
         let (parts, held) = (Vec::new(), Vec::new());
-        let mut placement = Placement { cluster, settings, hosts, targets, parts, held, steps: 0 };
+        let racks = hosts.iter().enumerate().filter(|(place, host)| host.rack == *place).count();
+        let mut placement = Placement { cluster, settings, hosts, targets, parts, held, steps: 0, racks };
         (0..cluster.topics.len()).for_each(|topic| placement.add_topic(topic));
         placement.divide_bytes();
         placement
@@ -98,9 +103,16 @@ impl<'a> Placement<'a> {
             }
             let is_free = !is_excluded && !partition.is_moving() && partition.leader.is_some();
             let is_movable = is_free && !hosts.iter().any(|place| self.hosts[*place].must_be_replaced());
-            self.parts.push(Part { partition, topic, number, bytes, hosts, is_movable });
+            let fills_racks = self.fills_racks(&hosts);
+            self.parts.push(Part { partition, topic, number, bytes, hosts, is_movable, fills_racks });
         }
         self.held.push(held);
+    }
+
+    fn fills_racks(&self, hosts: &[usize]) -> bool {
+        let rack = |host: &usize| self.hosts[*host].rack;
+        hosts.len() == self.racks
+            && (1..hosts.len()).all(|at| hosts[..at].iter().all(|host| rack(host) != rack(&hosts[at])))
     }
 
     /// Sets the shares. The capacity of a broker is what its replicas and its free space add up to, so other files on its
@@ -138,7 +150,10 @@ impl<'a> Placement<'a> {
 
     /// Whether a replica may move for the sake of balance, if there is room: its partition stays in as many racks.
     pub fn may_shift(&self, part: usize, from: usize, to: usize) -> bool {
-        let Part { is_movable, hosts, .. } = &self.parts[part];
+        let Part { is_movable, hosts, fills_racks, .. } = &self.parts[part];
+        if *fills_racks {
+            return *is_movable && from != to && self.hosts[from].rack == self.hosts[to].rack;
+        }
         let keeps_racks = || self.in_rack(part, to, from) == 0 || self.in_rack(part, from, from) > 0;
         *is_movable && !hosts.contains(&to) && keeps_racks()
     }
@@ -163,6 +178,7 @@ impl<'a> Placement<'a> {
             self.hosts[host].bytes += change;
             self.hosts[host].growth += change;
         }
+        self.parts[part].fills_racks = self.fills_racks(&self.parts[part].hosts);
         self.steps += 1;
     }
 

@@ -2,6 +2,7 @@
 //!
 //! The search starts if a broker differs from its share by more than the tolerance, and stops at half of it.
 
+use klamm_base::SortedSet;
 use klamm_base::sorting::{sort, sort_by_key};
 
 use super::placement::Placement;
@@ -12,6 +13,12 @@ const PARTNERS: usize = 3;
 /// off its broker.
 const STEP_MIN_DIVISOR: i64 = 100;
 
+/// Number of replicas that can move among which the best one is chosen.
+const CANDIDATES: usize = 64;
+
+/// The pairs of hosts between which no single replica, or no swap, has helped. The next pass tries them again.
+type Failed = SortedSet<(usize, usize, bool)>;
+
 /// A replica moves, and maybe a smaller one of its topic moves the other way.
 struct Exchange {
     from: usize,
@@ -21,13 +28,13 @@ struct Exchange {
 }
 
 pub fn even_out(placement: &mut Placement<'_>) {
-    let targets = placement.targets.clone();
-    if !targets.iter().any(|host| improve(placement, *host, 1).is_some()) {
+    let (targets, mut failed) = (placement.targets.clone(), Failed::new());
+    if !targets.iter().any(|host| improve(placement, *host, 1, &mut failed).is_some()) {
         return;
     }
     let mut open = targets;
     while let Some(place) = (0..open.len()).max_by_key(|place| placement.hosts[open[*place]].imbalance(0)) {
-        match improve(placement, open[place], 2) {
+        match improve(placement, open[place], 2, &mut failed) {
             Some(Exchange { from, to, part, back }) => {
                 placement.shift(part, from, to);
                 back.into_iter().for_each(|back| placement.shift(back, to, from));
@@ -38,7 +45,7 @@ pub fn even_out(placement: &mut Placement<'_>) {
 }
 
 /// A step for a host that differs from its share, and from a partner, by more than the tolerance divided by `divisor`.
-fn improve(placement: &Placement<'_>, place: usize, divisor: i64) -> Option<Exchange> {
+fn improve(placement: &Placement<'_>, place: usize, divisor: i64, failed: &mut Failed) -> Option<Exchange> {
     let host = &placement.hosts[place];
     let (limit, sign) = (host.tolerance / divisor, host.surplus().signum());
     if host.surplus().abs() <= limit {
@@ -56,8 +63,17 @@ fn improve(placement: &Placement<'_>, place: usize, divisor: i64) -> Option<Exch
     let pair = |other: &usize| {
         if sign > 0 { Pair::new(placement, place, *other) } else { Pair::new(placement, *other, place) }
     };
-    let single = partners.iter().find_map(|other| pair(other).single());
-    single.or_else(|| partners.iter().find_map(|other| pair(other).swap()))
+    let mut attempts =
+        [false, true].into_iter().flat_map(|swaps| partners.iter().map(move |other| (other, swaps)));
+    attempts.find_map(|(other, swaps)| {
+        let pair = pair(other);
+        if failed.contains(&(pair.from, pair.to, swaps)) {
+            return None;
+        }
+        let found = if swaps { pair.swap() } else { pair.single() };
+        failed.extend(found.is_none().then_some((pair.from, pair.to, swaps)));
+        found
+    })
 }
 
 /// A fuller and an emptier host.
@@ -91,7 +107,7 @@ impl<'a> Pair<'a> {
                 && placement.count(topic, from) > placement.count(topic, to)
                 && placement.has_room(to, bytes)
         };
-        let possible = placement.hosts[from].parts.iter().copied().filter(is_possible);
+        let possible = placement.hosts[from].parts.iter().copied().filter(is_possible).take(CANDIDATES);
         let part = possible.min_by_key(|part| (placement.parts[*part].bytes - wanted).abs())?;
         Some(Exchange { from, to, part, back: None })
     }

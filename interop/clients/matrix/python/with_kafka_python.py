@@ -72,7 +72,8 @@ def consume(bootstrap, group, topics, strategy=None, instance=None, session="450
     consumer.subscribe(topics.split(","), listener=Listener(segments))
     while not stop.is_set() and not (count and segments.count >= int(count)):
         try:
-            polled = consumer.poll(timeout_ms=200)
+            # kafka-python 3.0 loses its assignment if the join ends between two polls.
+            polled = consumer.poll(timeout_ms=20_000 if count and not consumer.assignment() else 200)
         except KafkaError as e:
             program.say("error", type(e).__name__)
             break

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, openat2, sendfile};
+use rustix::fs::{Advice, CWD, Mode, OFlags, ResolveFlags, fadvise, openat2, sendfile};
 use rustix::io::{Errno, ReadWriteFlags, preadv2};
 
 use crate::disk::no_wait;
@@ -39,6 +39,8 @@ pub fn load(file: &File, mut position: u64, len: u32) {
     static NULL: LazyLock<io::Result<File>> =
         LazyLock::new(|| OpenOptions::new().write(true).open("/dev/null"));
     let (end, Ok(null)) = (position + u64::from(len), &*NULL) else { return };
+    // Doubles the kernel's readahead. The test of a fetch's last byte looks like a random read if it is beyond that.
+    let _ = fadvise(file, 0, None, Advice::Sequential);
     while let left @ 1.. = (end - position) as usize
         && sendfile(null, file, Some(&mut position), left).is_ok_and(|sent| sent > 0)
     {}
