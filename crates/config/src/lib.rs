@@ -22,6 +22,7 @@ mod addresses;
 pub mod bitnami;
 pub mod definition;
 pub mod docs;
+mod duration;
 pub mod environment;
 pub mod fault;
 pub mod jvm;
@@ -43,3 +44,4 @@ pub use settings::{
     BoundedSetting, ConsumerGroupOverrides, ConsumerGroupSettings, MigrationPolicy, ServerAssignor, Settings,
 };
 pub use settings::{DynamicLevel, SettingsFindings, check_client_metrics};
+pub use settings::{OffsetReset, QueueConfig, ShareCoordinatorSettings, ShareGroupConfig, ShareSettings};

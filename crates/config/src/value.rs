@@ -2,6 +2,7 @@
 
 use crate::addresses::{parse_servers, parse_voters};
 use crate::definition::{Bounds, Default, Definition, Kind};
+use crate::duration::iso_duration_ms;
 use crate::fault::{ConfigFault, Expected};
 use klamm_base::SortedSet;
 use klamm_java::JavaDouble;
@@ -170,50 +171,10 @@ fn throttled_replicas(entries: &[String]) -> bool {
     entries.concat() == "*" || entries.iter().all(|entry| entry.is_empty() || is_pair(entry))
 }
 
-/// Kafka: `ShareGroupAutoOffsetResetStrategy`; durations are those of Java's `Duration.parse` that are not
-/// negative.
+/// Kafka: `ShareGroupAutoOffsetResetStrategy`.
 fn offset_reset(text: &str) -> bool {
-    let duration = || text.strip_prefix("by_duration:").map(str::to_ascii_lowercase);
-    matches!(text, "latest" | "earliest") || duration().is_some_and(|duration| is_duration(&duration))
-}
-
-/// `PnDTnHnMn.nS` in lower case: at least one part, a `T` only before a part.
-fn is_duration(text: &str) -> bool {
-    let Some(rest) = text.strip_prefix('+').unwrap_or(text).strip_prefix('p') else { return false };
-    let (days, time) = match rest.split_once('t') {
-        Some((days, time)) => (days, Some(time)),
-        None => (rest, None),
-    };
-    if !days.is_empty() && !days.strip_suffix('d').is_some_and(is_count) {
-        return false;
-    }
-    match time {
-        None => !days.is_empty(),
-        Some(time) => !time.is_empty() && is_time(time),
-    }
-}
-
-/// `nHnMn.nS`, each part optional.
-fn is_time(mut text: &str) -> bool {
-    for unit in ['h', 'm'] {
-        if let Some((count, rest)) = text.split_once(unit) {
-            if !is_count(count) {
-                return false;
-            }
-            text = rest;
-        }
-    }
-    if text.is_empty() {
-        return true;
-    }
-    let Some(seconds) = text.strip_suffix('s') else { return false };
-    let (whole, fraction) = seconds.split_once('.').unwrap_or((seconds, ""));
-    is_count(whole) && fraction.len() <= 9 && fraction.bytes().all(|b| b.is_ascii_digit())
-}
-
-fn is_count(text: &str) -> bool {
-    let digits = text.strip_prefix('+').unwrap_or(text);
-    !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit())
+    matches!(text, "latest" | "earliest")
+        || text.strip_prefix("by_duration:").and_then(iso_duration_ms).is_some()
 }
 
 /// Java's `Double.parseDouble`, without hexadecimal floats.

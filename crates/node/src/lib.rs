@@ -17,6 +17,7 @@
 //! * `lifecycle` – start, registration, new metadata, periodic disk work
 //! * [`api`] – the table of APIs, the pipeline, and one file for each API
 //! * `broker` – the owners of state, side by side
+//! * `shares` – share partitions and share sessions
 //! * `coordinators`, `replication`, `partitions` – groups and transactions; followers and ISRs; logs
 //! * `metadata` – the quorum, the controller and the images
 //! * `host` – interfaces between the node and its host
@@ -31,6 +32,7 @@ mod metadata;
 mod node;
 mod partitions;
 mod replication;
+mod shares;
 mod waiting;
 
 pub use broker::authorizer::{Authorizer, Operation, Resource, ResourceType};
@@ -55,5 +57,6 @@ pub use node::{
 };
 pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};
 pub use replication::isr_changes::IsrCounts;
+pub use shares::{ShareMetrics, SharesMetrics};
 pub use waiting::schema_lookups::{SchemaLookup, SchemaLookups};
 pub use waiting::slow_work::{SlowWork, SlowWorkQueue};

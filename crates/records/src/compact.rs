@@ -1,4 +1,4 @@
-//! Batches with fewer records than they had (Kafka: `MemoryRecords.filterTo`), for the log cleaner.
+//! Batches with fewer records than they had (Kafka: `MemoryRecords.filterTo`), for the log cleaner and for share groups.
 
 use bytes::Bytes;
 
@@ -68,6 +68,35 @@ pub fn retain(
     }
     builder.override_last_offset(header.last_offset()).map_err(RecordFault::Unfit)?;
     Ok(Left::Rewritten(builder.build(scratch)))
+}
+
+/// An uncompressed batch with the records that have one of the ascending `offsets`, and the offsets that no record has.
+///
+/// # Errors
+/// [`RecordFault`]: the records cannot be read, or not be written again.
+pub fn select(
+    batch: &BatchView<'_>,
+    offsets: &[i64],
+    limits: &Limits,
+    scratch: &mut Scratch,
+) -> Result<(Option<Bytes>, Vec<i64>), RecordFault> {
+    let mut builder =
+        BatchBuilder::new(BatchOptions::of(batch.header(), Compression::of(CompressionType::None)));
+    let (mut wanted, mut missing) = (offsets.iter().copied().peekable(), Vec::new());
+    {
+        let mut records = batch.records(scratch, limits)?;
+        while wanted.peek().is_some()
+            && let Some(record) = records.next()
+        {
+            let record = record?;
+            missing.extend(std::iter::from_fn(|| wanted.next_if(|offset| *offset < record.offset)));
+            if wanted.next_if_eq(&record.offset).is_some() {
+                builder.append_again(&record).map_err(RecordFault::Unfit)?;
+            }
+        }
+    }
+    missing.extend(wanted);
+    Ok(((builder.count() > 0).then(|| builder.build(scratch)), missing))
 }
 
 /// A batch without records, which keeps a producer's last sequence and epoch, or the end of the log

@@ -141,7 +141,7 @@ impl ConsumerGroupOverrides {
 
 impl BoundedSetting {
     /// The value for a group. The bounds may have changed after the group's own value was set.
-    fn or_override(self, own: Option<i32>) -> i32 {
+    pub(super) fn or_override(self, own: Option<i32>) -> i32 {
         own.map_or(self.value, |own| own.max(self.min).min(self.max))
     }
 }

@@ -4,6 +4,7 @@
 use klamm_base::{SortedMap, SortedSet};
 
 use super::Settings;
+use super::share_groups::QueueConfig;
 use super::values::Values;
 use crate::fault::{ConfigFault, Conflict, GroupFault, Relation, Rule};
 use crate::properties::Properties;
@@ -151,6 +152,19 @@ pub(super) fn clamp(originals: &mut Properties) {
     }
 }
 
+/// A delay or back-off above its maximum would not have the effect that its value says.
+fn check_queue(own: &Properties) -> Result<(), ConfigFault> {
+    let Some(queue) = QueueConfig::of_group(own) else { return Ok(()) };
+    let pairs = [
+        ("klamm.share.delay.ms", queue.delay_ms, queue.delay_max_ms),
+        ("klamm.share.retry.backoff.ms", queue.backoff_ms, queue.backoff_max_ms),
+    ];
+    match pairs.into_iter().find(|(_, value, max)| value > max) {
+        Some((name, _, max)) => Err(GroupFault::Range { name, min: 0, max }.into()),
+        None => Ok(()),
+    }
+}
+
 /// The parsed settings of a group.
 struct GroupValues(SortedMap<&'static str, Value>);
 
@@ -217,6 +231,7 @@ impl Settings {
         )?;
         self.check_at_most(&group, "streams.num.warmup.replicas", "group.streams.max.warmup.replicas")?;
         self.check_assignor(&group)?;
+        check_queue(own)?;
         for kind in &KINDS {
             self.check_session(&group, kind)?;
         }

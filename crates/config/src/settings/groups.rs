@@ -1,6 +1,7 @@
 //! Settings of the group coordinator. Kafka: `GroupCoordinatorConfig`.
 
 use super::consumer_groups::ConsumerGroupSettings;
+use super::share_groups::ShareSettings;
 use super::values::Values;
 
 /// Limits of classic groups and of what groups commit; times in milliseconds.
@@ -25,6 +26,7 @@ pub struct GroupSettings {
     pub consumer: ConsumerGroupSettings,
     /// Whether `group.coordinator.rebalance.protocols` has `consumer`.
     pub has_consumer_protocol: bool,
+    pub share: ShareSettings,
 }
 
 const MS_PER_MINUTE: i64 = 60_000;
@@ -42,6 +44,7 @@ impl GroupSettings {
             offsets_commit_timeout_ms: values.int("offsets.commit.timeout.ms"),
             offsets_load_buffer_bytes: values.int("offsets.load.buffer.size"),
             offsets_topic_codec: values.int("offsets.topic.compression.codec"),
+            share: ShareSettings::from_values(values),
             consumer: ConsumerGroupSettings::from_values(values),
             has_consumer_protocol: values
                 .list("group.coordinator.rebalance.protocols")

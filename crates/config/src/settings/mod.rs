@@ -22,6 +22,7 @@ mod reconfigure;
 mod registry;
 mod rules;
 pub mod security;
+mod share_groups;
 mod sockets;
 mod synonyms;
 #[cfg(test)]
@@ -62,6 +63,7 @@ pub use listeners::{Endpoint, ListenerSettings, SecurityProtocol};
 pub use observing::{HttpAddress, ObservingSettings};
 pub use quorum::QuorumSettings;
 pub use registry::RegistrySettings;
+pub use share_groups::{OffsetReset, QueueConfig, ShareCoordinatorSettings, ShareGroupConfig, ShareSettings};
 pub use sockets::{ConnectionSettings, ListenerLimits, SocketSettings};
 pub use synonyms::is_secret;
 pub use views::{

@@ -20,44 +20,44 @@ pub(super) const ROWS: &[Definition] = &[
         .from(&[as_is("group.consumer.session.timeout.ms")])
         .works("Time without a heartbeat after which a member is removed from the group."),
     boolean("errors.deadletterqueue.copy.record.enable", false)
-        .doc("Whether records in the dead-letter queue contain key and value of the undeliverable record."),
+        .works("Whether records in the dead-letter queue contain key and value of the undeliverable record."),
     string("errors.deadletterqueue.topic.name", "")
-        .doc("Dead-letter queue topic for undeliverable records; empty disables the queue."),
+        .works("Dead-letter queue topic for undeliverable records; empty disables the queue."),
     int("share.assignment.interval.ms", 1000)
         .at_least(0)
         .from(&[as_is("group.share.assignment.interval.ms")])
-        .doc("Minimum time between two assignments of the group."),
+        .works("Minimum time between two assignments of the group."),
     boolean("share.assignor.offload.enable", true)
         .internal()
         .from(&[as_is("group.share.assignor.offload.enable")])
         .doc("Whether assignments are computed on a background thread instead of the coordinator's thread."),
-    string("share.auto.offset.reset", "latest").bounds(Bounds::OffsetReset).doc(
+    string("share.auto.offset.reset", "latest").bounds(Bounds::OffsetReset).works(
         "Initial offset of the group: `latest`, `earliest`, or `by_duration:` and an ISO 8601 duration.",
     ),
     int("share.delivery.count.limit", 5)
         .at_least(2)
         .from(&[as_is("group.share.delivery.count.limit")])
-        .doc("Maximum number of delivery attempts for a record; then it is undeliverable."),
+        .works("Maximum number of delivery attempts for a record; then it is undeliverable."),
     int("share.heartbeat.interval.ms", 5000)
         .at_least(1)
         .from(&[as_is("group.share.heartbeat.interval.ms")])
-        .doc("Heartbeat interval of the members."),
-    string("share.isolation.level", "read_uncommitted").one_of(&["read_committed", "read_uncommitted"]).doc(
+        .works("Heartbeat interval of the members."),
+    string("share.isolation.level", "read_uncommitted").one_of(&["read_committed", "read_uncommitted"]).works(
         "Whether records of open and aborted transactions are delivered: read_uncommitted or read_committed.",
     ),
     int("share.partition.max.record.locks", 2000)
         .at_least(100)
         .from(&[as_is("group.share.partition.max.record.locks")])
-        .doc("Maximum number of records per partition that are locked by members."),
+        .works("Maximum number of records per partition that are locked by members."),
     int("share.record.lock.duration.ms", 30_000)
         .at_least(1000)
         .from(&[as_is("group.share.record.lock.duration.ms")])
-        .doc("Time for which a delivered record is locked by a member."),
-    boolean("share.renew.acknowledge.enable", true).doc("Whether members may renew the lock of a record."),
+        .works("Time for which a delivered record is locked by a member."),
+    boolean("share.renew.acknowledge.enable", true).works("Whether members may renew the lock of a record."),
     int("share.session.timeout.ms", 45_000)
         .at_least(1)
         .from(&[as_is("group.share.session.timeout.ms")])
-        .doc("Time without a heartbeat after which a member is removed from the group."),
+        .works("Time without a heartbeat after which a member is removed from the group."),
     long("streams.acceptable.recovery.lag", 10_000)
         .at_least(0)
         .internal()

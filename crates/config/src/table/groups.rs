@@ -5,10 +5,10 @@ use crate::definition::{Bounds, Definition, Kind, boolean, int, list, long, null
 pub(super) const ROWS: &[Definition] = &[
     boolean("errors.deadletterqueue.auto.create.topics.enable", false)
         .cluster()
-        .doc("Whether missing dead-letter queue topics of share groups are created."),
+        .works("Whether missing dead-letter queue topics of share groups are created."),
     string("errors.deadletterqueue.topic.name.prefix", "dlq.")
         .cluster()
-        .doc("Prefix of the names of dead-letter queue topics."),
+        .works("Prefix of the names of dead-letter queue topics."),
     int("group.consumer.assignment.interval.ms", 1000)
         .at_least(0)
         .cluster()
@@ -75,65 +75,65 @@ pub(super) const ROWS: &[Definition] = &[
     int("group.share.assignment.interval.ms", 1000)
         .at_least(0)
         .cluster()
-        .doc("Minimum time between two assignments of a share group."),
+        .works("Minimum time between two assignments of a share group."),
     list("group.share.assignors", "simple")
         .some_of(&[])
-        .doc("Partition assignor for share groups; exactly one."),
-    int("group.share.delivery.count.limit", 5)
-        .between(2, 10)
-        .doc("Maximum number of delivery attempts for a record of a share group; then it is undeliverable."),
+        .partly("`simple` is always used", "Partition assignor for share groups; exactly one."),
+    int("group.share.delivery.count.limit", 5).between(2, 10).works(
+        "Maximum number of delivery attempts for a record of a share group; then it is undeliverable.",
+    ),
     int("group.share.heartbeat.interval.ms", 5000)
         .at_least(1)
-        .doc("Heartbeat interval of members of share groups."),
+        .works("Heartbeat interval of members of share groups."),
     int("group.share.max.assignment.interval.ms", 15_000)
         .at_least(0)
-        .doc("Maximum of the group setting share.assignment.interval.ms."),
+        .works("Maximum of the group setting share.assignment.interval.ms."),
     int("group.share.max.delivery.count.limit", 10)
         .between(5, 25)
-        .doc("Maximum of the group setting share.delivery.count.limit."),
+        .works("Maximum of the group setting share.delivery.count.limit."),
     int("group.share.max.heartbeat.interval.ms", 15_000)
         .at_least(1)
-        .doc("Maximum of the group setting share.heartbeat.interval.ms."),
+        .works("Maximum of the group setting share.heartbeat.interval.ms."),
     int("group.share.max.partition.max.record.locks", 4000)
         .between(2000, 10_000)
-        .doc("Maximum of the group setting share.partition.max.record.locks."),
+        .works("Maximum of the group setting share.partition.max.record.locks."),
     int("group.share.max.record.lock.duration.ms", 60_000)
         .between(30_000, 3_600_000)
-        .doc("Maximum of the group setting share.record.lock.duration.ms."),
+        .works("Maximum of the group setting share.record.lock.duration.ms."),
     int("group.share.max.session.timeout.ms", 60_000)
         .at_least(1)
-        .doc("Maximum of the group setting share.session.timeout.ms."),
+        .works("Maximum of the group setting share.session.timeout.ms."),
     int("group.share.max.share.sessions", 2000)
         .at_least(1)
-        .doc("Maximum number of share sessions of a broker."),
-    int("group.share.max.size", 200).between(1, 1000).doc("Maximum number of members of a share group."),
+        .works("Maximum number of share sessions of a broker."),
+    int("group.share.max.size", 200).between(1, 1000).works("Maximum number of members of a share group."),
     int("group.share.min.assignment.interval.ms", 0)
         .at_least(0)
-        .doc("Minimum of the group setting share.assignment.interval.ms."),
+        .works("Minimum of the group setting share.assignment.interval.ms."),
     int("group.share.min.delivery.count.limit", 2)
         .between(2, 5)
-        .doc("Minimum of the group setting share.delivery.count.limit."),
+        .works("Minimum of the group setting share.delivery.count.limit."),
     int("group.share.min.heartbeat.interval.ms", 5000)
         .at_least(1)
-        .doc("Minimum of the group setting share.heartbeat.interval.ms."),
+        .works("Minimum of the group setting share.heartbeat.interval.ms."),
     int("group.share.min.partition.max.record.locks", 100)
         .between(100, 2000)
-        .doc("Minimum of the group setting share.partition.max.record.locks."),
+        .works("Minimum of the group setting share.partition.max.record.locks."),
     int("group.share.min.record.lock.duration.ms", 15_000)
         .between(1000, 30_000)
-        .doc("Minimum of the group setting share.record.lock.duration.ms."),
+        .works("Minimum of the group setting share.record.lock.duration.ms."),
     int("group.share.min.session.timeout.ms", 45_000)
         .at_least(1)
-        .doc("Minimum of the group setting share.session.timeout.ms."),
+        .works("Minimum of the group setting share.session.timeout.ms."),
     int("group.share.partition.max.record.locks", 2000)
         .between(100, 10_000)
-        .doc("Maximum number of records per partition that are locked by members of a share group."),
+        .works("Maximum number of records per partition that are locked by members of a share group."),
     int("group.share.record.lock.duration.ms", 30_000)
         .between(1000, 3_600_000)
-        .doc("Time for which a delivered record is locked by a member of a share group."),
+        .works("Time for which a delivered record is locked by a member of a share group."),
     int("group.share.session.timeout.ms", 45_000)
         .at_least(1)
-        .doc("Time without a heartbeat after which a member is removed from a share group."),
+        .works("Time without a heartbeat after which a member is removed from a share group."),
     int("group.streams.assignment.interval.ms", 1000)
         .at_least(0)
         .cluster()
@@ -182,6 +182,9 @@ pub(super) const ROWS: &[Definition] = &[
     int("klamm.group.consumer.rebalance.heartbeat.interval.ms", 100).at_least(1).works(
         "Minimum heartbeat interval after a new assignment of a consumer group; it grows to the usual one.",
     ),
+    int("klamm.group.share.rebalance.heartbeat.interval.ms", 100)
+        .at_least(1)
+        .works("Heartbeat interval of the members of a share group while they wait for an assignment."),
     int("offset.metadata.max.bytes", 4096).works("Maximum length of the metadata of a committed offset."),
     int("offsets.commit.timeout.ms", 5000)
         .at_least(1)
@@ -215,12 +218,12 @@ pub(super) const ROWS: &[Definition] = &[
         .doc("Maximum size of a write buffer that the share coordinator keeps for reuse."),
     int("share.coordinator.load.buffer.size", 5_242_880)
         .at_least(1)
-        .doc("Number of bytes per read when share state is loaded."),
+        .works("Number of bytes per read when share state is loaded."),
     int("share.coordinator.snapshot.update.records.per.snapshot", 500)
         .between(0, 500)
-        .doc("Number of updates of a share partition between two snapshots of it."),
+        .works("Number of updates of a share partition between two snapshots of it."),
     int("share.coordinator.state.topic.compression.codec", 0)
-        .doc("Codec of `__share_group_state`: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."),
+        .works("Codec of `__share_group_state`: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."),
     short("share.coordinator.state.topic.min.isr", 2)
         .at_least(1)
         .works("`min.insync.replicas` of `__share_group_state` when it is created."),
@@ -236,7 +239,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("share.coordinator.threads", 1).at_least(1).doc("Number of threads of the share coordinator."),
     int("share.coordinator.write.timeout.ms", 5000)
         .at_least(1)
-        .doc("Maximum time that a write of share state waits for all replicas."),
+        .works("Maximum time that a write of share state waits for all replicas."),
     int("share.fetch.purgatory.purge.interval.requests", 1000)
         .doc("Number of completed ShareFetch requests in the purgatory at which they are removed."),
     // Internal: described only when set.
@@ -261,7 +264,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("group.share.initialize.retry.interval.ms", 30_000)
         .at_least(1)
         .internal()
-        .doc("Time before a failed initialization of a share group's state is retried."),
+        .works("Time before a failed initialization of a share group's state is retried."),
     string(
         "group.share.persister.class.name",
         "org.apache.kafka.server.share.persister.DefaultStatePersister",
@@ -295,9 +298,9 @@ pub(super) const ROWS: &[Definition] = &[
     int("share.coordinator.cold.partition.snapshot.interval.ms", 300_000)
         .at_least(1)
         .internal()
-        .doc("Time without updates after which a snapshot of a share partition is written."),
+        .works("Time without updates after which a snapshot of a share partition is written."),
     int("share.coordinator.state.topic.prune.interval.ms", 300_000)
         .at_least(1)
         .internal()
-        .doc("Interval at which obsolete share state is deleted."),
+        .works("Interval at which obsolete share state is deleted."),
 ];

@@ -49,6 +49,12 @@ pub(super) const ROWS: &[Definition] = &[
     long("klamm.queued.max.decoded.bytes", 33_554_432)
         .bounds(Bounds::Range { min: 1_048_576.0, max: f64::INFINITY })
         .works("Maximum memory of all decoded requests; when it is exceeded, connections are closed."),
+    long("klamm.share.index.memory.max.bytes", 268_435_456)
+        .bounds(Bounds::Range { min: 1_048_576.0, max: f64::INFINITY })
+        .works("Maximum memory for the waiting records of share groups with delays, back-off or order."),
+    long("klamm.share.state.memory.max.bytes", 268_435_456)
+        .bounds(Bounds::Range { min: 1_048_576.0, max: f64::INFINITY })
+        .works("Maximum memory of this broker's share coordinators; further share partitions are refused."),
     long("klamm.transaction.memory.max.bytes", 134_217_728)
         .bounds(Bounds::Range { min: 1_048_576.0, max: f64::INFINITY })
         .works("Maximum memory of this broker's transactional ids and their partitions; requests that need more are refused."),

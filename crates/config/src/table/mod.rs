@@ -18,6 +18,7 @@ mod limits;
 mod log;
 mod node;
 mod observing;
+mod queues;
 mod quotas;
 mod registry;
 mod remote;
@@ -32,6 +33,7 @@ mod transactions;
 use klamm_base::SortedMap;
 
 use crate::definition::Definition;
+pub(crate) use queues::{BACKOFF_MAX_MS, DELAY_MAX_MS, LOOKAHEAD_RECORDS};
 use std::sync::LazyLock;
 
 /// Values of `compression.type`.
@@ -72,7 +74,7 @@ static BROKER: LazyLock<Table> = LazyLock::new(|| {
 static BROKER_DYNAMIC: LazyLock<Table> =
     LazyLock::new(|| table(&[quotas::DYNAMIC_ROWS, balance::DYNAMIC_ROWS]));
 static TOPIC: LazyLock<Table> = LazyLock::new(|| table(&[topic::ROWS]));
-static GROUP: LazyLock<Table> = LazyLock::new(|| table(&[group::ROWS]));
+static GROUP: LazyLock<Table> = LazyLock::new(|| table(&[group::ROWS, queues::ROWS]));
 static CLIENT_METRICS: LazyLock<Table> = LazyLock::new(|| table(&[client_metrics::ROWS]));
 
 /// Properties that a file can set.

@@ -145,7 +145,7 @@ pub(super) const ROWS: &[Definition] = &[
     boolean("remote.log.delete.on.disable", false)
         .doc("Whether disabling remote storage deletes the segments in it."),
     boolean("errors.deadletterqueue.group.enable", false)
-        .doc("Whether this topic can be the dead-letter queue of share groups."),
+        .works("Whether this topic can be the dead-letter queue of share groups."),
     null("internal.segment.bytes", Kind::Int)
         .internal()
         .works("Replaces segment.bytes and may be below its minimum; for tests."),

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_config::ConsumerGroupSettings;
+use klamm_config::{ConsumerGroupSettings, Properties, ShareGroupConfig, ShareSettings};
+use klamm_wire::ShareGroupHeartbeatResponse;
 use klamm_wire::offset_fetch::OffsetFetchResponseGroup;
 use klamm_wire::{
     ConsumerGroupHeartbeatResponse, DeleteGroupsResponse, HeartbeatResponse, JoinGroupResponse,
@@ -13,6 +14,7 @@ use klamm_wire::{
 use super::classic::After;
 use super::metadata::{GroupMetadata, NoMetadata};
 use super::shard::GroupShard;
+use super::share::partitions::StateWork;
 use crate::shard::{CoordinatorResult, RequestId};
 
 /// What a decision about groups asks for.
@@ -54,6 +56,7 @@ pub struct GroupLimits {
     pub offset_metadata_bytes_max: i32,
     /// `offsets.retention.minutes`
     pub offsets_retention_ms: i64,
+    pub share: ShareSettings,
     pub consumer: ConsumerGroupSettings,
     pub metadata: Arc<dyn GroupMetadata>,
 }
@@ -73,6 +76,7 @@ impl Default for GroupLimits {
             new_member_join_timeout_ms: 5 * 60 * 1_000,
             offset_metadata_bytes_max: 4_096,
             offsets_retention_ms: 7 * 24 * 60 * 60 * 1_000,
+            share: ShareSettings::default(),
             consumer: ConsumerGroupSettings::default(),
             metadata: Arc::new(NoMetadata),
         }
@@ -89,10 +93,34 @@ pub enum GroupResponse {
     OffsetCommit(OffsetCommitResponse),
     OffsetFetch(OffsetFetchResponseGroup),
     OffsetDelete(OffsetDeleteResponse),
+    Share(Box<ShareAnswer>),
     Delete(DeleteGroupsResponse),
     ConsumerHeartbeat(Box<ConsumerHeartbeat>),
     /// New topics of regular expressions are stored, or were refused.
     Matched,
+}
+
+/// Response about a share group. Only its error applies to requests other than heartbeats.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ShareAnswer {
+    pub response: ShareGroupHeartbeatResponse,
+    /// The caller must do this, and report the outcome with [`GroupShard::share_state_step`].
+    pub work: StateWork,
+}
+
+impl ShareAnswer {
+    pub fn refused(error: ErrorCode, error_message: Option<String>) -> ShareAnswer {
+        let response =
+            ShareGroupHeartbeatResponse { error_code: error.code(), error_message, ..Default::default() };
+        ShareAnswer { response, work: StateWork::default() }
+    }
+}
+
+impl GroupLimits {
+    /// The settings in effect for a share group.
+    pub fn share_group(&self, group_id: &str) -> ShareGroupConfig {
+        self.share.of_group(self.metadata.group_properties(group_id).unwrap_or(&Properties::new()))
+    }
 }
 
 /// Response to a heartbeat of a consumer group.
@@ -174,6 +202,7 @@ impl GroupResponse {
             GroupResponse::OffsetDelete(_) => {
                 GroupResponse::OffsetDelete(OffsetDeleteResponse { error_code, ..Default::default() })
             }
+            GroupResponse::Share(_) => GroupResponse::Share(Box::new(ShareAnswer::refused(error, None))),
             GroupResponse::Delete(mut answer) => {
                 answer.results.iter_mut().for_each(|result| result.error_code = error_code);
                 GroupResponse::Delete(answer)

@@ -9,6 +9,7 @@ use super::records::classic::{GroupMetadataKey, GroupMetadataValue};
 use super::records::offsets::{
     LegacyOffsetCommitKey, LegacyOffsetCommitValue, OffsetCommitKey, OffsetCommitValue,
 };
+use super::share::record::ShareRecord;
 use crate::prefixed::{self, Written};
 
 /// The version in which Kafka 4.4 writes groups.
@@ -53,6 +54,7 @@ impl ForeignKind {
 pub enum GroupRecord {
     GroupMetadata(GroupMetadataKey, Option<GroupMetadataValue>),
     OffsetCommit(OffsetCommitKey, Option<OffsetCommitValue>),
+    Share(ShareRecord),
     Consumer(ConsumerRecord),
     /// Creates a group of another kind, or deletes it.
     ForeignGroup {
@@ -128,6 +130,7 @@ impl GroupRecord {
                 });
                 (W::of(record_type::OFFSET_COMMIT, key, 0), value)
             }
+            GroupRecord::Share(record) => record.written(),
             GroupRecord::Consumer(record) => record.written(),
             GroupRecord::ForeignGroup { group_id, kind, is_there: false } => {
                 let record_type = match kind {
@@ -161,6 +164,10 @@ impl GroupRecord {
             record_type::OFFSET_COMMIT => {
                 let key = OffsetCommitKey::decode(&mut key, 0).map_err(in_key)?;
                 GroupRecord::OffsetCommit(key, value.map(prefixed::decode).transpose().map_err(in_value)?)
+            }
+            _ if ShareRecord::has_type(record_type) => {
+                let record = ShareRecord::decode(record_type, &mut key, value).map_err(in_key)?;
+                GroupRecord::Share(record.map_err(in_value)?)
             }
             record_type::LEGACY_OFFSET_COMMIT => {
                 let key = LegacyOffsetCommitKey::decode(&mut key, 0).map_err(in_key)?;

@@ -14,6 +14,7 @@
 //! * [`security`] – ACLs, tokens, users: DescribeAcls, AlterUserScramCredentials ...
 //! * [`controller`] – decided by the active controller: CreateTopics, UpdateFeatures, DescribeQuorum ...
 //! * [`group`] – answered by coordinators of groups: JoinGroup, OffsetCommit, ListGroups ...
+//! * [`share`] – share groups: ShareGroupHeartbeat, ShareFetch, WriteShareGroupState ...
 //! * [`transaction`] – answered by coordinators of transactions: InitProducerId
 
 pub(crate) mod auto_topic_creation;
@@ -30,6 +31,7 @@ mod mutations;
 pub mod partition;
 pub mod pipeline;
 pub mod security;
+pub mod share;
 mod table;
 mod token_requests;
 pub mod transaction;
@@ -69,6 +71,7 @@ pub enum Owner {
     PartitionLeader,
     GroupCoordinator,
     TransactionCoordinator,
+    ShareCoordinator,
     /// The active controller. A broker on another node forwards the request unchanged.
     Controller,
     /// The active controller, after the broker has handled a part of the request. A broker on another node forwards the

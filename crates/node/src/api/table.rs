@@ -2,7 +2,7 @@
 
 use klamm_wire::ApiKey;
 
-use super::{Api, cluster, config, connection, controller, group, partition, security, transaction};
+use super::{Api, cluster, config, connection, controller, group, partition, security, share, transaction};
 use crate::host::request::ListenerRole;
 
 /// All rows, by key. An API without a row is neither served nor advertised. An API that the controller's listener serves
@@ -80,9 +80,21 @@ pub static TABLE: &[&Api] = &[
     &controller::assign_replicas_to_dirs::API,
     &config::list_config_resources::API,
     &cluster::describe_topic_partitions::API,
+    &share::share_group_heartbeat::API,
+    &share::share_group_describe::API,
+    &share::share_fetch::API,
+    &share::share_acknowledge::API,
     &controller::add_raft_voter::API,
     &controller::remove_raft_voter::API,
     &controller::update_raft_voter::API,
+    &share::state::INITIALIZE,
+    &share::state::READ,
+    &share::state::WRITE,
+    &share::state::DELETE,
+    &share::state::SUMMARIZE,
+    &share::describe_share_group_offsets::API,
+    &share::alter_share_group_offsets::API,
+    &share::delete_share_group_offsets::API,
     &controller::unregister_controller::API,
 ];
 

@@ -4,9 +4,11 @@ use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::RwLock;
-use klamm_base::{ErrorCode, Uuid};
-use klamm_config::{Settings, TopicConfig};
+use klamm_base::{ErrorCode, Now, Uuid};
+use klamm_config::{Settings, ShareGroupConfig, TopicConfig};
 use klamm_metadata::MetadataImage;
+use klamm_metadata::feature::SHARE_VERSION;
+use klamm_metadata::image::{ConfigResource, ConfigResourceType};
 
 use super::authorizer::{AuthorizationContext, Authorizer, Operation, Resource};
 use super::quotas::Quotas;
@@ -19,9 +21,11 @@ use crate::host::request::{Connection, RequestContext};
 use crate::metadata::controller_channel::ControllerChannel;
 use crate::metadata::image::ImageCell;
 use crate::partitions::internal_topics;
+use crate::waiting::gather::Gather;
 use crate::waiting::request_memory::RequestMemory;
 use crate::waiting::schema_lookups::SchemaLookups;
 use crate::waiting::slow_work::SlowWorkQueue;
+use crate::waiting::tasks::Tasks;
 use crate::waiting::timers::Timers;
 
 /// Identity, metadata and settings of this node, the rights of its clients, and the services of its host.
@@ -61,6 +65,7 @@ pub struct Host {
     /// Sends requests to other nodes.
     pub peers: Arc<Peers>,
     pub timers: Arc<Timers>,
+    pub tasks: Arc<Tasks>,
     pub clock: Box<dyn WallClock>,
     pub rng: SharedRng,
     pub events: Arc<EventLog>,
@@ -85,6 +90,26 @@ impl Common {
         self.host.events.add(event);
     }
 
+    /// The present time, for work that has waited.
+    pub fn now(&self) -> Now {
+        Now { mono: self.host.clock.mono(), wall_ms: self.host.clock.wall_ms() }
+    }
+
+    pub async fn sleep(&self, ms: i64) {
+        let gather = Gather::new(1);
+        let _deadline = self.host.timers.arm(self.host.clock.mono().plus_ms(ms), gather.clone());
+        gather.wait().await;
+    }
+
+    /// The settings of a share group. Dead letters need `share.version` 2.
+    pub fn share_group_config(&self, group_id: &str) -> Arc<ShareGroupConfig> {
+        let image = self.image.get();
+        let resource = ConfigResource { resource_type: ConfigResourceType::Group, name: group_id.to_owned() };
+        let mut config = self.settings().groups.share.of_group(image.configs.get(&resource));
+        config.dead_letter_topic.take_if(|_| image.features.level(SHARE_VERSION.name) < 2);
+        Arc::new(config)
+    }
+
     /// The current settings.
     pub fn settings(&self) -> Arc<Settings> {
         self.settings.read().clone()
@@ -102,7 +127,8 @@ impl Common {
 
     /// The rights of the client of a connection. Denials are not logged.
     pub fn rights_of<'a>(&'a self, connection: &'a Connection) -> AuthorizationContext<'a> {
-        AuthorizationContext::new(self.access.authorizer.get().map(|authorizer| &**authorizer), connection)
+        let authorizer = self.access.authorizer.get().filter(|_| !connection.is_own);
+        AuthorizationContext::new(authorizer.map(|authorizer| &**authorizer), connection)
     }
 
     /// The memory that the decoded requests of a connection count against.

@@ -1,4 +1,4 @@
-//! The coordinators of groups and transactions on this broker.
+//! The coordinators of groups, transactions and share state on this broker.
 
 use std::sync::Arc;
 
@@ -8,18 +8,20 @@ use klamm_wire::AllocateProducerIdsRequest;
 use super::common::Common;
 use crate::coordinators::producer_ids::{self, ProducerIds};
 use crate::coordinators::{
-    GROUP_METADATA_TOPIC, GroupCoordinators, TRANSACTION_STATE_TOPIC, TransactionCoordinators,
+    GROUP_METADATA_TOPIC, GroupCoordinators, SHARE_STATE_TOPIC, ShareCoordinators, ShareStateContext,
+    TRANSACTION_STATE_TOPIC, TransactionCoordinators,
 };
 use crate::host::peers::Channel;
 use crate::host::request::RequestContext;
 use crate::partitions::{Partition, Partitions};
 use crate::waiting::gather::Wakes;
 
-/// The group and transaction coordinators of this broker.
+/// The coordinators of this broker.
 pub struct Coordinators {
     pub common: Arc<Common>,
     pub groups: GroupCoordinators,
     pub transactions: TransactionCoordinators,
+    pub shares: ShareCoordinators,
     pub producer_ids: ProducerIds,
 }
 
@@ -28,6 +30,12 @@ impl Coordinators {
     pub fn follow(&self, partitions: &Partitions, wakes: &mut Wakes) {
         self.groups.follow(&self.common.image, partitions, wakes);
         self.transactions.follow(&self.common.image, partitions, wakes);
+        self.shares.follow(&self.common.image, partitions, wakes);
+    }
+
+    /// The context for calls into the share coordinators.
+    pub fn share_context(&self, now: Now) -> ShareStateContext {
+        ShareStateContext::new(&self.common.settings(), self.groups.metadata(), now)
     }
 
     /// The log of a coordinator has progressed.
@@ -38,6 +46,7 @@ impl Coordinators {
             TRANSACTION_STATE_TOPIC => {
                 self.transactions.progressed(partition, settings, &self.common.image, now, wakes);
             }
+            SHARE_STATE_TOPIC => self.shares.progressed(partition, &self.share_context(now), wakes),
             _ => {}
         }
     }

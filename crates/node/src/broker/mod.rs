@@ -4,6 +4,7 @@
 //! * [`metadata_manager`] – the quorum, the controller
 //! * [`replicas`] – partitions, log directories, replication
 //! * [`coordinators`] – groups and transactions
+//! * [`end_offsets`] – of partitions that other brokers lead
 //! * [`quotas`] – quotas of clients, and their usage
 //! * [`authorizer`] – rights of clients; [`standard_authorizer`] – decides them by ACLs; `denial_log` – its log
 
@@ -11,6 +12,7 @@ pub mod authorizer;
 pub mod common;
 pub mod coordinators;
 mod denial_log;
+pub mod end_offsets;
 pub mod metadata_manager;
 pub mod quotas;
 pub mod replicas;

@@ -21,6 +21,7 @@ use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
 use crate::replication::isr_changes::IsrChanges;
 use crate::replication::requests::Replica;
+use crate::shares::Shares;
 use crate::waiting::gather::Wakes;
 use crate::waiting::idle_partitions::IdleChanges;
 
@@ -51,6 +52,7 @@ pub struct ReplicaManager {
     /// Changes of the partitions that these sessions skip.
     pub idle_changes: Arc<IdleChanges>,
     pub batch_limits: BatchLimits,
+    pub shares: Shares,
 }
 
 impl ReplicaManager {
@@ -96,17 +98,19 @@ impl ReplicaManager {
         }
     }
 
-    /// Tells the coordinators that the high watermark of a partition may have moved.
+    /// Tells the coordinators and share partitions that the high watermark of a partition may have moved.
     pub fn high_watermark_moved(&self, partition: &Arc<Partition>, now: Now, wakes: &mut Wakes) {
         self.coordinators.transactions.markers.high_watermark_moved();
         if partition.is_internal {
             self.coordinators.progressed(partition, now, wakes);
         }
+        self.shares.progressed(partition, now, wakes);
     }
 
-    /// Applies the newest image to the coordinators. The partitions must have applied it.
+    /// Applies the newest image to the coordinators and share partitions. The partitions must have applied it.
     pub fn update_coordinators(&self, wakes: &mut Wakes) {
         self.coordinators.follow(&self.partitions, wakes);
+        self.shares.follow(&self.partitions, &|| self.common.now(), wakes);
     }
 
     /// Passes the controller's response, `None` when there is none, to the partitions.

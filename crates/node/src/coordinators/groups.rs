@@ -8,6 +8,7 @@ use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::{ErrorCode, Mono, Now, SortedMap, Uuid};
 use klamm_config::Settings;
 use klamm_coordinator::group::contract::{GroupLimits, GroupResponse, GroupResult};
+use klamm_coordinator::group::metadata::GroupMetadata;
 use klamm_coordinator::group::shard::{GroupShard, Sweep, memory_max};
 use klamm_coordinator::shard::{CoordinatorShard, DecisionLimits, Memory, RequestId};
 use klamm_metadata::MetadataImage;
@@ -85,6 +86,11 @@ impl GroupCoordinators {
     /// Context of a call into a shard.
     fn context(&self, settings: &Settings, now: Now) -> ShardContext<GroupShard> {
         context(settings, self.metadata.read().clone(), now)
+    }
+
+    /// The topics as all coordinators see them.
+    pub fn metadata(&self) -> Arc<dyn GroupMetadata> {
+        self.metadata.read().clone()
     }
 
     /// The settings with which requests read the state of a shard.
@@ -373,6 +379,7 @@ fn limits(settings: &Settings, memory_max: Memory, metadata: Arc<PublishedTopics
         new_member_join_timeout_ms: NEW_MEMBER_JOIN_TIMEOUT_MS,
         offset_metadata_bytes_max: groups.offset_metadata_max,
         offsets_retention_ms: groups.offsets_retention_ms,
+        share: groups.share.clone(),
         consumer: groups.consumer,
         metadata,
     }

@@ -15,6 +15,7 @@
 //! |---|---|---|---|
 //! | groups | `__consumer_offsets` | `GroupShard` | [`groups`]: requests, settings, deletion of old offsets; [`group_metadata`]: topics; [`metrics`] |
 //! | transactions | `__transaction_state` | `TransactionShard` | [`transactions`]: requests, settings; [`markers`]: ends of transactions in their partitions |
+//! | share state | `__share_group_state` | `ShareStateShard` | [`share_state`]: requests, settings, deletion of old records |
 //!
 //! A further kind is a state that implements `CoordinatorShard`, and a file here with its settings and requests.
 //!
@@ -38,11 +39,13 @@ mod metrics;
 pub mod producer_ids;
 mod runtime;
 mod shard;
+mod share_state;
 mod transactions;
 mod waiting;
 
 pub use groups::{GROUP_METADATA_TOPIC, GroupCoordinators};
 pub use markers::{Marker, Owners as TransactionOwners};
 pub use metrics::{GroupOffset, GroupsMetrics, LoadTimes, RuntimeMetrics, TransactionsMetrics};
+pub use share_state::{SHARE_STATE_TOPIC, ShareCoordinators, ShareStateContext};
 pub use transactions::{TRANSACTION_STATE_TOPIC, TransactionCoordinators};
 pub use waiting::ResponseFuture;

@@ -1,8 +1,9 @@
-//! The clocks of the machine, for the two things that cannot take the time as an argument.
+//! The clocks of the machine, for the things that cannot take the time as an argument.
 //!
 //! * LogAppendTime is read under the partition's lock, where the batch gets its offset (Kafka: `UnifiedLog.append`). So it
 //!   follows the order of the log, however long a batch was validated before.
 //! * Quotas measure for how long a request runs, and count it when it ends.
+//! * Share groups lock and deliver records after a wait of unknown length.
 
 use klamm_base::Mono;
 
@@ -11,6 +12,6 @@ pub trait WallClock: Send + Sync {
     /// Milliseconds since 1970.
     fn wall_ms(&self) -> i64;
 
-    /// The monotonic time that the host passes to the node. Only for quotas.
+    /// The monotonic time that the host passes to the node.
     fn mono(&self) -> Mono;
 }

@@ -44,6 +44,10 @@ pub enum Channel {
     Transactions,
     /// WriteTxnMarkers, for which ends of transactions wait.
     Markers,
+    /// Requests to share coordinators, for which acknowledgements wait.
+    ShareState,
+    /// Produce of dead letters.
+    DeadLetters,
     /// AlterPartition, for which appends of producers may wait.
     IsrChanges,
     /// ListOffsets for metrics, so that nothing else waits for them.
@@ -81,6 +85,8 @@ impl Channel {
             | Channel::ProducerIds
             | Channel::Transactions
             | Channel::Markers
+            | Channel::ShareState
+            | Channel::DeadLetters
             | Channel::IsrChanges
             | Channel::Metrics => Traffic::Control,
         }

@@ -56,6 +56,10 @@ pub struct Connection {
     pub client_address: IpAddr,
     /// A broker has forwarded the client's request in an Envelope (Kafka: `Request.isForwarded`).
     pub(crate) is_forwarded: bool,
+    /// The node itself is the client, and has all rights.
+    pub(crate) is_own: bool,
+    /// Identifies the connection among those that have opened share sessions; 0 before.
+    pub(crate) share_number: AtomicU64,
     pub(crate) produce_order: ProduceOrder,
     fetches_many: AtomicBool,
     is_of_follower: AtomicBool,
@@ -81,6 +85,8 @@ impl Connection {
             role,
             client_address,
             is_forwarded: false,
+            is_own: false,
+            share_number: AtomicU64::new(0),
             produce_order: ProduceOrder::default(),
             fetches_many: AtomicBool::new(false),
             is_of_follower: AtomicBool::new(false),

@@ -53,7 +53,7 @@ impl Publisher {
             changed.for_each(|(index, partition)| applier.apply(topic, index, partition, wakes));
         }
         let mut pending_actions = applier.finish(wakes);
-        coordinate(broker, step, wakes);
+        coordinate(broker, step, now, wakes);
         pending_actions.must_tell |= broker.common.settings().log.cordoned_dirs != cordoned;
         apply_configs(broker, image, (!is_broker_level).then(|| changed_topics(broker, step)), now, wakes);
         end_doubt(broker);
@@ -177,7 +177,7 @@ fn is_current(broker: &Broker, image: &MetadataImage) -> bool {
 }
 
 /// Starts and stops coordinators with the leadership of their partitions, and removes the offsets of deleted topics.
-fn coordinate(broker: &Broker, step: &Published, wakes: &mut Wakes) {
+fn coordinate(broker: &Broker, step: &Published, now: Now, wakes: &mut Wakes) {
     if step.changes.topics.is_empty() {
         return;
     }
@@ -187,5 +187,7 @@ fn coordinate(broker: &Broker, step: &Published, wakes: &mut Wakes) {
     let gone: SortedMap<String, Uuid> = gone.collect();
     if !gone.is_empty() {
         broker.coordinators.groups.topics_deleted(&gone);
+        let context = broker.coordinators.share_context(now);
+        broker.coordinators.shares.topics_deleted(&gone.into_values().collect(), &context, wakes);
     }
 }

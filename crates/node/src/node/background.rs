@@ -7,6 +7,7 @@ use klamm_balance::State;
 use klamm_base::Now;
 
 use super::Node;
+use crate::api::share;
 use crate::lifecycle::housekeeping::Worker;
 use crate::lifecycle::jobs;
 use crate::partitions::Directory;
@@ -16,7 +17,7 @@ use crate::waiting::gather::Wakes;
 /// A kind of slow work, with a thread of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Background {
-    /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers.
+    /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers, share partitions.
     Cluster,
     /// Flushes of rolled segments, checkpoints of offsets and of the write-ahead log, log starts, retention, removal,
     /// moves between directories, balancing.
@@ -52,6 +53,9 @@ fn has_cluster_work(node: &Node) -> bool {
         || node.repeat_is_due.load(Ordering::Acquire)
         || broker.coordinators.groups.has_work()
         || broker.coordinators.transactions.has_work()
+        || broker.coordinators.shares.has_work()
+        || broker.replicas.shares.has_work()
+        || broker.common.host.tasks.has_work()
         || broker.replicas.partitions.has_too_many_producers()
         || node.housekeeping.lock().has_job(Worker::Background)
 }
@@ -73,10 +77,25 @@ fn cluster_turn(node: &Node, now: Now) -> bool {
     // One piece of each kind, so that the load of a long log delays no other work.
     node.groups_turn(now)
         | node.transactions_turn(now)
+        | shares_turn(node, now)
+        | node.broker.common.host.tasks.turn()
         | node.repeat_turn(now)
         | producers_turn(node)
         | node.upkeep_turn(now)
         | node.job_turn(Worker::Background, now)
+}
+
+/// Does the work of share coordinators and share partitions; false when there is none.
+fn shares_turn(node: &Node, now: Now) -> bool {
+    let (coordinators, replicas) = (&node.broker.coordinators, &node.broker.replicas);
+    let (has_logs, has_partitions) = (coordinators.shares.has_work(), replicas.shares.has_work());
+    if has_logs {
+        coordinators.shares.turn(&coordinators.share_context(now), &node.broker.common.host.events);
+    }
+    if has_partitions {
+        share::leader::upkeep::turn(replicas, now);
+    }
+    has_logs || has_partitions
 }
 
 /// Removes producers from memory when there are too many; false when there are not.

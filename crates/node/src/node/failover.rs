@@ -11,9 +11,10 @@ use crate::host::request::Connection;
 pub struct Failover<'a>(pub &'a Node);
 
 impl Failover<'_> {
-    /// A connection to one of the node's listeners has ended. Returns whether the caller must check for pending work.
+    /// A connection to one of the node's listeners has ended, and with it its share sessions. Returns whether the caller must check for pending work.
     pub fn connection_closed(self, connection: &Connection, now: Now) -> bool {
-        self.0.broker.metadata.controller.watch.connection_closed(connection, now.mono)
+        self.0.broker.replicas.shares.connection_closed(connection)
+            | self.0.broker.metadata.controller.watch.connection_closed(connection, now.mono)
     }
 
     /// Removes and returns the probes that the host has to carry out. Call it after each [`Node::take_outgoing`] of

@@ -35,6 +35,8 @@ pub struct NodeMetrics {
     pub scrubbed: ScrubCounts,
     pub groups: GroupsMetrics,
     pub transactions: TransactionsMetrics,
+    pub shares: crate::shares::SharesMetrics,
+    pub share_coordinators: RuntimeMetrics,
 }
 
 /// The cluster in the newest image.
@@ -156,6 +158,8 @@ impl Node {
             scrubbed: self.scrubber.counts(),
             groups: broker.coordinators.groups.metrics(groups_max),
             transactions: broker.coordinators.transactions.metrics(),
+            shares: broker.replicas.shares.metrics(groups_max),
+            share_coordinators: broker.coordinators.shares.metrics(),
         }
     }
 

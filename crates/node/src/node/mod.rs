@@ -10,7 +10,7 @@
 //! * [`timed`] – the parts that have something to do at a certain time
 //! * [`elections`] – the quorum; [`failover`] – dead brokers
 //! * [`stop`] – the clean end
-//! * [`metrics`] – counters and sizes; [`end_offsets`] – of partitions that other brokers lead
+//! * [`metrics`] – counters and sizes
 //! * [`in_sync`] – whether other nodes may stop
 //! * [`services`] – what the Schema Registry uses
 
@@ -18,7 +18,6 @@ mod background;
 mod cluster;
 mod disk_work;
 mod elections;
-mod end_offsets;
 mod failover;
 mod in_sync;
 mod metrics;
@@ -34,7 +33,6 @@ mod tests;
 mod timed;
 
 pub use background::Background;
-pub use end_offsets::PartitionName;
 pub use failover::Failover;
 pub use in_sync::{ReplicaSync, Standing, StopRisk};
 pub use metrics::{
@@ -60,6 +58,7 @@ use crate::api::{RequestClass, classify, pipeline};
 use crate::broker::Broker;
 use crate::broker::authorizer::Authorizer;
 use crate::broker::common::SettingsCheck;
+pub use crate::broker::end_offsets::PartitionName;
 use crate::host::clock::WallClock;
 use crate::host::events::LogEvent;
 use crate::host::fault::{NodeFault, StartFault};
@@ -201,6 +200,7 @@ impl Node {
 impl Drop for Node {
     /// Drops pending writes. They refer to their partitions, and these keep the directory locked.
     fn drop(&mut self) {
+        self.broker.common.host.tasks.close();
         for directory in &self.directories {
             let path = directory.path().into();
             directory.writer.fail(LogFault::Offline { path });

@@ -2,8 +2,9 @@
 
 use std::ops::Deref;
 use std::sync::Arc;
+use std::task::Waker;
 
-use klamm_base::Now;
+use klamm_base::{Now, SortedMap};
 use klamm_metadata::MetadataImage;
 use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext, Session};
 
@@ -11,6 +12,7 @@ use super::Node;
 use super::metrics::{SessionMetrics, session_metrics};
 use crate::api::connection::accounts::ClusterAccounts;
 use crate::broker::authorizer::{Operation, Resource};
+use crate::broker::end_offsets::PartitionName;
 use crate::host::request::Connection;
 use crate::partitions::TopicCounts;
 use crate::waiting::schema_lookups::SchemaLookups;
@@ -26,6 +28,11 @@ impl<'a> Services<'a> {
         &self.0.broker.common.host.schema_lookups
     }
 
+    /// Sets what wakes the thread for `Background::Cluster`. Only the first call has an effect.
+    pub fn set_background_waker(self, waker: Waker) {
+        self.0.broker.common.host.tasks.host.get_or_init(|| waker);
+    }
+
     pub fn cluster_id(self) -> &'a str {
         &self.0.broker.common.cluster_id
     }
@@ -38,6 +45,11 @@ impl<'a> Services<'a> {
     /// Totals of all topics since the start, including deleted topics.
     pub fn counts(self) -> TopicCounts {
         self.0.broker.replicas.partitions.counts()
+    }
+
+    /// The high watermarks of those partitions that other brokers lead.
+    pub async fn end_offsets(self, partitions: Vec<PartitionName>) -> SortedMap<PartitionName, i64> {
+        self.0.broker.common.end_offsets(partitions).await
     }
 
     pub fn fetch_sessions(self) -> SessionMetrics {

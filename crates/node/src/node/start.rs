@@ -21,7 +21,7 @@ use crate::broker::quotas::Quotas;
 use crate::broker::standard_authorizer::StandardAuthorizer;
 use crate::broker::{Broker, Common, Coordinators, MetadataManager, ReplicaManager};
 use crate::coordinators::producer_ids::ProducerIds;
-use crate::coordinators::{GroupCoordinators, TransactionCoordinators};
+use crate::coordinators::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
 use crate::host::clock::WallClock;
 use crate::host::events::{DiskEvent, EventLog, MetadataEvent, StorageEvent};
 use crate::host::fault::{NodeFault, RegistrationFault, StartFault};
@@ -55,6 +55,7 @@ use crate::replication::doubt::Doubt;
 use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
 use crate::replication::isr_changes::IsrChanges;
+use crate::shares::Shares;
 use crate::waiting::gather::Wakes;
 use crate::waiting::request_memory::RequestMemory;
 use crate::waiting::slow_work::SlowWorkQueue;
@@ -161,6 +162,7 @@ impl Node {
             common: common.clone(),
             groups: GroupCoordinators::default(),
             transactions: TransactionCoordinators::default(),
+            shares: ShareCoordinators::default(),
             producer_ids: ProducerIds::default(),
         });
         let replicas =
@@ -332,6 +334,7 @@ fn replica_manager(
             settings.fetch.session_cache_slots.max(0) as usize,
             settings.limits.fetch_session_partitions,
         )),
+        shares: Shares::new(settings.groups.share.index_memory_max),
         idle_changes: Arc::default(),
         batch_limits: BatchLimits {
             decompressed_max: settings.limits.decompressed_batch,
@@ -344,6 +347,7 @@ fn host(peers: Arc<Peers>, clock: Box<dyn WallClock>, rng: SharedRng, events: Ar
     Host {
         peers,
         timers: Timers::new(),
+        tasks: Arc::default(),
         clock,
         rng,
         events,

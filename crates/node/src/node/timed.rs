@@ -17,7 +17,17 @@ struct Timed {
 }
 
 /// Their next time is an atomic read.
-const PARTS: [Timed; 8] = [
+const PARTS: [Timed; 10] = [
+    Timed {
+        next_due: |node| node.broker.replicas.shares.next_due(),
+        advance: |node, now| node.broker.replicas.shares.advance(now.mono),
+    },
+    Timed {
+        next_due: |node| node.broker.coordinators.shares.next_due(),
+        advance: |node, now| {
+            node.broker.coordinators.shares.advance(&node.broker.coordinators.share_context(now))
+        },
+    },
     Timed { next_due: |node| earliest_timer(node), advance: |node, now| node.end_waits(now) },
     Timed {
         next_due: |node| node.broker.coordinators.groups.next_due(),

@@ -5,6 +5,7 @@
 //! * [`slow_work`] – parts of requests that would block a network thread for too long
 //! * [`schema_lookups`] – answers of the Schema Registry
 //! * [`idle_partitions`] – changes of partitions that followers do not read
+//! * [`tasks`] – futures that no request owns
 //! * [`request_memory`] – memory of decoded requests
 
 pub mod gather;
@@ -13,4 +14,5 @@ pub mod request_memory;
 pub mod scheduled;
 pub mod schema_lookups;
 pub mod slow_work;
+pub mod tasks;
 pub mod timers;

@@ -6,7 +6,7 @@
 //! | `klamm-writer-N` | syncs of one log directory, and the writes that threads leave; measures its space for the console |
 //! | `klamm-append-N` | only with several `log.dirs`: the writes of one of them, instead of network threads and other shared threads, which a hanging disk would stop |
 //! | `klamm-reader-N` | reads of one log directory that the page cache cannot serve; up to eight, started when needed |
-//! | `klamm-background` | the quorum, new metadata, coordinators being loaded, transaction markers |
+//! | `klamm-background` | the quorum, new metadata, coordinators being loaded, transaction markers, share partitions |
 //! | `klamm-storage` | flushes of rolled segments, checkpoints, retention, removal, moves |
 //! | `klamm-cleaner` | compaction: one log may take minutes (Kafka: `log.cleaner.threads`) |
 //! | `klamm-slow-work` | parts of requests that would block a network thread for too long |
@@ -19,12 +19,13 @@
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::task::Wake;
 use std::thread::{self, JoinHandle, Thread, ThreadId};
 use std::time::{Duration, Instant};
 
 use klamm_base::lock::Mutex;
 use klamm_log::Writes;
-use klamm_node::{Background, Node, PeerResponse, Phase, Recipient, StartFault, Traffic};
+use klamm_node::{Background, Node, PeerResponse, Phase, Recipient, Services, StartFault, Traffic};
 use tokio::sync::Notify;
 
 use crate::clock::Clock;
@@ -71,6 +72,15 @@ pub struct Work {
 
 type Errand = Box<dyn FnOnce() + Send>;
 
+/// Wakes a thread.
+struct Unpark(Thread);
+
+impl Wake for Unpark {
+    fn wake(self: Arc<Self>) {
+        self.0.unpark();
+    }
+}
+
 /// The threads of the table above that are not network threads.
 struct Threads {
     writers: Vec<Thread>,
@@ -108,6 +118,8 @@ impl Work {
         });
         let mut joins = Vec::new();
         let threads = work.spawn_all(&mut joins)?;
+        let background = Unpark(threads.background[Background::Cluster as usize].clone());
+        Services(&work.node).set_background_waker(Arc::new(background).into());
         assert!(work.threads.set(threads).is_ok(), "the disk threads are started once");
         Ok((work, joins))
     }

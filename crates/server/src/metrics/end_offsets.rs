@@ -41,7 +41,8 @@ impl LeaderEnds {
         elsewhere.dedup();
         let now = work.clock.mono();
         if self.must_ask(&elsewhere, now) {
-            let mut asking = pin!(work.node.end_offsets(elsewhere.iter().cloned()));
+            let mut asking =
+                pin!(klamm_node::Services(&work.node).end_offsets(elsewhere.iter().cloned().collect()));
             let responses = poll_fn(|context| {
                 let polled = asking.as_mut().poll(context);
                 work.look_after();

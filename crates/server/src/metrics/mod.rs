@@ -21,6 +21,7 @@ pub mod process;
 mod quotas;
 mod rates;
 pub mod requests;
+mod shares;
 mod text;
 mod transactions;
 mod windows;
@@ -133,6 +134,7 @@ impl Observed {
             controller::write(&mut text, &metrics, now);
             groups::write(&mut text, &metrics.groups, &mut memory.rates, now.mono);
             transactions::write(&mut text, &metrics.transactions);
+            shares::write(&mut text, &metrics);
             network::write_requests(&mut text, &self.requests, &mut memory.windows, now.mono);
             network::write_flushes(&mut text, &self.work.flushes, &mut memory.windows, now.mono);
             network::write_listeners(&mut text, &self.admissions);

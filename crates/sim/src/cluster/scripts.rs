@@ -397,7 +397,7 @@ fn a_broker_asks_the_leaders_where_partitions_end() {
     };
     let node = cluster.machine(BROKER).node().expect("all nodes run").clone();
     let all = (0..=PARTITIONS).map(|partition| (topic.clone(), partition));
-    let mut asking = pin!(node.end_offsets(all));
+    let mut asking = pin!(klamm_node::Services(&node).end_offsets(all.into_iter().collect()));
     let ends = loop {
         match asking.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(ends) => break ends,

@@ -7,6 +7,10 @@ use klamm_wire_derive::Message;
 #[kafka(request = 90, versions = "0-1", flexible = "0+", listeners = "broker")]
 pub struct DescribeShareGroupOffsetsRequest {
     pub groups: Vec<DescribeShareGroupOffsetsRequestGroup>,
+    /// Asks Klamm's brokers for `counts`; Kafka's skip the field. 1: the broker asks the leaders of the partitions. 2: it
+    /// only returns the counts of the partitions that it leads.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_counts: i8,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -55,4 +59,26 @@ pub struct DescribeShareGroupOffsetsResponsePartition {
     pub error_code: i16,
     #[kafka(nullable = "0+", default = null)]
     pub error_message: Option<String>,
+    /// One entry if the request has `klamm_counts`, and the leader is a broker of Klamm that has loaded the share partition.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub counts: Vec<ShareRecordCounts>,
+}
+
+/// Records of a share partition as its leader knows them. Totals begin when the leader loads the share partition.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct ShareRecordCounts {
+    /// Records that were read ahead and are not locked: they wait for their time, their key or a consumer.
+    pub waiting: i64,
+    pub locked: i64,
+    /// Total of the records that were rejected or have reached the delivery limit.
+    pub dead: i64,
+    /// Total of the waiting records that retention or compaction has removed.
+    pub expired: i64,
+    /// Total of the records with an invalid header `klamm.deliver.at`.
+    pub invalid_headers: i64,
+    /// The limit that keeps later records from being delivered; empty if there is none.
+    pub blocked_by: String,
+    /// The oldest unfinished offset, if there is such a limit.
+    #[kafka(default = -1)]
+    pub blocked_offset: i64,
 }

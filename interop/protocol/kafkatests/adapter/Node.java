@@ -235,6 +235,7 @@ final class Node {
         }
         // Tests compare whole responses, including the heartbeat interval that Klamm shortens after a rebalance.
         properties.put("klamm.group.consumer.rebalance.heartbeat.interval.ms", "3600000");
+        properties.put("klamm.group.share.rebalance.heartbeat.interval.ms", "3600000");
         if (properties.getProperty("principal.builder.class", "").endsWith("BuilderReturningAuthorized")) {
             // These two plug-ins allow everything.
             properties.remove("principal.builder.class");

@@ -8,7 +8,7 @@ use crate::group::classic::ClassicGroup;
 use crate::group::classic::group::Changing;
 use crate::group::consumer::ConsumerGroup;
 use crate::group::foreign::ForeignGroup;
-use crate::group::kind::Group;
+use crate::group::kind::{Group, GroupKind};
 use crate::group::record::ForeignKind;
 use crate::group::share::ShareGroup;
 use crate::group::streams::StreamsGroup;
@@ -56,6 +56,14 @@ impl Groups {
 
     pub fn insert_consumer(&mut self, group: ConsumerGroup) {
         self.insert(group.group_id.clone(), Group::Consumer(Box::new(group)));
+    }
+
+    /// Changes a share group, if there is one.
+    pub fn change_share(&mut self, group_id: &str, change: impl FnOnce(&mut ShareGroup)) {
+        let Some(Group::Share(group)) = self.by_id.get_mut(group_id) else { return };
+        let before = group.held_bytes();
+        change(group);
+        self.bytes = self.bytes + group.held_bytes() - before;
     }
 
     /// Changes a consumer group; `None` if there is none.
@@ -110,7 +118,7 @@ impl Groups {
         if !is_known {
             let new = ForeignGroup::new(group_id);
             let new = match kind {
-                ForeignKind::Share => Group::Share(Box::new(ShareGroup(new))),
+                ForeignKind::Share => return,
                 ForeignKind::Streams => Group::Streams(Box::new(StreamsGroup(new))),
             };
             self.insert(group_id.to_owned(), new);
@@ -124,7 +132,6 @@ impl Groups {
         change: impl FnOnce(&mut ForeignGroup) -> T,
     ) -> Option<T> {
         let group = match self.by_id.get_mut(group_id)? {
-            Group::Share(group) => &mut group.0,
             Group::Streams(group) => &mut group.0,
             _ => return None,
         };

@@ -11,6 +11,7 @@ use crate::group::offsets::OffsetKeyRef;
 /// Counters since the shard was loaded.
 #[derive(Debug, Default)]
 pub struct Counts {
+    pub share_rebalances: AtomicU64,
     pub rebalances: AtomicU64,
     pub consumer_rebalances: AtomicU64,
     pub offset_commits: AtomicU64,
@@ -39,6 +40,8 @@ pub struct GroupMetrics {
     pub offset_commits: u64,
     pub offset_expirations: u64,
     pub offset_deletions: u64,
+    /// New epochs of share groups.
+    pub share_rebalances: u64,
 }
 
 impl GroupMetrics {
@@ -52,6 +55,7 @@ impl GroupMetrics {
         self.offset_commits += other.offset_commits;
         self.offset_expirations += other.offset_expirations;
         self.offset_deletions += other.offset_deletions;
+        self.share_rebalances += other.share_rebalances;
     }
 }
 
@@ -84,6 +88,7 @@ impl GroupShard {
             offset_commits: read(&self.counts.offset_commits),
             offset_expirations: read(&self.counts.offset_expirations),
             offset_deletions: read(&self.counts.offset_deletions),
+            share_rebalances: read(&self.counts.share_rebalances),
         }
     }
 

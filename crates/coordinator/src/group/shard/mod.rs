@@ -20,6 +20,7 @@ mod membership;
 mod memory_limit;
 mod metrics;
 mod removal;
+mod share;
 mod sweep;
 
 use core::convert::Infallible;
@@ -58,6 +59,8 @@ pub struct GroupShard {
     /// Number of groups when the log was loaded.
     groups_loaded: usize,
     counts: Counts,
+    /// Share groups for which share coordinators are being asked, until the outcome is overdue.
+    share_work: Timers<String>,
 }
 
 impl CoordinatorShard for GroupShard {
@@ -95,6 +98,7 @@ impl CoordinatorShard for GroupShard {
                 let key = OffsetKey { group_id: key.group, topic: key.topic, partition: key.partition };
                 self.offsets.replay(offset, producer_id, key, value);
             }
+            GroupRecord::Share(record) => self.replay_share(record),
             GroupRecord::Consumer(record) => self.replay_consumer(record),
             GroupRecord::ForeignGroup { group_id, kind, is_there: true } => {
                 self.groups.found_foreign(&group_id, kind);
@@ -132,6 +136,7 @@ impl CoordinatorShard for GroupShard {
         groups.each_classic(|group| {
             DecisionContext { group, timers, limits, now, result: &mut result }.loaded()
         });
+        self.begin_share_sessions(limits, now);
         self.begin_sessions(limits, now);
         self.count_awaited(result)
     }
@@ -142,6 +147,9 @@ impl CoordinatorShard for GroupShard {
 
     fn advance(&mut self, limits: &GroupLimits, now: Now) -> Option<GroupResult> {
         let key = self.timers.take_due(now.mono)?;
+        if let Some(result) = self.share_timer(&key, limits) {
+            return Some(result);
+        }
         if let TimerKey::Session { group_id, member_id } | TimerKey::Step { group_id, member_id } = &key {
             return Some(self.member_timed_out(group_id, member_id, limits, now));
         }

@@ -11,6 +11,7 @@ use crate::group::contract::{GroupLimits, GroupResponse, GroupResult, response_t
 use crate::group::kind::Group;
 use crate::group::offsets::{OffsetKeyRef, tombstone};
 use crate::group::record::GroupRecord;
+use crate::group::share::ShareGroup;
 use crate::shard::{CoordinatorResult, RequestId};
 
 impl GroupShard {
@@ -81,7 +82,8 @@ impl GroupShard {
         for group_id in group_ids {
             let mut error_message = None;
             let deletion = self.may_delete(group_id).and_then(|group| {
-                let of_group = group.tombstones().map_err(|why| {
+                let of_share = self.share(group_id).ok().and_then(ShareGroup::deletion);
+                let of_group = of_share.map_or_else(|| group.tombstones(), Ok).map_err(|why| {
                     error_message = Some(why.to_owned());
                     ErrorCode::GroupDeletionFailed
                 })?;

@@ -1,7 +1,7 @@
 //! Deletes offsets of deleted topics, expired offsets, and then groups without members and offsets. Each call deletes
 //! one piece, so that requests need not wait for the whole.
 
-use klamm_base::{Now, SortedMap, Uuid};
+use klamm_base::{Now, SortedMap, SortedSet, Uuid};
 
 use super::GroupShard;
 use super::metrics::Counts;
@@ -45,7 +45,9 @@ impl GroupShard {
         if let Some(from) = sweep.topics_from.take() {
             (result.records, sweep.topics_from) = self.offsets.tombstones_of_topics(&sweep.topics, &from);
             if sweep.topics_from.is_none() {
-                sweep.topics.clear();
+                let deleted: SortedSet<Uuid> =
+                    std::mem::take(&mut sweep.topics).into_values().flatten().collect();
+                result.records.extend(self.share_without_topics(&|id| deleted.contains(&id), limits));
             }
         } else if let Some(from) = sweep.expiry_from.take() {
             (result.records, sweep.expiry_from) = self.expired(&from, limits, now);

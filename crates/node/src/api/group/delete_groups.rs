@@ -1,9 +1,11 @@
-//! DeleteGroups (key 42), versions 0-3: removes groups that have no members, with their offsets.
+//! DeleteGroups (key 42), versions 0-3: removes groups that have no members, with their offsets or share state.
 //!
 //! | version | adds |
 //! |---|---|
 //! | 2 | flexible |
 //! | 3 | GROUP_DELETION_FAILED with a message (KIP-1331) |
+
+use std::sync::Arc;
 
 use klamm_base::{ErrorCode, SortedSet};
 use klamm_coordinator::group::contract::GroupResponse;
@@ -11,6 +13,7 @@ use klamm_wire::delete_groups::DeletableGroupResult;
 use klamm_wire::{ApiKey, DeleteGroupsRequest, DeleteGroupsResponse};
 
 use super::ask;
+use crate::api::share::group_state;
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Coordinators;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
@@ -30,7 +33,7 @@ pub const API: Api = Api {
 const FIRST_WITH_DELETION_FAILED: i16 = 3;
 
 pub async fn handle(
-    coordinators: &Coordinators,
+    coordinators: &Arc<Coordinators>,
     context: &RequestContext,
     request: DeleteGroupsRequest,
 ) -> DeleteGroupsResponse {
@@ -52,7 +55,7 @@ fn for_version(mut result: DeletableGroupResult, version: i16) -> DeletableGroup
 }
 
 async fn delete(
-    coordinators: &Coordinators,
+    coordinators: &Arc<Coordinators>,
     context: &RequestContext,
     group_id: &str,
 ) -> DeletableGroupResult {
@@ -65,11 +68,19 @@ async fn delete(
 }
 
 async fn decide(
-    coordinators: &Coordinators,
+    coordinators: &Arc<Coordinators>,
     context: &RequestContext,
     group_id: &str,
 ) -> Result<DeletableGroupResult, ErrorCode> {
     coordinators.common.rights(context).check(Operation::Delete, Resource::Group(group_id))?;
+    if coordinators
+        .groups
+        .read(&coordinators.common.settings(), group_id, |shard| shard.share(group_id).is_ok())?
+    {
+        let topics =
+            group_state::delete(coordinators, group_id, None).await.map_err(|refusal| refusal.error)?;
+        topics.into_values().try_for_each(|outcome| outcome.map_err(|refusal| refusal.error))?;
+    }
     let take = |response| match response {
         GroupResponse::Delete(mut response) => response.results.pop(),
         _ => None,

@@ -8,11 +8,11 @@
 //! | 5 | TRANSACTION_ABORTABLE (KIP-890) |
 //! | 6 | share partitions (KIP-932) |
 //!
-//! The first request for the coordinator of a group creates `__consumer_offsets`, the first for one of a transaction
-//! `__transaction_state`. Until the topic exists, the response is COORDINATOR_NOT_AVAILABLE, which clients retry. Share
-//! partitions have no coordinator yet: requests for them get the same error, and create no topic.
+//! The first request for a kind of coordinator creates its topic. Until that exists, the response is
+//! COORDINATOR_NOT_AVAILABLE, which clients retry.
 
-use klamm_base::{ErrorCode, Uuid};
+use klamm_base::ErrorCode;
+use klamm_coordinator::share::SharePartitionKey;
 use klamm_wire::find_coordinator::Coordinator;
 use klamm_wire::{ApiKey, FindCoordinatorRequest, FindCoordinatorResponse};
 
@@ -20,7 +20,7 @@ use crate::api::auto_topic_creation::{self, Creator};
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::broker::{Common, Coordinators, MetadataManager};
-use crate::coordinators::{GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC};
+use crate::coordinators::{GROUP_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC};
 use crate::host::request::RequestContext;
 use crate::metadata::image::CurrentLeader;
 
@@ -128,10 +128,9 @@ fn find(
         }
         key_type::SHARE if context.api_version >= FIRST_WITH_SHARE => {
             rights.check(Operation::ClusterAction, Resource::Cluster)?;
-            match is_share_partition(key) {
-                true => Err(ErrorCode::CoordinatorNotAvailable),
-                false => Err(ErrorCode::InvalidRequest),
-            }
+            let key = SharePartitionKey::parse(key).ok_or(ErrorCode::InvalidRequest)?.to_string();
+            let partition = coordinators.shares.partition_for(&coordinators.common.settings(), &key);
+            leader(&coordinators.common, context, SHARE_STATE_TOPIC, partition)
         }
         _ => Err(ErrorCode::InvalidRequest),
     }
@@ -140,13 +139,22 @@ fn find(
 /// Creates the topic of the coordinators if it does not exist, for a client with a right to one of the keys.
 fn create_missing(metadata: &MetadataManager, context: &RequestContext, key_type: i8, keys: &[String]) {
     type ResourceOf = fn(&str) -> Resource<'_>;
-    let (topic, resource): (_, ResourceOf) = match key_type {
-        key_type::GROUP => (GROUP_METADATA_TOPIC, |key| Resource::Group(key)),
-        key_type::TRANSACTION => (TRANSACTION_STATE_TOPIC, |key| Resource::TransactionalId(key)),
+    let has_share_key = || {
+        context.api_version >= FIRST_WITH_SHARE
+            && keys.iter().any(|key| SharePartitionKey::parse(key).is_some())
+    };
+    let (topic, operation, resource): (_, _, ResourceOf) = match key_type {
+        key_type::GROUP => (GROUP_METADATA_TOPIC, Operation::Describe, |key| Resource::Group(key)),
+        key_type::TRANSACTION => {
+            (TRANSACTION_STATE_TOPIC, Operation::Describe, |key| Resource::TransactionalId(key))
+        }
+        key_type::SHARE if has_share_key() => {
+            (SHARE_STATE_TOPIC, Operation::ClusterAction, |_| Resource::Cluster)
+        }
         _ => return,
     };
     let rights = metadata.common.rights(context).quiet();
-    let is_allowed = keys.iter().any(|key| rights.allow(Operation::Describe, resource(key)));
+    let is_allowed = keys.iter().any(|key| rights.allow(operation, resource(key)));
     if is_allowed && metadata.common.image.get().topic(topic).is_none() {
         auto_topic_creation::create(metadata, context, Creator::Broker, [topic]);
     }
@@ -166,30 +174,4 @@ fn leader(
     let CurrentLeader { leader_id, endpoint, .. } = leader;
     let (host, port, _) = endpoint.ok_or(ErrorCode::CoordinatorNotAvailable)?;
     Ok((leader_id, host, port))
-}
-
-/// Whether a key is `group:topic id:partition`. The group may contain colons, and Java ignores colons at the end
-/// (Kafka: `SharePartitionKey.validate`).
-fn is_share_partition(key: &str) -> bool {
-    let mut parts = key.trim_end_matches(':').rsplitn(3, ':');
-    let [partition, topic_id, group_id] = [parts.next(), parts.next(), parts.next()];
-    partition.is_some_and(|partition| partition.parse::<i32>().is_ok())
-        && topic_id.is_some_and(|id| id.parse::<Uuid>().is_ok())
-        && group_id.is_some_and(|group_id| !group_id.trim().is_empty())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn keys_of_share_partitions_are_read_from_behind() {
-        let id = Uuid([7; 16]);
-        for good in [format!("g:{id}:0"), format!("a:b:{id}:12"), format!("g:{id}:3::")] {
-            assert!(is_share_partition(&good), "{good}");
-        }
-        for bad in ["", "g:0", "g:x:0", &format!("g:{id}:x"), &format!(" :{id}:0"), &format!("{id}:0")] {
-            assert!(!is_share_partition(bad), "{bad}");
-        }
-    }
 }

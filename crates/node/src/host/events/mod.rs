@@ -1,7 +1,7 @@
 //! Log lines for operators about events that no response reports. The node collects them, the server writes each to its
 //! log once.
 //!
-//! One file for each owner: [`storage`], [`disks`], [`metadata`], [`coordinators`], [`requests`], [`authorizer`].
+//! One file for each owner: [`storage`], [`disks`], [`metadata`], [`coordinators`], `shares`, [`requests`], [`authorizer`].
 
 pub mod authorizer;
 pub mod coordinators;
@@ -9,6 +9,7 @@ pub mod disks;
 pub mod line;
 mod metadata;
 pub mod requests;
+mod shares;
 pub mod storage;
 
 use std::collections::HashSet;
@@ -27,6 +28,7 @@ pub use disks::DiskEvent;
 pub use line::Severity;
 pub use metadata::MetadataEvent;
 pub use requests::RequestEvent;
+pub use shares::ShareEvent;
 pub use storage::StorageEvent;
 
 /// Maximum number of events that wait for the server. Further ones are dropped.
@@ -41,6 +43,7 @@ pub enum LogEvent {
     Disk(DiskEvent),
     Metadata(MetadataEvent),
     Coordinator(CoordinatorEvent),
+    Share(ShareEvent),
     Request(RequestEvent),
     Authorizer(AuthorizerEvent),
 }
@@ -52,6 +55,7 @@ macro_rules! each {
             LogEvent::Disk($event) => $value,
             LogEvent::Metadata($event) => $value,
             LogEvent::Coordinator($event) => $value,
+            LogEvent::Share($event) => $value,
             LogEvent::Request($event) => $value,
             LogEvent::Authorizer($event) => $value,
         }
@@ -68,6 +72,7 @@ impl LogEvent {
         matches!(
             self,
             LogEvent::Request(_)
+                | LogEvent::Share(ShareEvent::Failed { .. })
                 | LogEvent::Disk(DiskEvent::Postponed { .. })
                 | LogEvent::Metadata(MetadataEvent::RequestFailed { .. })
                 | LogEvent::Authorizer(AuthorizerEvent::OwnRequestDenied { .. })
@@ -107,6 +112,12 @@ impl From<MetadataEvent> for LogEvent {
 impl From<CoordinatorEvent> for LogEvent {
     fn from(event: CoordinatorEvent) -> LogEvent {
         LogEvent::Coordinator(event)
+    }
+}
+
+impl From<ShareEvent> for LogEvent {
+    fn from(event: ShareEvent) -> LogEvent {
+        LogEvent::Share(event)
     }
 }
 

@@ -389,6 +389,13 @@ fn rules(config: &TopicConfig, now: Now, decompressed_max: u64) -> ProduceRules 
     }
 }
 
+impl BatchLimits {
+    /// The limits for batches that are in a log.
+    pub fn for_reading(self) -> Limits {
+        Limits { decompressed_bytes_max: self.decompressed_max, ..Limits::default() }
+    }
+}
+
 /// The codec that the topic demands, when the batch has another one.
 fn target_compression(config: &TopicConfig, header: &BatchHeader) -> Option<Compression> {
     let (codec, level) = match config.compression_type {

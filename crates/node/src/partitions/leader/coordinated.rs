@@ -81,6 +81,12 @@ impl Partition {
         Ok(state.replica.high_watermark().offset)
     }
 
+    /// The high watermark and the last stable offset.
+    pub fn consumer_ends(&self) -> (i64, i64) {
+        let state = self.lock();
+        (state.replica.high_watermark().offset, state.visible_ends().last_stable.offset)
+    }
+
     /// The start of the log, and its ends in memory and on the disk.
     pub fn log_ends(&self) -> LogEnds {
         self.lock().log.ends()

@@ -45,7 +45,13 @@ impl Caller {
     fn route(&self, to: &Peer, channel: Channel) -> Route {
         use Channel as C;
         let security = match channel {
-            C::Transactions | C::Markers | C::Metrics | C::Replication(_) | C::CatchUp(_) => &self.to_brokers,
+            C::Transactions
+            | C::Markers
+            | C::ShareState
+            | C::DeadLetters
+            | C::Metrics
+            | C::Replication(_)
+            | C::CatchUp(_) => &self.to_brokers,
             C::Metadata | C::Lifecycle | C::Quorum | C::Forwarding | C::ProducerIds | C::IsrChanges => {
                 &self.to_controllers
             }

@@ -5,7 +5,7 @@ use klamm_base::SortedMap;
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::{ListOffsetsRequest, ListOffsetsResponse};
 
-use super::Node;
+use super::Common;
 use crate::host::peers::{Channel, Peer};
 
 /// Maximum time until the response of a leader: shorter than the timeouts of scrapers.
@@ -18,15 +18,12 @@ const LATEST: i64 = -1;
 /// Topic and number of a partition.
 pub type PartitionName = (String, i32);
 
-impl Node {
+impl Common {
     /// The high watermarks of partitions, from their leaders, with one request to each broker. Partitions are missing that
     /// have no leader, are led by this broker, or whose leader has not responded.
-    pub async fn end_offsets(
-        &self,
-        partitions: impl IntoIterator<Item = PartitionName>,
-    ) -> SortedMap<PartitionName, i64> {
+    pub async fn end_offsets(&self, partitions: Vec<PartitionName>) -> SortedMap<PartitionName, i64> {
         let requests = self.end_offset_requests(partitions);
-        let peers = &self.broker.common.host.peers;
+        let peers = &self.host.peers;
         let calls = requests.into_iter().map(|(leader, topics)| {
             let topics =
                 topics.into_iter().map(|(name, partitions)| ListOffsetsTopic { name, partitions }).collect();
@@ -47,17 +44,15 @@ impl Node {
     /// Groups the partitions that other brokers lead by leader and topic, for ListOffsets requests.
     fn end_offset_requests(
         &self,
-        partitions: impl IntoIterator<Item = PartitionName>,
+        partitions: Vec<PartitionName>,
     ) -> SortedMap<Peer, SortedMap<String, Vec<ListOffsetsPartition>>> {
-        let settings = self.broker.common.settings();
-        let image = self.broker.common.image.get();
+        let settings = self.settings();
+        let image = self.image.get();
         let mut requests: SortedMap<Peer, SortedMap<String, Vec<_>>> = SortedMap::new();
         for (topic, partition_index) in partitions {
             let listener = &settings.listeners.inter_broker;
             let leader = image.current_leader(image.topic_id(&topic), partition_index, listener);
-            let Some((host, port, _)) =
-                leader.endpoint.filter(|_| leader.leader_id != self.broker.common.node_id)
-            else {
+            let Some((host, port, _)) = leader.endpoint.filter(|_| leader.leader_id != self.node_id) else {
                 continue;
             };
             let Ok(port) = u16::try_from(port) else { continue };

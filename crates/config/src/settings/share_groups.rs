@@ -1,0 +1,207 @@
+//! Settings of share groups (KIP-932): those of the broker, and those of a single group within the broker's bounds.
+//! Kafka: `ShareGroupConfig`, `ShareCoordinatorConfig`, `GroupConfig`.
+
+use std::sync::{Arc, LazyLock};
+
+use super::consumer_groups::BoundedSetting;
+use super::values::Values;
+use crate::duration::iso_duration_ms;
+use crate::properties::Properties;
+use crate::table::{BACKOFF_MAX_MS, DELAY_MAX_MS, LOOKAHEAD_RECORDS};
+
+/// `group.share.*`, `share.coordinator.*` and `errors.deadletterqueue.*`; times in milliseconds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShareSettings {
+    /// Maximum number of members of a group.
+    pub members_max: i32,
+    /// Maximum number of share sessions of the broker.
+    pub sessions_max: usize,
+    /// Time after which the initialization of a share partition is tried again.
+    pub initialize_retry_interval_ms: i32,
+    /// Heartbeat interval of members that wait for an assignment.
+    pub rebalance_heartbeat_interval_ms: i32,
+    /// Maximum memory of the indexes of all share partitions.
+    pub index_memory_max: usize,
+    pub coordinator: ShareCoordinatorSettings,
+    pub creates_dead_letter_topics: bool,
+    pub dead_letter_topic_prefix: Arc<str>,
+    session_timeout_ms: BoundedSetting,
+    heartbeat_interval_ms: BoundedSetting,
+    assignment_interval_ms: BoundedSetting,
+    lock_duration_ms: BoundedSetting,
+    delivery_limit: BoundedSetting,
+    locks_max: BoundedSetting,
+}
+
+/// Settings of the coordinators of `__share_group_state`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ShareCoordinatorSettings {
+    pub updates_per_snapshot: i32,
+    /// Time without a snapshot after which a share partition gets one, so that older records can be deleted.
+    pub cold_snapshot_interval_ms: i32,
+    pub prune_interval_ms: i32,
+    pub write_timeout_ms: i32,
+    pub load_buffer_bytes: i32,
+    /// Id of the codec of the batches.
+    pub codec: i32,
+    pub memory_max: usize,
+}
+
+/// The settings that apply to one share group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShareGroupConfig {
+    pub session_timeout_ms: i32,
+    pub heartbeat_interval_ms: i32,
+    pub assignment_interval_ms: i32,
+    pub lock_duration_ms: i32,
+    /// Maximum number of deliveries of a record.
+    pub delivery_limit: i16,
+    /// `share.partition.max.record.locks`
+    pub locks_max: i64,
+    pub allows_renewal: bool,
+    pub reads_committed: bool,
+    pub offset_reset: OffsetReset,
+    pub dead_letter_topic: Option<String>,
+    /// Whether dead letters have the key and the value of their record.
+    pub copies_dead_records: bool,
+    /// `None` if the group uses none of these extensions.
+    pub queue: Option<QueueConfig>,
+}
+
+/// Where a group begins in a partition without state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OffsetReset {
+    Latest,
+    Earliest,
+    /// At the first record that is at most this number of milliseconds old.
+    ByDuration(i64),
+}
+
+/// `klamm.share.*` of a group; times in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct QueueConfig {
+    /// Whether the header `klamm.deliver.at` is obeyed.
+    pub has_schedule: bool,
+    pub delay_ms: i64,
+    pub delay_max_ms: i64,
+    pub backoff_ms: i64,
+    pub backoff_max_ms: i64,
+    /// Whether only one record of each key is delivered at a time.
+    pub is_ordered: bool,
+    /// Maximum number of unfinished records in the index of a partition.
+    pub lookahead_records: i64,
+}
+
+/// The defaults of the table.
+impl Default for ShareSettings {
+    fn default() -> ShareSettings {
+        static DEFAULTS: LazyLock<ShareSettings> = LazyLock::new(|| {
+            let (values, _missing) = Values::read(Properties::new(), &Properties::new());
+            ShareSettings::from_values(&values)
+        });
+        DEFAULTS.clone()
+    }
+}
+
+impl ShareSettings {
+    pub(super) fn from_values(values: &Values) -> ShareSettings {
+        let bounded = |rest: &str| BoundedSetting {
+            value: values.int(&format!("group.share.{rest}")),
+            min: values.int(&format!("group.share.min.{rest}")),
+            max: values.int(&format!("group.share.max.{rest}")),
+        };
+        let size = |name: &str| usize::try_from(values.long(name)).unwrap_or(usize::MAX);
+        let coordinator = |rest: &str| values.int(&format!("share.coordinator.{rest}"));
+        let prefix = values.text("errors.deadletterqueue.topic.name.prefix");
+        ShareSettings {
+            members_max: values.int("group.share.max.size"),
+            sessions_max: size("group.share.max.share.sessions"),
+            initialize_retry_interval_ms: values.int("group.share.initialize.retry.interval.ms"),
+            rebalance_heartbeat_interval_ms: values.int("klamm.group.share.rebalance.heartbeat.interval.ms"),
+            index_memory_max: size("klamm.share.index.memory.max.bytes"),
+            coordinator: ShareCoordinatorSettings {
+                updates_per_snapshot: coordinator("snapshot.update.records.per.snapshot"),
+                cold_snapshot_interval_ms: coordinator("cold.partition.snapshot.interval.ms"),
+                prune_interval_ms: coordinator("state.topic.prune.interval.ms"),
+                write_timeout_ms: coordinator("write.timeout.ms"),
+                load_buffer_bytes: coordinator("load.buffer.size"),
+                codec: coordinator("state.topic.compression.codec"),
+                memory_max: size("klamm.share.state.memory.max.bytes"),
+            },
+            creates_dead_letter_topics: values.boolean("errors.deadletterqueue.auto.create.topics.enable"),
+            dead_letter_topic_prefix: prefix.unwrap_or_default().into(),
+            session_timeout_ms: bounded("session.timeout.ms"),
+            heartbeat_interval_ms: bounded("heartbeat.interval.ms"),
+            assignment_interval_ms: bounded("assignment.interval.ms"),
+            lock_duration_ms: bounded("record.lock.duration.ms"),
+            delivery_limit: bounded("delivery.count.limit"),
+            locks_max: bounded("partition.max.record.locks"),
+        }
+    }
+
+    /// The settings of a group with these configs. The controller has validated them.
+    pub fn of_group(&self, own: &Properties) -> ShareGroupConfig {
+        let own = Own(own);
+        let bounded = |setting: BoundedSetting, name| setting.or_override(own.number(name));
+        let offset_reset = match own.text("share.auto.offset.reset") {
+            Some("earliest") => OffsetReset::Earliest,
+            text => text
+                .and_then(|text| iso_duration_ms(text.strip_prefix("by_duration:")?))
+                .map_or(OffsetReset::Latest, OffsetReset::ByDuration),
+        };
+        let dead_letter_topic = own.text("errors.deadletterqueue.topic.name").filter(|name| !name.is_empty());
+        let delivery_limit = bounded(self.delivery_limit, "share.delivery.count.limit");
+        ShareGroupConfig {
+            session_timeout_ms: bounded(self.session_timeout_ms, "share.session.timeout.ms"),
+            heartbeat_interval_ms: bounded(self.heartbeat_interval_ms, "share.heartbeat.interval.ms"),
+            assignment_interval_ms: bounded(self.assignment_interval_ms, "share.assignment.interval.ms"),
+            lock_duration_ms: bounded(self.lock_duration_ms, "share.record.lock.duration.ms"),
+            delivery_limit: i16::try_from(delivery_limit).unwrap_or(i16::MAX),
+            locks_max: bounded(self.locks_max, "share.partition.max.record.locks").into(),
+            allows_renewal: own.flag("share.renew.acknowledge.enable", true),
+            reads_committed: own.text("share.isolation.level") == Some("read_committed"),
+            offset_reset,
+            dead_letter_topic: dead_letter_topic.map(str::to_owned),
+            copies_dead_records: own.flag("errors.deadletterqueue.copy.record.enable", false),
+            queue: QueueConfig::of_group(own.0),
+        }
+    }
+}
+
+impl QueueConfig {
+    /// `None` if the configs of a group switch no extension on.
+    pub fn of_group(own: &Properties) -> Option<QueueConfig> {
+        let own = Own(own);
+        let number = |name| own.number(name).unwrap_or(0);
+        let has_schedule = own.flag("klamm.share.schedule.enable", false);
+        let (delay_ms, backoff_ms) = (number("klamm.share.delay.ms"), number("klamm.share.retry.backoff.ms"));
+        let is_ordered = own.text("klamm.share.order") == Some("key");
+        (has_schedule || is_ordered || delay_ms > 0 || backoff_ms > 0).then(|| QueueConfig {
+            has_schedule,
+            delay_ms,
+            delay_max_ms: own.number("klamm.share.delay.max.ms").unwrap_or(DELAY_MAX_MS),
+            backoff_ms,
+            backoff_max_ms: own.number("klamm.share.retry.backoff.max.ms").unwrap_or(BACKOFF_MAX_MS),
+            is_ordered,
+            lookahead_records: own.number("klamm.share.lookahead.records").unwrap_or(LOOKAHEAD_RECORDS),
+        })
+    }
+}
+
+/// The configs of a group.
+#[derive(Clone, Copy)]
+struct Own<'a>(&'a Properties);
+
+impl<'a> Own<'a> {
+    fn text(self, name: &str) -> Option<&'a str> {
+        self.0.get(name).map(|text| text.trim())
+    }
+
+    fn number<N: core::str::FromStr>(self, name: &str) -> Option<N> {
+        self.text(name)?.parse().ok()
+    }
+
+    fn flag(self, name: &str, default: bool) -> bool {
+        self.text(name).map_or(default, |text| text.eq_ignore_ascii_case("true"))
+    }
+}

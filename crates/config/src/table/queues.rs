@@ -1,0 +1,28 @@
+//! Group properties that only Klamm has: delays, back-off and order in share groups.
+
+use crate::definition::{Definition, boolean, long, string};
+
+pub(crate) const BACKOFF_MAX_MS: i64 = 900_000;
+pub(crate) const DELAY_MAX_MS: i64 = 604_800_000;
+pub(crate) const LOOKAHEAD_RECORDS: i64 = 1_000_000;
+
+pub(super) const ROWS: &[Definition] = &[
+    long("klamm.share.delay.max.ms", DELAY_MAX_MS)
+        .at_least(0)
+        .works("Maximum time from the timestamp of a record until it is due; later times are reduced to it."),
+    long("klamm.share.delay.ms", 0).at_least(0).works("Delay of every record, from its timestamp."),
+    long("klamm.share.lookahead.records", LOOKAHEAD_RECORDS)
+        .at_least(1)
+        .works("Maximum number of unfinished records of a partition that its leader reads ahead."),
+    string("klamm.share.order", "none")
+        .one_of(&["none", "key"])
+        .works("With `key`, a record is delivered only when all earlier ones with its key are finished."),
+    long("klamm.share.retry.backoff.max.ms", BACKOFF_MAX_MS)
+        .at_least(0)
+        .works("Maximum wait before a record is delivered again."),
+    long("klamm.share.retry.backoff.ms", 0)
+        .at_least(0)
+        .works("Wait before the second delivery of a record; it doubles with each further one."),
+    boolean("klamm.share.schedule.enable", false)
+        .works("Whether records wait for the time in their header `klamm.deliver.at`."),
+];

@@ -1,0 +1,145 @@
+//! Which partitions of a share group have state. The group's coordinator stores its intention, asks the share
+//! coordinators, and stores the outcome.
+//!
+//! ```text
+//! from                        on                                            to
+//! none                        a member subscribes; AlterShareGroupOffsets   initializing
+//! initializing                the share coordinator has the state           initialized
+//! initializing                that has failed                               none
+//! initializing, initialized   DeleteShareGroupOffsets, DeleteGroups         deleting, for the whole topic
+//! deleting                    the share coordinators have deleted it        none
+//! any                         the topic is deleted                          none
+//! ```
+
+use klamm_base::{SortedSet, TopicIdPartition, Uuid};
+
+use super::group::{Partitions, ShareGroup, StatePartitions, by_topic};
+use super::record::{ShareRecord, ShareValue};
+use crate::group::metadata::{GroupMetadata, TopicMetadata};
+use crate::group::records::share::{ShareGroupStatePartitionMetadataValue, TopicInfo, TopicPartitionsInfo};
+use crate::share::shard::contract::NO_START;
+
+/// A step of an administrator's request, or the outcome of requests to share coordinators.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StateStep {
+    /// Gives partitions a new start offset. Creates a missing group.
+    Alter(Vec<(TopicIdPartition, i64)>),
+    /// Whether each partition has got its state.
+    Initialized(Vec<(TopicIdPartition, bool)>),
+    /// Deletes the state of these topics, or of all.
+    Delete(Option<Vec<Uuid>>),
+    /// The topics whose state is deleted.
+    Deleted(Vec<Uuid>),
+}
+
+/// What the caller must ask of the share coordinators.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StateWork {
+    pub state_epoch: i32,
+    /// Each with its start offset, which deletions ignore.
+    pub partitions: Vec<(TopicIdPartition, i64)>,
+}
+
+impl ShareGroup {
+    /// Decides a step; the caller has checked that the group may take it.
+    pub fn state_step(
+        &self,
+        step: &StateStep,
+        metadata: &dyn GroupMetadata,
+    ) -> (Option<ShareRecord>, StateWork) {
+        let (mut state, mut partitions) = (self.state.clone().unwrap_or_default(), Vec::new());
+        match step {
+            StateStep::Alter(starts) => {
+                partitions.clone_from(starts);
+                state.begin_initializing(starts);
+            }
+            StateStep::Initialized(outcomes) => {
+                // A deletion may have overtaken the initialization.
+                let expected = outcomes.iter().filter(|(id, _)| state.initializing.remove(id));
+                state.initialized.extend(expected.filter(|(_, has_state)| *has_state).map(|(id, _)| *id));
+            }
+            StateStep::Delete(topics) => {
+                let known = state.initialized.iter().chain(&state.initializing).map(|id| id.topic_id);
+                let mut deleted: SortedSet<Uuid> = known.chain(state.deleting.iter().copied()).collect();
+                if let Some(topics) = topics {
+                    deleted = topics.iter().copied().filter(|id| deleted.contains(id)).collect();
+                }
+                state.forget(&|topic_id| deleted.contains(&topic_id));
+                state.deleting.extend(deleted.iter().copied());
+                let topics = deleted.iter().filter_map(|id| metadata.topic_by_id(*id));
+                partitions.extend(topics.flat_map(all_of).map(|id| (id, NO_START)));
+            }
+            StateStep::Deleted(topics) => topics.iter().for_each(|id| _ = state.deleting.remove(id)),
+        }
+        (self.state_record(state, metadata), StateWork { state_epoch: self.epoch, partitions })
+    }
+
+    /// The record that forgets deleted topics, if the group knows one of them.
+    pub fn without_topics(
+        &self,
+        is_deleted: &dyn Fn(Uuid) -> bool,
+        metadata: &dyn GroupMetadata,
+    ) -> Option<ShareRecord> {
+        let mut state = self.state.clone()?;
+        state.forget(is_deleted);
+        self.state_record(state, metadata)
+    }
+
+    /// The partitions of these topics that have no state. A new partition of a known topic begins at offset 0, so that
+    /// the group gets the records that were written before it has noticed the partition.
+    pub(super) fn without_state<'a>(
+        &self,
+        topics: impl Iterator<Item = TopicMetadata<'a>>,
+    ) -> Vec<(TopicIdPartition, i64)> {
+        let none = Partitions::new();
+        let initialized = self.state.as_ref().map_or(&none, |state| &state.initialized);
+        let of_topic = |topic: TopicMetadata<'_>| {
+            let start = if all_of(topic).any(|id| initialized.contains(&id)) { 0 } else { NO_START };
+            all_of(topic)
+                .filter(|id| !initialized.contains(id))
+                .map(move |id| (id, start))
+                .collect::<Vec<_>>()
+        };
+        topics.flat_map(of_topic).collect()
+    }
+
+    /// `None` if nothing changes.
+    fn state_record(&self, state: StatePartitions, metadata: &dyn GroupMetadata) -> Option<ShareRecord> {
+        if self.state.as_ref().unwrap_or(&StatePartitions::default()) == &state {
+            return None;
+        }
+        let name = |id| metadata.topic_by_id(id).map_or("<UNKNOWN>", |topic| topic.name).to_owned();
+        let topic =
+            |(topic_id, partitions)| TopicPartitionsInfo { topic_id, topic_name: name(topic_id), partitions };
+        let value = ShareGroupStatePartitionMetadataValue {
+            initializing_topics: by_topic(&state.initializing).into_iter().map(topic).collect(),
+            initialized_topics: by_topic(&state.initialized).into_iter().map(topic).collect(),
+            deleting_topics: state
+                .deleting
+                .iter()
+                .map(|id| TopicInfo { topic_id: *id, topic_name: name(*id) })
+                .collect(),
+        };
+        Some(self.record("", ShareValue::Partitions(Some(value))))
+    }
+}
+
+impl StatePartitions {
+    fn begin_initializing(&mut self, starts: &[(TopicIdPartition, i64)]) {
+        for (id, _) in starts {
+            self.initializing.insert(*id);
+            self.deleting.remove(&id.topic_id);
+        }
+    }
+
+    fn forget(&mut self, is_gone: &dyn Fn(Uuid) -> bool) {
+        self.initializing.retain(|id| !is_gone(id.topic_id));
+        self.initialized.retain(|id| !is_gone(id.topic_id));
+        self.deleting.retain(|id| !is_gone(*id));
+    }
+}
+
+fn all_of(topic: TopicMetadata<'_>) -> impl Iterator<Item = TopicIdPartition> + use<> {
+    let topic_id = topic.id;
+    (0..topic.partitions).map(move |partition| TopicIdPartition { topic_id, partition })
+}

@@ -1,0 +1,155 @@
+//! Offsets that are in flight: acquired, being stored, or on their way to the dead-letter topic.
+
+use std::sync::Arc;
+
+use klamm_base::{Mono, SortedMap};
+
+/// Offsets from `first` to `last` that are in flight together.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Flight {
+    pub first: i64,
+    pub last: i64,
+    /// Number of deliveries, with the present one.
+    pub count: i16,
+    pub status: Status,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Status {
+    Acquired {
+        member_id: Arc<str>,
+        until: Mono,
+    },
+    /// The outcome takes effect when the write with this number is committed.
+    Storing {
+        write: u64,
+        outcome: Outcome,
+    },
+    Dead {
+        is_rejected: bool,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    Finished,
+    /// Not before this time, in milliseconds since 1970.
+    Available {
+        from_ms: i64,
+    },
+    Dead {
+        is_rejected: bool,
+    },
+}
+
+impl Flight {
+    /// Number of offsets.
+    pub fn size(&self) -> i64 {
+        self.last - self.first + 1
+    }
+
+    pub fn is_acquired_by(&self, member: &str) -> bool {
+        matches!(&self.status, Status::Acquired { member_id, .. } if **member_id == *member)
+    }
+}
+
+/// Disjoint flights.
+#[derive(Debug)]
+pub struct Flights {
+    by_last: SortedMap<i64, Flight>,
+    /// Number of offsets in all flights, in acquired ones and in dead ones.
+    offsets: i64,
+    acquired: i64,
+    dead: i64,
+    /// No lock expires earlier.
+    next_expiry: Mono,
+}
+
+impl Default for Flights {
+    fn default() -> Flights {
+        Flights { by_last: SortedMap::new(), offsets: 0, acquired: 0, dead: 0, next_expiry: Mono::NEVER }
+    }
+}
+
+impl Flights {
+    pub fn offsets(&self) -> i64 {
+        self.offsets
+    }
+
+    pub fn acquired(&self) -> i64 {
+        self.acquired
+    }
+
+    pub fn has_dead(&self) -> bool {
+        self.dead > 0
+    }
+
+    pub fn next_expiry(&self) -> Mono {
+        self.next_expiry
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Flight> {
+        self.by_last.values()
+    }
+
+    /// The flight that contains `offset`, or else the next one.
+    pub fn at_or_after(&self, offset: i64) -> Option<&Flight> {
+        self.by_last.range(offset..).next().map(|(_, flight)| flight)
+    }
+
+    pub fn insert(&mut self, flight: Flight) {
+        self.tally(&flight, 1);
+        if let Status::Acquired { until, .. } = flight.status {
+            self.next_expiry = self.next_expiry.min(until);
+        }
+        self.by_last.insert(flight.last, flight);
+    }
+
+    /// Removes and returns what a member has acquired of these offsets.
+    pub fn take_acquired(&mut self, member_id: &str, first: i64, last: i64) -> Vec<Flight> {
+        self.take(first, last, &|flight| flight.is_acquired_by(member_id))
+    }
+
+    /// Removes and returns the locks that have expired.
+    pub fn take_expired(&mut self, now: Mono) -> Vec<Flight> {
+        let until = |flight: &Flight| match flight.status {
+            Status::Acquired { until, .. } => until,
+            _ => Mono::NEVER,
+        };
+        let expired = self.take(0, i64::MAX, &|flight| until(flight) <= now);
+        self.next_expiry = self.iter().map(until).min().unwrap_or(Mono::NEVER);
+        expired
+    }
+
+    /// Removes the offsets below `start`, and returns their number.
+    pub fn remove_below(&mut self, start: i64) -> i64 {
+        self.take(0, start - 1, &|_| true).iter().map(Flight::size).sum()
+    }
+
+    /// Removes and returns the offsets from `first` to `last` of the flights that are wanted.
+    pub fn take(&mut self, first: i64, last: i64, is_wanted: &dyn Fn(&Flight) -> bool) -> Vec<Flight> {
+        let overlapping = self.by_last.range(first..).map(|(_, it)| it).take_while(|it| it.first <= last);
+        let mut taken: Vec<Flight> = overlapping.filter(|flight| is_wanted(flight)).cloned().collect();
+        for flight in &mut taken {
+            self.tally(flight, -1);
+            self.by_last.remove(&flight.last);
+            if flight.first < first {
+                self.insert(Flight { last: first - 1, ..flight.clone() });
+            }
+            if flight.last > last {
+                self.insert(Flight { first: last + 1, ..flight.clone() });
+            }
+            (flight.first, flight.last) = (flight.first.max(first), flight.last.min(last));
+        }
+        taken
+    }
+
+    fn tally(&mut self, flight: &Flight, sign: i64) {
+        self.offsets += sign * flight.size();
+        match flight.status {
+            Status::Acquired { .. } => self.acquired += sign * flight.size(),
+            Status::Dead { .. } => self.dead += sign * flight.size(),
+            Status::Storing { .. } => {}
+        }
+    }
+}

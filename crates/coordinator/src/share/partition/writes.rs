@@ -1,0 +1,132 @@
+//! Writes of a share partition to its coordinator, and dead letters. One write is in flight at a time, and the next one
+//! has all changes since.
+
+use super::SharePartition;
+use super::flights::{Flight, Outcome, Status};
+use crate::share::ranges::{ARCHIVED, StateRange, StateRanges};
+use crate::share::shard::contract::ShareState;
+
+/// Writes are numbered from 1.
+#[derive(Debug, Default)]
+pub(super) struct Writes {
+    /// The changes for the next write; `None` if no write is needed.
+    next: Option<StateRanges>,
+    /// Numbers of the last write that was begun, and of the last one that was committed.
+    begun: u64,
+    committed: u64,
+    /// The start offset of the last write that was begun, or of the state that was loaded.
+    start: i64,
+}
+
+impl Writes {
+    pub fn new(start: i64) -> Writes {
+        Writes { start, ..Writes::default() }
+    }
+
+    pub fn add(&mut self, range: StateRange) {
+        self.next.get_or_insert_default().merge(range);
+    }
+
+    pub fn must_store_start(&mut self) {
+        self.next.get_or_insert_default();
+    }
+}
+
+/// Records for the dead-letter topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DeadRange {
+    pub first: i64,
+    pub last: i64,
+    /// Number of deliveries.
+    pub count: i16,
+    /// Otherwise they have reached the delivery limit.
+    pub is_rejected: bool,
+}
+
+impl SharePartition {
+    /// The number of the write that contains the latest change.
+    pub fn last_write(&self) -> u64 {
+        self.writes.begun + u64::from(self.writes.next.is_some())
+    }
+
+    pub fn committed_write(&self) -> u64 {
+        self.writes.committed
+    }
+
+    /// Whether [`SharePartition::begin_write`] would return a write.
+    pub fn needs_write(&self) -> bool {
+        self.writes.next.is_some() && self.writes.begun == self.writes.committed
+    }
+
+    /// The next write, unless one is in flight. The caller repeats it until it is committed.
+    pub fn begin_write(&mut self, leader_epoch: i32) -> Option<ShareState> {
+        let is_idle = self.writes.begun == self.writes.committed;
+        let mut ranges = self.writes.next.take_if(|_| is_idle)?;
+        ranges.prune(self.start);
+        self.writes.begun += 1;
+        self.writes.start = self.start;
+        Some(ShareState {
+            state_epoch: self.state_epoch,
+            leader_epoch,
+            start: self.start,
+            finished: i32::try_from(self.stored.finished_offsets()).unwrap_or(i32::MAX),
+            ranges: ranges.iter().copied().collect(),
+        })
+    }
+
+    /// The write in flight is committed: its changes take effect.
+    pub fn end_write(&mut self) {
+        self.writes.committed = self.writes.begun;
+        let committed = self.writes.committed;
+        let is_stored =
+            |flight: &Flight| matches!(flight.status, Status::Storing { write, .. } if write <= committed);
+        for flight in self.flights.take(0, i64::MAX, &is_stored) {
+            let Status::Storing { outcome, .. } = flight.status else { continue };
+            match (outcome, &mut self.index) {
+                (Outcome::Dead { is_rejected }, _) => {
+                    self.flights.insert(Flight { status: Status::Dead { is_rejected }, ..flight });
+                }
+                (Outcome::Finished, Some(index)) => index.finish(flight.first, flight.last),
+                (Outcome::Available { from_ms }, Some(index)) => {
+                    index.put_back(flight.first, flight.last, true, from_ms)
+                }
+                (_, None) => {}
+            }
+        }
+        self.advance_start();
+    }
+
+    /// Whether the coordinator's state is what this share partition has written. An administrator may have changed it
+    /// while the group was empty.
+    pub fn matches(&self, state: &ShareState) -> bool {
+        let mut ranges: StateRanges = state.ranges.iter().copied().collect();
+        ranges.prune(self.start);
+        let is_comparable = self.last_write() == self.writes.committed;
+        state.state_epoch == self.state_epoch
+            && (!is_comparable || (state.start == self.writes.start && ranges == self.stored))
+    }
+
+    /// Whether no record is in flight, and all changes are committed.
+    pub fn is_at_rest(&self) -> bool {
+        self.flights.offsets() == 0 && self.last_write() == self.writes.committed
+    }
+
+    pub fn has_dead(&self) -> bool {
+        self.flights.has_dead()
+    }
+
+    /// The records that wait for the dead-letter topic.
+    pub fn dead(&self) -> impl Iterator<Item = DeadRange> {
+        self.flights.iter().filter_map(|&Flight { first, last, count, ref status }| match *status {
+            Status::Dead { is_rejected } => Some(DeadRange { first, last, count, is_rejected }),
+            _ => None,
+        })
+    }
+
+    /// The dead records from `first` to `last` are in the dead-letter topic, or cannot be written to it.
+    pub fn archive_dead(&mut self, first: i64, last: i64) {
+        for flight in self.flights.take(first, last, &|flight| matches!(flight.status, Status::Dead { .. })) {
+            self.end_flight(flight, ARCHIVED, Outcome::Finished);
+        }
+    }
+}

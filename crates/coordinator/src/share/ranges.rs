@@ -1,0 +1,194 @@
+//! Delivery states of ranges of offsets (Kafka: `PersisterStateBatch`, `PersisterStateBatchCombiner`).
+//!
+//! Where two ranges overlap, the higher delivery count wins, and then the higher state. So writes may be repeated, and may
+//! arrive in any order. An offset that no range contains has never been delivered.
+
+use klamm_base::SortedMap;
+
+/// Stored states of records. Kafka's state 1, acquired, is never stored.
+pub const AVAILABLE: i8 = 0;
+pub const ACKNOWLEDGED: i8 = 2;
+/// The record is being written to the dead-letter topic.
+pub const ARCHIVING: i8 = 3;
+pub const ARCHIVED: i8 = 4;
+
+/// The highest delivery limit that a broker allows. A range with this count replaces all others.
+pub const HIGHEST_COUNT: i16 = 25;
+
+/// Offsets from `first` to `last` with one state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct StateRange {
+    pub first: i64,
+    pub last: i64,
+    pub state: i8,
+    /// Number of deliveries.
+    pub count: i16,
+}
+
+impl StateRange {
+    /// Offsets that will not be delivered, in a form that merges with all neighbours of the same form.
+    pub fn archived(first: i64, last: i64) -> StateRange {
+        StateRange { first, last, state: ARCHIVED, count: HIGHEST_COUNT }
+    }
+
+    pub fn is_finished(&self) -> bool {
+        matches!(self.state, ACKNOWLEDGED | ARCHIVED)
+    }
+
+    /// Number of offsets.
+    pub fn size(&self) -> i64 {
+        self.last - self.first + 1
+    }
+
+    /// Whether the offsets are those of a log. Only such ranges may be merged.
+    pub fn is_valid(&self) -> bool {
+        0 <= self.first && self.first <= self.last && self.last < i64::MAX
+    }
+
+    fn priority(&self) -> (i16, i8) {
+        (self.count, self.state)
+    }
+}
+
+/// Disjoint ranges; neighbours with equal state and count are one range.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StateRanges {
+    /// By the last offset, so that the range with an offset is the first one from that offset on.
+    by_last: SortedMap<i64, StateRange>,
+    finished_offsets: i64,
+    open_offsets: i64,
+    open_ranges: i64,
+}
+
+impl StateRanges {
+    /// Number of ranges.
+    pub fn len(&self) -> usize {
+        self.by_last.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.by_last.is_empty()
+    }
+
+    /// Number of offsets that are acknowledged or archived.
+    pub fn finished_offsets(&self) -> i64 {
+        self.finished_offsets
+    }
+
+    /// The number of ranges if every unfinished offset had its own.
+    pub fn len_when_split(&self) -> i64 {
+        self.len() as i64 - self.open_ranges + self.open_offsets
+    }
+
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &StateRange> {
+        self.by_last.values()
+    }
+
+    /// The range that contains `offset`, or else the next one.
+    pub fn at_or_after(&self, offset: i64) -> Option<&StateRange> {
+        self.by_last.range(offset..).next().map(|(_, range)| range)
+    }
+
+    pub fn at(&self, offset: i64) -> Option<&StateRange> {
+        self.at_or_after(offset).filter(|range| range.first <= offset)
+    }
+
+    /// Applies a valid range.
+    pub fn merge(&mut self, new: StateRange) {
+        let mut first = new.first;
+        while first <= new.last {
+            let old = self.at_or_after(first).copied().filter(|old| old.first <= new.last);
+            let last = match old {
+                None => new.last,
+                Some(old) if old.first > first => old.first - 1,
+                Some(old) => old.last.min(new.last),
+            };
+            match old.filter(|old| old.first <= first) {
+                Some(old) if old.priority() >= new.priority() => {}
+                Some(old) => {
+                    self.remove(old);
+                    self.insert(StateRange { last: first - 1, ..old });
+                    self.insert(StateRange { first: last + 1, ..old });
+                    self.insert_joined(StateRange { first, last, ..new });
+                }
+                None => self.insert_joined(StateRange { first, last, ..new }),
+            }
+            first = last + 1;
+        }
+    }
+
+    /// Removes all offsets below `start`.
+    pub fn prune(&mut self, start: i64) {
+        loop {
+            let Some(range) = self.iter().next().copied().filter(|range| range.first < start) else { return };
+            self.remove(range);
+            self.insert(StateRange { first: start, ..range });
+        }
+    }
+
+    fn insert_joined(&mut self, mut range: StateRange) {
+        for neighbour in [range.first - 1, range.last + 1] {
+            if let Some(other) = self.at(neighbour).copied().filter(|it| it.priority() == range.priority()) {
+                self.remove(other);
+                (range.first, range.last) = (range.first.min(other.first), range.last.max(other.last));
+            }
+        }
+        self.insert(range);
+    }
+
+    /// Leaves out an empty range.
+    fn insert(&mut self, range: StateRange) {
+        if range.first <= range.last {
+            self.tally(&range, 1);
+            self.by_last.insert(range.last, range);
+        }
+    }
+
+    fn remove(&mut self, range: StateRange) {
+        self.tally(&range, -1);
+        self.by_last.remove(&range.last);
+    }
+
+    fn tally(&mut self, range: &StateRange, sign: i64) {
+        if range.is_finished() {
+            self.finished_offsets += sign * range.size();
+        } else {
+            self.open_offsets += sign * range.size();
+            self.open_ranges += sign;
+        }
+    }
+}
+
+impl FromIterator<StateRange> for StateRanges {
+    /// Leaves out invalid ranges.
+    fn from_iter<I: IntoIterator<Item = StateRange>>(ranges: I) -> StateRanges {
+        let mut all = StateRanges::default();
+        ranges.into_iter().filter(StateRange::is_valid).for_each(|range| all.merge(range));
+        all
+    }
+}
+
+/// Converts to and from a message's type for ranges; each message has its own.
+macro_rules! state_batches {
+    ($($batch:ty),*) => {$(
+        impl From<StateRange> for $batch {
+            fn from(StateRange { first, last, state, count }: StateRange) -> Self {
+                Self { first_offset: first, last_offset: last, delivery_state: state, delivery_count: count }
+            }
+        }
+
+        impl From<$batch> for StateRange {
+            fn from(batch: $batch) -> StateRange {
+                let (first, last) = (batch.first_offset, batch.last_offset);
+                StateRange { first, last, state: batch.delivery_state, count: batch.delivery_count }
+            }
+        }
+    )*};
+}
+
+state_batches!(
+    super::records::share_snapshot::StateBatch,
+    super::records::share_update::StateBatch,
+    klamm_wire::read_share_group_state::StateBatch,
+    klamm_wire::write_share_group_state::StateBatch
+);

@@ -1,0 +1,84 @@
+//! Requests, settings and responses of the share coordinator. Each request is about one share partition.
+
+use std::sync::Arc;
+
+use klamm_base::ErrorCode;
+use klamm_config::ShareCoordinatorSettings;
+
+use crate::group::metadata::GroupMetadata;
+use crate::shard::RequestId;
+use crate::share::ranges::StateRange;
+
+/// The start offset of a share partition whose leader chooses it by `share.auto.offset.reset`.
+pub const NO_START: i64 = -1;
+
+/// What decisions of the share coordinator depend on.
+#[derive(Clone, Debug)]
+pub struct ShareStateLimits {
+    pub settings: ShareCoordinatorSettings,
+    /// Maximum memory of this shard.
+    pub memory_max: usize,
+    pub metadata: Arc<dyn GroupMetadata>,
+}
+
+/// One partition of the requests with the keys 83 to 87.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StateRequest {
+    /// Creates the state, or replaces it.
+    Initialize {
+        state_epoch: i32,
+        start: i64,
+    },
+    /// Reads the state for a new leader, and fences earlier ones.
+    Read {
+        leader_epoch: i32,
+    },
+    Write(ShareState),
+    Delete,
+    /// Reads the state without its ranges.
+    Summarize,
+}
+
+/// The state of a share partition, or a change of it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ShareState {
+    /// Increases when an administrator changes the start offset.
+    pub state_epoch: i32,
+    /// The leader epoch in which the state was last read.
+    pub leader_epoch: i32,
+    /// All records below this offset are finished.
+    pub start: i64,
+    /// Number of finished offsets from `start` on; -1 if it is unknown.
+    pub finished: i32,
+    pub ranges: Vec<StateRange>,
+}
+
+/// An error with a message for the log of the broker that has asked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StateRefusal {
+    pub error: ErrorCode,
+    pub message: Option<String>,
+}
+
+impl StateRefusal {
+    pub fn new(error: ErrorCode, message: &str) -> StateRefusal {
+        StateRefusal { error, message: Some(message.to_owned()) }
+    }
+}
+
+impl From<ErrorCode> for StateRefusal {
+    fn from(error: ErrorCode) -> StateRefusal {
+        StateRefusal { error, message: None }
+    }
+}
+
+/// Only reads return a state; other requests return the default.
+pub type StateResponse = Result<ShareState, StateRefusal>;
+
+/// What remains to be done when the records of a decision are committed.
+#[derive(Debug)]
+pub enum ShareStateAfter {
+    Respond(RequestId, ShareState),
+    /// Asks for the deletion of the log below this offset.
+    Prune(i64),
+}

@@ -1,0 +1,101 @@
+//! AlterShareGroupOffsets (key 91), version 0: gives an empty share group new start offsets, and forgets its deliveries.
+
+use std::sync::Arc;
+
+use klamm_base::{ErrorCode, TopicIdPartition};
+use klamm_coordinator::group::share::partitions::StateStep;
+use klamm_coordinator::share::shard::contract::StateRefusal;
+use klamm_wire::alter_share_group_offsets::{
+    AlterShareGroupOffsetsResponsePartition, AlterShareGroupOffsetsResponseTopic,
+};
+use klamm_wire::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse, ApiKey};
+
+use super::{check_group, group_state};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
+use crate::broker::Coordinators;
+use crate::broker::authorizer::{Operation, Resource, ResourceType};
+use crate::host::request::RequestContext;
+
+pub const API: Api = Api {
+    key: ApiKey::AlterShareGroupOffsets,
+    versions: 0..=0,
+    owner: Owner::GroupCoordinator,
+    listeners: Listeners::BROKER,
+    authorization: Authorization::Resources(&[
+        (Operation::Read, ResourceType::Group),
+        (Operation::Read, ResourceType::Topic),
+    ]),
+    cost: Cost::Request,
+    handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
+};
+
+pub async fn handle(
+    coordinators: &Arc<Coordinators>,
+    context: &RequestContext,
+    request: AlterShareGroupOffsetsRequest,
+) -> AlterShareGroupOffsetsResponse {
+    match alter(coordinators, context, request).await {
+        Ok(responses) => AlterShareGroupOffsetsResponse { responses, ..Default::default() },
+        Err(StateRefusal { error, message }) => AlterShareGroupOffsetsResponse {
+            error_code: error.code(),
+            error_message: message,
+            ..Default::default()
+        },
+    }
+}
+
+async fn alter(
+    coordinators: &Arc<Coordinators>,
+    context: &RequestContext,
+    request: AlterShareGroupOffsetsRequest,
+) -> Result<Vec<AlterShareGroupOffsetsResponseTopic>, StateRefusal> {
+    let common = &coordinators.common;
+    check_group(common, context, Operation::Read, &request.group_id)?;
+    if request.group_id.is_empty() {
+        return Err(ErrorCode::InvalidGroupId.into());
+    }
+    let (image, mut starts, mut responses) = (common.image.get(), Vec::new(), Vec::new());
+    for topic in request.topics {
+        let allowed = common.rights(context).check(Operation::Read, Resource::Topic(&topic.topic_name));
+        let topic_id = image.topic_id(&topic.topic_name);
+        let partitions = topic.partitions.iter().map(|asked| {
+            let id = TopicIdPartition { topic_id, partition: asked.partition_index };
+            let error = match allowed {
+                Err(denied) => denied.into(),
+                Ok(()) if image.topics.partition(topic_id, id.partition).is_none() => {
+                    ErrorCode::UnknownTopicOrPartition
+                }
+                Ok(()) => ErrorCode::None,
+            };
+            starts.extend(error.is_none().then_some((id, asked.start_offset)));
+            AlterShareGroupOffsetsResponsePartition {
+                partition_index: id.partition,
+                error_code: error.code(),
+                error_message: None,
+            }
+        });
+        responses.push(AlterShareGroupOffsetsResponseTopic {
+            partitions: partitions.collect(),
+            topic_id,
+            topic_name: topic.topic_name,
+        });
+    }
+    let (owner, group_id) = (coordinators.clone(), Arc::<str>::from(request.group_id));
+    let altering = async move {
+        let work = group_state::step(&owner, &group_id, StateStep::Alter(starts)).await?;
+        match work.partitions.is_empty() {
+            true => Ok(group_state::Outcomes::new()),
+            false => group_state::initialize(owner, group_id, work).await,
+        }
+    };
+    let outcomes = common.host.tasks.completing(Box::pin(altering)).await?;
+    for topic in &mut responses {
+        for result in topic.partitions.iter_mut().filter(|result| result.error_code == 0) {
+            let id = TopicIdPartition { topic_id: topic.topic_id, partition: result.partition_index };
+            if let Some(Err(refusal)) = outcomes.get(&id) {
+                (result.error_code, result.error_message) = (refusal.error.code(), refusal.message.clone());
+            }
+        }
+    }
+    Ok(responses)
+}

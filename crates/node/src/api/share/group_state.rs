@@ -1,0 +1,96 @@
+//! Creates, resets and deletes the state of a share group's partitions: the group's coordinator stores its intention, the
+//! share coordinators do the work, and the group's coordinator stores the outcome.
+
+use std::sync::Arc;
+
+use klamm_base::{ErrorCode, SortedMap, TopicIdPartition, Uuid};
+use klamm_coordinator::group::contract::GroupResponse;
+use klamm_coordinator::group::share::partitions::{StateStep, StateWork};
+use klamm_coordinator::share::shard::contract::{StateRefusal, StateRequest, StateResponse};
+
+use super::persister;
+use crate::broker::Coordinators;
+use crate::host::events::ShareEvent;
+
+/// The outcome for each partition.
+pub type Outcomes = SortedMap<TopicIdPartition, StateResponse>;
+
+/// Lets the group's coordinator take a step.
+///
+/// # Errors
+/// Those of the coordinator.
+pub async fn step(
+    coordinators: &Coordinators,
+    group_id: &str,
+    step: StateStep,
+) -> Result<StateWork, StateRefusal> {
+    let (settings, now) = (coordinators.common.settings(), coordinators.common.now());
+    let asked = coordinators.groups.ask(&settings, group_id, now, |shard, id, limits, now| {
+        shard.share_state_step(id, group_id, &step, limits, now)
+    });
+    let GroupResponse::Share(answer) = asked?.await else {
+        unreachable!("a step of {group_id} has another response")
+    };
+    match ErrorCode::from_code(answer.response.error_code) {
+        ErrorCode::None => Ok(answer.work),
+        error => Err(StateRefusal { error, message: answer.response.error_message }),
+    }
+}
+
+/// Gives partitions their state.
+///
+/// # Errors
+/// The group's coordinator has not stored the outcome.
+pub async fn initialize(
+    coordinators: Arc<Coordinators>,
+    group_id: Arc<str>,
+    work: StateWork,
+) -> Result<Outcomes, StateRefusal> {
+    let StateWork { state_epoch, partitions } = work;
+    let requests =
+        partitions.into_iter().map(|(id, start)| (id, StateRequest::Initialize { state_epoch, start }));
+    let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
+    log_first_failure(&coordinators, &group_id, "initialize the state", &outcomes);
+    let done = outcomes.iter().map(|(id, outcome)| (*id, outcome.is_ok())).collect();
+    step(&coordinators, &group_id, StateStep::Initialized(done)).await.map(|_| outcomes)
+}
+
+/// Deletes the state of an empty group in these topics, or in all. Returns the outcome for each topic that had state.
+///
+/// # Errors
+/// Those of the group's coordinator.
+pub async fn delete(
+    coordinators: &Arc<Coordinators>,
+    group_id: &str,
+    topics: Option<Vec<Uuid>>,
+) -> Result<SortedMap<Uuid, Result<(), StateRefusal>>, StateRefusal> {
+    let (tasks, coordinators, group_id) =
+        (&coordinators.common.host.tasks, coordinators.clone(), Arc::<str>::from(group_id));
+    let deletion = async move {
+        let work = step(&coordinators, &group_id, StateStep::Delete(topics)).await?;
+        let requests = work.partitions.into_iter().map(|(id, _)| (id, StateRequest::Delete));
+        let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
+        log_first_failure(&coordinators, &group_id, "delete the state", &outcomes);
+        let mut topics: SortedMap<Uuid, Result<(), StateRefusal>> = SortedMap::new();
+        for (id, outcome) in outcomes {
+            let of_topic = topics.entry(id.topic_id).or_insert(Ok(()));
+            *of_topic = of_topic.clone().and(outcome.map(drop));
+        }
+        let deleted = topics.iter().filter(|(_, outcome)| outcome.is_ok()).map(|(id, _)| *id).collect();
+        step(&coordinators, &group_id, StateStep::Deleted(deleted)).await.map(|_| topics)
+    };
+    tasks.completing(Box::pin(deletion)).await
+}
+
+fn log_first_failure(coordinators: &Coordinators, group_id: &str, work: &'static str, outcomes: &Outcomes) {
+    let Some((id, Err(refusal))) = outcomes.iter().find(|(_, outcome)| outcome.is_err()) else { return };
+    let image = coordinators.common.image.get();
+    let Some(topic) = image.topics.by_id(id.topic_id) else { return };
+    coordinators.common.log(ShareEvent::Failed {
+        group_id: group_id.to_owned(),
+        partition: format!("{}-{}", topic.name, id.partition),
+        work,
+        error: refusal.error,
+        message: refusal.message.clone(),
+    });
+}

@@ -1,0 +1,334 @@
+//! Writes dead records to the dead-letter topic of their group (KIP-1191; Kafka: `ShareGroupDLQStateManager`).
+//!
+//! A write that may succeed later is repeated without a limit, and its records stay unfinished meanwhile. If the settings
+//! allow no write, the records are archived as in Kafka, and the log names them.
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use klamm_base::codec::Records;
+use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
+use klamm_coordinator::share::partition::DeadRange;
+use klamm_records::{BatchBuilder, BatchHeader, BatchOptions, Header, Limits, Scratch};
+use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
+use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
+use klamm_wire::{ApiKey, ProduceRequest};
+
+use super::scan::each_record;
+use super::spans::SpanRead;
+use super::{log_failure, on_reader, partition_of};
+use crate::api::partition::produce::{self, Produced};
+use crate::api::share::persister::{Leader, create_topic, leader_of};
+use crate::broker::{Common, ReplicaManager};
+use crate::host::events::ShareEvent;
+use crate::host::peers::{Channel, REQUEST_TIMEOUT_MS};
+use crate::host::request::{Connection, ListenerRole, Principal, RequestContext};
+use crate::partitions::Partition;
+use crate::shares::LedShare;
+
+/// The topic setting that allows dead letters.
+const ENABLE: &str = "errors.deadletterqueue.group.enable";
+/// Maximum number of dead letters in one batch.
+const LETTERS_MAX: usize = 500;
+/// Maximum size of a record besides its key, value and headers; the same for a header.
+const OVERHEAD: usize = 40;
+const RETRY_MS: i64 = 500;
+
+/// Why dead letters were not written.
+enum Failure {
+    Passing(ErrorCode),
+    Lasting(String),
+}
+
+impl From<ErrorCode> for Failure {
+    fn from(error: ErrorCode) -> Failure {
+        match error.is_retriable() && error != ErrorCode::CorruptMessage {
+            true => Failure::Passing(error),
+            false => Failure::Lasting(format!("the dead letters cannot be written: {}", error.name())),
+        }
+    }
+}
+
+/// Writes dead letters until no record is dead.
+pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
+    loop {
+        let dead: Vec<DeadRange> = {
+            let mut led = share.state.lock();
+            let single = |range: DeadRange| {
+                (range.first..=range.last).map(move |it| DeadRange { first: it, last: it, ..range })
+            };
+            let dead: Vec<_> = led
+                .active()
+                .map(|it| it.dead().flat_map(single).take(LETTERS_MAX).collect())
+                .unwrap_or_default();
+            led.is_burying = !dead.is_empty();
+            dead
+        };
+        let done = match dead.is_empty() {
+            true => return,
+            false => write(&replicas, &share, &dead).await,
+        };
+        let count = match done {
+            Ok(count) => count,
+            Err(Failure::Passing(error)) => {
+                log_failure(&replicas, &share, "write dead letters", error.into());
+                replicas.common.sleep(RETRY_MS).await;
+                continue;
+            }
+            Err(Failure::Lasting(why)) => {
+                report(&replicas.common, &share, (dead[0].first, dead[dead.len() - 1].last), why);
+                dead.len()
+            }
+        };
+        replicas.shares.change(&share, replicas.common.now(), |led| {
+            let Ok(partition) = led.active() else { return };
+            dead[..count].iter().for_each(|record| partition.archive_dead(record.first, record.last));
+        });
+    }
+}
+
+fn report(common: &Common, share: &LedShare, offsets: (i64, i64), why: String) {
+    common.log(ShareEvent::NoDeadLetters {
+        group_id: share.key.group_id.to_string(),
+        partition: share.name(),
+        offsets,
+        why,
+    });
+}
+
+/// Writes one batch, and returns the number of its letters.
+async fn write(
+    replicas: &ReplicaManager,
+    share: &Arc<LedShare>,
+    dead: &[DeadRange],
+) -> Result<usize, Failure> {
+    let common = &replicas.common;
+    let config = common.share_group_config(&share.key.group_id);
+    let name = config
+        .dead_letter_topic
+        .as_deref()
+        .ok_or(Failure::Lasting("the group has no dead-letter topic".to_owned()))?;
+    let id = target(common, name, share.key.partition).await?;
+    let letters = Letters {
+        share: share.clone(),
+        dead: dead.to_vec(),
+        copies: config.copies_dead_records,
+        bytes_max: common.topic_config(&common.image.get(), name).max_message_bytes.max(0) as usize,
+        limits: replicas.batch_limits.for_reading(),
+        now_ms: common.host.clock.wall_ms(),
+    };
+    let partition = partition_of(replicas, share)?;
+    let Batch { bytes, count, without_record } =
+        on_reader(&partition, move |partition, scratch| letters.build(partition, scratch)).await?;
+    send(replicas, name, id, bytes).await?;
+    for offset in without_record {
+        let why = format!(
+            "the record is too large for max.message.bytes of {name}, so its dead letter has only headers"
+        );
+        report(common, share, (offset, offset), why);
+    }
+    Ok(count)
+}
+
+/// The partition for the dead letters of a partition. Creates the topic if that is allowed.
+async fn target(common: &Common, name: &str, partition: i32) -> Result<TopicIdPartition, Failure> {
+    let (settings, image) = (common.settings(), common.image.get());
+    let share = &settings.groups.share;
+    let is_enabled =
+        image.configs.topic(name).get(ENABLE).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
+    let why = match image.topic(name) {
+        _ if name.starts_with("__") || !name.starts_with(&*share.dead_letter_topic_prefix) => {
+            "does not begin with errors.deadletterqueue.topic.name.prefix"
+        }
+        Some(topic) if is_enabled => {
+            return Ok(TopicIdPartition {
+                topic_id: topic.id,
+                partition: partition % (topic.num_partitions() as i32).max(1),
+            });
+        }
+        Some(_) => "needs errors.deadletterqueue.group.enable=true",
+        None if !share.creates_dead_letter_topics => {
+            "does not exist, and errors.deadletterqueue.auto.create.topics.enable is false"
+        }
+        None => {
+            let configs =
+                [(ENABLE, "true"), ("message.timestamp.type", "CreateTime")].map(|(name, value)| {
+                    CreatableTopicConfig { name: name.to_owned(), value: Some(value.to_owned()) }
+                });
+            let topic = CreatableTopic {
+                name: name.to_owned(),
+                num_partitions: -1,
+                replication_factor: -1,
+                configs: configs.into(),
+                ..Default::default()
+            };
+            // The next attempt finds the topic. Brokers that are missing for its replicas may come back.
+            return Err(match create_topic(common, topic).await.map_err(|refusal| refusal.error) {
+                Ok(()) => Failure::Passing(ErrorCode::None),
+                Err(error @ ErrorCode::InvalidReplicationFactor) => Failure::Passing(error),
+                Err(error) => error.into(),
+            });
+        }
+    };
+    Err(Failure::Lasting(format!("the dead-letter topic {name} {why}")))
+}
+
+/// Produces a batch with acks=all.
+async fn send(
+    replicas: &ReplicaManager,
+    name: &str,
+    id: TopicIdPartition,
+    batch: Bytes,
+) -> Result<(), ErrorCode> {
+    let partition_data = vec![PartitionProduceData { index: id.partition, records: Records::Bytes(batch) }];
+    let topic_data = vec![TopicProduceData { name: name.to_owned(), topic_id: id.topic_id, partition_data }];
+    let request = ProduceRequest {
+        acks: -1,
+        timeout_ms: REQUEST_TIMEOUT_MS as i32 / 2,
+        topic_data,
+        ..Default::default()
+    };
+    let response = match leader_of(&replicas.common, id) {
+        Leader::Missing => return Err(ErrorCode::LeaderNotAvailable),
+        Leader::Elsewhere(peer) => replicas
+            .common
+            .host
+            .peers
+            .call((peer, Channel::DeadLetters), REQUEST_TIMEOUT_MS, request)
+            .await
+            .ok(),
+        Leader::Here => {
+            match Box::pin(produce::handle(replicas, &own_context(&replicas.common), request)).await {
+                Produced::Response(response) => Some(response),
+                Produced::NoReply | Produced::Failed(_) => None,
+            }
+        }
+    };
+    let result = response.and_then(|mut response| response.responses.pop()?.partition_responses.pop());
+    match result.map_or(ErrorCode::NetworkException, |result| ErrorCode::from_code(result.error_code)) {
+        ErrorCode::None => Ok(()),
+        error => Err(error),
+    }
+}
+
+fn own_context(common: &Common) -> RequestContext {
+    let listener = common.settings().listeners.inter_broker.as_str().into();
+    let mut connection =
+        Connection::new(Principal::anonymous(), listener, ListenerRole::Broker, Ipv4Addr::LOCALHOST.into());
+    connection.is_own = true;
+    let (api_key, api_version) = (ApiKey::Produce, *produce::API.versions.end());
+    RequestContext {
+        connection: Arc::new(connection),
+        api_key,
+        api_version,
+        correlation_id: 0,
+        client_id: None,
+        now: common.now(),
+    }
+}
+
+/// Dead records, one in each range.
+struct Letters {
+    share: Arc<LedShare>,
+    dead: Vec<DeadRange>,
+    /// Whether letters have the key and the value of their record.
+    copies: bool,
+    bytes_max: usize,
+    limits: Limits,
+    now_ms: i64,
+}
+
+/// The letters of the first `count` records.
+struct Batch {
+    bytes: Bytes,
+    count: usize,
+    /// Offsets of records that are too large to be copied.
+    without_record: Vec<i64>,
+}
+
+/// Key and value of a record.
+type Content = [Option<Vec<u8>>; 2];
+
+impl Letters {
+    fn build(&self, partition: &Partition, scratch: &mut Scratch) -> Result<Batch, ErrorCode> {
+        let (mut builder, mut size, mut without_record) =
+            (BatchBuilder::new(BatchOptions::default()), BatchHeader::SIZE, Vec::new());
+        let (mut contents, mut read_end) = (SortedMap::new(), 0);
+        for dead in &self.dead {
+            if self.copies && dead.first >= read_end {
+                (contents, read_end) = self.read_batch(partition, dead.first, scratch)?;
+            }
+            let (values, mut content) =
+                (self.header_values(dead), contents.remove(&dead.first).unwrap_or_default());
+            let headers: Vec<_> = values
+                .iter()
+                .map(|(key, value)| Header { key: key.as_bytes(), value: Some(value.as_bytes()) })
+                .collect();
+            let own = OVERHEAD
+                + values.iter().map(|(key, value)| OVERHEAD + key.len() + value.len()).sum::<usize>();
+            size += own + content.iter().flatten().map(Vec::len).sum::<usize>();
+            match (size > self.bytes_max, builder.count()) {
+                (true, 1..) => break,
+                (true, _) => without_record
+                    .extend((std::mem::take(&mut content) != [None, None]).then_some(dead.first)),
+                (false, _) => {}
+            }
+            let appended =
+                builder.append(self.now_ms, content[0].as_deref(), content[1].as_deref(), &headers);
+            appended.map_err(|_| ErrorCode::MessageTooLarge)?;
+        }
+        Ok(Batch { count: builder.count() as usize, bytes: builder.build(scratch), without_record })
+    }
+
+    /// The contents of the dead records in the batch with `offset`, and the end of that batch. A record that retention has
+    /// removed or that cannot be read has none.
+    fn read_batch(
+        &self,
+        partition: &Partition,
+        offset: i64,
+        scratch: &mut Scratch,
+    ) -> Result<(SortedMap<i64, Content>, i64), ErrorCode> {
+        let mut contents = SortedMap::new();
+        let read = SpanRead {
+            first: offset,
+            last: offset,
+            max_bytes: 1,
+            min_one_batch: true,
+            reads_committed: false,
+        };
+        let spans = match read.run(partition) {
+            Err(ErrorCode::OffsetOutOfRange | ErrorCode::CorruptMessage) => {
+                return Ok((contents, offset + 1));
+            }
+            spans => spans?,
+        };
+        for span in spans.all.iter().filter(|span| !span.is_control) {
+            let _ = each_record(span, &spans.bytes()?, &self.limits, scratch, &mut |record| {
+                if self.dead.binary_search_by_key(&record.offset, |dead| dead.first).is_ok() {
+                    contents.insert(
+                        record.offset,
+                        [record.key, record.value].map(|bytes| bytes.map(<[u8]>::to_vec)),
+                    );
+                }
+            });
+        }
+        Ok((contents, spans.end))
+    }
+
+    fn header_values(&self, dead: &DeadRange) -> [(&'static str, String); 6] {
+        let message = if dead.is_rejected {
+            "Offset rejected by client."
+        } else {
+            "Offset delivery count exceeded the threshold."
+        };
+        [
+            ("__dlq.errors.topic", self.share.topic.to_string()),
+            ("__dlq.errors.partition", self.share.key.partition.to_string()),
+            ("__dlq.errors.offset", dead.first.to_string()),
+            ("__dlq.errors.group", self.share.key.group_id.to_string()),
+            ("__dlq.errors.delivery.count", dead.count.to_string()),
+            ("__dlq.errors.message", message.to_owned()),
+        ]
+    }
+}

@@ -1,0 +1,64 @@
+//! The work of a leader for share groups that takes time.
+//!
+//! * [`member`] – the sender of a request and its acknowledgements; [`fetch`] – acquires records, or waits for them
+//! * [`reading`] – the bytes of acquired records; `spans` – the batches of the log; `scan` – reads ahead for an index
+//! * `storage` – reads and writes the state at the share coordinator; `dead_letters` – writes them
+//! * [`upkeep`] – what the background thread does
+
+mod dead_letters;
+pub mod fetch;
+pub mod member;
+pub mod reading;
+mod scan;
+mod spans;
+mod storage;
+pub mod upkeep;
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use klamm_base::ErrorCode;
+use klamm_coordinator::share::shard::contract::StateRefusal;
+use klamm_records::Scratch;
+use klamm_wire::ApiKey;
+
+use crate::broker::ReplicaManager;
+use crate::host::events::ShareEvent;
+use crate::partitions::Partition;
+use crate::shares::LedShare;
+
+/// The partition of a share partition, while the leadership lasts.
+fn partition_of(replicas: &ReplicaManager, share: &LedShare) -> Result<Arc<Partition>, ErrorCode> {
+    let partition = replicas.partitions.by_id(share.key.topic_id, share.key.partition);
+    partition
+        .filter(|partition| partition.led_since() == Some(share.led_since))
+        .ok_or(ErrorCode::NotLeaderOrFollower)
+}
+
+/// Runs work that reads or decompresses records on a thread of the partition's log directory.
+async fn on_reader<T: Send + 'static>(
+    partition: &Arc<Partition>,
+    work: impl FnOnce(&Partition, &mut Scratch) -> T + Send + 'static,
+) -> T {
+    let own = partition.clone();
+    partition
+        .directory
+        .reads
+        .run((ApiKey::ShareFetch, 1), Ipv4Addr::UNSPECIFIED.into(), move |scratch| work(&own, scratch))
+        .await
+}
+
+/// Logs a failure, unless another leader or an administrator has taken over.
+fn log_failure(replicas: &ReplicaManager, share: &LedShare, work: &'static str, refusal: StateRefusal) {
+    let StateRefusal { error, message } = refusal;
+    if !matches!(
+        error,
+        ErrorCode::None
+            | ErrorCode::NotLeaderOrFollower
+            | ErrorCode::FencedLeaderEpoch
+            | ErrorCode::FencedStateEpoch
+    ) {
+        let (group_id, partition) = (share.key.group_id.to_string(), share.name());
+        replicas.common.log(ShareEvent::Failed { group_id, partition, work, error, message });
+    }
+}

@@ -1,0 +1,216 @@
+//! Requests of this broker to share coordinators, here or on other brokers (Kafka: `DefaultStatePersister`).
+
+use std::sync::Arc;
+
+use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
+use klamm_coordinator::share::SharePartitionKey;
+use klamm_coordinator::share::shard::contract::{StateRefusal, StateRequest, StateResponse};
+use klamm_wire::create_topics::CreatableTopic;
+use klamm_wire::{
+    CreateTopicsRequest, DeleteShareGroupStateRequest, InitializeShareGroupStateRequest,
+    ReadShareGroupStateRequest, ReadShareGroupStateSummaryRequest, WriteShareGroupStateRequest,
+};
+
+use super::state::{Requests, Responses, StateApi};
+use crate::broker::{Common, Coordinators};
+use crate::coordinators::SHARE_STATE_TOPIC;
+use crate::host::peers::{Channel, Peer, PeerFault, REQUEST_TIMEOUT_MS};
+use crate::partitions::internal_topics::creatable;
+use crate::waiting::tasks::Boxed;
+
+/// No attempt begins after this time, so that clients get a response before their own timeout of 30 s.
+const RETRYING_MS: i64 = 15_000;
+/// Maximum time for the response of another broker: twice the default of `share.coordinator.write.timeout.ms`.
+const ATTEMPT_MS: u32 = 10_000;
+/// Pauses between attempts double from the first value to the second.
+const PAUSE_MS: (i64, i64) = (5, 250);
+
+/// The broker that leads a partition.
+pub enum Leader {
+    Here,
+    Elsewhere(Peer),
+    Missing,
+}
+
+pub fn leader_of(common: &Common, id: TopicIdPartition) -> Leader {
+    let leader = common.image.get().current_leader(
+        id.topic_id,
+        id.partition,
+        &common.settings().listeners.inter_broker,
+    );
+    match leader.endpoint {
+        _ if leader.leader_id == common.node_id => Leader::Here,
+        Some((host, port, _)) => {
+            u16::try_from(port).map_or(Leader::Missing, |port| Leader::Elsewhere(Peer { host, port }))
+        }
+        None => Leader::Missing,
+    }
+}
+
+/// Sends requests of one kind, and repeats those that may succeed later. Returns a response for each partition.
+pub async fn ask(
+    coordinators: &Coordinators,
+    group_id: &Arc<str>,
+    mut requests: SortedMap<TopicIdPartition, StateRequest>,
+) -> SortedMap<TopicIdPartition, StateResponse> {
+    let common = &coordinators.common;
+    let (until, mut pause_ms) = (common.host.clock.mono().plus_ms(RETRYING_MS), PAUSE_MS.0);
+    let mut responses: SortedMap<_, StateResponse> =
+        requests.keys().map(|id| (*id, Err(ErrorCode::CoordinatorNotAvailable.into()))).collect();
+    while !requests.is_empty() {
+        for (id, response) in attempt(coordinators, group_id, &requests).await {
+            if requests.contains_key(&id) {
+                if !response.as_ref().is_err_and(|refusal| may_pass(common, id, refusal.error)) {
+                    requests.remove(&id);
+                }
+                responses.insert(id, response);
+            }
+        }
+        if requests.is_empty() || common.host.clock.mono() >= until {
+            break;
+        }
+        common.sleep(pause_ms).await;
+        pause_ms = PAUSE_MS.1.min(2 * pause_ms);
+    }
+    responses
+}
+
+/// The same for one share partition.
+pub async fn ask_one(
+    coordinators: &Coordinators,
+    key: &SharePartitionKey,
+    request: StateRequest,
+) -> StateResponse {
+    let mut requests = SortedMap::new();
+    requests.insert(TopicIdPartition { topic_id: key.topic_id, partition: key.partition }, request);
+    let response = ask(coordinators, &key.group_id, requests).await.pop_first();
+    response.map_or(Err(ErrorCode::CoordinatorNotAvailable.into()), |(_, response)| response)
+}
+
+/// Creates a topic in the name of this broker. An existing one is no error.
+///
+/// # Errors
+/// The controller's, or COORDINATOR_NOT_AVAILABLE if it does not respond.
+pub async fn create_topic(common: &Common, topic: CreatableTopic) -> Result<(), StateRefusal> {
+    let request = CreateTopicsRequest {
+        topics: vec![topic],
+        timeout_ms: REQUEST_TIMEOUT_MS as i32,
+        ..Default::default()
+    };
+    let response = common.controller_channel.call(Channel::Forwarding, request, common.now()).await;
+    let result = response
+        .ok()
+        .and_then(|mut response| response.topics.pop())
+        .ok_or(ErrorCode::CoordinatorNotAvailable)?;
+    match ErrorCode::from_code(result.error_code) {
+        ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
+        error => Err(StateRefusal { error, message: result.error_message }),
+    }
+}
+
+/// Whether an error may be gone in the next attempt. A coordinator may not know a new topic yet.
+fn may_pass(common: &Common, id: TopicIdPartition, error: ErrorCode) -> bool {
+    match error {
+        ErrorCode::NotCoordinator
+        | ErrorCode::CoordinatorNotAvailable
+        | ErrorCode::CoordinatorLoadInProgress => true,
+        ErrorCode::UnknownTopicOrPartition => {
+            common.image.get().topics.partition(id.topic_id, id.partition).is_some()
+        }
+        _ => false,
+    }
+}
+
+/// Sends each request once. Partitions whose coordinator is unknown or does not respond get no entry.
+async fn attempt(
+    coordinators: &Coordinators,
+    group_id: &Arc<str>,
+    requests: &SortedMap<TopicIdPartition, StateRequest>,
+) -> Responses {
+    let common = &coordinators.common;
+    let Some(topic_id) = common.image.get().topic(SHARE_STATE_TOPIC).map(|topic| topic.id) else {
+        return Box::pin(create_state_topic(common, requests)).await;
+    };
+    let (settings, context) = (common.settings(), coordinators.share_context(common.now()));
+    let (mut here, mut elsewhere) = (Vec::new(), SortedMap::<Peer, Requests>::new());
+    for (id, request) in requests {
+        let key =
+            SharePartitionKey { topic_id: id.topic_id, partition: id.partition, group_id: group_id.clone() };
+        let partition = coordinators.shares.partition_for(&settings, &key.to_string());
+        match coordinators.shares.ask(&context, partition, &key, request) {
+            Ok(response) => here.push((*id, response)),
+            Err(_) => {
+                if let Leader::Elsewhere(peer) = leader_of(common, TopicIdPartition { topic_id, partition }) {
+                    elsewhere.entry(peer).or_default().push((*id, request.clone()));
+                }
+            }
+        }
+    }
+    let calls: Vec<_> =
+        elsewhere.into_iter().map(|(peer, requests)| send(common, peer, group_id, requests)).collect();
+    let mut responses = Vec::with_capacity(requests.len());
+    for (id, response) in here {
+        responses.push((id, response.await));
+    }
+    for call in calls {
+        responses.append(&mut call.await);
+    }
+    responses
+}
+
+async fn create_state_topic(
+    common: &Common,
+    requests: &SortedMap<TopicIdPartition, StateRequest>,
+) -> Responses {
+    let created = create_topic(common, creatable(SHARE_STATE_TOPIC, &common.settings())).await;
+    let Err(StateRefusal { error, message }) = created else { return Vec::new() };
+    let setting = match error {
+        ErrorCode::InvalidReplicationFactor => " (share.coordinator.state.topic.replication.factor)",
+        _ => "",
+    };
+    let message = format!(
+        "{SHARE_STATE_TOPIC} cannot be created{setting}: {}",
+        message.as_deref().unwrap_or(error.name())
+    );
+    // Further attempts would fail too, and the caller logs the cause.
+    let error =
+        if error.is_retriable() { ErrorCode::CoordinatorNotAvailable } else { ErrorCode::UnknownServerError };
+    requests.keys().map(|id| (*id, Err(StateRefusal::new(error, &message)))).collect()
+}
+
+/// Sends requests of one kind at once.
+fn send<'a>(common: &'a Common, peer: Peer, group_id: &str, requests: Requests) -> Boxed<'a, Responses> {
+    let call = match requests[0].1 {
+        StateRequest::Initialize { .. } => call::<InitializeShareGroupStateRequest>,
+        StateRequest::Read { .. } => call::<ReadShareGroupStateRequest>,
+        StateRequest::Write(_) => call::<WriteShareGroupStateRequest>,
+        StateRequest::Delete => call::<DeleteShareGroupStateRequest>,
+        StateRequest::Summarize => call::<ReadShareGroupStateSummaryRequest>,
+    };
+    let ids: Vec<_> = requests.iter().map(|(id, _)| *id).collect();
+    let response = call(common, peer, group_id, requests);
+    Box::pin(async move {
+        match response.await {
+            Ok(responses) => responses,
+            Err(PeerFault::UnsupportedVersion) => {
+                let refusal = StateRefusal::new(
+                    ErrorCode::CoordinatorNotAvailable,
+                    "the coordinator has no share groups",
+                );
+                ids.into_iter().map(|id| (id, Err(refusal.clone()))).collect()
+            }
+            Err(_) => Vec::new(),
+        }
+    })
+}
+
+fn call<Q: StateApi>(
+    common: &Common,
+    peer: Peer,
+    group_id: &str,
+    requests: Requests,
+) -> Boxed<'static, Result<Responses, PeerFault>> {
+    let response =
+        common.host.peers.call((peer, Channel::ShareState), ATTEMPT_MS, Q::from_requests(group_id, requests));
+    Box::pin(async move { response.await.map(Q::into_responses) })
+}

@@ -1,0 +1,88 @@
+//! ShareAcknowledge (key 79), versions 1-2: a member accepts, releases or rejects records, or closes its session.
+//!
+//! | version | adds |
+//! |---|---|
+//! | 2 | renewal of locks (KIP-1222) |
+
+use std::sync::Arc;
+
+use klamm_base::{ErrorCode, TopicIdPartition};
+use klamm_coordinator::share::session::CLOSE;
+use klamm_wire::share_acknowledge::{
+    LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareAcknowledgeTopicResponse,
+};
+use klamm_wire::{ApiKey, ShareAcknowledgeRequest, ShareAcknowledgeResponse};
+
+use super::leader::member::{Acknowledged, Member, NewLeaders};
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
+use crate::broker::ReplicaManager;
+use crate::broker::authorizer::{Operation, ResourceType};
+use crate::host::request::RequestContext;
+
+pub const API: Api = Api {
+    key: ApiKey::ShareAcknowledge,
+    versions: 1..=2,
+    owner: Owner::PartitionLeader,
+    listeners: Listeners::BROKER,
+    authorization: Authorization::Resources(&[
+        (Operation::Read, ResourceType::Group),
+        (Operation::Read, ResourceType::Topic),
+    ]),
+    cost: Cost::Request,
+    handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
+};
+
+pub async fn handle(
+    replicas: &Arc<ReplicaManager>,
+    context: &RequestContext,
+    request: ShareAcknowledgeRequest,
+) -> ShareAcknowledgeResponse {
+    let response = acknowledge(replicas, context, request).await;
+    response
+        .unwrap_or_else(|error| ShareAcknowledgeResponse { error_code: error.code(), ..Default::default() })
+}
+
+async fn acknowledge(
+    replicas: &Arc<ReplicaManager>,
+    context: &RequestContext,
+    request: ShareAcknowledgeRequest,
+) -> Result<ShareAcknowledgeResponse, ErrorCode> {
+    let member = Member::of(replicas, context, request.group_id, request.member_id)?;
+    replicas.shares.sessions.lock().advance(&member.key, request.share_session_epoch)?;
+    let mut acknowledged = Acknowledged::default();
+    for topic in &request.topics {
+        for partition in &topic.partitions {
+            let id = TopicIdPartition { topic_id: topic.topic_id, partition: partition.partition_index };
+            let mut batches = partition
+                .acknowledgement_batches
+                .iter()
+                .map(|it| ((it.first_offset, it.last_offset), &*it.acknowledge_types));
+            acknowledged.add(id, &mut batches, request.is_renew_ack);
+        }
+    }
+    let outcomes = member.acknowledge(acknowledged, request.share_session_epoch == CLOSE).await;
+    let (mut responses, mut leaders) = (Vec::<ShareAcknowledgeTopicResponse>::new(), NewLeaders::default());
+    for (id, outcome) in outcomes {
+        let (leader_id, leader_epoch) = leaders.add(&member, id, outcome.error);
+        let data = PartitionData {
+            partition_index: id.partition,
+            error_code: outcome.error.code(),
+            error_message: outcome.message,
+            current_leader: LeaderIdAndEpoch { leader_id, leader_epoch },
+        };
+        match responses.last_mut().filter(|topic| topic.topic_id == id.topic_id) {
+            Some(topic) => topic.partitions.push(data),
+            None => responses
+                .push(ShareAcknowledgeTopicResponse { topic_id: id.topic_id, partitions: vec![data] }),
+        }
+    }
+    let endpoints = leaders.endpoints.into_iter();
+    Ok(ShareAcknowledgeResponse {
+        acquisition_lock_timeout_ms: member.config.lock_duration_ms,
+        responses,
+        node_endpoints: endpoints
+            .map(|(node_id, (host, port, rack))| NodeEndpoint { node_id, host, port, rack })
+            .collect(),
+        ..ShareAcknowledgeResponse::default()
+    })
+}

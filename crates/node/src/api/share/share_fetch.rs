@@ -1,0 +1,224 @@
+//! ShareFetch (key 78), versions 1-2: a member acknowledges records, and acquires further ones.
+//!
+//! | version | adds |
+//! |---|---|
+//! | 2 | an exact limit of records (KIP-1206), renewal of locks (KIP-1222) |
+//!
+//! Acknowledgements are committed before records are acquired, so the response can have the next record of a key.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use klamm_base::codec::Records;
+use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
+use klamm_coordinator::share::partition::Demand;
+use klamm_coordinator::share::session::{CLOSE, OPEN, SessionLimits};
+use klamm_coordinator::share::shard::contract::StateRefusal;
+use klamm_wire::share_fetch::{
+    AcquiredRecords, LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareFetchableTopicResponse,
+};
+use klamm_wire::{ApiKey, ShareFetchRequest, ShareFetchResponse};
+
+use super::leader::fetch::{Fetch, Fetched};
+use super::leader::member::{Acknowledged, Member, NewLeaders};
+use super::leader::reading::{Delivery, Payload};
+use crate::api::call::Response;
+use crate::api::usage::Usage;
+use crate::api::{Api, Authorization, Cost, Handler, Listeners, Owner};
+use crate::broker::ReplicaManager;
+use crate::broker::authorizer::{Operation, ResourceType};
+use crate::host::events::RequestEvent;
+use crate::host::request::RequestContext;
+
+pub const API: Api = Api {
+    key: ApiKey::ShareFetch,
+    versions: 1..=2,
+    owner: Owner::PartitionLeader,
+    listeners: Listeners::BROKER,
+    authorization: Authorization::Resources(&[
+        (Operation::Read, ResourceType::Group),
+        (Operation::Read, ResourceType::Topic),
+    ]),
+    cost: Cost::Request,
+    handler: Handler::Boxed(|mut call| {
+        Box::pin(async move {
+            let request = call.decode()?;
+            let response = fetch(&call.broker.replicas, call.context, call.usage, request).await;
+            let refuse = |error: ErrorCode| {
+                ShareFetchResponse { error_code: error.code(), ..Default::default() }.into()
+            };
+            Ok(call.answer(response.unwrap_or_else(refuse)))
+        })
+    }),
+};
+
+/// Values of `share_acquire_mode`.
+const WHOLE_BATCHES: i8 = 0;
+const RECORD_LIMIT: i8 = 1;
+/// Approximate size of a partition in the response without its records, for quotas.
+const PARTITION_BYTES: usize = 40;
+
+async fn fetch(
+    replicas: &Arc<ReplicaManager>,
+    context: &RequestContext,
+    usage: Option<&Usage<'_>>,
+    mut request: ShareFetchRequest,
+) -> Result<Response<ShareFetchResponse>, ErrorCode> {
+    let member = Member::of(replicas, context, request.group_id.take(), request.member_id.take())?;
+    let (named, acknowledged) = partitions_of(&request)?;
+    let ids = match update_session(&member, &request, &named) {
+        Err(error @ ErrorCode::ShareSessionLimitReached) => {
+            let settings = "group.share.max.share.sessions and klamm.max.fetch.session.partitions";
+            replicas
+                .common
+                .log(RequestEvent::LimitReached { refused: "a share session".to_owned(), settings });
+            // The client would ask again at once.
+            replicas.common.sleep(request.max_wait_ms.into()).await;
+            return Err(error);
+        }
+        ids => ids?,
+    };
+    let outcomes = member.acknowledge(acknowledged, request.share_session_epoch == CLOSE).await;
+    let quota_max = usage.and_then(Usage::fetch_bytes_max);
+    let max_bytes =
+        request.max_bytes.min(replicas.common.settings().fetch.max_bytes).min(quota_max.unwrap_or(i32::MAX));
+    let fetch = Fetch {
+        member: &member,
+        demand: Demand {
+            member_id: member.key.member_id.clone(),
+            max_records: request.max_records.into(),
+            is_exact: request.share_acquire_mode == RECORD_LIMIT,
+            batch_size: request.batch_size.into(),
+        },
+        min_bytes: request.min_bytes.min(max_bytes).into(),
+        max_bytes: max_bytes.into(),
+        deadline: context.now.mono.plus_ms(request.max_wait_ms.into()),
+    };
+    let mut fetched = fetch.run(ids, request.share_session_epoch).await;
+    let bytes = quota_max.map(|_| fetched.iter().map(|it| PARTITION_BYTES + it.size_in_bytes()).sum());
+    let admitted = usage.map(|usage| usage.admit_fetch(bytes));
+    if admitted.is_some_and(|admitted| !admitted.is_admitted) {
+        // Kafka keeps these records locked, although the member does not get them.
+        fetched.drain(..).for_each(|fetched| fetch.undo(&fetched));
+    }
+    let mut response = respond(&member, fetched, outcomes);
+    response.message.throttle_time_ms = admitted.map_or(0, |admitted| admitted.throttle_ms);
+    Ok(response)
+}
+
+/// The partitions that a request names, and its acknowledgements.
+fn partitions_of(request: &ShareFetchRequest) -> Result<(Vec<TopicIdPartition>, Acknowledged), ErrorCode> {
+    let (mut named, mut acknowledged) = (Vec::new(), Acknowledged::default());
+    let has_acknowledgements =
+        request.topics.iter().flat_map(|it| &it.partitions).any(|it| !it.acknowledgement_batches.is_empty());
+    for topic in &request.topics {
+        for partition in &topic.partitions {
+            let id = TopicIdPartition { topic_id: topic.topic_id, partition: partition.partition_index };
+            let mut batches = partition
+                .acknowledgement_batches
+                .iter()
+                .map(|it| ((it.first_offset, it.last_offset), &*it.acknowledge_types));
+            named.push(id);
+            if has_acknowledgements {
+                acknowledged.add(id, &mut batches, request.is_renew_ack);
+            }
+        }
+    }
+    // A request that renews locks must not wait, and gets no records.
+    let asks_for_records =
+        [request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms] != [0; 4];
+    let is_invalid = (request.is_renew_ack && asks_for_records)
+        || (request.share_session_epoch == OPEN && has_acknowledgements)
+        || !matches!(request.share_acquire_mode, WHOLE_BATCHES | RECORD_LIMIT);
+    if is_invalid { Err(ErrorCode::InvalidRequest) } else { Ok((named, acknowledged)) }
+}
+
+/// Applies the request to its session, and returns the partitions to read.
+fn update_session(
+    member: &Member<'_>,
+    request: &ShareFetchRequest,
+    named: &[TopicIdPartition],
+) -> Result<Vec<TopicIdPartition>, ErrorCode> {
+    let (shares, settings) = (&member.replicas.shares, member.replicas.common.settings());
+    let limits = SessionLimits {
+        sessions: settings.groups.share.sessions_max,
+        partitions: settings.limits.fetch_session_partitions,
+    };
+    let mut forgotten = Vec::new();
+    let mut sessions = shares.sessions.lock();
+    match request.share_session_epoch {
+        OPEN => sessions.open(&member.key, shares.connection_number(&member.context.connection), limits)?,
+        CLOSE => return sessions.advance(&member.key, CLOSE).map(|()| Vec::new()),
+        epoch => {
+            sessions.advance(&member.key, epoch)?;
+            for topic in &request.forgotten_topics_data {
+                forgotten.extend(
+                    topic
+                        .partitions
+                        .iter()
+                        .map(|&partition| TopicIdPartition { topic_id: topic.topic_id, partition }),
+                );
+            }
+        }
+    }
+    let ids = sessions.update(&member.key, (named, &forgotten), limits)?;
+    Ok(if request.is_renew_ack { Vec::new() } else { ids })
+}
+
+/// A response has the partitions with records, errors or acknowledgements, and those that are new in the session.
+fn respond(
+    member: &Member<'_>,
+    mut fetched: Vec<Fetched>,
+    outcomes: SortedMap<TopicIdPartition, StateRefusal>,
+) -> Response<ShareFetchResponse> {
+    {
+        let mut sessions = member.replicas.shares.sessions.lock();
+        fetched.retain(|it| {
+            sessions.must_respond(&member.key, &it.id, it.delivery.is_err()) || it.size_in_bytes() > 0
+        });
+    }
+    let mut deliveries: SortedMap<_, _> = outcomes.keys().map(|id| (*id, Ok(Delivery::default()))).collect();
+    deliveries.extend(fetched.into_iter().map(|fetched| (fetched.id, fetched.delivery)));
+    let (mut responses, mut leaders, mut slices) =
+        (Vec::<ShareFetchableTopicResponse>::new(), NewLeaders::default(), Vec::new());
+    for (id, delivery) in deliveries {
+        let error = delivery.as_ref().err().copied().unwrap_or(ErrorCode::None);
+        let (leader_id, leader_epoch) = leaders.add(member, id, error);
+        let (outcome, Delivery { acquired, payload }) = (outcomes.get(&id), delivery.unwrap_or_default());
+        let acquired = acquired.iter().map(|it| AcquiredRecords {
+            first_offset: it.first,
+            last_offset: it.last,
+            delivery_count: it.count,
+        });
+        let data = PartitionData {
+            partition_index: id.partition,
+            error_code: error.code(),
+            error_message: None,
+            acknowledge_error_code: outcome.map_or(0, |outcome| outcome.error.code()),
+            acknowledge_error_message: outcome.and_then(|outcome| outcome.message.clone()),
+            current_leader: LeaderIdAndEpoch { leader_id, leader_epoch },
+            records: match payload {
+                Payload::None => Records::Bytes(Bytes::new()),
+                Payload::Bytes(bytes) => Records::Bytes(bytes),
+                Payload::Slice(slice) => Records::Gap(slices.push_mut(slice).len),
+            },
+            acquired_records: acquired.collect(),
+        };
+        match responses.last_mut().filter(|topic| topic.topic_id == id.topic_id) {
+            Some(topic) => topic.partitions.push(data),
+            None => {
+                responses.push(ShareFetchableTopicResponse { topic_id: id.topic_id, partitions: vec![data] })
+            }
+        }
+    }
+    let endpoints = leaders.endpoints.into_iter();
+    let message = ShareFetchResponse {
+        acquisition_lock_timeout_ms: member.config.lock_duration_ms,
+        responses,
+        node_endpoints: endpoints
+            .map(|(node_id, (host, port, rack))| NodeEndpoint { node_id, host, port, rack })
+            .collect(),
+        ..ShareFetchResponse::default()
+    };
+    Response { message, records: slices }
+}

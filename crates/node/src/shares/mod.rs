@@ -1,0 +1,296 @@
+//! The share partitions that this broker leads, and the sessions of their consumers (Kafka: `SharePartitionManager`).
+//!
+//! The crate `coordinator` decides about records. This module has the locks, the waiting requests and the timers, and
+//! `api/share/leader` does the work that takes time. Locks are nested only in this order: a share partition, the agenda.
+
+mod led;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+
+use klamm_base::owned::{Mutex, RwLock};
+use klamm_base::{ErrorCode, Mono, Now, SortedMap, SortedSet, Uuid};
+use klamm_coordinator::share::SharePartitionKey;
+use klamm_coordinator::share::partition::{Counts, Limit};
+use klamm_coordinator::share::session::{SessionKey, ShareSessions};
+use klamm_coordinator::timers::Timers;
+
+pub use self::led::{Led, LedShare, Phase};
+use crate::host::request::Connection;
+use crate::partitions::{Partition, Partitions};
+use crate::waiting::gather::Wakes;
+
+/// The share partitions and share sessions of a broker.
+pub struct Shares {
+    pub sessions: Mutex<ShareSessions>,
+    /// Number of acknowledged offsets by type.
+    pub acknowledged: [AtomicU64; 5],
+    table: RwLock<SortedMap<SharePartitionKey, Arc<LedShare>>>,
+    /// False until the first share partition is loaded, so that other brokers pay one atomic read for each append.
+    is_used: AtomicBool,
+    agenda: Mutex<Agenda>,
+    /// The first timer of the agenda, in microseconds.
+    next_due: AtomicU64,
+    has_work: AtomicBool,
+    last_connection: AtomicU64,
+    /// Memory of all indexes, and its limit.
+    index_bytes: AtomicUsize,
+    index_bytes_max: usize,
+}
+
+/// What the background thread has to do.
+#[derive(Default)]
+struct Agenda {
+    timers: Timers<SharePartitionKey>,
+    due: SortedSet<SharePartitionKey>,
+    closed: Vec<u64>,
+}
+
+/// A share partition in the metrics.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShareMetrics {
+    pub key: SharePartitionKey,
+    pub topic: Arc<str>,
+    pub counts: Counts,
+    /// The limit that keeps later records back, with the oldest unfinished offset.
+    pub blocked: Option<(Limit, i64)>,
+}
+
+/// Share groups at the leaders of this broker.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SharesMetrics {
+    pub partitions: Vec<ShareMetrics>,
+    pub sessions: usize,
+    pub session_partitions: usize,
+    pub index_bytes: usize,
+    /// Number of acknowledged offsets by type: gap, accept, release, reject, renew.
+    pub acknowledged: [u64; 5],
+}
+
+impl Shares {
+    pub fn new(index_bytes_max: usize) -> Shares {
+        Shares {
+            sessions: Mutex::default(),
+            acknowledged: Default::default(),
+            table: RwLock::default(),
+            is_used: AtomicBool::new(false),
+            agenda: Mutex::default(),
+            next_due: AtomicU64::new(Mono::NEVER.0),
+            has_work: AtomicBool::new(false),
+            last_connection: AtomicU64::new(0),
+            index_bytes: AtomicUsize::new(0),
+            index_bytes_max,
+        }
+    }
+
+    pub fn get(&self, key: &SharePartitionKey) -> Option<Arc<LedShare>> {
+        self.table.read().get(key).cloned()
+    }
+
+    pub fn all(&self) -> Vec<Arc<LedShare>> {
+        self.table.read().values().cloned().collect()
+    }
+
+    /// The share partition in the present leadership. The caller loads a new one.
+    ///
+    /// # Errors
+    /// NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR
+    pub fn get_or_add(
+        &self,
+        key: &SharePartitionKey,
+        partition: &Partition,
+    ) -> Result<Arc<LedShare>, ErrorCode> {
+        let Some(led_since) = partition.led_since() else {
+            return Err(partition.leader_epoch().err().unwrap_or(ErrorCode::NotLeaderOrFollower));
+        };
+        match self.get(key) {
+            Some(share) if share.led_since == led_since => return Ok(share),
+            Some(earlier) => self.remove(&earlier, ErrorCode::NotLeaderOrFollower),
+            None => {}
+        }
+        self.is_used.store(true, Ordering::SeqCst);
+        let new = || Arc::new(LedShare::new(key.clone(), partition.topic.clone(), led_since));
+        Ok(self.table.write().entry(key.clone()).or_insert_with(new).clone())
+    }
+
+    /// Drops a share partition. Its waiting requests get the error, and the next fetch loads it again.
+    pub fn remove(&self, share: &Arc<LedShare>, error: ErrorCode) {
+        let mut wakes = Wakes::default();
+        self.remove_with(share, error, &mut wakes);
+        wakes.wake_all();
+    }
+
+    /// Drops the share partitions of leaderships that have ended. The partitions must have applied the newest image.
+    pub fn follow(&self, partitions: &Partitions, now: &dyn Fn() -> Now, wakes: &mut Wakes) {
+        for share in self.all() {
+            match partitions.by_id(share.key.topic_id, share.key.partition) {
+                Some(partition) if partition.led_since() == Some(share.led_since) => {
+                    self.extend(&share, partition.consumer_ends(), now(), wakes);
+                }
+                _ => self.remove_with(&share, ErrorCode::NotLeaderOrFollower, wakes),
+            }
+        }
+    }
+
+    /// The high watermark of a partition may have moved.
+    pub fn progressed(&self, partition: &Partition, now: Now, wakes: &mut Wakes) {
+        if !self.is_used.load(Ordering::Acquire) {
+            return;
+        }
+        let shares = self.of_partition(partition.id.topic_id, partition.id.partition);
+        if !shares.is_empty() {
+            let ends = partition.consumer_ends();
+            shares.iter().for_each(|share| self.extend(share, ends, now, wakes));
+        }
+    }
+
+    /// Runs `change` under the lock of a share partition. Then wakes a fetch if there are records for it, and has the
+    /// background thread do what else is needed.
+    pub fn change<T>(&self, share: &LedShare, now: Now, change: impl FnOnce(&mut Led) -> T) -> T {
+        let mut wakes = Wakes::default();
+        let mut led = share.state.lock();
+        let changed = change(&mut led);
+        self.settle(&share.key, &mut led, now, &mut wakes);
+        drop(led);
+        wakes.wake_all();
+        changed
+    }
+
+    /// Whether indexes may grow.
+    pub fn has_memory(&self) -> bool {
+        self.index_bytes.load(Ordering::Relaxed) < self.index_bytes_max
+    }
+
+    /// With at most `max` share partitions.
+    pub fn metrics(&self, max: usize) -> SharesMetrics {
+        let (sessions, session_partitions) = self.sessions.lock().counts();
+        SharesMetrics {
+            partitions: self.all().iter().filter_map(|share| self.metrics_of(share)).take(max).collect(),
+            sessions,
+            session_partitions,
+            index_bytes: self.index_bytes.load(Ordering::Relaxed),
+            acknowledged: self.acknowledged.each_ref().map(|count| count.load(Ordering::Relaxed)),
+        }
+    }
+
+    /// `None` until the share partition is loaded.
+    pub fn metrics_of(&self, share: &LedShare) -> Option<ShareMetrics> {
+        let led = share.state.lock();
+        let Phase::Active(partition) = &led.phase else { return None };
+        let has_unread = partition.scanned_end().is_some_and(|end| end < led.end(partition));
+        let limit =
+            partition.reached_limit(self.has_memory()).filter(|limit| has_unread || *limit == Limit::Ranges);
+        let blocked = limit.map(|limit| (limit, partition.start()));
+        Some(ShareMetrics {
+            key: share.key.clone(),
+            topic: share.topic.clone(),
+            counts: partition.counts(),
+            blocked,
+        })
+    }
+
+    /// The number under which sessions know a connection.
+    pub fn connection_number(&self, connection: &Connection) -> u64 {
+        let new = self.last_connection.fetch_add(1, Ordering::Relaxed) + 1;
+        connection
+            .share_number
+            .compare_exchange(0, new, Ordering::AcqRel, Ordering::Acquire)
+            .err()
+            .unwrap_or(new)
+    }
+
+    /// Has the background thread close the sessions of a connection. Returns false if it has opened none.
+    pub fn connection_closed(&self, connection: &Connection) -> bool {
+        let number = connection.share_number.load(Ordering::Acquire);
+        if number != 0 {
+            self.agenda.lock().closed.push(number);
+            self.has_work.store(true, Ordering::Release);
+        }
+        number != 0
+    }
+
+    /// When [`Shares::advance`] has something to do. One atomic read.
+    pub fn next_due(&self) -> Mono {
+        Mono(self.next_due.load(Ordering::Acquire))
+    }
+
+    /// Passes the timers that are due to the background thread.
+    pub fn advance(&self, now: Mono) {
+        let mut agenda = self.agenda.lock();
+        while let Some(key) = agenda.timers.take_due(now) {
+            agenda.due.insert(key);
+            self.has_work.store(true, Ordering::Release);
+        }
+        self.next_due.store(agenda.timers.next().unwrap_or(Mono::NEVER).0, Ordering::Release);
+    }
+
+    /// Whether [`Shares::take_work`] has something. One atomic read.
+    pub fn has_work(&self) -> bool {
+        self.has_work.load(Ordering::Acquire)
+    }
+
+    /// Removes and returns the share partitions to visit, and the sessions whose connections are closed.
+    pub fn take_work(&self) -> (Vec<Arc<LedShare>>, Vec<SessionKey>) {
+        let mut agenda = self.agenda.lock();
+        self.has_work.store(false, Ordering::Release);
+        let (due, closed) = (std::mem::take(&mut agenda.due), std::mem::take(&mut agenda.closed));
+        drop(agenda);
+        let sessions = closed.into_iter().flat_map(|number| self.sessions.lock().of_connection(number));
+        (due.iter().filter_map(|key| self.get(key)).collect(), sessions.collect())
+    }
+
+    fn of_partition(&self, topic_id: Uuid, partition: i32) -> Vec<Arc<LedShare>> {
+        let (table, first) =
+            (self.table.read(), SharePartitionKey { topic_id, partition, group_id: Arc::default() });
+        let shares = table
+            .range(first..)
+            .take_while(|(key, _)| (key.topic_id, key.partition) == (topic_id, partition));
+        shares.map(|(_, share)| share.clone()).collect()
+    }
+
+    fn extend(&self, share: &LedShare, ends: (i64, i64), now: Now, wakes: &mut Wakes) {
+        let mut led = share.state.lock();
+        led.extend(ends);
+        self.settle(&share.key, &mut led, now, wakes);
+    }
+
+    fn remove_with(&self, share: &Arc<LedShare>, error: ErrorCode, wakes: &mut Wakes) {
+        let mut table = self.table.write();
+        if table.get(&share.key).is_some_and(|known| Arc::ptr_eq(known, share)) {
+            table.remove(&share.key);
+        }
+        drop(table);
+        let mut led = share.state.lock();
+        if !matches!(led.phase, Phase::Gone(_)) {
+            led.phase = Phase::Gone(error);
+        }
+        self.count_memory(&mut led);
+        led.wake_all(wakes);
+    }
+
+    fn settle(&self, key: &SharePartitionKey, led: &mut Led, now: Now, wakes: &mut Wakes) {
+        self.count_memory(led);
+        if let Some(at) = led.settle(self.has_memory(), now, wakes) {
+            self.visit_at(key, at);
+        }
+    }
+
+    fn count_memory(&self, led: &mut Led) {
+        let bytes = led.active().map_or(0, |partition| partition.index_bytes());
+        let before = std::mem::replace(&mut led.index_bytes, bytes);
+        if before != bytes {
+            self.index_bytes.fetch_add(bytes.wrapping_sub(before), Ordering::Relaxed);
+        }
+    }
+
+    fn visit_at(&self, key: &SharePartitionKey, at: Mono) {
+        let mut agenda = self.agenda.lock();
+        if at == Mono::ZERO {
+            agenda.due.insert(key.clone());
+            self.has_work.store(true, Ordering::Release);
+        } else {
+            agenda.timers.set(key.clone(), at);
+            self.next_due.fetch_min(at.0, Ordering::AcqRel);
+        }
+    }
+}
