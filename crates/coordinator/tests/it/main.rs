@@ -8,6 +8,7 @@ mod patterns;
 mod property;
 mod scale;
 mod scripts;
+mod share_partitions;
 mod shown;
 mod sweep;
 mod transaction_property;
