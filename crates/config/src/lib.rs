@@ -43,3 +43,4 @@ pub use settings::{
     BoundedSetting, ConsumerGroupOverrides, ConsumerGroupSettings, MigrationPolicy, ServerAssignor, Settings,
 };
 pub use settings::{DynamicLevel, SettingsFindings, check_client_metrics};
+pub use settings::{StreamsGroupConfig, StreamsGroupSettings};

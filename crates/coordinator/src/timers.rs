@@ -36,6 +36,10 @@ impl<K: Ord + Clone> Timers<K> {
         }
     }
 
+    pub fn contains(&self, key: &K) -> bool {
+        self.by_key.contains_key(key)
+    }
+
     /// The earliest deadline.
     pub fn next(&self) -> Option<Mono> {
         self.by_time.first().map(|(due, _)| *due)

@@ -1,6 +1,9 @@
 //! Settings of the group coordinator. Kafka: `GroupCoordinatorConfig`.
 
+use std::sync::Arc;
+
 use super::consumer_groups::ConsumerGroupSettings;
+use super::streams_groups::StreamsGroupSettings;
 use super::values::Values;
 
 /// Limits of classic groups and of what groups commit; times in milliseconds.
@@ -22,6 +25,7 @@ pub struct GroupSettings {
     pub offsets_load_buffer_bytes: i32,
     /// Id of the codec of the batches in `__consumer_offsets`.
     pub offsets_topic_codec: i32,
+    pub streams: Arc<StreamsGroupSettings>,
     pub consumer: ConsumerGroupSettings,
     /// Whether `group.coordinator.rebalance.protocols` has `consumer`.
     pub has_consumer_protocol: bool,
@@ -42,6 +46,7 @@ impl GroupSettings {
             offsets_commit_timeout_ms: values.int("offsets.commit.timeout.ms"),
             offsets_load_buffer_bytes: values.int("offsets.load.buffer.size"),
             offsets_topic_codec: values.int("offsets.topic.compression.codec"),
+            streams: Arc::new(StreamsGroupSettings::from_values(values)),
             consumer: ConsumerGroupSettings::from_values(values),
             has_consumer_protocol: values
                 .list("group.coordinator.rebalance.protocols")

@@ -23,6 +23,7 @@ mod registry;
 mod rules;
 pub mod security;
 mod sockets;
+mod streams_groups;
 mod synonyms;
 #[cfg(test)]
 mod tests;
@@ -63,6 +64,7 @@ pub use observing::{HttpAddress, ObservingSettings};
 pub use quorum::QuorumSettings;
 pub use registry::RegistrySettings;
 pub use sockets::{ConnectionSettings, ListenerLimits, SocketSettings};
+pub use streams_groups::{StreamsGroupConfig, StreamsGroupSettings};
 pub use synonyms::is_secret;
 pub use views::{
     ElectionSettings, FetchSettings, IdentitySettings, LifecycleSettings, LogSettings, MetadataSettings,

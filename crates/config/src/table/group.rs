@@ -62,14 +62,14 @@ pub(super) const ROWS: &[Definition] = &[
         .at_least(0)
         .internal()
         .from(&[as_is("group.streams.acceptable.recovery.lag")])
-        .doc("Maximum lag in offsets with which a client can be assigned an active task."),
+        .works("Maximum lag in offsets with which a client can be assigned an active task."),
     int("streams.assignment.interval.ms", 1000)
         .at_least(0)
         .from(&[as_is("group.streams.assignment.interval.ms")])
-        .doc("Minimum time between two assignments of the group."),
+        .works("Minimum time between two assignments of the group."),
     null("streams.assignor.name", Kind::String)
         .from(&[as_is("group.streams.assignors")])
-        .doc("Task assignor of the group; unset, the first one of group.streams.assignors."),
+        .works("Task assignor of the group; unset, the first one of group.streams.assignors."),
     boolean("streams.assignor.offload.enable", true)
         .internal()
         .from(&[as_is("group.streams.assignor.offload.enable")])
@@ -77,15 +77,15 @@ pub(super) const ROWS: &[Definition] = &[
     int("streams.heartbeat.interval.ms", 5000)
         .at_least(1)
         .from(&[as_is("group.streams.heartbeat.interval.ms")])
-        .doc("Heartbeat interval of the members."),
+        .works("Heartbeat interval of the members."),
     int("streams.initial.rebalance.delay.ms", 3000)
         .at_least(0)
         .from(&[as_is("group.streams.initial.rebalance.delay.ms")])
-        .doc("Time that a new group waits for more members before its first assignment."),
+        .works("Time that a new group waits for more members before its first assignment."),
     int("streams.num.standby.replicas", 0)
         .at_least(0)
         .from(&[as_is("group.streams.num.standby.replicas")])
-        .doc("Number of standby replicas of each stateful task."),
+        .works("Number of standby replicas of each stateful task."),
     int("streams.num.warmup.replicas", 2)
         .at_least(0)
         .internal()
@@ -93,14 +93,17 @@ pub(super) const ROWS: &[Definition] = &[
         .doc("Maximum number of additional replicas at a time that restore their state before a task moves."),
     list("streams.rack.aware.assignment.tags", "")
         .from(&[as_is("group.streams.rack.aware.assignment.tags")])
-        .doc("Client tags over which the standby replicas of a task are distributed."),
+        .partly(
+            "members without these tags are told so, but as in Kafka 4.4 the assignor ignores tags",
+            "Client tags over which the standby replicas of a task are distributed.",
+        ),
     int("streams.session.timeout.ms", 45_000)
         .at_least(1)
         .from(&[as_is("group.streams.session.timeout.ms")])
-        .doc("Time without a heartbeat after which a member is removed from the group."),
+        .works("Time without a heartbeat after which a member is removed from the group."),
     int("streams.task.offset.interval.ms", 60_000)
         .at_least(1)
         .internal()
         .from(&[as_is("group.streams.task.offset.interval.ms")])
-        .doc("Interval at which a member reports the offsets of its tasks."),
+        .works("Interval at which a member reports the offsets of its tasks."),
 ];

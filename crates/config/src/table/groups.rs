@@ -63,7 +63,7 @@ pub(super) const ROWS: &[Definition] = &[
         .doc("Maximum size of a write buffer that the group coordinator keeps for reuse."),
     list("group.coordinator.rebalance.protocols", "classic,consumer,streams")
         .some_of(&["consumer", "classic", "share", "streams"])
-        .partly("share and streams groups are not supported", "Group protocols that are enabled."),
+        .partly("share groups are not supported", "Group protocols that are enabled."),
     int("group.coordinator.threads", 4).at_least(1).doc("Number of threads of the group coordinator."),
     int("group.initial.rebalance.delay.ms", 3000)
         .works("Time that a new classic group waits for more members before its first assignment."),
@@ -137,51 +137,63 @@ pub(super) const ROWS: &[Definition] = &[
     int("group.streams.assignment.interval.ms", 1000)
         .at_least(0)
         .cluster()
-        .doc("Minimum time between two assignments of a streams group."),
+        .works("Minimum time between two assignments of a streams group."),
     list("group.streams.assignors", "sticky")
-        .some_of(&[])
-        .doc("Task assignors for streams groups; the first one is the default."),
+        .some_of(&["sticky"])
+        .works("Task assignors for streams groups; the first one is the default."),
     int("group.streams.heartbeat.interval.ms", 5000)
         .at_least(1)
-        .doc("Heartbeat interval of members of streams groups."),
+        .works("Heartbeat interval of members of streams groups."),
     int("group.streams.initial.rebalance.delay.ms", 3000)
         .at_least(0)
-        .doc("Time that a new streams group waits for more members before its first assignment."),
+        .works("Time that a new streams group waits for more members before its first assignment."),
     int("group.streams.max.assignment.interval.ms", 15_000)
         .at_least(0)
-        .doc("Maximum of the group setting streams.assignment.interval.ms."),
+        .works("Maximum of the group setting streams.assignment.interval.ms."),
     int("group.streams.max.heartbeat.interval.ms", 15_000)
         .at_least(1)
-        .doc("Maximum of the group setting streams.heartbeat.interval.ms."),
+        .works("Maximum of the group setting streams.heartbeat.interval.ms."),
     int("group.streams.max.session.timeout.ms", 60_000)
         .at_least(1)
-        .doc("Maximum of the group setting streams.session.timeout.ms."),
-    int("group.streams.max.size", i32::MAX).at_least(1).doc("Maximum number of members of a streams group."),
+        .works("Maximum of the group setting streams.session.timeout.ms."),
+    int("group.streams.max.size", i32::MAX)
+        .at_least(1)
+        .works("Maximum number of members of a streams group."),
     int("group.streams.max.standby.replicas", 2)
         .at_least(0)
-        .doc("Maximum of the group setting streams.num.standby.replicas."),
+        .works("Maximum of the group setting streams.num.standby.replicas."),
     int("group.streams.min.assignment.interval.ms", 0)
         .at_least(0)
-        .doc("Minimum of the group setting streams.assignment.interval.ms."),
+        .works("Minimum of the group setting streams.assignment.interval.ms."),
     int("group.streams.min.heartbeat.interval.ms", 5000)
         .at_least(1)
-        .doc("Minimum of the group setting streams.heartbeat.interval.ms."),
+        .works("Minimum of the group setting streams.heartbeat.interval.ms."),
     int("group.streams.min.session.timeout.ms", 45_000)
         .at_least(1)
-        .doc("Minimum of the group setting streams.session.timeout.ms."),
+        .works("Minimum of the group setting streams.session.timeout.ms."),
     int("group.streams.num.standby.replicas", 0)
         .at_least(0)
-        .doc("Number of standby replicas of each stateful task."),
-    list("group.streams.rack.aware.assignment.tags", "")
-        .doc("Client tags over which the standby replicas of a task are distributed."),
+        .works("Number of standby replicas of each stateful task."),
+    list("group.streams.rack.aware.assignment.tags", "").partly(
+        "members without these tags are told so, but as in Kafka 4.4 the assignor ignores tags",
+        "Client tags over which the standby replicas of a task are distributed.",
+    ),
     int("group.streams.session.timeout.ms", 45_000)
         .at_least(1)
-        .doc("Time without a heartbeat after which a member is removed from a streams group."),
-    null("group.streams.topology.description.plugin.class", Kind::Class)
-        .doc("Java class that stores descriptions of the topologies of streams groups."),
+        .works("Time without a heartbeat after which a member is removed from a streams group."),
+    null("group.streams.topology.description.plugin.class", Kind::Class).partly(
+        "the class is not loaded, and coordinators keep descriptions in memory",
+        "Java class that stores descriptions of the topologies of streams groups.",
+    ),
     int("klamm.group.consumer.rebalance.heartbeat.interval.ms", 100).at_least(1).works(
         "Minimum heartbeat interval after a new assignment of a consumer group; it grows to the usual one.",
     ),
+    int("klamm.group.streams.max.description.bytes", 1_048_576).at_least(0).works(
+        "Maximum memory of the description of one topology; with 0, members are not asked for descriptions.",
+    ),
+    int("klamm.group.streams.max.tasks", 50_000)
+        .at_least(1)
+        .works("Maximum number of active tasks of a streams group; a larger topology gets no assignment."),
     int("offset.metadata.max.bytes", 4096).works("Maximum length of the metadata of a committed offset."),
     int("offsets.commit.timeout.ms", 5000)
         .at_least(1)
@@ -271,7 +283,7 @@ pub(super) const ROWS: &[Definition] = &[
     long("group.streams.acceptable.recovery.lag", 10_000)
         .at_least(0)
         .internal()
-        .doc("Maximum lag in offsets with which a client can be assigned an active task."),
+        .works("Maximum lag in offsets with which a client can be assigned an active task."),
     boolean("group.streams.assignor.offload.enable", true)
         .cluster()
         .internal()
@@ -283,7 +295,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("group.streams.min.task.offset.interval.ms", 15_000)
         .at_least(1)
         .internal()
-        .doc("Minimum of the group setting streams.task.offset.interval.ms."),
+        .works("Minimum of the group setting streams.task.offset.interval.ms."),
     int("group.streams.num.warmup.replicas", 2)
         .at_least(0)
         .internal()
@@ -291,7 +303,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("group.streams.task.offset.interval.ms", 60_000)
         .at_least(1)
         .internal()
-        .doc("Interval at which a member reports the offsets of its tasks."),
+        .works("Interval at which a member reports the offsets of its tasks."),
     int("share.coordinator.cold.partition.snapshot.interval.ms", 300_000)
         .at_least(1)
         .internal()

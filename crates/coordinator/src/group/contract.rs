@@ -3,16 +3,18 @@
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_config::ConsumerGroupSettings;
+use klamm_config::{ConsumerGroupSettings, StreamsGroupConfig, StreamsGroupSettings};
 use klamm_wire::offset_fetch::OffsetFetchResponseGroup;
 use klamm_wire::{
     ConsumerGroupHeartbeatResponse, DeleteGroupsResponse, HeartbeatResponse, JoinGroupResponse,
-    LeaveGroupResponse, OffsetCommitResponse, OffsetDeleteResponse, SyncGroupResponse,
+    LeaveGroupResponse, OffsetCommitResponse, OffsetDeleteResponse,
+    StreamsGroupTopologyDescriptionUpdateResponse, SyncGroupResponse,
 };
 
 use super::classic::After;
 use super::metadata::{GroupMetadata, NoMetadata};
 use super::shard::GroupShard;
+use super::streams::heartbeat::StreamsHeartbeat;
 use crate::shard::{CoordinatorResult, RequestId};
 
 /// What a decision about groups asks for.
@@ -56,6 +58,14 @@ pub struct GroupLimits {
     pub offsets_retention_ms: i64,
     pub consumer: ConsumerGroupSettings,
     pub metadata: Arc<dyn GroupMetadata>,
+    pub streams: Arc<StreamsGroupSettings>,
+}
+
+impl GroupLimits {
+    /// The settings in effect for a streams group.
+    pub fn streams_group(&self, group_id: &str) -> StreamsGroupConfig {
+        self.streams.of_group(self.metadata.group_properties(group_id))
+    }
 }
 
 impl Default for GroupLimits {
@@ -75,6 +85,7 @@ impl Default for GroupLimits {
             offsets_retention_ms: 7 * 24 * 60 * 60 * 1_000,
             consumer: ConsumerGroupSettings::default(),
             metadata: Arc::new(NoMetadata),
+            streams: Arc::default(),
         }
     }
 }
@@ -93,6 +104,8 @@ pub enum GroupResponse {
     ConsumerHeartbeat(Box<ConsumerHeartbeat>),
     /// New topics of regular expressions are stored, or were refused.
     Matched,
+    StreamsHeartbeat(Box<StreamsHeartbeat>),
+    StreamsDescription(StreamsGroupTopologyDescriptionUpdateResponse),
 }
 
 /// Response to a heartbeat of a consumer group.
@@ -184,6 +197,13 @@ impl GroupResponse {
                 GroupResponse::ConsumerHeartbeat(Box::new(ConsumerHeartbeat { response, to_match }))
             }
             GroupResponse::Matched => GroupResponse::Matched,
+            GroupResponse::StreamsHeartbeat(_) => {
+                GroupResponse::StreamsHeartbeat(Box::new(StreamsHeartbeat::refused(error, None)))
+            }
+            GroupResponse::StreamsDescription(mut answer) => {
+                answer.error_code = error_code;
+                GroupResponse::StreamsDescription(answer)
+            }
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use klamm_base::Uuid;
-use klamm_config::ConsumerGroupOverrides;
+use klamm_config::{ConsumerGroupOverrides, Properties};
 
 /// One version of the metadata.
 pub trait GroupMetadata: Debug + Send + Sync {
@@ -26,6 +26,11 @@ pub trait GroupMetadata: Debug + Send + Sync {
     /// The hash of a topic in this version. Every member that joins or leaves needs it, so it may be kept.
     fn topic_hash(&self, _topic_id: Uuid, compute: &dyn Fn() -> u64) -> u64 {
         compute()
+    }
+
+    /// All configs of one group, as they are stored.
+    fn group_properties(&self, _group_id: &str) -> Option<&Properties> {
+        None
     }
 
     /// Settings of one group, if it has any.

@@ -4,7 +4,8 @@
 //! - [`contract`]: inputs and results; [`memory`]: the size of the state in bytes
 //! - [`kind`]: groups of all kinds, and what differs between them
 //! - [`classic`]: the protocol in which a member assigns the partitions; [`consumer`]: that in which the coordinator does
-//! - [`share`], [`streams`]: kinds that are kept but not served; [`foreign`]: what is known of them
+//! - [`streams`]: groups of Kafka Streams applications, whose tasks the coordinator assigns
+//! - [`share`]: a kind that is kept but not served; [`foreign`]: what is known of it
 //! - [`offsets`]: what groups have committed; [`metadata`]: the topics of the cluster
 //! - [`timer`]: timers of groups and members
 //! - [`shard`]: all of it for one partition of the topic

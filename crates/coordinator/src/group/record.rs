@@ -9,6 +9,7 @@ use super::records::classic::{GroupMetadataKey, GroupMetadataValue};
 use super::records::offsets::{
     LegacyOffsetCommitKey, LegacyOffsetCommitValue, OffsetCommitKey, OffsetCommitValue,
 };
+use super::streams::record::StreamsRecord;
 use crate::prefixed::{self, Written};
 
 /// The version in which Kafka 4.4 writes groups.
@@ -25,17 +26,12 @@ pub(super) mod record_type {
     pub const GROUP_METADATA: i16 = 2;
     pub const SHARE_GROUP_MEMBER_METADATA: i16 = 10;
     pub const SHARE_GROUP_METADATA: i16 = 11;
-    pub const STREAMS_GROUP_METADATA: i16 = 17;
-    pub const STREAMS_GROUP_MEMBER_METADATA: i16 = 19;
-    pub const STREAMS_GROUP_TARGET_ASSIGNMENT_METADATA: i16 = 20;
-    pub const STREAMS_GROUP_TOPOLOGY: i16 = 23;
 }
 
 /// Kinds of groups that are kept but not served. One without members may become a classic group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ForeignKind {
     Share,
-    Streams,
 }
 
 impl ForeignKind {
@@ -43,7 +39,6 @@ impl ForeignKind {
     pub fn name(self) -> &'static str {
         match self {
             ForeignKind::Share => "share",
-            ForeignKind::Streams => "streams",
         }
     }
 }
@@ -54,16 +49,11 @@ pub enum GroupRecord {
     GroupMetadata(GroupMetadataKey, Option<GroupMetadataValue>),
     OffsetCommit(OffsetCommitKey, Option<OffsetCommitValue>),
     Consumer(ConsumerRecord),
+    Streams(StreamsRecord),
     /// Creates a group of another kind, or deletes it.
     ForeignGroup {
         group_id: String,
         kind: ForeignKind,
-        is_there: bool,
-    },
-    /// Another record about a group of another kind, for instance its target assignment.
-    ForeignPart {
-        group_id: String,
-        record_type: i16,
         is_there: bool,
     },
     /// Adds a member to a group of another kind, or removes it.
@@ -129,15 +119,12 @@ impl GroupRecord {
                 (W::of(record_type::OFFSET_COMMIT, key, 0), value)
             }
             GroupRecord::Consumer(record) => record.written(),
+            GroupRecord::Streams(record) => record.written(),
             GroupRecord::ForeignGroup { group_id, kind, is_there: false } => {
                 let record_type = match kind {
                     ForeignKind::Share => record_type::SHARE_GROUP_METADATA,
-                    ForeignKind::Streams => record_type::STREAMS_GROUP_METADATA,
                 };
                 (group_key(record_type, group_id), None)
-            }
-            GroupRecord::ForeignPart { group_id, record_type, is_there: false } => {
-                (group_key(*record_type, group_id), None)
             }
             other => panic!("{other:?} is never written"),
         }
@@ -168,6 +155,10 @@ impl GroupRecord {
                     value.map(prefixed::decode).transpose().map_err(in_value)?;
                 legacy(key, value)
             }
+            _ if StreamsRecord::has_type(record_type) => {
+                let record = StreamsRecord::decode(record_type, &mut key, value).map_err(in_key)?;
+                GroupRecord::Streams(record.map_err(in_value)?)
+            }
             _ => match ConsumerRecord::decode(record_type, &mut key, value).map_err(in_key)? {
                 Some(record) => GroupRecord::Consumer(record.map_err(in_value)?),
                 None => foreign(record_type, &mut key, is_there).map_err(in_key)?,
@@ -195,12 +186,6 @@ fn foreign(record_type: i16, key: &mut Reader, is_there: bool) -> Result<GroupRe
     let (kind, is_member) = match record_type {
         record_type::SHARE_GROUP_METADATA => (ForeignKind::Share, false),
         record_type::SHARE_GROUP_MEMBER_METADATA => (ForeignKind::Share, true),
-        record_type::STREAMS_GROUP_METADATA => (ForeignKind::Streams, false),
-        record_type::STREAMS_GROUP_MEMBER_METADATA => (ForeignKind::Streams, true),
-        record_type::STREAMS_GROUP_TARGET_ASSIGNMENT_METADATA | record_type::STREAMS_GROUP_TOPOLOGY => {
-            let group_id = GroupMetadataKey::decode(key, 0)?.group;
-            return Ok(GroupRecord::ForeignPart { group_id, record_type, is_there });
-        }
         _ => return Ok(GroupRecord::Other { record_type }),
     };
     if !is_member {

@@ -13,6 +13,8 @@ pub enum TimerKey {
     /// End of the time in which a member of a consumer group must revoke partitions, or join or sync if it uses the classic
     /// protocol.
     Step { group_id: String, member_id: String },
+    /// End of the time in which an empty streams group waits for more members.
+    Delay { group_id: String },
 }
 
 impl TimerKey {
@@ -30,6 +32,7 @@ impl TimerKey {
             TimerKey::Heartbeat { group_id, .. }
             | TimerKey::Join { group_id }
             | TimerKey::Sync { group_id }
+            | TimerKey::Delay { group_id }
             | TimerKey::Session { group_id, .. }
             | TimerKey::Step { group_id, .. } => group_id,
         }

@@ -1,14 +1,14 @@
 //! Creates topics that the request of a client needs (Kafka: `DefaultAutoTopicCreationManager`, `KRaftTopicCreator`).
 //! The request does not wait for them: clients repeat it until the image contains the topics.
 
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, Mono};
 use klamm_wire::create_topics::CreatableTopic;
 use klamm_wire::{CreateTopicsRequest, CreateTopicsResponse, EnvelopeRequest};
 
 use super::controller::create_topics;
 use super::forward;
 use super::mutations::Mutations;
-use crate::broker::{Common, MetadataManager};
+use crate::broker::MetadataManager;
 use crate::host::events::RequestEvent;
 use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient, RequestedTopics};
 use crate::host::request::RequestContext;
@@ -35,7 +35,18 @@ pub fn create<'a>(
 ) {
     let settings = metadata.common.settings();
     let topics = names.into_iter().map(|name| creatable(name, &settings));
-    let mut topics: Vec<_> = topics.collect();
+    request(metadata, context, creator, topics.collect(), None);
+}
+
+/// Like [`create`], for topics with their own settings. Refusals are remembered until `remember_until`.
+pub fn request(
+    metadata: &MetadataManager,
+    context: &RequestContext,
+    creator: Creator,
+    mut topics: Vec<CreatableTopic>,
+    remember_until: Option<Mono>,
+) {
+    let settings = metadata.common.settings();
     // Another node checks the rights and the quota of the client. The caller has checked the rights for the controller
     // of this node.
     let forwarded_to = metadata.controller_address().filter(|_| creator == Creator::Client);
@@ -61,7 +72,7 @@ pub fn create<'a>(
     let names = topics.iter().map(|topic| topic.name.clone()).collect();
     let timeout_ms = REQUEST_TIMEOUT_MS as i32;
     let request = CreateTopicsRequest { topics, timeout_ms, ..CreateTopicsRequest::default() };
-    let recipient = Recipient::CreatedTopics(RequestedTopics { names, is_forwarded });
+    let recipient = Recipient::CreatedTopics(RequestedTopics { names, is_forwarded, remember_until });
     let Some(controller) = forwarded_to else {
         let (channel, now) = (Channel::Forwarding, context.now);
         return metadata.common.controller_channel.send(channel, REQUEST_TIMEOUT_MS, request, recipient, now);
@@ -86,7 +97,7 @@ pub fn deliver(metadata: &MetadataManager, requested: &RequestedTopics, response
             .and_then(|envelope| forward::decode::<CreateTopicsRequest>(envelope.response_data?, version())),
         false => events.read::<CreateTopicsRequest>(response, |_| 0).ok(),
     };
-    response.into_iter().for_each(|response| log_refused(&metadata.common, response));
+    response.into_iter().for_each(|response| note_refused(metadata, requested, response));
 }
 
 /// Version of CreateTopics in an Envelope.
@@ -94,7 +105,8 @@ fn version() -> i16 {
     *create_topics::API.versions.end()
 }
 
-fn log_refused(common: &Common, response: CreateTopicsResponse) {
+fn note_refused(metadata: &MetadataManager, requested: &RequestedTopics, response: CreateTopicsResponse) {
+    let common = &metadata.common;
     for topic in response.topics {
         let error = ErrorCode::from_code(topic.error_code);
         // Another request may have created the topic meanwhile. A client above its quota asks again.
@@ -103,6 +115,13 @@ fn log_refused(common: &Common, response: CreateTopicsResponse) {
             ErrorCode::None | ErrorCode::TopicAlreadyExists | ErrorCode::ThrottlingQuotaExceeded
         ) {
             continue;
+        }
+        if let Some(until) = requested.remember_until {
+            metadata.refused_topics.add(
+                &topic.name,
+                topic.error_message.as_deref().unwrap_or(error.name()),
+                until,
+            );
         }
         let settings = common.settings();
         let internal = settings.internal_topics.by_name(&topic.name);

@@ -14,6 +14,7 @@
 //! * [`security`] – ACLs, tokens, users: DescribeAcls, AlterUserScramCredentials ...
 //! * [`controller`] – decided by the active controller: CreateTopics, UpdateFeatures, DescribeQuorum ...
 //! * [`group`] – answered by coordinators of groups: JoinGroup, OffsetCommit, ListGroups ...
+//! * [`streams`] – streams groups: StreamsGroupHeartbeat, StreamsGroupDescribe ...
 //! * [`transaction`] – answered by coordinators of transactions: InitProducerId
 
 pub(crate) mod auto_topic_creation;
@@ -30,6 +31,7 @@ mod mutations;
 pub mod partition;
 pub mod pipeline;
 pub mod security;
+pub mod streams;
 mod table;
 mod token_requests;
 pub mod transaction;

@@ -83,6 +83,9 @@ pub static TABLE: &[&Api] = &[
     &controller::add_raft_voter::API,
     &controller::remove_raft_voter::API,
     &controller::update_raft_voter::API,
+    &super::streams::streams_group_heartbeat::API,
+    &super::streams::streams_group_describe::API,
+    &super::streams::streams_group_topology_description_update::API,
     &controller::unregister_controller::API,
 ];
 

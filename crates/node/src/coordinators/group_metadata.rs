@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use klamm_base::owned::Mutex;
 use klamm_base::{SortedMap, Uuid};
-use klamm_config::ConsumerGroupOverrides;
+use klamm_config::{ConsumerGroupOverrides, Properties};
 use klamm_coordinator::group::metadata::{GroupMetadata, TopicMetadata};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::delta::Published;
@@ -91,6 +91,11 @@ impl GroupMetadata for PublishedTopics {
 
     fn topic_hash(&self, topic_id: Uuid, compute: &dyn Fn() -> u64) -> u64 {
         *self.hashes.lock().entry(topic_id).or_insert_with(compute)
+    }
+
+    fn group_properties(&self, group_id: &str) -> Option<&Properties> {
+        let resource = ConfigResource { resource_type: ConfigResourceType::Group, name: group_id.to_owned() };
+        Some(self.image.configs.get(&resource))
     }
 
     fn consumer_group_overrides(&self, group_id: &str) -> ConsumerGroupOverrides {

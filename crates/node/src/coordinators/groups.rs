@@ -375,5 +375,6 @@ fn limits(settings: &Settings, memory_max: Memory, metadata: Arc<PublishedTopics
         offsets_retention_ms: groups.offsets_retention_ms,
         consumer: groups.consumer,
         metadata,
+        streams: groups.streams.clone(),
     }
 }

@@ -178,6 +178,8 @@ pub struct RequestedTopics {
     pub names: Vec<String>,
     /// The request is in an Envelope, with the principal of a client.
     pub is_forwarded: bool,
+    /// If set, the reasons of refusals are remembered until then.
+    pub remember_until: Option<klamm_base::Mono>,
 }
 
 /// Writes the body of a request in a version of its API.

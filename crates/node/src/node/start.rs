@@ -172,6 +172,7 @@ impl Node {
             controller,
             fetcher,
             requested_topics: Mutex::default(),
+            refused_topics: Default::default(),
             resignations: AtomicUsize::new(0),
         };
         let broker = Broker { common, metadata, replicas, coordinators };

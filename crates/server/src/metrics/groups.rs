@@ -46,7 +46,7 @@ pub fn write(text: &mut Text, groups: &GroupsMetrics, rates: &mut Rates, now: Mo
     }
     let all = &groups.all;
     text.number(&format!("{NEW}_offset_count"), "Offsets that groups have committed.", all.offsets);
-    let counters: [Counter; 5] = [
+    let counters: [Counter; 6] = [
         (
             "group_completed_rebalance_count",
             "group_completed_rebalance_rate",
@@ -58,6 +58,12 @@ pub fn write(text: &mut Text, groups: &GroupsMetrics, rates: &mut Rates, now: Mo
             "consumer_group_rebalance_rate",
             "New epochs of consumer groups.",
             all.consumer_rebalances,
+        ),
+        (
+            "streams_group_rebalance_count",
+            "streams_group_rebalance_rate",
+            "New epochs of streams groups.",
+            all.streams_rebalances,
         ),
         ("offset_commit_count", "offset_commit_rate", "Offsets committed.", all.offset_commits),
         ("offset_expiration_count", "offset_expiration_rate", "Expired offsets.", all.offset_expirations),

@@ -235,6 +235,10 @@ final class Node {
         }
         // Tests compare whole responses, including the heartbeat interval that Klamm shortens after a rebalance.
         properties.put("klamm.group.consumer.rebalance.heartbeat.interval.ms", "3600000");
+        // Klamm keeps descriptions of topologies itself. Tests expect that only with a plug-in.
+        if (!properties.containsKey("group.streams.topology.description.plugin.class")) {
+            properties.put("klamm.group.streams.max.description.bytes", "0");
+        }
         if (properties.getProperty("principal.builder.class", "").endsWith("BuilderReturningAuthorized")) {
             // These two plug-ins allow everything.
             properties.remove("principal.builder.class");

@@ -48,14 +48,12 @@ impl GroupShard {
         }
     }
 
-    /// Checks that each member of a consumer group has a session that will end. Only for a shard that decides.
+    /// Checks that each member of a consumer group or a streams group has a session that will end. Only for a shard that decides.
     pub fn assert_sessions(&self) {
         let sessions: SortedSet<_> = self.timers.keys().collect();
         for group in self.groups.values() {
-            let Group::Consumer(group) = group else { continue };
-            for member_id in group.members().keys() {
-                let [session, _] = TimerKey::of_member(&group.group_id, member_id);
-                assert!(sessions.contains(&session), "{member_id} of {} has no session", group.group_id);
+            for key in group.timer_keys().iter().filter(|key| matches!(key, TimerKey::Session { .. })) {
+                assert!(sessions.contains(key), "{key:?} is not set");
             }
         }
     }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{ErrorCode, Mono, Now, SortedMap};
+use klamm_base::{ErrorCode, Mono, Now, SortedMap, SortedSet};
 use klamm_wire::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
 use super::GroupShard;
@@ -25,6 +25,7 @@ use crate::group::records::consumer::{
     ClassicMemberMetadata, ConsumerGroupMemberMetadataKey, ConsumerGroupRegularExpressionValue,
     ConsumerGroupTargetAssignmentMemberKey,
 };
+use crate::group::streams::StreamsGroup;
 use crate::group::timer::TimerKey;
 use crate::shard::{CoordinatorResult, Memory, RequestId};
 
@@ -253,21 +254,18 @@ impl GroupShard {
 
     /// The log has refused a record of a member: those that have not become members need no timers.
     pub(super) fn forget_unknown_members(&mut self, group_id: &str) {
-        let group = self.consumer(group_id);
-        let is_unknown = |key: &&TimerKey| match key {
-            TimerKey::Session { group_id: id, member_id } | TimerKey::Step { group_id: id, member_id } => {
-                id == group_id && group.is_none_or(|group| group.member(member_id).is_none())
-            }
-            _ => false,
-        };
+        self.groups.change_streams(group_id, StreamsGroup::forget_strangers);
+        let known: SortedSet<TimerKey> =
+            self.groups.get(group_id).iter().flat_map(|it| it.timer_keys()).collect();
+        let is_unknown = |key: &&TimerKey| key.group_id() == group_id && !known.contains(*key);
         let unknown: Vec<TimerKey> = self.timers.keys().filter(is_unknown).cloned().collect();
         unknown.iter().for_each(|key| self.timers.cancel(key));
     }
 
     /// The log has refused the removal of a member, which is tried again.
     pub(super) fn expire_again(&mut self, group_id: &str, member_id: &str, now: Now) {
-        if self.consumer(group_id).is_some_and(|group| group.member(member_id).is_some()) {
-            let key = TimerKey::Session { group_id: group_id.to_owned(), member_id: member_id.to_owned() };
+        let key = TimerKey::Session { group_id: group_id.to_owned(), member_id: member_id.to_owned() };
+        if self.groups.get(group_id).is_some_and(|group| group.timer_keys().contains(&key)) {
             self.timers.set(key, now.mono.plus_ms(RETRY_MS));
         }
     }

@@ -23,8 +23,10 @@ pub struct ListFilter {
 
 impl ListFilter {
     pub fn new(states: &[String], types: &[String]) -> ListFilter {
+        // Kafka's filter knows the state NotReady only as `not_ready`.
+        let state = |state: &String| state.trim().to_ascii_lowercase().replace("not_ready", "notready");
         ListFilter {
-            states: states.iter().map(|state| state.trim().to_ascii_lowercase()).collect(),
+            states: states.iter().map(state).collect(),
             types: types.iter().map(|group_type| group_type.to_ascii_lowercase()).collect(),
         }
     }

@@ -71,6 +71,14 @@ impl Groups {
         Some(changed)
     }
 
+    /// Changes a streams group, if there is one.
+    pub fn change_streams(&mut self, group_id: &str, change: impl FnOnce(&mut StreamsGroup)) {
+        let Some(Group::Streams(group)) = self.by_id.get_mut(group_id) else { return };
+        let before = group.held_bytes();
+        change(group);
+        self.bytes = self.bytes + group.held_bytes() - before;
+    }
+
     /// Adds a group, or replaces that with the same id.
     pub fn insert(&mut self, group_id: String, group: Group) {
         self.bytes += group.held_bytes();
@@ -104,14 +112,12 @@ impl Groups {
     pub fn found_foreign(&mut self, group_id: &str, kind: ForeignKind) {
         let is_known = match self.by_id.get(group_id) {
             Some(Group::Share(_)) => kind == ForeignKind::Share,
-            Some(Group::Streams(_)) => kind == ForeignKind::Streams,
             _ => false,
         };
         if !is_known {
             let new = ForeignGroup::new(group_id);
             let new = match kind {
                 ForeignKind::Share => Group::Share(Box::new(ShareGroup(new))),
-                ForeignKind::Streams => Group::Streams(Box::new(StreamsGroup(new))),
             };
             self.insert(group_id.to_owned(), new);
         }
@@ -125,7 +131,6 @@ impl Groups {
     ) -> Option<T> {
         let group = match self.by_id.get_mut(group_id)? {
             Group::Share(group) => &mut group.0,
-            Group::Streams(group) => &mut group.0,
             _ => return None,
         };
         let before = group.held_bytes();

@@ -13,6 +13,7 @@ use crate::group::offsets::OffsetKeyRef;
 pub struct Counts {
     pub rebalances: AtomicU64,
     pub consumer_rebalances: AtomicU64,
+    pub streams_rebalances: AtomicU64,
     pub offset_commits: AtomicU64,
     pub offset_expirations: AtomicU64,
     pub offset_deletions: AtomicU64,
@@ -36,6 +37,8 @@ pub struct GroupMetrics {
     pub rebalances: u64,
     /// New epochs of consumer groups.
     pub consumer_rebalances: u64,
+    /// New epochs of streams groups.
+    pub streams_rebalances: u64,
     pub offset_commits: u64,
     pub offset_expirations: u64,
     pub offset_deletions: u64,
@@ -49,6 +52,7 @@ impl GroupMetrics {
         self.offsets += other.offsets;
         self.rebalances += other.rebalances;
         self.consumer_rebalances += other.consumer_rebalances;
+        self.streams_rebalances += other.streams_rebalances;
         self.offset_commits += other.offset_commits;
         self.offset_expirations += other.offset_expirations;
         self.offset_deletions += other.offset_deletions;
@@ -81,6 +85,7 @@ impl GroupShard {
             offsets: self.offsets.count() as u64,
             rebalances: read(&self.counts.rebalances),
             consumer_rebalances: read(&self.counts.consumer_rebalances),
+            streams_rebalances: read(&self.counts.streams_rebalances),
             offset_commits: read(&self.counts.offset_commits),
             offset_expirations: read(&self.counts.offset_expirations),
             offset_deletions: read(&self.counts.offset_deletions),

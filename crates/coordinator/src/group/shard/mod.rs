@@ -4,6 +4,7 @@
 //! Requests are methods that return a [`GroupResult`]; time and the log come through [`CoordinatorShard`].
 //!
 //! - [`membership`]: join, sync, heartbeat, leave; [`consumer`]: consumer groups, [`classic_members`] in them
+//! - [`streams`]: streams groups
 //! - [`describe`]: groups as requests show them
 //! - [`commit`], [`fetch`]: offsets; [`removal`]: deletion on request; [`sweep`]: deletion of what has expired
 //! - [`groups`]: all groups with their size; [`memory_limit`]: whether there is memory for more
@@ -20,6 +21,7 @@ mod membership;
 mod memory_limit;
 mod metrics;
 mod removal;
+mod streams;
 mod sweep;
 
 use core::convert::Infallible;
@@ -96,6 +98,7 @@ impl CoordinatorShard for GroupShard {
                 self.offsets.replay(offset, producer_id, key, value);
             }
             GroupRecord::Consumer(record) => self.replay_consumer(record),
+            GroupRecord::Streams(record) => self.replay_streams(record),
             GroupRecord::ForeignGroup { group_id, kind, is_there: true } => {
                 self.groups.found_foreign(&group_id, kind);
             }
@@ -111,7 +114,7 @@ impl CoordinatorShard for GroupShard {
             GroupRecord::ForeignMember { group_id, member_id, is_there: false, .. } => {
                 self.groups.change_foreign(&group_id, |group| group.remove_member(&member_id));
             }
-            GroupRecord::ForeignPart { .. } | GroupRecord::Other { .. } => {}
+            GroupRecord::Other { .. } => {}
         }
     }
 
@@ -132,6 +135,7 @@ impl CoordinatorShard for GroupShard {
         groups.each_classic(|group| {
             DecisionContext { group, timers, limits, now, result: &mut result }.loaded()
         });
+        self.begin_streams_sessions(limits, now);
         self.begin_sessions(limits, now);
         self.count_awaited(result)
     }
@@ -142,6 +146,9 @@ impl CoordinatorShard for GroupShard {
 
     fn advance(&mut self, limits: &GroupLimits, now: Now) -> Option<GroupResult> {
         let key = self.timers.take_due(now.mono)?;
+        if let Some(result) = self.streams_timer(&key, limits, now) {
+            return Some(result);
+        }
         if let TimerKey::Session { group_id, member_id } | TimerKey::Step { group_id, member_id } = &key {
             return Some(self.member_timed_out(group_id, member_id, limits, now));
         }
@@ -153,7 +160,7 @@ impl CoordinatorShard for GroupShard {
                 TimerKey::Heartbeat { member_id, .. } => context.session_expired(member_id),
                 TimerKey::Join { .. } => context.join_timed_out(),
                 TimerKey::Sync { .. } => context.sync_timed_out(),
-                TimerKey::Session { .. } | TimerKey::Step { .. } => {}
+                TimerKey::Session { .. } | TimerKey::Step { .. } | TimerKey::Delay { .. } => {}
             }
         }
         Some(self.count_awaited(result))

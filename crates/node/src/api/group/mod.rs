@@ -3,7 +3,7 @@
 pub mod consumer_group_describe;
 pub mod consumer_group_heartbeat;
 pub mod delete_groups;
-mod describe;
+pub(super) mod describe;
 pub mod describe_groups;
 pub mod find_coordinator;
 pub mod heartbeat;
@@ -27,7 +27,7 @@ use crate::broker::Coordinators;
 use crate::host::request::RequestContext;
 
 /// The client of a request, in the form in which groups store their members.
-fn caller(context: &RequestContext) -> Caller {
+pub(super) fn caller(context: &RequestContext) -> Caller {
     Caller {
         client_id: context.client_id.clone().unwrap_or_default(),
         client_host: java_address(context.connection.client_address),
@@ -36,7 +36,7 @@ fn caller(context: &RequestContext) -> Caller {
 }
 
 /// Asks the group's coordinator; `take` finds the response that belongs to the question.
-async fn ask<T>(
+pub(super) async fn ask<T>(
     coordinators: &Coordinators,
     context: &RequestContext,
     group_id: &str,

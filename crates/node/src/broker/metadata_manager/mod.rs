@@ -1,9 +1,11 @@
 //! The metadata of the cluster on this node: the quorum, the images, and the active controller.
 //!
 //! * [`quorum_requests`], [`quorum_responses`] – what it says to the other controllers, and what they respond
+//! * `refused_topics` – why the controller has refused topics that this broker has requested
 
 mod quorum_requests;
 mod quorum_responses;
+mod refused_topics;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -12,6 +14,7 @@ use klamm_base::owned::Mutex;
 use klamm_base::{Mono, SortedSet};
 
 pub use quorum_responses::addresses;
+pub use refused_topics::RefusedTopics;
 
 use super::common::Common;
 use crate::host::peers::Peer;
@@ -33,6 +36,7 @@ pub struct MetadataManager {
     pub fetcher: Arc<Mutex<MetadataFetcher>>,
     /// Names of the topics in CreateTopics requests of this broker to the controller on another node.
     pub requested_topics: Mutex<SortedSet<String>>,
+    pub refused_topics: RefusedTopics,
     /// Voters that do not know yet that this node no longer leads the quorum.
     pub resignations: AtomicUsize,
 }

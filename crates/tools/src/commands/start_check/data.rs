@@ -145,13 +145,12 @@ fn examine_groups(
 }
 
 fn report_groups(settings: &Settings, found: &GroupsFound, report: &mut Report) {
-    for kind in [ForeignKind::Share, ForeignKind::Streams] {
+    for kind in [ForeignKind::Share] {
         let count = found.of_type(kind.name());
         if count > 0 {
             let what = format!("members of {} groups cannot join (stored groups: {count})", kind.name());
             let advice = match kind {
                 ForeignKind::Share => "use consumer groups for these applications",
-                ForeignKind::Streams => "set group.protocol=classic in these Streams applications",
             };
             report.add(Section::Data, &what, Some(advice));
         }
@@ -201,8 +200,9 @@ mod tests {
         assert!(code == 3 && text.contains("640000 committed offsets of 9 groups"), "{text}");
         assert!(text.contains("set klamm.group.memory.max.bytes=3000002"), "{text}");
         let (_, text) = reported(&[("classic", 9), ("share", 1), ("streams", 2)], 0);
-        for expected in ["members of share groups", "members of streams groups", "set klamm.max.groups=24"] {
+        for expected in ["members of share groups", "set klamm.max.groups=24"] {
             assert!(text.contains(expected), "no {expected} in {text}");
         }
+        assert!(!text.contains("streams groups"), "{text}");
     }
 }

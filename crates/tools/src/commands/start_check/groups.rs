@@ -130,7 +130,7 @@ mod tests {
             (key.to_vec(), value.map(|value| value.to_vec()))
         };
         write(0, &[offset(0), offset(1), offset(1)]);
-        write(7, &[(foreign_key(11, "s"), Some(vec![0, 0])), (foreign_key(17, "x"), Some(vec![0, 0]))]);
+        write(7, &[(foreign_key(11, "s"), Some(vec![0, 0])), (foreign_key(17, "x"), Some(vec![0; 15]))]);
         disk.create_dir(Path::new("/data/orders-0")).expect("created");
         let found = read(&disk, &["/data".into()], 0).expect("readable");
         assert_eq!((found.count(), found.metrics.offsets), (3, 2));
