@@ -76,6 +76,13 @@
       <groupId>org.apache.kafka</groupId><artifactId>kafka-raft</artifactId><version>${kafka}</version><classifier>test-fixtures</classifier>
     </dependency>
     <dependency>
+      <groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><version>${kafka}</version><classifier>test-fixtures</classifier>
+    </dependency>
+    <dependency>
+      <!-- Some tests of streams groups use its assertions. -->
+      <groupId>junit</groupId><artifactId>junit</artifactId><version>4.13.2</version>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.4</version>
     </dependency>
     <dependency>

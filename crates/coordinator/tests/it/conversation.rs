@@ -19,7 +19,7 @@
 //! | `limit NAME=VALUE` | a setting |
 //! | `restart` | another coordinator reads the log |
 //!
-//! [`crate::consumers`] has the commands about consumer groups. All of it about the group `g`, or the one named by `group=`. Member ids are shown and given as `M1`, `M2`, ... in the
+//! [`crate::consumers`] has the commands about consumer groups, and [`crate::streams`] those about streams groups. All of it about the group `g`, or the one named by `group=`. Member ids are shown and given as `M1`, `M2`, ... in the
 //! order in which they appear.
 
 use bytes::Bytes;
@@ -32,6 +32,9 @@ use klamm_coordinator::group::contract::{Caller, GroupAfter, GroupLimits, GroupR
 use klamm_coordinator::group::record::{ForeignKind, GroupRecord};
 use klamm_coordinator::group::records::{OffsetCommitKey, OffsetCommitValue};
 use klamm_coordinator::group::shard::{GroupShard, ListFilter, Sweep, memory_of};
+use klamm_coordinator::group::streams::StreamsGroup;
+use klamm_coordinator::group::streams::member::StreamsMember;
+use klamm_coordinator::group::streams::record::{Change, StreamsRecord};
 use klamm_coordinator::shard::{CoordinatorShard, Memory, RequestId};
 use klamm_wire::consumer_protocol::consumer_protocol_assignment::TopicPartition;
 use klamm_wire::consumer_protocol::{ConsumerProtocolAssignment, ConsumerProtocolSubscription, encode};
@@ -178,6 +181,7 @@ impl Conversation {
             "topics" | "policy" | "beat" | "match" | "members" => {
                 self.about_consumers(command, &words, &mut text);
             }
+            "thread" | "tasks" | "description" | "streams" => self.about_streams(command, &words, &mut text),
             "describe" => text.push(self.describe(&words)),
             "list" => text.extend(self.list(&words)),
             "left" => self.left(&words),
@@ -435,10 +439,16 @@ impl Conversation {
             };
             return self.log_entry((None, Entry::Record(GroupRecord::Consumer(record))));
         }
-        let kind = match words.plain[0] {
-            "share" => ForeignKind::Share,
-            _ => ForeignKind::Streams,
-        };
+        if words.plain[0] == "streams" {
+            let change = match words.plain.get(1) {
+                None => Change::Group(Some(StreamsGroup::new("").stored)),
+                Some(member_id) => StreamsMember::default().metadata_record(member_id),
+            };
+            self.log_entry((None, Entry::Record(GroupRecord::Streams(StreamsRecord { group_id, change }))));
+            // Sessions begin when a log is loaded.
+            return self.restart(&mut Vec::new());
+        }
+        let kind = ForeignKind::Share;
         let record = match words.plain.get(1) {
             None => GroupRecord::ForeignGroup { group_id, kind, is_there: true },
             Some(member_id) => GroupRecord::ForeignMember {

@@ -9,6 +9,8 @@ mod property;
 mod scale;
 mod scripts;
 mod shown;
+mod streams;
+mod streams_property;
 mod sweep;
 mod transaction_property;
 mod transactions;

@@ -33,7 +33,9 @@ fn command() -> impl Strategy<Value = String> {
         1 => (0..12_000_usize, 0..4_000_usize).prop_map(|(kept, uncommitted)| format!("limit memory={kept} uncommitted={uncommitted}")),
         1 => (0..20_usize).prop_map(|len| format!("join s0 instance=i0 protocols=range:{}", "x".repeat(50 * len))),
         1 => (0..4_usize).prop_map(|group| format!("commit group=other{group} t-0=5 t-1=6")),
-        1 => (0..3_usize).prop_map(|member| format!("left streams member{member} group=foreign")),
+        2 => (1..4_usize, 0..3_usize).prop_map(|(t, kind)| format!("thread t{t} {}", ["", "instance=i", "topology=a/a state=0_0:1"][kind])),
+        3 => (1..4_usize, -2..6_i32).prop_map(|(t, epoch)| format!("thread t{t} epoch={epoch} owns= shutdown")),
+        1 => (1..4_usize).prop_map(|t| format!("thread t{t} epoch=-2 instance=i")),
         3 => (1..4_usize, 0..8_i32, 0..4_usize).prop_map(|(m, epoch, owned)| {
             let owned = ["a-0", "a-0,a-1", "a-1,a-2", "a-0,a-1,a-2,a-3"][owned];
             if epoch == 0 { format!("beat m{m} topics=a") } else { format!("beat m{m} epoch={epoch} owns={owned}") }
@@ -105,6 +107,18 @@ proptest! {
 }
 
 fn asks(command: &str) -> bool {
-    ["beat", "match", "join", "sync", "heartbeat", "leave", "commit", "fetch", "delete", "delete-offsets"]
-        .contains(&command.split(' ').next().unwrap_or_default())
+    [
+        "thread",
+        "beat",
+        "match",
+        "join",
+        "sync",
+        "heartbeat",
+        "leave",
+        "commit",
+        "fetch",
+        "delete",
+        "delete-offsets",
+    ]
+    .contains(&command.split(' ').next().unwrap_or_default())
 }

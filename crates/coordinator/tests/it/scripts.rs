@@ -19,6 +19,14 @@ fn conversations_go_as_written() {
 }
 
 #[test]
+fn streams_groups_go_as_written() {
+    play_all("streams", 7, || {
+        let mut conversation = Conversation::new();
+        Box::new(move |line| conversation.say(line))
+    });
+}
+
+#[test]
 fn transactions_end_as_written() {
     play_all("transactions", 3, || {
         let mut transactions = Transactions::default();

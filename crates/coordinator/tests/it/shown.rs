@@ -125,6 +125,10 @@ pub fn answer(answer: &GroupResponse) -> String {
                 false => format!("beat{error}{}", message.collect::<String>()),
             }
         }
+        GroupResponse::StreamsHeartbeat(answer) => crate::streams::answer(answer),
+        GroupResponse::StreamsDescription(it) => {
+            format!("description {}", crate::streams::refusal(it.error_code, &it.error_message))
+        }
         GroupResponse::Matched => "matched".to_owned(),
         GroupResponse::Delete(delete) => {
             let all = delete.results.iter().map(|group| {
@@ -187,12 +191,10 @@ pub fn record(record: &GroupRecord) -> String {
                 format!(" until {}", value.expire_timestamp)
             }
         ),
+        GroupRecord::Streams(record) => crate::streams::record(record),
         GroupRecord::Consumer(record) => consumers::record(record),
         GroupRecord::ForeignGroup { group_id, kind, .. } => {
             format!("record {kind:?} group {group_id} removed")
-        }
-        GroupRecord::ForeignPart { group_id, record_type, .. } => {
-            format!("record of type {record_type} of group {group_id} removed")
         }
         other => panic!("{other:?} is never written"),
     }

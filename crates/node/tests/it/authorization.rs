@@ -391,6 +391,26 @@ fn groups(node: &mut Guarded) {
     assert_eq!(node.ask(5, &request, &denied).error_code, TRANSACTIONAL_ID);
 }
 
+fn streams_groups(node: &mut Guarded) {
+    use crate::streams_groups::{changelog, join, status};
+    use Operation::{Create, Describe, Read};
+    use ResourceType::{Cluster, Group, Topic};
+    let request = join("m", changelog("log"));
+    assert_eq!(node.ask(1, &request, &[(Read, Group)]).error_code, GROUP);
+    assert_eq!(node.ask(1, &request, &[(Describe, Topic)]).error_code, TOPIC);
+    let detail = status(&node.ask(1, &request, &[(Create, Cluster), (Create, Topic)]));
+    assert!(detail.ends_with("; Unauthorized to CREATE on topics log."), "{detail}");
+    assert!(node.sim.node().image().topics.by_name("log").is_none());
+    node.ask(1, &request, &[(Create, Cluster)]);
+    assert!(node.sim.node().image().topics.by_name("log").is_some());
+    let request = StreamsGroupDescribeRequest { group_ids: vec!["s".to_owned()], ..Default::default() };
+    assert_eq!(node.ask(1, &request, &[(Describe, Group)]).groups[0].error_code, GROUP);
+    let refused = node.ask(1, &request, &[(Describe, Topic)]).groups.remove(0);
+    assert_eq!((refused.error_code, refused.topology, refused.members.len()), (TOPIC, None, 0));
+    let request = StreamsGroupTopologyDescriptionUpdateRequest::default();
+    assert_eq!(node.ask(0, &request, &[(Read, Group)]).error_code, GROUP);
+}
+
 fn transactions(node: &mut Guarded) {
     use Operation::{Alter, ClusterAction, Describe, Read, Write};
     use ResourceType::{Cluster, Group, Topic, TransactionalId};
@@ -548,6 +568,7 @@ fn every_api_asks_for_the_rights_in_its_row() {
     topics(&mut node);
     metadata(&mut node);
     groups(&mut node);
+    streams_groups(&mut node);
     transactions(&mut node);
     tokens(&mut node);
     for api in TABLE {

@@ -32,7 +32,7 @@ const SINK: i8 = 3;
 pub enum Description {
     #[default]
     Missing,
-    /// Members are not asked again before the topology or the coordinator changes.
+    /// Members are not asked again before the group has been empty, or the coordinator changes.
     TooLarge,
     /// With its memory.
     Kept(Arc<described::TopologyDescription>, usize),
@@ -44,16 +44,12 @@ impl Description {
     }
 }
 
-/// Whether a member is asked for the description now; if so, when the next one may be.
-pub(super) fn ask(
-    group: &StreamsGroup,
-    is_topology_new: bool,
-    limits: &GroupLimits,
-    now: Now,
-) -> Option<Mono> {
+/// Whether a member is asked for the description now; if so, when the next one may be. The first member of an empty
+/// group is always asked, because processors can change while the topics stay the same.
+pub(super) fn ask(group: &StreamsGroup, limits: &GroupLimits, now: Now) -> Option<Mono> {
     let is_missing = matches!(group.recent.description, Description::Missing);
-    let is_due =
-        is_topology_new || (is_missing && group.recent.description_due.is_none_or(|due| due <= now.mono));
+    let is_due = group.members().is_empty()
+        || (is_missing && group.recent.description_due.is_none_or(|due| due <= now.mono));
     (is_due && limits.streams.description_bytes_max > 0).then(|| now.mono.plus_ms(ASK_AGAIN_MS))
 }
 

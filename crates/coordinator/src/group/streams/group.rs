@@ -160,7 +160,6 @@ impl StreamsGroup {
         self.recent.set_offsets(member_id, None);
         if self.members.is_empty() {
             self.recent.shutdown_by = None;
-            self.recent.description_due = None;
         }
     }
 

@@ -278,8 +278,7 @@ impl<'a> Heartbeat<'a> {
                 Some(response::endpoints(&members, &topology, &*limits.metadata));
         }
         let can_describe = self.caller.version >= 1 && member.metadata.topology_epoch == topology.epoch;
-        let description_due =
-            description::ask(group, is_topology_new, limits, self.now).filter(|_| can_describe);
+        let description_due = description::ask(group, limits, self.now).filter(|_| can_describe);
         response.topology_description_required = description_due.is_some();
         let to_create = compared.layout.missing(&topology, &*limits.metadata);
         let compared = (!is_topology_new).then_some(compared);

@@ -32,6 +32,8 @@ pub const API: Api = Api {
     authorization: Authorization::Resources(&[
         (Operation::Read, ResourceType::Group),
         (Operation::Describe, ResourceType::Topic),
+        (Operation::Create, ResourceType::Cluster),
+        (Operation::Create, ResourceType::Topic),
     ]),
     cost: Cost::Request,
     handler: handler!(coordinators, metadata, |context, request| {
