@@ -43,4 +43,4 @@ pub use settings::{
     BoundedSetting, ConsumerGroupOverrides, ConsumerGroupSettings, MigrationPolicy, ServerAssignor, Settings,
 };
 pub use settings::{DynamicLevel, SettingsFindings, check_client_metrics};
-pub use settings::{StreamsGroupConfig, StreamsGroupSettings};
+pub use settings::{StreamsGroupConfig, StreamsGroupSettings, TelemetryReceiver, TelemetrySettings};

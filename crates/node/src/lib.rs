@@ -34,6 +34,9 @@ mod replication;
 mod waiting;
 
 pub use broker::authorizer::{Authorizer, Operation, Resource, ResourceType};
+pub use broker::telemetry::{
+    ClientIdentity, ClientSeries, Push, Sample, Series, TelemetryCounts, TelemetryMetrics,
+};
 pub use host::clock::WallClock;
 pub use host::events::{LogEvent, MetadataEvent, Severity};
 pub use host::fault::{LoadFault, NodeFault, RegistrationFault, StartFault};

@@ -25,6 +25,7 @@ pub mod security;
 mod sockets;
 mod streams_groups;
 mod synonyms;
+mod telemetry;
 #[cfg(test)]
 mod tests;
 pub mod topic;
@@ -66,6 +67,7 @@ pub use registry::RegistrySettings;
 pub use sockets::{ConnectionSettings, ListenerLimits, SocketSettings};
 pub use streams_groups::{StreamsGroupConfig, StreamsGroupSettings};
 pub use synonyms::is_secret;
+pub use telemetry::{TelemetryReceiver, TelemetrySettings};
 pub use views::{
     ElectionSettings, FetchSettings, IdentitySettings, LifecycleSettings, LogSettings, MetadataSettings,
     ReplicationSettings, TopicSettings, TransactionSettings,

@@ -1,5 +1,6 @@
 //! Settings of metrics, health and the log of the node.
 
+use super::telemetry::TelemetrySettings;
 use super::values::Values;
 use crate::addresses::host_and_port;
 use crate::definition::Refusal;
@@ -19,6 +20,7 @@ pub struct ObservingSettings {
     pub metrics_dialects: Vec<String>,
     /// Maximum number of partitions, topics and group offsets with metrics of their own.
     pub metrics_partitions_max: usize,
+    pub telemetry: TelemetrySettings,
 }
 
 /// Address of the HTTP listener.
@@ -33,8 +35,10 @@ pub struct HttpAddress {
 impl ObservingSettings {
     pub(super) fn from_values(values: &Values) -> Result<ObservingSettings, ConfigFault> {
         let lines = u32::try_from(values.int("klamm.log.lines.per.second")).unwrap_or(0);
+        let http = http_address(values.text(HTTP_LISTENER).unwrap_or_default())?;
         Ok(ObservingSettings {
-            http: http_address(values.text(HTTP_LISTENER).unwrap_or_default())?,
+            telemetry: TelemetrySettings::from_values(values, http.is_some()),
+            http,
             log_is_json: values.text("klamm.log.format") == Some("json"),
             log_lines_per_second: (lines > 0).then_some(lines),
             metrics_dialects: values.list("klamm.metrics.dialects").to_vec(),

@@ -3,10 +3,10 @@
 use crate::definition::{Definition, int, list};
 
 pub(super) const ROWS: &[Definition] = &[
-    int("interval.ms", 300_000).doc("Interval at which a client pushes its metrics."),
-    list("match", "").doc(
+    int("interval.ms", 300_000).works("Interval at which a client pushes its metrics."),
+    list("match", "").works(
         "Clients that are selected: `property=regex` entries that must all match; empty selects every client.",
     ),
     list("metrics", "")
-        .doc("Prefixes of the metrics that clients push; `*` selects all, empty selects none."),
+        .works("Prefixes of the metrics that clients push; `*` selects all, empty selects none."),
 ];

@@ -17,4 +17,19 @@ pub(super) const ROWS: &[Definition] = &[
     int("klamm.metrics.max.partitions", 2_000)
         .at_least(0)
         .works("Maximum number of partitions, topics and group offsets with metrics of their own in /metrics."),
+    int("klamm.telemetry.max.clients", 16_384)
+        .at_least(1)
+        .works("Maximum number of clients that the receiver of metrics remembers; those without metrics give way first."),
+    int("klamm.telemetry.max.series", 50_000)
+        .at_least(1)
+        .works("Maximum number of series that all clients have pushed; more are dropped."),
+    int("klamm.telemetry.max.series.per.client", 2_000)
+        .at_least(1)
+        .works("Maximum number of series of one push; more are dropped."),
+    int("klamm.telemetry.memory.max.bytes", 33_554_432)
+        .at_least(65_536)
+        .works("Maximum memory of the series that clients have pushed; more are dropped."),
+    string("klamm.telemetry.receiver", "auto")
+        .one_of(&["auto", "on", "off"])
+        .works("Whether clients push metrics: with auto, while the node has klamm.http.listener and a subscription exists."),
 ];

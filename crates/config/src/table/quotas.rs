@@ -44,7 +44,7 @@ pub(super) const ROWS: &[Definition] = &[
         .doc("Length of a sample for the rate of throttled replication."),
     int("telemetry.max.bytes", 1_048_576)
         .at_least(1)
-        .doc("Maximum size of the metrics that a client pushes at a time."),
+        .works("Maximum size of the metrics that a client pushes at a time, before and after decompression."),
 ];
 
 /// Properties that exist only as dynamic values.

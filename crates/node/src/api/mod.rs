@@ -15,6 +15,7 @@
 //! * [`controller`] – decided by the active controller: CreateTopics, UpdateFeatures, DescribeQuorum ...
 //! * [`group`] – answered by coordinators of groups: JoinGroup, OffsetCommit, ListGroups ...
 //! * [`streams`] – streams groups: StreamsGroupHeartbeat, StreamsGroupDescribe ...
+//! * [`telemetry`] – metrics of clients: GetTelemetrySubscriptions, PushTelemetry
 //! * [`transaction`] – answered by coordinators of transactions: InitProducerId
 
 pub(crate) mod auto_topic_creation;
@@ -33,6 +34,7 @@ pub mod pipeline;
 pub mod security;
 pub mod streams;
 mod table;
+pub mod telemetry;
 mod token_requests;
 pub mod transaction;
 mod usage;

@@ -77,6 +77,8 @@ pub static TABLE: &[&Api] = &[
     &group::consumer_group_heartbeat::API,
     &group::consumer_group_describe::API,
     &controller::controller_registration::API,
+    &super::telemetry::get_telemetry_subscriptions::API,
+    &super::telemetry::push_telemetry::API,
     &controller::assign_replicas_to_dirs::API,
     &config::list_config_resources::API,
     &cluster::describe_topic_partitions::API,

@@ -4,6 +4,7 @@
 //! * [`metadata_manager`] – the quorum, the controller
 //! * [`replicas`] – partitions, log directories, replication
 //! * [`coordinators`] – groups and transactions
+//! * [`telemetry`] – metrics that clients push
 //! * [`quotas`] – quotas of clients, and their usage
 //! * [`authorizer`] – rights of clients; [`standard_authorizer`] – decides them by ACLs; `denial_log` – its log
 
@@ -15,6 +16,7 @@ pub mod metadata_manager;
 pub mod quotas;
 pub mod replicas;
 pub mod standard_authorizer;
+pub mod telemetry;
 
 use std::sync::Arc;
 
@@ -26,6 +28,7 @@ pub use replicas::ReplicaManager;
 /// Each owner has its own short locks; ARCHITECTURE.md names the order in which two may be taken.
 pub struct Broker {
     pub common: Arc<Common>,
+    pub telemetry: telemetry::Telemetry,
     pub metadata: MetadataManager,
     pub replicas: Arc<ReplicaManager>,
     pub coordinators: Arc<Coordinators>,

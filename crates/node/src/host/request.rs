@@ -1,8 +1,8 @@
 //! The connection of a client, and the context of one request.
 
 use core::net::IpAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::time::Now;
@@ -54,6 +54,10 @@ pub struct Connection {
     pub listener: Arc<str>,
     pub role: ListenerRole,
     pub client_address: IpAddr,
+    /// 0 if the host has not set it.
+    pub client_port: u16,
+    /// Name and version of the client's software; only set while the broker takes metrics of clients.
+    pub(crate) software: OnceLock<Box<(String, String)>>,
     /// A broker has forwarded the client's request in an Envelope (Kafka: `Request.isForwarded`).
     pub(crate) is_forwarded: bool,
     pub(crate) produce_order: ProduceOrder,
@@ -80,6 +84,8 @@ impl Connection {
             listener,
             role,
             client_address,
+            client_port: 0,
+            software: OnceLock::new(),
             is_forwarded: false,
             produce_order: ProduceOrder::default(),
             fetches_many: AtomicBool::new(false),

@@ -34,6 +34,9 @@ impl Publisher {
         let image = &*step.image;
         let is_broker_level =
             step.changes.configs.iter().any(|resource| resource.resource_type == ConfigResourceType::Broker);
+        if step.changes.configs.iter().any(|it| it.resource_type == ConfigResourceType::ClientMetrics) {
+            broker.telemetry.publish(image, &broker.common.host.events);
+        }
         let cordoned = broker.common.settings().log.cordoned_dirs.clone();
         if is_broker_level {
             self.refresh_settings(broker, image);
@@ -67,6 +70,7 @@ impl Publisher {
         let image = broker.common.image.get();
         publish_acls(broker, &image, || true);
         broker.coordinators.groups.publish_all(image.clone().into_inner());
+        broker.telemetry.publish(&image, &broker.common.host.events);
         self.refresh_settings(broker, &image);
         let mut applier = ImageApplier::new(&self.deletion_queue, broker, &image, None, now);
         // The partitions were opened with an earlier image.

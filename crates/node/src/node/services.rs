@@ -10,7 +10,9 @@ use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext, Session
 use super::Node;
 use super::metrics::{SessionMetrics, session_metrics};
 use crate::api::connection::accounts::ClusterAccounts;
+use crate::broker::Broker;
 use crate::broker::authorizer::{Operation, Resource};
+use crate::broker::telemetry::TelemetryMetrics;
 use crate::host::request::Connection;
 use crate::partitions::TopicCounts;
 use crate::waiting::schema_lookups::SchemaLookups;
@@ -38,6 +40,14 @@ impl<'a> Services<'a> {
     /// Totals of all topics since the start, including deleted topics.
     pub fn counts(self) -> TopicCounts {
         self.0.broker.replicas.partitions.counts()
+    }
+
+    /// What clients have pushed; `None` if the broker wants no metrics and knows no client.
+    pub fn telemetry(self, now: Now) -> Option<TelemetryMetrics> {
+        let Broker { telemetry, common, .. } = &*self.0.broker;
+        let metrics = telemetry.clients.lock().metrics(now.mono);
+        (metrics.instances > 0 || telemetry.is_advertised(&common.settings().observing.telemetry))
+            .then_some(metrics)
     }
 
     pub fn fetch_sessions(self) -> SessionMetrics {

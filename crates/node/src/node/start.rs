@@ -175,7 +175,7 @@ impl Node {
             refused_topics: Default::default(),
             resignations: AtomicUsize::new(0),
         };
-        let broker = Broker { common, metadata, replicas, coordinators };
+        let broker = Broker { common, telemetry: Default::default(), metadata, replicas, coordinators };
         Node {
             broker: Arc::new(broker),
             directories: directories.all.clone(),

@@ -36,7 +36,7 @@ fn request(kind: i8, name: &str, key: &str, value: Option<&str>) -> IncrementalA
 }
 
 /// Sets one value, or deletes it; the error code.
-fn alter(
+pub fn alter(
     sim: &mut SimNode,
     client: &mut Client,
     kind: i8,

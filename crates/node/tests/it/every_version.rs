@@ -231,6 +231,22 @@ fn request_about_security(key: ApiKey) -> Ask {
         ApiKey::AlterUserScramCredentials => {
             empty::<klamm_wire::AlterUserScramCredentialsRequest, klamm_wire::AlterUserScramCredentialsResponse>
         }
+        ApiKey::StreamsGroupHeartbeat => {
+            empty::<klamm_wire::StreamsGroupHeartbeatRequest, klamm_wire::StreamsGroupHeartbeatResponse>
+        }
+        ApiKey::StreamsGroupDescribe => {
+            empty::<klamm_wire::StreamsGroupDescribeRequest, klamm_wire::StreamsGroupDescribeResponse>
+        }
+        ApiKey::StreamsGroupTopologyDescriptionUpdate => {
+            empty::<
+                klamm_wire::StreamsGroupTopologyDescriptionUpdateRequest,
+                klamm_wire::StreamsGroupTopologyDescriptionUpdateResponse,
+            >
+        }
+        ApiKey::GetTelemetrySubscriptions => {
+            empty::<klamm_wire::GetTelemetrySubscriptionsRequest, klamm_wire::GetTelemetrySubscriptionsResponse>
+        }
+        ApiKey::PushTelemetry => empty::<klamm_wire::PushTelemetryRequest, klamm_wire::PushTelemetryResponse>,
         _ => panic!("{key} is advertised and not asked here"),
     }
 }
@@ -245,7 +261,7 @@ fn advertised(sim: &mut SimNode, client: &mut Client) -> Vec<ApiVersion> {
 #[test]
 fn advertised_versions_are_answered() {
     for (listener, role) in [("PLAINTEXT", ListenerRole::Broker), ("CONTROLLER", ListenerRole::Controller)] {
-        let mut sim = SimNode::started(1, &[]);
+        let mut sim = SimNode::started(1, &[("klamm.telemetry.receiver", "on")]);
         let mut client = Client::on(sim.connect_to(listener, role));
         let ranges = advertised(&mut sim, &mut client);
         let served = TABLE.iter().filter(|api| api.listeners.serve(role)).count();
@@ -421,6 +437,8 @@ fn group_frames() -> Vec<Bytes> {
         ..Default::default()
     };
     all.extend(frames(ApiKey::ConsumerGroupDescribe, &describe));
+    let join = crate::streams_groups::join("m", crate::streams_groups::changelog("log"));
+    all.extend(frames(ApiKey::StreamsGroupHeartbeat, &join));
     all.extend(frames(ApiKey::SyncGroup, &sync));
     all.extend(frames(ApiKey::ListGroups, &klamm_wire::ListGroupsRequest::default()));
     all

@@ -36,6 +36,8 @@ mod scheduling;
 mod schema_ids;
 mod scrubbing;
 mod sessions;
+mod streams_groups;
+mod telemetry;
 mod topics;
 mod transactional_producer;
 mod transactions;

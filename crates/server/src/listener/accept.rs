@@ -99,12 +99,13 @@ impl Acceptor {
 impl Listener {
     fn peer(&self, address: SocketAddr) -> Peer {
         let (name, ip) = (self.name.clone(), address.ip().to_canonical());
-        let connection = match (&self.sasl, &self.tls) {
+        let mut connection = match (&self.sasl, &self.tls) {
             (Some(sasl), _) => Connection::with_sasl(sasl.clone(), name, self.role, ip),
             // The handshake provides the principal.
             (None, Some(_)) => Connection::unauthenticated(name, self.role, ip),
             (None, None) => Connection::new(Principal::anonymous(), name, self.role, ip),
         };
+        connection.client_port = address.port();
         Peer { address, connection: Arc::new(connection) }
     }
 }

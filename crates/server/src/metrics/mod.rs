@@ -6,11 +6,13 @@
 //! * [`requests`] – what a network thread counts
 //! * `beans` – the names of the same metrics without rules; `meters` – their rates
 //! * `windows` – quantiles of the last minutes; `rates` – of counters; `process` – what the system knows of the process
+//! * `clients` – metrics that clients have pushed
 //! * `end_offsets` – ends of partitions that other brokers lead
 //! * `broker`, `partitions`, `controller`, `groups`, `transactions`, `network`, `quotas` – names; `text` – their form
 
 mod beans;
 mod broker;
+mod clients;
 mod controller;
 mod end_offsets;
 mod groups;
@@ -151,6 +153,9 @@ impl Observed {
             groups::write_for_exporter(&mut text, &metrics.groups, &ends);
         }
         process::write(&mut text, &process);
+        if let Some(telemetry) = klamm_node::Services(node).telemetry(now) {
+            clients::write(&mut text, &telemetry);
+        }
         text.finish()
     }
 }

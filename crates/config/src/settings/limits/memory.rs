@@ -16,7 +16,7 @@ const IDLE_BYTES: u64 = 15 << 20;
 
 /// The limits that follow the memory, and the bytes that each unit of them can take. Pools for clients exist a second time
 /// for other nodes, and a rewritten batch is held twice, by the check and by compaction.
-const LIMITS: [(&str, u64); 21] = [
+const LIMITS: [(&str, u64); 23] = [
     ("klamm.group.memory.max.bytes", 1),
     ("klamm.max.acls", 0),
     ("klamm.max.config.bytes", 0),
@@ -32,6 +32,8 @@ const LIMITS: [(&str, u64); 21] = [
     ("klamm.max.segments", 0),
     ("klamm.queued.max.decoded.bytes", 2),
     ("klamm.queued.max.response.bytes", 2),
+    ("klamm.telemetry.max.clients", 1_000),
+    ("klamm.telemetry.memory.max.bytes", 1),
     ("klamm.transaction.memory.max.bytes", 1),
     ("log.cleaner.dedupe.buffer.size", 1),
     ("max.connections", 0),

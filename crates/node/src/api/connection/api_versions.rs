@@ -16,7 +16,9 @@ use klamm_metadata::feature::KRAFT_VERSION;
 use klamm_wire::api_versions::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use klamm_wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse};
 
+use crate::api::telemetry::note_software;
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, TABLE, handler};
+use crate::broker::telemetry::Telemetry;
 use crate::broker::{Common, MetadataManager};
 use crate::host::request::{ListenerRole, RequestContext};
 use crate::metadata::image::ImageView;
@@ -28,7 +30,7 @@ pub const API: Api = Api {
     listeners: Listeners::BOTH,
     authorization: Authorization::None,
     cost: Cost::Request,
-    handler: handler!(metadata, |context, request| handle(metadata, context, request)),
+    handler: handler!(metadata, telemetry, |context, request| handle(metadata, telemetry, context, request)),
 };
 
 /// First version with the client's software and with features.
@@ -43,6 +45,7 @@ const NEWER_VERSIONS: [(ApiKey, i16, i16); 3] = [
 
 pub fn handle(
     metadata: &MetadataManager,
+    telemetry: &Telemetry,
     context: &RequestContext,
     request: ApiVersionsRequest,
 ) -> ApiVersionsResponse {
@@ -52,6 +55,7 @@ pub fn handle(
     let (mut api_keys, image) = (advertised(context.connection.role), metadata.common.image.get());
     if context.connection.role == ListenerRole::Broker {
         limit_to_controllers(&mut api_keys, &image);
+        offer_telemetry(&mut api_keys, &metadata.common, telemetry, context, &request);
     }
     if context.api_version < FEATURES {
         return ApiVersionsResponse { api_keys, ..ApiVersionsResponse::default() };
@@ -107,6 +111,22 @@ fn advertised(role: ListenerRole) -> Vec<ApiVersion> {
     static ROWS: [OnceLock<Vec<ApiVersion>>; 2] = [OnceLock::new(), OnceLock::new()];
     let rows = || TABLE.iter().filter(|api| api.listeners.serve(role)).map(|api| row(api, role)).collect();
     ROWS[usize::from(role == ListenerRole::Broker)].get_or_init(rows).clone()
+}
+
+/// As in Kafka, the APIs for telemetry are only listed if the broker wants metrics; they are always answered.
+fn offer_telemetry(
+    rows: &mut Vec<ApiVersion>,
+    common: &Common,
+    telemetry: &Telemetry,
+    context: &RequestContext,
+    request: &ApiVersionsRequest,
+) {
+    if !telemetry.is_advertised(&common.settings().observing.telemetry) {
+        let hidden = [ApiKey::GetTelemetrySubscriptions.key(), ApiKey::PushTelemetry.key()];
+        rows.retain(|row| !hidden.contains(&row.api_key));
+    } else if context.api_version >= FEATURES {
+        note_software(context, &request.client_software_name, &request.client_software_version);
+    }
 }
 
 /// Removes the versions of forwarded requests that some controller lacks. Its highest metadata.version shows its release.

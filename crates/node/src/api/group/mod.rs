@@ -50,7 +50,7 @@ pub(super) async fn ask<T>(
 }
 
 /// An address as Java prints one that it has not looked up: `/127.0.0.1`, `/0:0:0:0:0:0:0:1`.
-fn java_address(address: IpAddr) -> String {
+pub(super) fn java_address(address: IpAddr) -> String {
     match address.to_canonical() {
         IpAddr::V4(address) => format!("/{address}"),
         IpAddr::V6(address) => {

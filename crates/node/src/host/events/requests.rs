@@ -20,6 +20,10 @@ pub enum RequestEvent {
     LimitReached { refused: String, settings: &'static str },
     /// Records were refused, because they cannot be validated.
     NoSchemaRegistry { topic: String },
+    /// A subscription to metrics of clients has an expression that only Java supports.
+    SubscriptionNotUsable { name: String },
+    /// The metrics of a client were refused.
+    PushNotRead { client_id: String },
 }
 
 impl RequestEvent {
@@ -27,6 +31,8 @@ impl RequestEvent {
         match self {
             RequestEvent::TopicNotCreated { .. }
             | RequestEvent::LimitReached { .. }
+            | RequestEvent::SubscriptionNotUsable { .. }
+            | RequestEvent::PushNotRead { .. }
             | RequestEvent::NoSchemaRegistry { .. } => Severity::Warn,
         }
     }
@@ -35,6 +41,9 @@ impl RequestEvent {
     pub fn logger(&self) -> &'static str {
         match self {
             RequestEvent::TopicNotCreated { .. } => "org.apache.kafka.server.DefaultAutoTopicCreationManager",
+            RequestEvent::SubscriptionNotUsable { .. } | RequestEvent::PushNotRead { .. } => {
+                "org.apache.kafka.server.ClientMetricsManager"
+            }
             RequestEvent::LimitReached { .. } | RequestEvent::NoSchemaRegistry { .. } => {
                 "kafka.server.KafkaApis"
             }
@@ -53,6 +62,15 @@ impl fmt::Display for RequestEvent {
             RequestEvent::LimitReached { refused, settings } => {
                 write!(f, "refused {refused}: a limit is reached, see {settings}")
             }
+            RequestEvent::SubscriptionNotUsable { name } => write!(
+                f,
+                "Client metrics subscription {name} matches no client: write its match in the syntax of RE2, without \
+                 look-around, back-references and possessive quantifiers"
+            ),
+            RequestEvent::PushNotRead { client_id } => write!(
+                f,
+                "refused the metrics of client {client_id}: they are damaged, or decompress to more than telemetry.max.bytes"
+            ),
             RequestEvent::NoSchemaRegistry { topic } => write!(
                 f,
                 "Topic {topic} has schema validation, but the broker has no Schema Registry: set \

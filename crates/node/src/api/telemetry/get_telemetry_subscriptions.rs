@@ -1,0 +1,56 @@
+//! GetTelemetrySubscriptions (key 71), version 0: a client learns its instance id, which metrics to push, and how often.
+
+use klamm_base::rng::random_uuid;
+use klamm_records::CompressionType::{Gzip, Lz4, Snappy, Zstd};
+use klamm_records::codec::is_available;
+use klamm_wire::{ApiKey, GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse};
+
+use super::identity;
+use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
+use crate::broker::Common;
+use crate::broker::telemetry::{Telemetry, Visit};
+use crate::host::request::RequestContext;
+
+pub const API: Api = Api {
+    key: ApiKey::GetTelemetrySubscriptions,
+    versions: 0..=0,
+    owner: Owner::Node,
+    listeners: Listeners::BROKER,
+    authorization: Authorization::None,
+    cost: Cost::Request,
+    handler: handler!(common, telemetry, |context, request| handle(common, telemetry, context, request)),
+};
+
+fn handle(
+    common: &Common,
+    telemetry: &Telemetry,
+    context: &RequestContext,
+    request: GetTelemetrySubscriptionsRequest,
+) -> GetTelemetrySubscriptionsResponse {
+    let given = request.client_instance_id;
+    let client_instance_id = if given.is_zero() { random_uuid(&mut common.host.rng.clone()) } else { given };
+    let (identity, settings) =
+        (&identity(context, client_instance_id), &common.settings().observing.telemetry);
+    let selection = telemetry.select(identity, settings);
+    let asked = telemetry.clients.lock().ask(&Visit {
+        identity,
+        selection: &selection,
+        settings,
+        now: context.now.mono,
+    });
+    if let Err(error) = asked {
+        return GetTelemetrySubscriptionsResponse { error_code: error.code(), ..Default::default() };
+    }
+    let codecs = [Zstd, Lz4, Gzip, Snappy].into_iter().filter(|codec| is_available(*codec));
+    GetTelemetrySubscriptionsResponse {
+        client_instance_id,
+        subscription_id: selection.subscription_id,
+        accepted_compression_types: codecs.map(|codec| codec as i8).collect(),
+        push_interval_ms: selection.interval_ms,
+        telemetry_max_bytes: settings.push_bytes_max,
+        // Kafka asks for increases. Totals stay right when a push is lost, or goes to another broker.
+        delta_temporality: false,
+        requested_metrics: selection.metrics,
+        ..GetTelemetrySubscriptionsResponse::default()
+    }
+}
