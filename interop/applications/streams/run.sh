@@ -13,5 +13,6 @@ build_word_count() {
 need_python
 need_kafka_broker
 need_klamm
+[[ " $* " != *" --switch "* ]] || need_kafka_tools
 alone build_word_count
 python "$interop/applications/streams/streams.py" "$@"

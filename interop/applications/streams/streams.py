@@ -8,6 +8,8 @@ consumer, which uses the group protocol of KIP-848 while the application has its
     run.sh --kill      a broker is killed and started as well
     run.sh --kafka     one of the brokers is Kafka 4.4.0
     run.sh --secure    SASL_SSL on all listeners; the application has only the rights that Kafka documents
+    run.sh --streams-group   the application has group.protocol=streams, and standby tasks
+    run.sh --switch    one node that is Kafka and Klamm in turn; a streams group continues without a rebalance
 """
 import argparse
 import collections
@@ -23,7 +25,10 @@ from confluent_kafka import Consumer, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 import applications
-from nodes import Cluster
+from connection import Connection
+from jvm import tool
+from nodes import KAFKA, KLAMM, Cluster, single_node
+from wait import wait_for
 
 TEXTS = pathlib.Path("/usr/share/common-licenses")
 STREAMS = pathlib.Path(os.environ["STREAMS"])
@@ -36,6 +41,10 @@ RIGHTS = ("Read Topic lines", "Write Topic counts", "All Topic word-count*", "Re
 KILLS, PAUSE = 4, 6.0
 # Maximum number of seconds until the counts are complete after the last kill.
 PATIENCE = 240
+# Settings of the brokers for a streams group.
+STREAMS_GROUP = ("group.streams.session.timeout.ms=6000", "group.streams.min.session.timeout.ms=6000",
+                 "group.streams.heartbeat.interval.ms=1000", "group.streams.min.heartbeat.interval.ms=1000",
+                 "group.streams.num.standby.replicas=1")
 
 
 def text() -> list[str]:
@@ -51,9 +60,11 @@ def words(line: str) -> list[str]:
 class Instances:
     """Two processes of the application."""
 
-    def __init__(self, home: pathlib.Path, cluster: Cluster) -> None:
+    def __init__(self, home: pathlib.Path, cluster: Cluster, is_streams_group: bool) -> None:
         self.home, self.bootstrap = home, cluster.bootstrap
         self.login = cluster.login(applications.USER).write(home / "application.properties")
+        if is_streams_group:
+            self.login.write_text(f"{self.login.read_text()}\ngroup.protocol=streams\n")
         self.running = [self.start(number) for number in range(2)]
 
     def start(self, number: int) -> subprocess.Popen[bytes]:
@@ -87,7 +98,7 @@ def send(lines: list[str], cluster: Cluster, seconds: float) -> None:
 
 def read_counts(expected: collections.Counter[str], cluster: Cluster) -> dict[str, int]:
     """Reads the counts until they equal the expected ones, or the time is over."""
-    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "check", "group.protocol": "consumer",
+    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": f"check-{expected.total()}", "group.protocol": "consumer",
                          "isolation.level": "read_committed", "auto.offset.reset": "earliest", **cluster.login().librdkafka()})
     consumer.subscribe(["counts"])
     counts: dict[str, int] = {}
@@ -103,26 +114,50 @@ def read_counts(expected: collections.Counter[str], cluster: Cluster) -> dict[st
     return counts
 
 
+def plain_count(lines: list[str]) -> collections.Counter[str]:
+    return collections.Counter(word for line in lines for word in words(line))
+
+
+def check_counts(lines: list[str], cluster: Cluster) -> None:
+    expected = plain_count(lines)
+    counts = read_counts(expected, cluster)
+    wrong = {word: (counts.get(word, 0), count) for word, count in expected.items() if counts.get(word) != count}
+    assert counts == expected, f"{len(wrong)} counts differ, as (found, expected): {dict(list(wrong.items())[:10])}"
+
+
+def group_types(cluster: Cluster) -> list[str]:
+    """The type of the application's group, from each broker that lists it."""
+    found = []
+    for broker in cluster.brokers.values():
+        with Connection(broker.bootstrap, login=cluster.login()) as admin:
+            found += [group.group_type for group in admin.ask("ListGroups").groups if group.group_id == "word-count"]
+    return found
+
+
 def run(arguments: argparse.Namespace, home: pathlib.Path) -> None:
-    lines = text()
-    expected = collections.Counter(word for line in lines for word in words(line))
-    print(f"{len(lines)} lines, {expected.total()} words, {len(expected)} different ones", flush=True)
-    with applications.brokers(arguments, home) as cluster:
-        topics = [NewTopic(name, PARTITIONS, 3) for name in ("lines", "counts")]
+    lines, is_streams_group = text(), arguments.streams_group or arguments.switch
+    print(f"{len(lines)} lines, {plain_count(lines).total()} words, {len(plain_count(lines))} different ones", flush=True)
+    settings = STREAMS_GROUP if is_streams_group else ()
+    with (single_node(home, KAFKA, [*settings, "group.streams.session.timeout.ms=20000"]) if arguments.switch
+          else applications.brokers(arguments, home, *settings)) as cluster:
+        topics = [NewTopic(name, PARTITIONS, len(cluster.brokers)) for name in ("lines", "counts")]
         admin = AdminClient({"bootstrap.servers": cluster.bootstrap, **cluster.login().librdkafka()})
         for created in admin.create_topics(topics).values():
             created.result()
         applications.give_rights(cluster, *RIGHTS)
-        instances = Instances(home, cluster)
+        instances = Instances(home, cluster, is_streams_group)
         try:
-            count(lines, expected, cluster, instances, arguments)
+            if arguments.switch:
+                count_in_turns(lines, cluster, instances)
+            else:
+                count(lines, cluster, instances, arguments)
+            wait_for("the group is listed", lambda: group_types(cluster) == ["streams" if is_streams_group else "classic"])
         finally:
             instances.close()
     print("streams: all words were counted exactly once")
 
 
-def count(lines: list[str], expected: collections.Counter[str], cluster: Cluster, instances: Instances,
-          arguments: argparse.Namespace) -> None:
+def count(lines: list[str], cluster: Cluster, instances: Instances, arguments: argparse.Namespace) -> None:
     chance, number = random.Random(arguments.seed), 0
     part = len(lines) // (KILLS + 1) + 1
     for first in range(0, len(lines), part):
@@ -131,13 +166,42 @@ def count(lines: list[str], expected: collections.Counter[str], cluster: Cluster
             instances.replace(number := 1 - number)
             if arguments.kill:
                 applications.kill_one(cluster, chance)
-    counts = read_counts(expected, cluster)
-    wrong = {word: (counts.get(word, 0), count) for word, count in expected.items() if counts.get(word) != count}
-    assert counts == expected, f"{len(wrong)} counts differ, as (found, expected): {dict(list(wrong.items())[:10])}"
+    check_counts(lines, cluster)
+
+
+def settled_members(cluster: Cluster) -> list[str] | None:
+    """Both members with their epochs and tasks, as Kafka's tool prints them, if the group is stable."""
+    with Connection(cluster.bootstrap) as admin:
+        if not any(group.group_id == "word-count" and group.group_state == "Stable" for group in admin.ask("ListGroups").groups):
+            return None
+    line = tool("org.apache.kafka.tools.streams.StreamsGroupCommand", "--bootstrap-server", cluster.bootstrap, "--describe",
+                "--group", "word-count", "--members", "--verbose")
+    printed = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True).stdout
+    members = sorted(row for row in printed.splitlines() if row.startswith("word-count"))
+    return members if len(members) == 2 and all("STANDBY" in row for row in members) else None
+
+
+def count_in_turns(lines: list[str], cluster: Cluster, instances: Instances) -> None:
+    """Each program continues the group of the other one, and then replaces one of its members."""
+    node, part = cluster.nodes[1], len(lines) // 3 + 1
+    for turn, program in enumerate((KAFKA, KLAMM, KAFKA)):
+        if turn:
+            before = wait_for("the group is stable", lambda: settled_members(cluster), PATIENCE)
+            node.stop()
+            node.program = program
+            node.start()
+        send(lines[turn * part:(turn + 1) * part], cluster, 1)
+        check_counts(lines[:(turn + 1) * part], cluster)
+        if turn:
+            after = settled_members(cluster)
+            assert after == before, f"{program.name} has changed the group from {before} to {after}"
+            print(f"{program.name} continues", *before, sep="\n", flush=True)
+            instances.replace(turn % 2)
+            wait_for("the member is replaced", lambda old=before: settled_members(cluster) not in (None, old), PATIENCE)
 
 
 if __name__ == "__main__":
     if not TEXTS.is_dir():
         print(f"no texts in {TEXTS}: this is not Debian", file=sys.stderr)
         sys.exit(77)
-    applications.main(__doc__, run)
+    applications.main(__doc__, run, streams_group="use group.protocol=streams", switch="Kafka and Klamm take turns")
