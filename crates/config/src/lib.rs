@@ -45,3 +45,4 @@ pub use settings::{
 };
 pub use settings::{DynamicLevel, SettingsFindings, check_client_metrics};
 pub use settings::{OffsetReset, QueueConfig, ShareCoordinatorSettings, ShareGroupConfig, ShareSettings};
+pub use settings::{StreamsGroupConfig, StreamsGroupSettings, TelemetryReceiver, TelemetrySettings};

@@ -36,6 +36,9 @@ mod shares;
 mod waiting;
 
 pub use broker::authorizer::{Authorizer, Operation, Resource, ResourceType};
+pub use broker::telemetry::{
+    ClientIdentity, ClientSeries, Push, Sample, Series, TelemetryCounts, TelemetryMetrics,
+};
 pub use host::clock::WallClock;
 pub use host::events::{LogEvent, MetadataEvent, Severity};
 pub use host::fault::{LoadFault, NodeFault, RegistrationFault, StartFault};

@@ -66,8 +66,8 @@ pub fn run(input: &[u8]) {
 fn written_and_read(record: &GroupRecord) {
     let is_written = match record {
         GroupRecord::GroupMetadata(..) | GroupRecord::OffsetCommit(..) => true,
-        GroupRecord::ForeignGroup { is_there, .. } | GroupRecord::ForeignPart { is_there, .. } => !is_there,
-        GroupRecord::ForeignMember { .. } | GroupRecord::Other { .. } | GroupRecord::Consumer(_) => false,
+        GroupRecord::Share(record) => record.is_tombstone(),
+        GroupRecord::Other { .. } | GroupRecord::Consumer(_) | GroupRecord::Streams(_) => false,
     };
     if is_written {
         let (key, value) = record.encode();

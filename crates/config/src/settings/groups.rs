@@ -1,7 +1,10 @@
 //! Settings of the group coordinator. Kafka: `GroupCoordinatorConfig`.
 
+use std::sync::Arc;
+
 use super::consumer_groups::ConsumerGroupSettings;
 use super::share_groups::ShareSettings;
+use super::streams_groups::StreamsGroupSettings;
 use super::values::Values;
 
 /// Limits of classic groups and of what groups commit; times in milliseconds.
@@ -23,6 +26,7 @@ pub struct GroupSettings {
     pub offsets_load_buffer_bytes: i32,
     /// Id of the codec of the batches in `__consumer_offsets`.
     pub offsets_topic_codec: i32,
+    pub streams: Arc<StreamsGroupSettings>,
     pub consumer: ConsumerGroupSettings,
     /// Whether `group.coordinator.rebalance.protocols` has `consumer`.
     pub has_consumer_protocol: bool,
@@ -45,6 +49,7 @@ impl GroupSettings {
             offsets_load_buffer_bytes: values.int("offsets.load.buffer.size"),
             offsets_topic_codec: values.int("offsets.topic.compression.codec"),
             share: ShareSettings::from_values(values),
+            streams: Arc::new(StreamsGroupSettings::from_values(values)),
             consumer: ConsumerGroupSettings::from_values(values),
             has_consumer_protocol: values
                 .list("group.coordinator.rebalance.protocols")

@@ -24,7 +24,9 @@ mod rules;
 pub mod security;
 mod share_groups;
 mod sockets;
+mod streams_groups;
 mod synonyms;
+mod telemetry;
 #[cfg(test)]
 mod tests;
 pub mod topic;
@@ -65,7 +67,9 @@ pub use quorum::QuorumSettings;
 pub use registry::RegistrySettings;
 pub use share_groups::{OffsetReset, QueueConfig, ShareCoordinatorSettings, ShareGroupConfig, ShareSettings};
 pub use sockets::{ConnectionSettings, ListenerLimits, SocketSettings};
+pub use streams_groups::{StreamsGroupConfig, StreamsGroupSettings};
 pub use synonyms::is_secret;
+pub use telemetry::{TelemetryReceiver, TelemetrySettings};
 pub use views::{
     ElectionSettings, FetchSettings, IdentitySettings, LifecycleSettings, LogSettings, MetadataSettings,
     ReplicationSettings, TopicSettings, TransactionSettings,

@@ -4,17 +4,20 @@ use std::sync::Arc;
 
 use klamm_base::ErrorCode;
 use klamm_config::{ConsumerGroupSettings, Properties, ShareGroupConfig, ShareSettings};
+use klamm_config::{StreamsGroupConfig, StreamsGroupSettings};
 use klamm_wire::ShareGroupHeartbeatResponse;
 use klamm_wire::offset_fetch::OffsetFetchResponseGroup;
 use klamm_wire::{
     ConsumerGroupHeartbeatResponse, DeleteGroupsResponse, HeartbeatResponse, JoinGroupResponse,
-    LeaveGroupResponse, OffsetCommitResponse, OffsetDeleteResponse, SyncGroupResponse,
+    LeaveGroupResponse, OffsetCommitResponse, OffsetDeleteResponse,
+    StreamsGroupTopologyDescriptionUpdateResponse, SyncGroupResponse,
 };
 
 use super::classic::After;
 use super::metadata::{GroupMetadata, NoMetadata};
 use super::shard::GroupShard;
 use super::share::partitions::StateWork;
+use super::streams::heartbeat::StreamsHeartbeat;
 use crate::shard::{CoordinatorResult, RequestId};
 
 /// What a decision about groups asks for.
@@ -59,6 +62,14 @@ pub struct GroupLimits {
     pub share: ShareSettings,
     pub consumer: ConsumerGroupSettings,
     pub metadata: Arc<dyn GroupMetadata>,
+    pub streams: Arc<StreamsGroupSettings>,
+}
+
+impl GroupLimits {
+    /// The settings in effect for a streams group.
+    pub fn streams_group(&self, group_id: &str) -> StreamsGroupConfig {
+        self.streams.of_group(self.metadata.group_properties(group_id))
+    }
 }
 
 impl Default for GroupLimits {
@@ -79,6 +90,7 @@ impl Default for GroupLimits {
             share: ShareSettings::default(),
             consumer: ConsumerGroupSettings::default(),
             metadata: Arc::new(NoMetadata),
+            streams: Arc::default(),
         }
     }
 }
@@ -98,6 +110,8 @@ pub enum GroupResponse {
     ConsumerHeartbeat(Box<ConsumerHeartbeat>),
     /// New topics of regular expressions are stored, or were refused.
     Matched,
+    StreamsHeartbeat(Box<StreamsHeartbeat>),
+    StreamsDescription(StreamsGroupTopologyDescriptionUpdateResponse),
 }
 
 /// Response about a share group. Only its error applies to requests other than heartbeats.
@@ -213,6 +227,13 @@ impl GroupResponse {
                 GroupResponse::ConsumerHeartbeat(Box::new(ConsumerHeartbeat { response, to_match }))
             }
             GroupResponse::Matched => GroupResponse::Matched,
+            GroupResponse::StreamsHeartbeat(_) => {
+                GroupResponse::StreamsHeartbeat(Box::new(StreamsHeartbeat::refused(error, None)))
+            }
+            GroupResponse::StreamsDescription(mut answer) => {
+                answer.error_code = error_code;
+                GroupResponse::StreamsDescription(answer)
+            }
         }
     }
 }

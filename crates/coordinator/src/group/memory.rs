@@ -18,8 +18,6 @@ const PENDING: usize = 400;
 const PROTOCOL: usize = 200;
 const LIST: usize = 100;
 const TOPIC: usize = 100;
-pub const FOREIGN_GROUP: usize = 300;
-pub const FOREIGN_MEMBER: usize = 100;
 /// An offset with the unused part of its list.
 pub const OFFSET: usize = 64;
 pub const METADATA: usize = 64;

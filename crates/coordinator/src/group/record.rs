@@ -10,6 +10,7 @@ use super::records::offsets::{
     LegacyOffsetCommitKey, LegacyOffsetCommitValue, OffsetCommitKey, OffsetCommitValue,
 };
 use super::share::record::ShareRecord;
+use super::streams::record::StreamsRecord;
 use crate::prefixed::{self, Written};
 
 /// The version in which Kafka 4.4 writes groups.
@@ -19,34 +20,11 @@ const OFFSET_COMMIT_VERSION: i16 = 4;
 /// The only version with an expiry time.
 const OFFSET_COMMIT_VERSION_WITH_EXPIRY: i16 = 1;
 
-/// Numbers of the record types but those of consumer groups (Kafka: `CoordinatorRecordType`).
+/// Numbers of the record types of offsets and classic groups (Kafka: `CoordinatorRecordType`).
 pub(super) mod record_type {
     pub const LEGACY_OFFSET_COMMIT: i16 = 0;
     pub const OFFSET_COMMIT: i16 = 1;
     pub const GROUP_METADATA: i16 = 2;
-    pub const SHARE_GROUP_MEMBER_METADATA: i16 = 10;
-    pub const SHARE_GROUP_METADATA: i16 = 11;
-    pub const STREAMS_GROUP_METADATA: i16 = 17;
-    pub const STREAMS_GROUP_MEMBER_METADATA: i16 = 19;
-    pub const STREAMS_GROUP_TARGET_ASSIGNMENT_METADATA: i16 = 20;
-    pub const STREAMS_GROUP_TOPOLOGY: i16 = 23;
-}
-
-/// Kinds of groups that are kept but not served. One without members may become a classic group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ForeignKind {
-    Share,
-    Streams,
-}
-
-impl ForeignKind {
-    /// The group's type in ListGroups.
-    pub fn name(self) -> &'static str {
-        match self {
-            ForeignKind::Share => "share",
-            ForeignKind::Streams => "streams",
-        }
-    }
 }
 
 /// One record. A value of `None` is a tombstone.
@@ -56,25 +34,7 @@ pub enum GroupRecord {
     OffsetCommit(OffsetCommitKey, Option<OffsetCommitValue>),
     Share(ShareRecord),
     Consumer(ConsumerRecord),
-    /// Creates a group of another kind, or deletes it.
-    ForeignGroup {
-        group_id: String,
-        kind: ForeignKind,
-        is_there: bool,
-    },
-    /// Another record about a group of another kind, for instance its target assignment.
-    ForeignPart {
-        group_id: String,
-        record_type: i16,
-        is_there: bool,
-    },
-    /// Adds a member to a group of another kind, or removes it.
-    ForeignMember {
-        group_id: String,
-        kind: ForeignKind,
-        member_id: String,
-        is_there: bool,
-    },
+    Streams(StreamsRecord),
     /// A record type that is ignored.
     Other {
         record_type: i16,
@@ -100,7 +60,7 @@ impl GroupRecord {
     /// Key and value in the format of the log.
     ///
     /// # Panics
-    /// For records that are only read: values about groups of other kinds.
+    /// For records that are only read: those of unknown types.
     pub fn encode(&self) -> (Bytes, Option<Bytes>) {
         self.written()
     }
@@ -132,16 +92,7 @@ impl GroupRecord {
             }
             GroupRecord::Share(record) => record.written(),
             GroupRecord::Consumer(record) => record.written(),
-            GroupRecord::ForeignGroup { group_id, kind, is_there: false } => {
-                let record_type = match kind {
-                    ForeignKind::Share => record_type::SHARE_GROUP_METADATA,
-                    ForeignKind::Streams => record_type::STREAMS_GROUP_METADATA,
-                };
-                (group_key(record_type, group_id), None)
-            }
-            GroupRecord::ForeignPart { group_id, record_type, is_there: false } => {
-                (group_key(*record_type, group_id), None)
-            }
+            GroupRecord::Streams(record) => record.written(),
             other => panic!("{other:?} is never written"),
         }
     }
@@ -155,7 +106,6 @@ impl GroupRecord {
         let record_type = key.i16().map_err(|_| RecordFault::NoType)?;
         let in_key = |error| RecordFault::Key { record_type, error };
         let in_value = |error| RecordFault::Value { record_type, error };
-        let is_there = value.is_some();
         Ok(match record_type {
             record_type::GROUP_METADATA => {
                 let key = GroupMetadataKey::decode(&mut key, 0).map_err(in_key)?;
@@ -175,9 +125,13 @@ impl GroupRecord {
                     value.map(prefixed::decode).transpose().map_err(in_value)?;
                 legacy(key, value)
             }
+            _ if StreamsRecord::has_type(record_type) => {
+                let record = StreamsRecord::decode(record_type, &mut key, value).map_err(in_key)?;
+                GroupRecord::Streams(record.map_err(in_value)?)
+            }
             _ => match ConsumerRecord::decode(record_type, &mut key, value).map_err(in_key)? {
                 Some(record) => GroupRecord::Consumer(record.map_err(in_value)?),
-                None => foreign(record_type, &mut key, is_there).map_err(in_key)?,
+                None => GroupRecord::Other { record_type },
             },
         })
     }
@@ -190,30 +144,4 @@ fn legacy(key: LegacyOffsetCommitKey, value: Option<LegacyOffsetCommitValue>) ->
         OffsetCommitValue { offset, metadata, commit_timestamp, ..OffsetCommitValue::default() }
     });
     GroupRecord::OffsetCommit(OffsetCommitKey { group, topic, partition }, value)
-}
-
-/// Key of a record about a whole group; all kinds of groups have the same format.
-fn group_key<W: Written>(record_type: i16, group_id: &str) -> W {
-    W::of(record_type, &GroupMetadataKey { group: group_id.to_owned() }, 0)
-}
-
-/// Decodes keys of other kinds of groups: the group id, followed by the member id in keys of members.
-fn foreign(record_type: i16, key: &mut Reader, is_there: bool) -> Result<GroupRecord, DecodeError> {
-    let (kind, is_member) = match record_type {
-        record_type::SHARE_GROUP_METADATA => (ForeignKind::Share, false),
-        record_type::SHARE_GROUP_MEMBER_METADATA => (ForeignKind::Share, true),
-        record_type::STREAMS_GROUP_METADATA => (ForeignKind::Streams, false),
-        record_type::STREAMS_GROUP_MEMBER_METADATA => (ForeignKind::Streams, true),
-        record_type::STREAMS_GROUP_TARGET_ASSIGNMENT_METADATA | record_type::STREAMS_GROUP_TOPOLOGY => {
-            let group_id = GroupMetadataKey::decode(key, 0)?.group;
-            return Ok(GroupRecord::ForeignPart { group_id, record_type, is_there });
-        }
-        _ => return Ok(GroupRecord::Other { record_type }),
-    };
-    if !is_member {
-        let group_id = GroupMetadataKey::decode(key, 0)?.group;
-        return Ok(GroupRecord::ForeignGroup { group_id, kind, is_there });
-    }
-    let super::records::ConsumerGroupMemberMetadataKey { group_id, member_id } = Message::decode(key, 0)?;
-    Ok(GroupRecord::ForeignMember { group_id, kind, member_id, is_there })
 }

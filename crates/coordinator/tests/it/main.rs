@@ -10,6 +10,8 @@ mod scale;
 mod scripts;
 mod share_partitions;
 mod shown;
+mod streams;
+mod streams_property;
 mod sweep;
 mod transaction_property;
 mod transactions;

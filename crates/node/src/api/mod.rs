@@ -15,6 +15,8 @@
 //! * [`controller`] – decided by the active controller: CreateTopics, UpdateFeatures, DescribeQuorum ...
 //! * [`group`] – answered by coordinators of groups: JoinGroup, OffsetCommit, ListGroups ...
 //! * [`share`] – share groups: ShareGroupHeartbeat, ShareFetch, WriteShareGroupState ...
+//! * [`streams`] – streams groups: StreamsGroupHeartbeat, StreamsGroupDescribe ...
+//! * [`telemetry`] – metrics of clients: GetTelemetrySubscriptions, PushTelemetry
 //! * [`transaction`] – answered by coordinators of transactions: InitProducerId
 
 pub(crate) mod auto_topic_creation;
@@ -32,7 +34,9 @@ pub mod partition;
 pub mod pipeline;
 pub mod security;
 pub mod share;
+pub mod streams;
 mod table;
+pub mod telemetry;
 mod token_requests;
 pub mod transaction;
 mod usage;

@@ -2,7 +2,10 @@
 
 use klamm_wire::ApiKey;
 
-use super::{Api, cluster, config, connection, controller, group, partition, security, share, transaction};
+use super::{
+    Api, cluster, config, connection, controller, group, partition, security, share, streams, telemetry,
+    transaction,
+};
 use crate::host::request::ListenerRole;
 
 /// All rows, by key. An API without a row is neither served nor advertised. An API that the controller's listener serves
@@ -77,6 +80,8 @@ pub static TABLE: &[&Api] = &[
     &group::consumer_group_heartbeat::API,
     &group::consumer_group_describe::API,
     &controller::controller_registration::API,
+    &telemetry::get_telemetry_subscriptions::API,
+    &telemetry::push_telemetry::API,
     &controller::assign_replicas_to_dirs::API,
     &config::list_config_resources::API,
     &cluster::describe_topic_partitions::API,
@@ -92,9 +97,12 @@ pub static TABLE: &[&Api] = &[
     &share::state::WRITE,
     &share::state::DELETE,
     &share::state::SUMMARIZE,
+    &streams::streams_group_heartbeat::API,
+    &streams::streams_group_describe::API,
     &share::describe_share_group_offsets::API,
     &share::alter_share_group_offsets::API,
     &share::delete_share_group_offsets::API,
+    &streams::streams_group_topology_description_update::API,
     &controller::unregister_controller::API,
 ];
 

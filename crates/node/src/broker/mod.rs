@@ -5,6 +5,7 @@
 //! * [`replicas`] – partitions, log directories, replication
 //! * [`coordinators`] – groups and transactions
 //! * [`end_offsets`] – of partitions that other brokers lead
+//! * [`telemetry`] – metrics that clients push
 //! * [`quotas`] – quotas of clients, and their usage
 //! * [`authorizer`] – rights of clients; [`standard_authorizer`] – decides them by ACLs; `denial_log` – its log
 
@@ -17,6 +18,7 @@ pub mod metadata_manager;
 pub mod quotas;
 pub mod replicas;
 pub mod standard_authorizer;
+pub mod telemetry;
 
 use std::sync::Arc;
 
@@ -28,6 +30,7 @@ pub use replicas::ReplicaManager;
 /// Each owner has its own short locks; ARCHITECTURE.md names the order in which two may be taken.
 pub struct Broker {
     pub common: Arc<Common>,
+    pub telemetry: telemetry::Telemetry,
     pub metadata: MetadataManager,
     pub replicas: Arc<ReplicaManager>,
     pub coordinators: Arc<Coordinators>,

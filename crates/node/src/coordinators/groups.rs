@@ -382,5 +382,6 @@ fn limits(settings: &Settings, memory_max: Memory, metadata: Arc<PublishedTopics
         share: groups.share.clone(),
         consumer: groups.consumer,
         metadata,
+        streams: groups.streams.clone(),
     }
 }

@@ -11,8 +11,10 @@ use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext, Session
 use super::Node;
 use super::metrics::{SessionMetrics, session_metrics};
 use crate::api::connection::accounts::ClusterAccounts;
+use crate::broker::Broker;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::broker::end_offsets::PartitionName;
+use crate::broker::telemetry::TelemetryMetrics;
 use crate::host::request::Connection;
 use crate::partitions::TopicCounts;
 use crate::waiting::schema_lookups::SchemaLookups;
@@ -50,6 +52,14 @@ impl<'a> Services<'a> {
     /// The high watermarks of those partitions that other brokers lead.
     pub async fn end_offsets(self, partitions: Vec<PartitionName>) -> SortedMap<PartitionName, i64> {
         self.0.broker.common.end_offsets(partitions).await
+    }
+
+    /// What clients have pushed; `None` if the broker wants no metrics and knows no client.
+    pub fn telemetry(self, now: Now) -> Option<TelemetryMetrics> {
+        let Broker { telemetry, common, .. } = &*self.0.broker;
+        let metrics = telemetry.clients.lock().metrics(now.mono);
+        (metrics.instances > 0 || telemetry.is_advertised(&common.settings().observing.telemetry))
+            .then_some(metrics)
     }
 
     pub fn fetch_sessions(self) -> SessionMetrics {

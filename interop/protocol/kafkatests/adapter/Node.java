@@ -236,6 +236,16 @@ final class Node {
         // Tests compare whole responses, including the heartbeat interval that Klamm shortens after a rebalance.
         properties.put("klamm.group.consumer.rebalance.heartbeat.interval.ms", "3600000");
         properties.put("klamm.group.share.rebalance.heartbeat.interval.ms", "3600000");
+        // Without a persister Kafka does not store share state. Klamm always does, so one broker must be enough.
+        if ("".equals(properties.getProperty("group.share.persister.class.name"))) {
+            properties.put("share.coordinator.state.topic.replication.factor", "1");
+            properties.put("share.coordinator.state.topic.min.isr", "1");
+            properties.put("share.coordinator.state.topic.num.partitions", "1");
+        }
+        // Klamm keeps descriptions of topologies itself. Tests expect that only with a plug-in.
+        if (!properties.containsKey("group.streams.topology.description.plugin.class")) {
+            properties.put("klamm.group.streams.max.description.bytes", "0");
+        }
         if (properties.getProperty("principal.builder.class", "").endsWith("BuilderReturningAuthorized")) {
             // These two plug-ins allow everything.
             properties.remove("principal.builder.class");

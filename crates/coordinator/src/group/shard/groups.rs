@@ -7,9 +7,7 @@ use klamm_base::{SortedMap, sorted};
 use crate::group::classic::ClassicGroup;
 use crate::group::classic::group::Changing;
 use crate::group::consumer::ConsumerGroup;
-use crate::group::foreign::ForeignGroup;
 use crate::group::kind::{Group, GroupKind};
-use crate::group::record::ForeignKind;
 use crate::group::share::ShareGroup;
 use crate::group::streams::StreamsGroup;
 
@@ -79,6 +77,14 @@ impl Groups {
         Some(changed)
     }
 
+    /// Changes a streams group, if there is one.
+    pub fn change_streams(&mut self, group_id: &str, change: impl FnOnce(&mut StreamsGroup)) {
+        let Some(Group::Streams(group)) = self.by_id.get_mut(group_id) else { return };
+        let before = group.held_bytes();
+        change(group);
+        self.bytes = self.bytes + group.held_bytes() - before;
+    }
+
     /// Adds a group, or replaces that with the same id.
     pub fn insert(&mut self, group_id: String, group: Group) {
         self.bytes += group.held_bytes();
@@ -106,39 +112,6 @@ impl Groups {
                 change(Changing::new(group, &mut self.bytes));
             }
         }
-    }
-
-    /// Adds a group of this kind. A group that has changed its kind has records of both.
-    pub fn found_foreign(&mut self, group_id: &str, kind: ForeignKind) {
-        let is_known = match self.by_id.get(group_id) {
-            Some(Group::Share(_)) => kind == ForeignKind::Share,
-            Some(Group::Streams(_)) => kind == ForeignKind::Streams,
-            _ => false,
-        };
-        if !is_known {
-            let new = ForeignGroup::new(group_id);
-            let new = match kind {
-                ForeignKind::Share => return,
-                ForeignKind::Streams => Group::Streams(Box::new(StreamsGroup(new))),
-            };
-            self.insert(group_id.to_owned(), new);
-        }
-    }
-
-    /// Changes a group of a kind that is not served; `None` if there is none.
-    pub fn change_foreign<T>(
-        &mut self,
-        group_id: &str,
-        change: impl FnOnce(&mut ForeignGroup) -> T,
-    ) -> Option<T> {
-        let group = match self.by_id.get_mut(group_id)? {
-            Group::Streams(group) => &mut group.0,
-            _ => return None,
-        };
-        let before = group.held_bytes();
-        let changed = change(group);
-        self.bytes = self.bytes + group.held_bytes() - before;
-        Some(changed)
     }
 
     /// Memory of all groups.

@@ -14,6 +14,7 @@ pub struct Counts {
     pub share_rebalances: AtomicU64,
     pub rebalances: AtomicU64,
     pub consumer_rebalances: AtomicU64,
+    pub streams_rebalances: AtomicU64,
     pub offset_commits: AtomicU64,
     pub offset_expirations: AtomicU64,
     pub offset_deletions: AtomicU64,
@@ -37,6 +38,8 @@ pub struct GroupMetrics {
     pub rebalances: u64,
     /// New epochs of consumer groups.
     pub consumer_rebalances: u64,
+    /// New epochs of streams groups.
+    pub streams_rebalances: u64,
     pub offset_commits: u64,
     pub offset_expirations: u64,
     pub offset_deletions: u64,
@@ -52,6 +55,7 @@ impl GroupMetrics {
         self.offsets += other.offsets;
         self.rebalances += other.rebalances;
         self.consumer_rebalances += other.consumer_rebalances;
+        self.streams_rebalances += other.streams_rebalances;
         self.offset_commits += other.offset_commits;
         self.offset_expirations += other.offset_expirations;
         self.offset_deletions += other.offset_deletions;
@@ -85,6 +89,7 @@ impl GroupShard {
             offsets: self.offsets.count() as u64,
             rebalances: read(&self.counts.rebalances),
             consumer_rebalances: read(&self.counts.consumer_rebalances),
+            streams_rebalances: read(&self.counts.streams_rebalances),
             offset_commits: read(&self.counts.offset_commits),
             offset_expirations: read(&self.counts.offset_expirations),
             offset_deletions: read(&self.counts.offset_deletions),
@@ -113,15 +118,21 @@ impl GroupShard {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::group::record::{ForeignKind, GroupRecord};
+    use crate::group::record::GroupRecord;
     use crate::group::records::offsets::{OffsetCommitKey, OffsetCommitValue};
+    use crate::group::share::record::{ShareRecord, ShareValue};
     use crate::shard::CoordinatorShard;
 
     #[test]
     fn groups_are_counted_by_type_and_state() {
         let mut shard = GroupShard::default();
-        let (group_id, kind) = ("s".to_owned(), ForeignKind::Share);
-        shard.replay(0, None, GroupRecord::ForeignGroup { group_id, kind, is_there: true }, 0);
+        let (group_id, value) = ("s".to_owned(), ShareValue::Group(Some(Default::default())));
+        shard.replay(
+            0,
+            None,
+            GroupRecord::Share(ShareRecord { group_id, member_id: String::new(), value }),
+            0,
+        );
         for (record, partition) in [(1, 3), (2, 4)] {
             let key = OffsetCommitKey { group: "g".to_owned(), topic: "t".to_owned(), partition };
             let value = OffsetCommitValue { offset: 7, ..OffsetCommitValue::default() };

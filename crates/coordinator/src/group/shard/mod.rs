@@ -4,6 +4,7 @@
 //! Requests are methods that return a [`GroupResult`]; time and the log come through [`CoordinatorShard`].
 //!
 //! - [`membership`]: join, sync, heartbeat, leave; [`consumer`]: consumer groups, [`classic_members`] in them
+//! - [`share`], [`streams`]: these kinds of groups
 //! - [`describe`]: groups as requests show them
 //! - [`commit`], [`fetch`]: offsets; [`removal`]: deletion on request; [`sweep`]: deletion of what has expired
 //! - [`groups`]: all groups with their size; [`memory_limit`]: whether there is memory for more
@@ -21,6 +22,7 @@ mod memory_limit;
 mod metrics;
 mod removal;
 mod share;
+mod streams;
 mod sweep;
 
 use core::convert::Infallible;
@@ -100,22 +102,8 @@ impl CoordinatorShard for GroupShard {
             }
             GroupRecord::Share(record) => self.replay_share(record),
             GroupRecord::Consumer(record) => self.replay_consumer(record),
-            GroupRecord::ForeignGroup { group_id, kind, is_there: true } => {
-                self.groups.found_foreign(&group_id, kind);
-            }
-            GroupRecord::ForeignGroup { group_id, is_there: false, .. } => {
-                if self.groups.change_foreign(&group_id, |_| ()).is_some() {
-                    self.groups.remove(&group_id);
-                }
-            }
-            GroupRecord::ForeignMember { group_id, kind, member_id, is_there: true } => {
-                self.groups.found_foreign(&group_id, kind);
-                self.groups.change_foreign(&group_id, |group| group.add_member(member_id));
-            }
-            GroupRecord::ForeignMember { group_id, member_id, is_there: false, .. } => {
-                self.groups.change_foreign(&group_id, |group| group.remove_member(&member_id));
-            }
-            GroupRecord::ForeignPart { .. } | GroupRecord::Other { .. } => {}
+            GroupRecord::Streams(record) => self.replay_streams(record),
+            GroupRecord::Other { .. } => {}
         }
     }
 
@@ -137,6 +125,7 @@ impl CoordinatorShard for GroupShard {
             DecisionContext { group, timers, limits, now, result: &mut result }.loaded()
         });
         self.begin_share_sessions(limits, now);
+        self.begin_streams_sessions(limits, now);
         self.begin_sessions(limits, now);
         self.count_awaited(result)
     }
@@ -150,6 +139,9 @@ impl CoordinatorShard for GroupShard {
         if let Some(result) = self.share_timer(&key, limits) {
             return Some(result);
         }
+        if let Some(result) = self.streams_timer(&key, limits, now) {
+            return Some(result);
+        }
         if let TimerKey::Session { group_id, member_id } | TimerKey::Step { group_id, member_id } = &key {
             return Some(self.member_timed_out(group_id, member_id, limits, now));
         }
@@ -161,7 +153,7 @@ impl CoordinatorShard for GroupShard {
                 TimerKey::Heartbeat { member_id, .. } => context.session_expired(member_id),
                 TimerKey::Join { .. } => context.join_timed_out(),
                 TimerKey::Sync { .. } => context.sync_timed_out(),
-                TimerKey::Session { .. } | TimerKey::Step { .. } => {}
+                TimerKey::Session { .. } | TimerKey::Step { .. } | TimerKey::Delay { .. } => {}
             }
         }
         Some(self.count_awaited(result))

@@ -132,7 +132,11 @@ impl Heartbeat<'_> {
         sort(&mut subscribed_topic_names);
         subscribed_topic_names.dedup();
         stored::ShareGroupMemberMetadataValue {
-            rack_id: self.request.rack_id.clone().or_else(|| before.metadata.rack_id.clone()),
+            rack_id: self
+                .request
+                .rack_id
+                .clone()
+                .or_else(|| before.metadata.rack_id.clone().filter(|rack| !rack.is_empty())),
             client_id: self.client_id.to_owned(),
             client_host: self.client_host.to_owned(),
             subscribed_topic_names,

@@ -2,7 +2,6 @@
 
 use klamm_config::Settings;
 use klamm_config::settings::security::warnings::refused_stored;
-use klamm_coordinator::group::record::ForeignKind;
 use klamm_coordinator::group::shard::memory_max;
 use klamm_log::disk::Disk;
 use klamm_metadata::{MetadataImage, not_applied};
@@ -145,17 +144,6 @@ fn examine_groups(
 }
 
 fn report_groups(settings: &Settings, found: &GroupsFound, report: &mut Report) {
-    for kind in [ForeignKind::Share, ForeignKind::Streams] {
-        let count = found.of_type(kind.name());
-        if count > 0 {
-            let what = format!("members of {} groups cannot join (stored groups: {count})", kind.name());
-            let advice = match kind {
-                ForeignKind::Share => "use consumer groups for these applications",
-                ForeignKind::Streams => "set group.protocol=classic in these Streams applications",
-            };
-            report.add(Section::Data, &what, Some(advice));
-        }
-    }
     let max = memory_max(settings.limits.group_memory).kept;
     if found.bytes > max {
         let (count, offsets, bytes) = (found.count(), found.metrics.offsets, found.bytes);
@@ -201,8 +189,6 @@ mod tests {
         assert!(code == 3 && text.contains("640000 committed offsets of 9 groups"), "{text}");
         assert!(text.contains("set klamm.group.memory.max.bytes=3000002"), "{text}");
         let (_, text) = reported(&[("classic", 9), ("share", 1), ("streams", 2)], 0);
-        for expected in ["members of share groups", "members of streams groups", "set klamm.max.groups=24"] {
-            assert!(text.contains(expected), "no {expected} in {text}");
-        }
+        assert!(text.contains("set klamm.max.groups=24") && !text.contains("cannot join"), "{text}");
     }
 }

@@ -27,12 +27,6 @@ impl GroupsFound {
     pub fn count(&self) -> u64 {
         self.metrics.groups.values().sum()
     }
-
-    /// Number of groups of one type, as named in ListGroups.
-    pub fn of_type(&self, name: &str) -> u64 {
-        let of_type = self.metrics.groups.iter().filter(|((group_type, _), _)| *group_type == name);
-        of_type.map(|(_, count)| count).sum()
-    }
 }
 
 /// Reads the partitions one after the other, so that only one is in memory.
@@ -107,7 +101,7 @@ mod tests {
     use super::*;
 
     /// The record that creates a share group or a streams group, as Kafka writes it: type 11 or 17, and the name.
-    fn foreign_key(record_type: u8, group_id: &str) -> Vec<u8> {
+    fn group_key(record_type: u8, group_id: &str) -> Vec<u8> {
         [&[0, record_type, 0, group_id.len() as u8], group_id.as_bytes()].concat()
     }
 
@@ -130,11 +124,12 @@ mod tests {
             (key.to_vec(), value.map(|value| value.to_vec()))
         };
         write(0, &[offset(0), offset(1), offset(1)]);
-        write(7, &[(foreign_key(11, "s"), Some(vec![0, 0])), (foreign_key(17, "x"), Some(vec![0, 0]))]);
+        write(7, &[(group_key(11, "s"), Some(vec![0; 15])), (group_key(17, "x"), Some(vec![0; 15]))]);
         disk.create_dir(Path::new("/data/orders-0")).expect("created");
         let found = read(&disk, &["/data".into()], 0).expect("readable");
         assert_eq!((found.count(), found.metrics.offsets), (3, 2));
-        assert_eq!((found.of_type("share"), found.of_type("streams"), found.of_type("classic")), (1, 1, 1));
+        let types: Vec<_> = found.metrics.groups.keys().map(|(group_type, _)| *group_type).collect();
+        assert_eq!(types, ["classic", "share", "streams"]);
         assert!(found.bytes > 1_000, "{}", found.bytes);
     }
 }
