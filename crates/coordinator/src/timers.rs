@@ -30,10 +30,6 @@ impl<K: Ord + Clone> Timers<K> {
         }
     }
 
-    pub fn contains(&self, key: &K) -> bool {
-        self.by_key.contains_key(key)
-    }
-
     pub fn cancel(&mut self, key: &K) {
         if let Some(due) = self.by_key.remove(key) {
             self.by_time.remove(&(due, key.clone()));

@@ -74,6 +74,15 @@ impl Traffic {
 }
 
 impl Channel {
+    /// Whether the requests go to the listener for brokers. The others go to that of a controller.
+    pub fn is_to_broker(self) -> bool {
+        use Channel as C;
+        !matches!(
+            self,
+            C::Metadata | C::Lifecycle | C::Quorum | C::Forwarding | C::ProducerIds | C::IsrChanges
+        )
+    }
+
     pub fn traffic(self) -> Traffic {
         match self {
             Channel::Replication(_) => Traffic::Replication,

@@ -391,6 +391,71 @@ fn groups(node: &mut Guarded) {
     assert_eq!(node.ask(5, &request, &denied).error_code, TRANSACTIONAL_ID);
 }
 
+fn share_groups(node: &mut Guarded) {
+    use Operation::{Delete, Describe, Read};
+    use ResourceType::{Group, Topic};
+    let (group_id, name) = (|| "shared".to_owned(), || "t".to_owned());
+    let topic_id = node.sim.node().image().topics.by_name("t").expect("exists").id;
+    let join = ShareGroupHeartbeatRequest {
+        group_id: group_id(),
+        member_id: name(),
+        subscribed_topic_names: Some(vec![name()]),
+        ..Default::default()
+    };
+    assert_eq!(node.ask(1, &join, &[(Read, Group)]).error_code, GROUP);
+    assert_eq!(node.ask(1, &join, &[(Describe, Topic)]).error_code, TOPIC);
+    for _ in 0..3 {
+        assert_eq!(node.ask(1, &join, &[]).error_code, 0);
+        node.sim.advance(100);
+    }
+    let describe = ShareGroupDescribeRequest { group_ids: vec![group_id()], ..Default::default() };
+    assert_eq!(node.ask(1, &describe, &[(Describe, Group)]).groups[0].error_code, GROUP);
+    assert_eq!(node.ask(1, &describe, &[(Describe, Topic)]).groups[0].error_code, TOPIC);
+
+    let topics = vec![share_fetch::FetchTopic { topic_id, partitions: vec![Default::default()] }];
+    let fetch = ShareFetchRequest {
+        group_id: Some(group_id()),
+        member_id: Some(name()),
+        max_records: 1,
+        topics,
+        ..Default::default()
+    };
+    assert_eq!(node.ask(2, &fetch, &[(Read, Group)]).error_code, GROUP);
+    assert_eq!(node.ask(2, &fetch, &[(Read, Topic)]).responses[0].partitions[0].error_code, TOPIC);
+    let topics = vec![share_acknowledge::AcknowledgeTopic { topic_id, partitions: vec![Default::default()] }];
+    let (member_id, share_session_epoch) = (Some(name()), 1);
+    let acknowledge = ShareAcknowledgeRequest {
+        group_id: Some(group_id()),
+        member_id,
+        share_session_epoch,
+        topics,
+        ..Default::default()
+    };
+    assert_eq!(node.ask(2, &acknowledge, &[(Read, Group)]).error_code, GROUP);
+    assert_eq!(node.ask(2, &acknowledge, &[(Read, Topic)]).responses[0].partitions[0].error_code, TOPIC);
+
+    let groups = vec![describe_share_group_offsets::DescribeShareGroupOffsetsRequestGroup {
+        group_id: group_id(),
+        topics: None,
+    }];
+    let offsets = DescribeShareGroupOffsetsRequest { groups, klamm_counts: 0 };
+    assert_eq!(node.ask(1, &offsets, &[(Describe, Group)]).groups[0].error_code, GROUP);
+    assert_eq!(node.ask(1, &offsets, &[]).groups[0].topics.len(), 1);
+    assert_eq!(node.ask(1, &offsets, &[(Describe, Topic)]).groups[0].topics.len(), 0);
+    node.ask(1, &ShareGroupHeartbeatRequest { member_epoch: -1, ..join }, &[]);
+    let topic = alter_share_group_offsets::AlterShareGroupOffsetsRequestTopic {
+        topic_name: name(),
+        partitions: vec![Default::default()],
+    };
+    let alter = AlterShareGroupOffsetsRequest { group_id: group_id(), topics: vec![topic] };
+    assert_eq!(node.ask(0, &alter, &[(Read, Group)]).error_code, GROUP);
+    assert_eq!(node.ask(0, &alter, &[(Read, Topic)]).responses[0].partitions[0].error_code, TOPIC);
+    let topics = vec![delete_share_group_offsets::DeleteShareGroupOffsetsRequestTopic { topic_name: name() }];
+    let delete = DeleteShareGroupOffsetsRequest { group_id: group_id(), topics };
+    assert_eq!(node.ask(0, &delete, &[(Delete, Group)]).error_code, GROUP);
+    assert_eq!(node.ask(0, &delete, &[(Read, Topic)]).responses[0].error_code, TOPIC);
+}
+
 fn streams_groups(node: &mut Guarded) {
     use crate::streams_groups::{changelog, join, status};
     use Operation::{Create, Describe, Read};
@@ -569,6 +634,7 @@ fn every_api_asks_for_the_rights_in_its_row() {
     metadata(&mut node);
     groups(&mut node);
     streams_groups(&mut node);
+    share_groups(&mut node);
     transactions(&mut node);
     tokens(&mut node);
     for api in TABLE {

@@ -47,6 +47,15 @@ fn empty<Request: Message + Default, Response: Message>(
     client.try_call::<Request, Response>(sim, key, version, &Request::default()).map(drop)
 }
 
+fn default<Q: klamm_wire::Request + Default>(
+    sim: &mut SimNode,
+    client: &mut Client,
+    key: ApiKey,
+    version: i16,
+) -> Result<(), CloseReason> {
+    empty::<Q, Q::Response>(sim, client, key, version)
+}
+
 /// One line for each API.
 fn request_of(key: ApiKey) -> Ask {
     match key {
@@ -231,6 +240,18 @@ fn request_about_security(key: ApiKey) -> Ask {
         ApiKey::AlterUserScramCredentials => {
             empty::<klamm_wire::AlterUserScramCredentialsRequest, klamm_wire::AlterUserScramCredentialsResponse>
         }
+        ApiKey::ShareGroupHeartbeat => default::<klamm_wire::ShareGroupHeartbeatRequest>,
+        ApiKey::ShareGroupDescribe => default::<klamm_wire::ShareGroupDescribeRequest>,
+        ApiKey::ShareFetch => default::<klamm_wire::ShareFetchRequest>,
+        ApiKey::ShareAcknowledge => default::<klamm_wire::ShareAcknowledgeRequest>,
+        ApiKey::InitializeShareGroupState => default::<klamm_wire::InitializeShareGroupStateRequest>,
+        ApiKey::ReadShareGroupState => default::<klamm_wire::ReadShareGroupStateRequest>,
+        ApiKey::WriteShareGroupState => default::<klamm_wire::WriteShareGroupStateRequest>,
+        ApiKey::DeleteShareGroupState => default::<klamm_wire::DeleteShareGroupStateRequest>,
+        ApiKey::ReadShareGroupStateSummary => default::<klamm_wire::ReadShareGroupStateSummaryRequest>,
+        ApiKey::DescribeShareGroupOffsets => default::<klamm_wire::DescribeShareGroupOffsetsRequest>,
+        ApiKey::AlterShareGroupOffsets => default::<klamm_wire::AlterShareGroupOffsetsRequest>,
+        ApiKey::DeleteShareGroupOffsets => default::<klamm_wire::DeleteShareGroupOffsetsRequest>,
         ApiKey::StreamsGroupHeartbeat => {
             empty::<klamm_wire::StreamsGroupHeartbeatRequest, klamm_wire::StreamsGroupHeartbeatResponse>
         }

@@ -36,6 +36,7 @@ mod scheduling;
 mod schema_ids;
 mod scrubbing;
 mod sessions;
+mod shares;
 mod streams_groups;
 mod telemetry;
 mod topics;

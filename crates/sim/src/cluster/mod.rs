@@ -33,6 +33,8 @@ mod outcome;
 mod probes;
 mod promises;
 #[cfg(test)]
+mod queues;
+#[cfg(test)]
 mod quorum_scripts;
 mod replicas;
 mod replicated;
@@ -395,10 +397,8 @@ impl Cluster {
 
     /// Sends a request of one node to another.
     fn send(&mut self, from: i32, outgoing: Outgoing) {
-        let role = match outgoing.channel {
-            Channel::Replication(_) | Channel::CatchUp(_) | Channel::Metrics => ListenerRole::Broker,
-            _ => ListenerRole::Controller,
-        };
+        let role =
+            if outgoing.channel.is_to_broker() { ListenerRole::Broker } else { ListenerRole::Controller };
         let version = klamm_node::api::find(outgoing.key, role).map(|api| *api.versions.end());
         let version = version.unwrap_or_else(|| panic!("{} is not served", outgoing.key));
         let Outgoing { channel, key, timeout_ms, .. } = outgoing;
@@ -464,7 +464,7 @@ impl Cluster {
                 self.look_after(id);
             }
             #[cfg(test)]
-            Caller::Script(script) => drop(script.send(response)),
+            Caller::Script(script) | Caller::Worker(_, script) => drop(script.send(response)),
             Caller::Stream(id, ask) => self.answer_stream(id, ask, response),
             Caller::Administrator => self.answer_administrator(response),
             Caller::Client(id) => {

@@ -47,6 +47,9 @@ pub enum Caller {
     /// A script, which takes the response from this channel.
     #[cfg(test)]
     Script(std::sync::mpsc::Sender<PeerResponse>),
+    /// The same with connections of its own.
+    #[cfg(test)]
+    Worker(usize, std::sync::mpsc::Sender<PeerResponse>),
 }
 
 impl Caller {
@@ -58,6 +61,8 @@ impl Caller {
             Caller::Administrator => End::Administrator,
             #[cfg(test)]
             Caller::Script(_) => End::Client(usize::MAX),
+            #[cfg(test)]
+            Caller::Worker(id, _) => End::Client(usize::MAX - 1 - id),
         }
     }
 }

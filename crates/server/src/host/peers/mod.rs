@@ -43,19 +43,7 @@ pub struct Caller {
 
 impl Caller {
     fn route(&self, to: &Peer, channel: Channel) -> Route {
-        use Channel as C;
-        let security = match channel {
-            C::Transactions
-            | C::Markers
-            | C::ShareState
-            | C::DeadLetters
-            | C::Metrics
-            | C::Replication(_)
-            | C::CatchUp(_) => &self.to_brokers,
-            C::Metadata | C::Lifecycle | C::Quorum | C::Forwarding | C::ProducerIds | C::IsrChanges => {
-                &self.to_controllers
-            }
-        };
+        let security = if channel.is_to_broker() { &self.to_brokers } else { &self.to_controllers };
         let options = ConnectionOptions { client_id: self.client_id.clone(), ..Default::default() };
         Route { address: Address::new(&*to.host, to.port), options, security: security.clone() }
     }
