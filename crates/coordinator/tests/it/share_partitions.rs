@@ -156,6 +156,11 @@ impl World {
                 }
             });
         self.partition.add_scanned(&request, &scanned.collect::<Vec<_>>(), (end, 0), self.now);
+        // A back-off begins again when its record is read.
+        let latest_ms = self.now.wall_ms + (BACKOFF_MS << (LIMIT - 1));
+        self.log[request.offset as usize..end as usize]
+            .iter_mut()
+            .for_each(|record| record.backoff.1 = latest_ms);
         true
     }
 

@@ -406,7 +406,7 @@ fn share_groups(node: &mut Guarded) {
     assert_eq!(node.ask(1, &join, &[(Describe, Topic)]).error_code, TOPIC);
     for _ in 0..3 {
         assert_eq!(node.ask(1, &join, &[]).error_code, 0);
-        node.sim.advance(100);
+        crate::shares::pass(&mut node.sim, 100);
     }
     let describe = ShareGroupDescribeRequest { group_ids: vec![group_id()], ..Default::default() };
     assert_eq!(node.ask(1, &describe, &[(Describe, Group)]).groups[0].error_code, GROUP);

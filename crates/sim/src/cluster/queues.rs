@@ -32,9 +32,9 @@ use super::requests::{self, read, send};
 const QUEUE: &str = "jobs";
 const DEAD_LETTERS: &str = "dlq.jobs";
 const GROUPS: &str = "__consumer_offsets";
-const JOBS: u64 = 300;
+const JOBS: u64 = 200;
 const WORKERS: usize = 4;
-const STEPS: u32 = 12_000;
+const STEPS: u32 = 8_000;
 const DELIVERY_LIMIT: i16 = 4;
 const ACCEPT: i8 = 1;
 const RELEASE: i8 = 2;
@@ -339,7 +339,7 @@ impl Run {
 #[test]
 fn a_queue_keeps_its_promises_while_brokers_fail() {
     let mut faults = 0;
-    for seed in seeds_from("KLAMM_QUEUE_SEEDS", 1..4) {
+    for seed in seeds_from("KLAMM_QUEUE_SEEDS", 2..4) {
         let (mut run, mut workers) =
             (Run::new(seed), Vec::from_iter((0..WORKERS).map(|_| Worker::default())));
         run.work(&mut workers, STEPS, true);

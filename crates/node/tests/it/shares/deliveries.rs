@@ -7,7 +7,7 @@ use klamm_sim::requests::fetch;
 use klamm_wire::write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic};
 use klamm_wire::*;
 
-use super::{ACCEPT, REJECT, RELEASE, RENEW, Shares, acquired, sent, wait};
+use super::{ACCEPT, REJECT, RELEASE, RENEW, Shares, acquired, pass, sent, wait};
 use crate::quotas::set_quota;
 
 #[test]
@@ -55,9 +55,9 @@ fn locks_end_by_time_unless_they_are_renewed_and_with_the_connection() {
     let (mut a, mut b) = (shares.consumer("a"), shares.consumer("b"));
     assert_eq!(shares.fetch(&mut a), [(0, 1, 1)]);
     let waiting = shares.send_fetch(&mut b, |request| request.max_wait_ms = 60_000);
-    shares.sim.advance(20_000);
+    pass(&mut shares.sim, 20_000);
     assert_eq!(shares.acknowledge(&mut a, &[(1, 1, RENEW)]), ErrorCode::None);
-    shares.sim.advance(9_900);
+    pass(&mut shares.sim, 9_900);
     assert!(shares.sim.is_waiting(waiting.task));
     assert_eq!(acquired(&wait::<ShareFetchRequest>(&mut shares.sim, &b.client, waiting)), [(0, 0, 2)]);
     assert_eq!(shares.acknowledge(&mut a, &[(0, 0, ACCEPT)]), ErrorCode::InvalidRecordState);
@@ -116,7 +116,7 @@ fn deleted_records_are_skipped() {
         let mut a = shares.consumer("a");
         shares.fetch_with(&mut a, |request| request.max_records = 1);
         delete_records(&mut shares.sim, &mut shares.admin, "t", 0, 3);
-        shares.sim.advance(1_000);
+        pass(&mut shares.sim, 1_000);
         assert_eq!(shares.fetch(&mut a), [(3, 5, 1)]);
         assert_eq!(shares.offsets().map(|it| it.counts[0].expired), Some(3 * configs.len() as i64));
     }
@@ -172,13 +172,13 @@ fn records_that_a_quota_holds_back_are_neither_locked_nor_counted() {
     assert_eq!(acquired(&shares.fetch_with(&mut a, |request| request.max_records = 1)), [(0, 79, 1)]);
     let response = shares.fetch_with(&mut a, |_| ());
     assert!(response.throttle_time_ms > 0 && acquired(&response).is_empty(), "{response:?}");
-    shares.sim.advance(15_000);
+    pass(&mut shares.sim, 15_000);
     assert_eq!(shares.fetch(&mut a), [(80, 159, 1)]);
 }
 
 /// Value, offset and message of each dead letter.
 fn dead_letters(shares: &mut Shares) -> Vec<[String; 3]> {
-    shares.sim.advance(1_000);
+    pass(&mut shares.sim, 1_000);
     let response = shares.call(12, &fetch("dlq.t", &[(0, 0)]));
     let klamm_base::codec::Records::Bytes(bytes) = &response.responses[0].partitions[0].records else {
         return Vec::new();
@@ -260,7 +260,7 @@ fn the_state_topic_is_pruned_and_keeps_the_state() {
         assert_eq!(shares.acknowledge(&mut a, &[(offset, offset, ACCEPT)]), ErrorCode::None)
     });
     shares.disconnect(a);
-    shares.sim.advance(601_000);
+    pass(&mut shares.sim, 601_000);
     let response = shares.call(12, &fetch("__share_group_state", &[(0, 0)]));
     assert_eq!(response.responses[0].partitions[0].error_code, ErrorCode::OffsetOutOfRange.code());
     shares.restart();

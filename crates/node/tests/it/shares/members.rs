@@ -6,7 +6,7 @@ use klamm_wire::create_partitions::CreatePartitionsTopic;
 use klamm_wire::delete_share_group_offsets::DeleteShareGroupOffsetsRequestTopic;
 use klamm_wire::*;
 
-use super::{ACCEPT, Shares};
+use super::{ACCEPT, Shares, pass};
 
 fn beat(shares: &mut Shares, member_id: &str, member_epoch: i32) -> ShareGroupHeartbeatResponse {
     let subscribed_topic_names = (member_epoch >= 0).then(|| vec!["t".to_owned()]);
@@ -33,7 +33,7 @@ fn settle(shares: &mut Shares, member_id: &str, mut epoch: i32) -> (i32, Vec<i32
             let topics = response.assignment.expect("asked for").topic_partitions;
             return (epoch, topics.into_iter().flat_map(|topic| topic.partitions).collect());
         }
-        shares.sim.advance(response.heartbeat_interval_ms.into());
+        pass(&mut shares.sim, response.heartbeat_interval_ms.into());
     }
 }
 
@@ -63,9 +63,9 @@ fn members_get_partitions_at_once_and_keep_them_over_a_restart() {
     shares.restart();
     assert_eq!(beat(&mut shares, "b", other + 1).error_code, ErrorCode::FencedMemberEpoch.code());
     assert_eq!(beat(&mut shares, "c", other).error_code, ErrorCode::UnknownMemberId.code());
-    shares.sim.advance(30_000);
+    pass(&mut shares.sim, 30_000);
     assert_eq!(settle(&mut shares, "b", other), (other, vec![0]));
-    shares.sim.advance(30_000);
+    pass(&mut shares.sim, 30_000);
     assert_eq!(members(&mut shares), 1, "the session of the other member has ended");
 }
 
@@ -86,7 +86,7 @@ fn the_latest_offset_is_stored_before_the_first_acknowledgement() {
 fn a_group_may_begin_at_a_time() {
     let mut shares = Shares::new(&[], &[]);
     shares.produce(3);
-    shares.sim.advance(60_000);
+    pass(&mut shares.sim, 60_000);
     shares.produce(2);
     assert_eq!(shares.configure(&[("share.auto.offset.reset", "by_duration:PT30S")]), 0);
     settle(&mut shares, "a", 0);
@@ -148,7 +148,7 @@ fn only_empty_groups_are_reset_and_deleted() {
 fn a_group_forgets_a_deleted_topic() {
     let mut shares = Shares::with_group(&[]);
     delete_topic(&mut shares.sim, &mut shares.admin, "t");
-    shares.sim.advance(10);
+    pass(&mut shares.sim, 10);
     assert_eq!((shares.offsets(), delete_group(&mut shares)), (None, ErrorCode::None));
 }
 
@@ -156,6 +156,6 @@ fn a_group_forgets_a_deleted_topic() {
 fn the_log_names_the_setting_if_the_state_topic_cannot_be_created() {
     let mut shares = Shares::new(&[("share.coordinator.state.topic.replication.factor", "3")], &[]);
     assert_eq!(beat(&mut shares, "a", 0).error_code, 0);
-    shares.sim.advance(100);
+    pass(&mut shares.sim, 100);
     assert!(shares.log().contains("share.coordinator.state.topic.replication.factor"));
 }

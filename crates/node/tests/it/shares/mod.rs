@@ -135,7 +135,7 @@ impl Shares {
         };
         change(&mut request);
         let pending = consumer.client.send(&mut self.sim, ApiKey::ShareFetch, 2, &request);
-        self.sim.run();
+        pass(&mut self.sim, 0);
         pending
     }
 
@@ -179,7 +179,7 @@ impl Shares {
 
     pub fn disconnect(&mut self, consumer: Consumer) {
         assert!(Failover(self.sim.node()).connection_closed(&consumer.connection, self.sim.now));
-        self.sim.advance(1);
+        pass(&mut self.sim, 1);
     }
 
     pub fn restart(&mut self) {
@@ -219,14 +219,30 @@ pub fn batch_of(options: BatchOptions, jobs: &[Job<'_>], now_ms: i64) -> Bytes {
     builder.build(&mut Scratch::default())
 }
 
+/// Lets time pass, with all background work.
+pub fn pass(sim: &mut SimNode, ms: i64) {
+    let end = sim.now.mono.plus_ms(ms);
+    loop {
+        for _ in 0..4 {
+            sim.run();
+            sim.background();
+            sim.advance(0);
+        }
+        if sim.now.mono >= end {
+            return;
+        }
+        sim.advance(sim.node().next_deadline().min(end).ms_since(sim.now.mono).max(1));
+    }
+}
+
 /// Lets time pass until the response is there.
 pub fn wait<Q: Request>(sim: &mut SimNode, client: &Client, pending: Pending) -> Q::Response {
     for _ in 0..6_000 {
-        sim.run();
+        pass(sim, 0);
         if let Some(response) = client.receive(sim, pending) {
             return response.expect("the connection stays open");
         }
-        sim.advance(5);
+        pass(sim, 5);
     }
     panic!("{} has no response", Q::KEY);
 }

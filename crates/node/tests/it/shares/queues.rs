@@ -5,7 +5,7 @@ use klamm_records::{BatchOptions, Compression, CompressionType};
 use klamm_wire::ShareFetchRequest;
 use klamm_wire::share_fetch::AcknowledgementBatch;
 
-use super::{ACCEPT, Consumer, Job, RELEASE, Ranges, Shares, acquired, sent, wait};
+use super::{ACCEPT, Consumer, Job, RELEASE, Ranges, Shares, acquired, pass, sent, wait};
 
 /// The next records, and how long the fetch has waited for them.
 fn next(shares: &mut Shares, consumer: &mut Consumer) -> (Ranges, i64) {
@@ -72,7 +72,7 @@ fn a_back_off_continues_while_the_group_has_no_consumer_but_not_after_a_reset() 
     next(&mut shares, &mut a);
     shares.acknowledge(&mut a, &[(0, 0, RELEASE)]);
     shares.disconnect(a);
-    shares.sim.advance(121_000);
+    pass(&mut shares.sim, 121_000);
     let mut a = shares.consumer("a");
     assert_eq!(shares.fetch(&mut a), [(0, 0, 2)]);
     shares.acknowledge(&mut a, &[(0, 0, RELEASE)]);
@@ -151,7 +151,7 @@ fn records_that_compaction_has_removed_are_skipped() {
         }
         let mut a = shares.consumer("a");
         shares.fetch_with(&mut a, |request| request.max_records = configs.len() as i32);
-        shares.sim.advance(600_000);
+        pass(&mut shares.sim, 600_000);
         for offset in 1..4 {
             assert_eq!(shares.fetch(&mut a), [(offset, offset, 1)], "each segment has one record");
             shares.acknowledge(&mut a, &[(offset, offset, ACCEPT)]);
