@@ -42,10 +42,10 @@ impl Service for NodeService {
         Box::pin(meter.measure(begun, clock, Box::pin(answering)))
     }
 
-    /// Produce requests append in the order in which they begin and then wait, so several in flight share one write
+    /// These requests append in the order in which they begin and then wait, so several in flight share one write
     /// and one sync. Any other request may depend on the effects of earlier ones.
     fn overlaps(&self, kind: RequestKind) -> bool {
-        kind.api_key == ApiKey::Produce.key()
+        kind.api_key == ApiKey::Produce.key() || kind.api_key == ApiKey::WriteShareGroupState.key()
     }
 
     fn end_of_turn(&self) {

@@ -63,7 +63,7 @@ pub(super) const ROWS: &[Definition] = &[
         .doc("Maximum size of a write buffer that the group coordinator keeps for reuse."),
     list("group.coordinator.rebalance.protocols", "classic,consumer,streams")
         .some_of(&["consumer", "classic", "share", "streams"])
-        .partly("share groups are not supported", "Group protocols that are enabled."),
+        .works("Group protocols that are enabled. Share groups depend on the feature `share.version` instead."),
     int("group.coordinator.threads", 4).at_least(1).doc("Number of threads of the group coordinator."),
     int("group.initial.rebalance.delay.ms", 3000)
         .works("Time that a new classic group waits for more members before its first assignment."),

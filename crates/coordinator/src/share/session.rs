@@ -131,10 +131,10 @@ impl ShareSessions {
         partitions.into_keys().collect()
     }
 
-    /// The sessions that a connection has opened.
-    pub fn of_connection(&self, connection: u64) -> Vec<SessionKey> {
+    /// The sessions that a connection has opened, with their ids.
+    pub fn of_connection(&self, connection: u64) -> Vec<(SessionKey, u64)> {
         let own = self.by_key.iter().filter(|(_, session)| session.connection == connection);
-        own.map(|(key, _)| key.clone()).collect()
+        own.map(|(key, session)| (key.clone(), session.id)).collect()
     }
 
     pub fn has_group(&self, group_id: &Arc<str>) -> bool {

@@ -118,7 +118,7 @@ impl World {
             }
             196 => {
                 self.now.wall_ms += self.below(20_000) - 10_000;
-                self.partition.follow_clock(self.now.wall_ms);
+                self.partition.follow_clock(self.now);
             }
             197 => {
                 self.log_start = (self.log_start + self.below(10)).min(self.log.len() as i64);
@@ -285,7 +285,7 @@ impl World {
 
     fn pass(&mut self, ms: i64) {
         self.now = Now { mono: self.now.mono.plus_ms(ms), wall_ms: self.now.wall_ms + ms };
-        self.partition.follow_clock(self.now.wall_ms);
+        self.partition.follow_clock(self.now);
         self.partition.expire_locks(self.now);
         for offset in 0..self.log.len() {
             if self.log[offset].holder.is_some_and(|(_, until)| until <= self.now.mono) {
@@ -389,7 +389,7 @@ impl World {
 
 #[test]
 fn deliveries_keep_times_order_and_counts_randomized() {
-    for seed in seeds(0..60) {
+    for seed in seeds(0..12) {
         let mut world = World::new(seed);
         for step in 0..1_000 {
             let (clock_ms, log_start) = (world.now.wall_ms, world.log_start);

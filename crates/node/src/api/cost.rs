@@ -57,7 +57,7 @@ pub fn classify(common: &Common, connection: &Connection, frame: &Bytes) -> Requ
     let key = ApiKey::from_key(i16::from_be_bytes([a, b]));
     // The pipeline closes the connection.
     let Some(api) = key.and_then(|key| find(key, connection.role)) else { return RequestClass::Short };
-    if matches!(api.cost, Cost::FetchSession)
+    if api.key == ApiKey::Fetch
         && !connection.is_of_follower()
         && fetch::is_of_follower(common, connection, frame, version)
     {

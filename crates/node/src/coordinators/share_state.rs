@@ -134,7 +134,12 @@ impl ShareStateContext {
             load_buffer_bytes: own.load_buffer_bytes.max(1) as u32,
             memory_max: Memory { kept: own.memory_max, uncommitted: usize::MAX },
         };
-        let settings = ShareStateLimits { settings: own, memory_max: own.memory_max, metadata };
+        let settings = ShareStateLimits {
+            settings: own,
+            memory_max: own.memory_max,
+            record_bytes_max: usize::MAX,
+            metadata,
+        };
         ShareStateContext(ShardContext { settings, runtime, transaction: TransactionCheck::Nothing, now })
     }
 }

@@ -44,8 +44,8 @@ pub enum Channel {
     Transactions,
     /// WriteTxnMarkers, for which ends of transactions wait.
     Markers,
-    /// Requests to share coordinators, for which acknowledgements wait.
-    ShareState,
+    /// Requests to share coordinators, for which acknowledgements wait. They are spread over several connections.
+    ShareState(u32),
     /// Produce of dead letters.
     DeadLetters,
     /// AlterPartition, for which appends of producers may wait.
@@ -94,7 +94,7 @@ impl Channel {
             | Channel::ProducerIds
             | Channel::Transactions
             | Channel::Markers
-            | Channel::ShareState
+            | Channel::ShareState(_)
             | Channel::DeadLetters
             | Channel::IsrChanges
             | Channel::Metrics => Traffic::Control,

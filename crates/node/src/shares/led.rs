@@ -40,10 +40,14 @@ pub struct Led {
     pub leader_epoch: Option<i32>,
     /// An administrator may have changed the state at the coordinator, so no record is delivered until it is read again.
     pub is_in_doubt: bool,
+    /// Increases with each new doubt, which a read that began earlier does not resolve.
+    pub doubts: u64,
+    /// All waiting fetches must continue, because a doubt has begun or ended.
+    pub wakes_all: bool,
     /// Whether a task reads the state, reads the log ahead, or writes dead letters.
     pub is_loading: bool,
     pub is_scanning: bool,
-    pub is_burying: bool,
+    pub writes_dead_letters: bool,
     /// When the background thread checks settings, log start and sessions.
     pub check_at: Mono,
     /// When it visits the share partition next; `Mono::ZERO` means at once.
@@ -53,7 +57,7 @@ pub struct Led {
     /// Waiting fetches, the oldest first. Only the first one is woken, and it wakes the next one if records are left.
     fetches: VecDeque<Arc<Gather>>,
     /// Fetches that wait for a number of bytes, and may leave records to others. All are woken.
-    patient_fetches: Vec<Arc<Gather>>,
+    min_bytes_fetches: Vec<Arc<Gather>>,
     /// High watermark and last stable offset of the partition.
     ends: (i64, i64),
     pub(super) index_bytes: usize,
@@ -65,14 +69,16 @@ impl LedShare {
             phase: Phase::Loading,
             leader_epoch: None,
             is_in_doubt: true,
+            doubts: 0,
+            wakes_all: false,
             is_loading: false,
             is_scanning: false,
-            is_burying: false,
+            writes_dead_letters: false,
             check_at: Mono::NEVER,
             visit_at: Mono::NEVER,
             committers: Vec::new(),
             fetches: VecDeque::new(),
-            patient_fetches: Vec::new(),
+            min_bytes_fetches: Vec::new(),
             ends: (0, 0),
             index_bytes: 0,
         };
@@ -108,6 +114,12 @@ impl Led {
         }
     }
 
+    /// Has the next fetch compare the state with the coordinator's.
+    pub fn doubt(&mut self) {
+        (self.is_in_doubt, self.wakes_all, self.check_at) = (true, true, Mono::ZERO);
+        self.doubts += 1;
+    }
+
     /// The offset up to which the group may read.
     pub fn end(&self, partition: &SharePartition) -> i64 {
         if partition.config().reads_committed { self.ends.1 } else { self.ends.0 }
@@ -121,22 +133,26 @@ impl Led {
     /// What to read for a fetch, if the log has records that may be acquired.
     pub fn plan(&self, max_records: i64) -> Option<ReadPlan> {
         let Phase::Active(partition) = &self.phase else { return None };
-        partition.plan(max_records).filter(|plan| plan.first < self.end(partition) && !partition.has_index())
+        partition
+            .plan(max_records)
+            .filter(|plan| plan.first < self.end(partition) && !partition.has_index() && !self.is_in_doubt)
     }
 
     /// Where to read ahead, if the log has unread records and the index has room.
     pub fn scan_request(&self, has_memory: bool) -> Option<ScanRequest> {
         let Phase::Active(partition) = &self.phase else { return None };
-        partition.scan_request(has_memory).filter(|request| request.offset < self.end(partition))
+        partition
+            .scan_request(has_memory)
+            .filter(|request| !self.is_in_doubt && request.offset < self.end(partition))
     }
 
-    pub fn add_fetch(&mut self, gather: Arc<Gather>, is_patient: bool) {
-        if is_patient { self.patient_fetches.push(gather) } else { self.fetches.push_back(gather) }
+    pub fn add_fetch(&mut self, gather: Arc<Gather>, has_min_bytes: bool) {
+        if has_min_bytes { self.min_bytes_fetches.push(gather) } else { self.fetches.push_back(gather) }
     }
 
     pub fn remove_fetch(&mut self, gather: &Arc<Gather>) {
         self.fetches.retain(|other| !Arc::ptr_eq(other, gather));
-        self.patient_fetches.retain(|other| !Arc::ptr_eq(other, gather));
+        self.min_bytes_fetches.retain(|other| !Arc::ptr_eq(other, gather));
     }
 
     /// Whether a write, a scan or dead letters wait for a task.
@@ -144,23 +160,23 @@ impl Led {
         let Phase::Active(partition) = &self.phase else { return false };
         (partition.needs_write() && self.committers.is_empty())
             || (!self.is_scanning && self.scan_request(has_memory).is_some())
-            || (!self.is_burying && partition.has_dead())
+            || (!self.writes_dead_letters && partition.has_dead())
     }
 
     pub(super) fn wake_all(&mut self, wakes: &mut Wakes) {
         let all =
-            self.fetches.drain(..).chain(self.patient_fetches.drain(..)).chain(self.committers.drain(..));
+            self.fetches.drain(..).chain(self.min_bytes_fetches.drain(..)).chain(self.committers.drain(..));
         all.for_each(|gather| gather.interrupt(wakes));
     }
 
     /// Wakes fetches for which there are records. Returns a time for the next visit if it is earlier than the planned one.
     pub(super) fn settle(&mut self, has_memory: bool, now: Now, wakes: &mut Wakes) -> Option<Mono> {
-        let (has_fetch, ends) = (!self.fetches.is_empty() || !self.patient_fetches.is_empty(), self.ends);
-        if matches!(self.phase, Phase::Gone(_)) {
+        let (has_fetch, ends) = (!self.fetches.is_empty() || !self.min_bytes_fetches.is_empty(), self.ends);
+        if std::mem::take(&mut self.wakes_all) || matches!(self.phase, Phase::Gone(_)) {
             self.wake_all(wakes);
         }
         let partition = self.active().ok()?;
-        partition.follow_clock(now.wall_ms);
+        partition.follow_clock(now);
         let mut at = partition.next_expiry();
         let end = if partition.config().reads_committed { ends.1 } else { ends.0 };
         let has_records = match (has_fetch, partition.has_index()) {
@@ -176,7 +192,7 @@ impl Led {
             let first = std::iter::from_fn(|| self.fetches.pop_front()).find(|gather| !gather.is_over());
             first
                 .into_iter()
-                .chain(self.patient_fetches.drain(..))
+                .chain(self.min_bytes_fetches.drain(..))
                 .for_each(|gather| gather.interrupt(wakes));
         }
         let at = if self.needs_task(has_memory) { Mono::ZERO } else { at.min(self.check_at) };

@@ -104,7 +104,7 @@ impl Shares {
             return Err(partition.leader_epoch().err().unwrap_or(ErrorCode::NotLeaderOrFollower));
         };
         match self.get(key) {
-            Some(share) if share.led_since == led_since => return Ok(share),
+            Some(share) if share.led_since >= led_since => return Ok(share),
             Some(earlier) => self.remove(&earlier, ErrorCode::NotLeaderOrFollower),
             None => {}
         }
@@ -230,7 +230,7 @@ impl Shares {
     }
 
     /// Removes and returns the share partitions to visit, and the sessions whose connections are closed.
-    pub fn take_work(&self) -> (Vec<Arc<LedShare>>, Vec<SessionKey>) {
+    pub fn take_work(&self) -> (Vec<Arc<LedShare>>, Vec<(SessionKey, u64)>) {
         let mut agenda = self.agenda.lock();
         self.has_work.store(false, Ordering::Release);
         let (due, closed) = (std::mem::take(&mut agenda.due), std::mem::take(&mut agenda.closed));

@@ -422,7 +422,10 @@ fn share_groups(node: &mut Guarded) {
     };
     assert_eq!(node.ask(2, &fetch, &[(Read, Group)]).error_code, GROUP);
     assert_eq!(node.ask(2, &fetch, &[(Read, Topic)]).responses[0].partitions[0].error_code, TOPIC);
-    let topics = vec![share_acknowledge::AcknowledgeTopic { topic_id, partitions: vec![Default::default()] }];
+    let batch = share_acknowledge::AcknowledgementBatch { acknowledge_types: vec![1], ..Default::default() };
+    let partition =
+        share_acknowledge::AcknowledgePartition { partition_index: 0, acknowledgement_batches: vec![batch] };
+    let topics = vec![share_acknowledge::AcknowledgeTopic { topic_id, partitions: vec![partition] }];
     let (member_id, share_session_epoch) = (Some(name()), 1);
     let acknowledge = ShareAcknowledgeRequest {
         group_id: Some(group_id()),
@@ -454,6 +457,22 @@ fn share_groups(node: &mut Guarded) {
     let delete = DeleteShareGroupOffsetsRequest { group_id: group_id(), topics };
     assert_eq!(node.ask(0, &delete, &[(Delete, Group)]).error_code, GROUP);
     assert_eq!(node.ask(0, &delete, &[(Read, Topic)]).responses[0].error_code, TOPIC);
+
+    macro_rules! needs_cluster_action {
+        ($($request:ident with $topic:path),*) => {$({
+            use $topic as Topic;
+            let topics = vec![Topic { topic_id, partitions: vec![Default::default()] }];
+            let response = node.ask(0, &$request { group_id: group_id(), topics }, &[(ClusterAction, Cluster)]);
+            assert_eq!(response.results[0].partitions[0].error_code, CLUSTER);
+        })*};
+    }
+    needs_cluster_action!(
+        InitializeShareGroupStateRequest with initialize_share_group_state::InitializeStateData,
+        ReadShareGroupStateRequest with read_share_group_state::ReadStateData,
+        WriteShareGroupStateRequest with write_share_group_state::WriteStateData,
+        DeleteShareGroupStateRequest with delete_share_group_state::DeleteStateData,
+        ReadShareGroupStateSummaryRequest with read_share_group_state_summary::ReadStateSummaryData
+    );
 }
 
 fn streams_groups(node: &mut Guarded) {

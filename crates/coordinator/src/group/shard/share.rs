@@ -14,7 +14,7 @@ use crate::group::kind::{Group, GroupKind};
 use crate::group::record::GroupRecord;
 use crate::group::share::ShareGroup;
 use crate::group::share::heartbeat::{self, Accepted, Heartbeat, JOIN, LEAVE};
-use crate::group::share::partitions::StateStep;
+use crate::group::share::partitions::{STEP_IS_EARLY, StateStep};
 use crate::group::share::record::{ShareRecord, ShareValue};
 use crate::group::timer::TimerKey;
 use crate::shard::{Memory, RequestId};
@@ -52,6 +52,7 @@ impl GroupShard {
         limits: &GroupLimits,
         now: Now,
     ) -> GroupResult {
+        while self.share_work.take_due(now.mono).is_some() {}
         let is_outcome = matches!(step, StateStep::Initialized(_) | StateStep::Deleted(_));
         if matches!(step, StateStep::Initialized(outcomes) if outcomes.iter().any(|(_, has_state)| !has_state))
         {
@@ -68,6 +69,12 @@ impl GroupShard {
             self.share_or_new(group_id, matches!(step, StateStep::Alter(_)), limits).and_then(|group| {
                 if !is_outcome && !group.is_empty() {
                     return Err(Refusal::new(ErrorCode::NonEmptyGroup, "The group is not empty."));
+                }
+                if !is_outcome && self.share_work.contains(group_id) {
+                    return Err(Refusal::new(
+                        STEP_IS_EARLY,
+                        "Another request changes the offsets of the group.",
+                    ));
                 }
                 let (record, work) = group.state_step(step, &*limits.metadata);
                 let records: Vec<ShareRecord> = record.into_iter().collect();

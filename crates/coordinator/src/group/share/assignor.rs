@@ -35,13 +35,14 @@ fn spread(
     let sharing = readers.len().div_ceil(pool.len());
     let (places, count) = (sharing * pool.len(), readers.len());
     let mut readers_of: SortedMap<TopicIdPartition, usize> = pool.iter().map(|id| (*id, 0)).collect();
-    let had = |at: usize| members[at].before.iter().filter(|id| readers_of.contains_key(id)).count();
+    let before = |at: usize| members[at].before.range(pool[0]..=pool[pool.len() - 1]);
+    let had = |at: usize| before(at).filter(|id| readers_of.contains_key(id)).count();
     // If the places do not divide evenly, those who had most get one more, and then those with the fewest other topics.
     let mut quotas: Vec<(usize, usize)> = readers.into_iter().map(|at| (at, had(at))).collect();
     sort_by_key(&mut quotas, |&(at, had)| (Reverse(had), assigned[at].len()));
     for (rank, (at, quota)) in quotas.iter_mut().enumerate() {
         *quota = places / count + usize::from(rank < places % count);
-        for id in members[*at].before {
+        for id in before(*at) {
             if let Some(readers) = readers_of.get_mut(id).filter(|readers| **readers < sharing && *quota > 0)
             {
                 assigned[*at].insert(*id);

@@ -11,7 +11,7 @@
 //! any                         the topic is deleted                          none
 //! ```
 
-use klamm_base::{SortedSet, TopicIdPartition, Uuid};
+use klamm_base::{ErrorCode, SortedSet, TopicIdPartition, Uuid};
 
 use super::group::{Partitions, ShareGroup, StatePartitions, by_topic};
 use super::record::{ShareRecord, ShareValue};
@@ -22,7 +22,7 @@ use crate::share::shard::contract::NO_START;
 /// A step of an administrator's request, or the outcome of requests to share coordinators.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StateStep {
-    /// Gives partitions a new start offset. Creates a missing group.
+    /// Gives partitions a new start offset. Creates the group if it does not exist.
     Alter(Vec<(TopicIdPartition, i64)>),
     /// Whether each partition has got its state.
     Initialized(Vec<(TopicIdPartition, bool)>),
@@ -31,6 +31,9 @@ pub enum StateStep {
     /// The topics whose state is deleted.
     Deleted(Vec<Uuid>),
 }
+
+/// The error of a step that must wait for the outcome of an earlier one. No client gets it.
+pub const STEP_IS_EARLY: ErrorCode = ErrorCode::RebalanceInProgress;
 
 /// What the caller must ask of the share coordinators.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

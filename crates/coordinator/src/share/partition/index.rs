@@ -87,8 +87,9 @@ impl Run {
 pub(super) struct Index {
     /// The log was read up to this offset.
     end: i64,
-    /// Records that were never delivered, and the others.
+    /// Records that were never delivered.
     new: SortedSet<Run>,
+    /// Records that were released.
     retries: SortedSet<Run>,
     /// Number of unfinished records.
     records: i64,
@@ -102,7 +103,9 @@ pub(super) struct Index {
     /// Offsets without a record for consumers, as first offset by last offset. They are stored only together with a
     /// finished neighbour, so that they add no range.
     skipped: SortedMap<i64, i64>,
-    /// An offset and its run, because the search takes long.
+    /// Ends of the back-offs in the index before this one: first offset and due time, by last offset.
+    kept_backoffs: SortedMap<i64, (i64, i64)>,
+    /// The argument and the result of the last [`Index::search_new`], which reads all runs.
     pub found: Option<(i64, Option<Run>)>,
 }
 
@@ -117,6 +120,22 @@ impl Index {
 
     pub fn set_end(&mut self, end: i64) {
         self.end = end;
+        while self.kept_backoffs.first_key_value().is_some_and(|(last, _)| *last < end) {
+            self.kept_backoffs.pop_first();
+        }
+    }
+
+    /// Lets the back-offs of an earlier index continue, when their records are read again.
+    pub fn keep_backoffs_of(&mut self, earlier: &Index) {
+        self.kept_backoffs.clone_from(&earlier.kept_backoffs);
+        self.kept_backoffs
+            .extend(earlier.retries.iter().map(|run| (run.last(), (run.first(), run.due_ms()))));
+    }
+
+    /// The last offset and the due time of the kept back-off that contains `offset`.
+    pub fn kept_backoff(&self, offset: i64) -> Option<(i64, i64)> {
+        let (last, (first, due_ms)) = self.kept_backoffs.range(offset..).next()?;
+        (*first <= offset).then_some((*last, *due_ms))
     }
 
     /// Number of unfinished records, also those in flight.
@@ -125,7 +144,7 @@ impl Index {
     }
 
     pub fn bytes(&self) -> usize {
-        let runs = self.new.len() + self.retries.len() + self.skipped.len();
+        let runs = self.new.len() + self.retries.len() + self.skipped.len() + self.kept_backoffs.len();
         RUN_BYTES * runs + HEAD_BYTES * self.heads.len() + SUCCESSOR_BYTES * self.successors.len()
     }
 
@@ -146,7 +165,9 @@ impl Index {
     /// Takes the offsets of a run up to `last`.
     pub fn take(&mut self, run: Run, last: i64) {
         let is_retry = !self.new.remove(&run) && self.retries.remove(&run);
-        self.found.take_if(|(offset, _)| *offset == run.first());
+        if self.found.is_some_and(|(offset, _)| offset == run.first()) {
+            self.found = Some((run.first(), None));
+        }
         self.insert(last + 1, run.last(), is_retry, run.due_ms());
     }
 

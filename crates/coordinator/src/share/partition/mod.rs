@@ -27,7 +27,7 @@ mod writes;
 
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedMap};
+use klamm_base::{Mono, Now, SortedMap};
 use klamm_config::ShareGroupConfig;
 
 pub use self::acknowledge::{Acknowledgement, acknowledgement_type};
@@ -40,8 +40,10 @@ pub use self::writes::DeadRange;
 use super::ranges::{ARCHIVING, HIGHEST_COUNT, StateRange, StateRanges};
 use super::shard::contract::ShareState;
 
-/// Threads may pass times that are this much older than the latest one.
+/// Smaller corrections of the wall clock do not affect an index.
 const CLOCK_STEP_MS: i64 = 1_000;
+/// With this many stored ranges, finished ones are stored in a form that merges, also without an index.
+const MANY_RANGES: usize = 20_000;
 
 /// Offsets that a member has got, with the number of this delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,8 +84,8 @@ pub struct SharePartition {
     index: Option<Box<Index>>,
     /// Number of indexes that were begun, so that no index gets what was read for an earlier one.
     generation: u64,
-    /// The latest time of the wall clock.
-    clock_ms: i64,
+    /// The reading of the clocks with the latest wall time.
+    latest: Now,
     totals: Counts,
 }
 
@@ -110,7 +112,7 @@ impl SharePartition {
             batches: SortedMap::new(),
             index: None,
             generation: 0,
-            clock_ms: 0,
+            latest: Now { mono: Mono::ZERO, wall_ms: 0 },
             totals: Counts::default(),
         };
         partition.advance_start();
@@ -120,6 +122,10 @@ impl SharePartition {
 
     pub fn config(&self) -> &Arc<ShareGroupConfig> {
         &self.config
+    }
+
+    pub fn state_epoch(&self) -> i32 {
+        self.state_epoch
     }
 
     /// Applies the present settings of the group. Locks remain.
@@ -135,11 +141,15 @@ impl SharePartition {
     }
 
     /// Builds the index again if the wall clock was set back, because its due times were calculated from that clock.
-    pub fn follow_clock(&mut self, now_ms: i64) {
-        if now_ms >= self.clock_ms {
-            self.clock_ms = now_ms;
-        } else if self.clock_ms - now_ms > CLOCK_STEP_MS && self.index.is_some() {
-            self.clock_ms = now_ms;
+    pub fn follow_clock(&mut self, now: Now) {
+        let back_ms = self.latest.wall_ms - now.wall_ms;
+        // A thread may pass an old reading, in which both clocks are behind.
+        let age_ms = (self.latest.mono.0.saturating_sub(now.mono.0) / 1_000) as i64;
+        let is_set_back = back_ms - age_ms > CLOCK_STEP_MS;
+        if back_ms <= 0 || is_set_back {
+            self.latest = now;
+        }
+        if is_set_back && self.index.is_some() {
             self.rebuild();
         }
     }
@@ -170,8 +180,9 @@ impl SharePartition {
         self.end = self.end.max(log_start);
         self.writes.must_store_start();
         self.advance_start();
-        if self.index.is_some() {
+        if let Some(earlier) = self.index.take() {
             self.rebuild();
+            self.index.iter_mut().for_each(|index| index.keep_backoffs_of(&earlier));
         }
         true
     }
@@ -208,6 +219,8 @@ impl SharePartition {
         if let Some(index) = self.index.as_mut().filter(|_| range.is_finished()) {
             let (first, last) = index.join_skipped(range.first, range.last);
             range = StateRange::archived(first, last);
+        } else if range.is_finished() && self.stored.len() >= MANY_RANGES {
+            range = StateRange::archived(range.first, range.last);
         }
         self.stored.merge(range);
         self.writes.add(range);
@@ -278,9 +291,9 @@ impl SharePartition {
         Acquired { first, last, count }
     }
 
-    /// Maximum number of records that are delivered together after this number of deliveries, if they were `size` at
-    /// first; `None` without such a limit. From half the delivery limit on, failing records are delivered in ever
-    /// smaller parts, so that a record that crashes its consumer takes no other record with it.
+    /// How many of `size` records that have failed `deliveries` times are delivered together; `None` means all. From
+    /// half the delivery limit on, the number halves with each delivery, and the last delivery has a single record. A
+    /// record that crashes its consumer then takes no other record with it.
     fn part_max(&self, deliveries: i16, size: i64) -> Option<i64> {
         let limit = self.config.delivery_limit;
         let halvings = deliveries - (limit / 2 + limit % 2).max(2) + 1;

@@ -8,7 +8,8 @@ use super::index::{Index, Run, Scanned, backoff_ms};
 use super::{Acquired, Demand, PieceKind, SharePartition, push_joined};
 use crate::share::ranges::StateRange;
 
-/// Maximum number of stored ranges. A snapshot is one record, and 52,000 ranges fit into a batch of the default size.
+/// Maximum number of stored ranges. A snapshot has all of them in one record, and a batch of the default size holds
+/// 52,000.
 pub(super) const RANGES_MAX: i64 = 50_000;
 
 /// Where and how the leader continues to read ahead.
@@ -180,20 +181,22 @@ impl SharePartition {
     fn add_records(&mut self, mut records: Scanned, config: &QueueConfig, now: Now) {
         while records.first <= records.last {
             let piece = self.piece(records.first, records.last);
-            let part = Scanned { last: piece.last, ..records };
+            let mut part = Scanned { last: piece.last, ..records };
             let Some(index) = &mut self.index else { return };
             match piece.kind {
                 PieceKind::Finished => {}
                 PieceKind::InFlight => index.add_in_flight(part),
                 PieceKind::Available { count: 0 } => index.add(part, false),
-                // The end of its back-off is not stored, so the wait begins again.
+                // The end of a back-off is not stored, so it begins again at a new leader.
                 PieceKind::Available { count } => {
-                    let due_ms =
-                        part.due_ms.max(now.wall_ms.saturating_add(backoff_ms(config, count, part.first)));
-                    index.add(Scanned { due_ms, ..part }, true);
+                    let again =
+                        (part.last, now.wall_ms.saturating_add(backoff_ms(config, count, part.first)));
+                    let (last, due_ms) = index.kept_backoff(part.first).unwrap_or(again);
+                    (part.last, part.due_ms) = (part.last.min(last), part.due_ms.max(due_ms));
+                    index.add(part, true);
                 }
             }
-            records.first = piece.last + 1;
+            records.first = part.last + 1;
         }
     }
 

@@ -53,7 +53,7 @@ impl SharePartition {
         Some(ReadPlan { first, last: batch.map_or(last, |(last, _)| *last) })
     }
 
-    /// The log has no records from `first` to `last`, because compaction has removed them.
+    /// The log has no records for consumers from `first` to `last`: they are aborted, or compaction has removed them.
     pub fn skip_missing(&mut self, first: i64, last: i64) {
         if first > last || self.index.is_some() {
             return;

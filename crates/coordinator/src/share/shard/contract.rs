@@ -18,6 +18,8 @@ pub struct ShareStateLimits {
     pub settings: ShareCoordinatorSettings,
     /// Maximum memory of this shard.
     pub memory_max: usize,
+    /// Maximum bytes of a record.
+    pub record_bytes_max: usize,
     pub metadata: Arc<dyn GroupMetadata>,
 }
 

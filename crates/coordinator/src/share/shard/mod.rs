@@ -27,6 +27,9 @@ use crate::shard::{CoordinatorResult, CoordinatorShard, DecisionLimits, Memory, 
 /// Memory of a share partition without its group id, and of each of its ranges.
 const PARTITION_BYTES: usize = 400;
 const RANGE_BYTES: usize = 64;
+/// Maximum size of a snapshot record without its group id and ranges, and the size of each range in it.
+const SNAPSHOT_BYTES: usize = 100;
+const SNAPSHOT_RANGE_BYTES: usize = 20;
 
 /// What a decision of the share coordinator asks for.
 pub type ShareStateResult = CoordinatorResult<ShareStateShard>;
@@ -79,6 +82,12 @@ impl Stored {
         }
     }
 
+    /// Whether a snapshot fits into a batch. If not, the log keeps the earlier one and all updates.
+    fn fits_snapshot(&self, key: &SharePartitionKey, limits: &ShareStateLimits) -> bool {
+        SNAPSHOT_BYTES + key.group_id.len() + SNAPSHOT_RANGE_BYTES * self.ranges.len()
+            <= limits.record_bytes_max
+    }
+
     fn bytes(&self, key: &SharePartitionKey) -> usize {
         PARTITION_BYTES + key.group_id.len() + RANGE_BYTES * self.ranges.len()
     }
@@ -100,15 +109,17 @@ impl ShareStateShard {
         in_any_batches(gone.map(|key| ShareStateRecord::Snapshot(key.clone(), None)).collect())
     }
 
-    /// Renews old snapshots that keep later records in the log. A snapshot that was renewed already, and that only such
-    /// snapshots follow, keeps nothing.
+    /// Writes old snapshots again, because the log is only pruned below the oldest one. Does nothing if the log has no
+    /// other records from there on.
     fn renew_snapshots(&self, limits: &ShareStateLimits, now: Now) -> ShareStateResult {
         let oldest = self.partitions.values().map(|stored| stored.snapshot_offset).min();
         if oldest.is_none_or(|oldest| self.last_offset - oldest < self.len() as i64) {
             return ShareStateResult::default();
         }
         let since_ms = now.wall_ms - i64::from(limits.settings.cold_snapshot_interval_ms);
-        let cold = self.partitions.iter().filter(|(_, stored)| stored.header.write_timestamp <= since_ms);
+        let cold = self.partitions.iter().filter(|(key, stored)| {
+            stored.header.write_timestamp <= since_ms && stored.fits_snapshot(key, limits)
+        });
         let renewed = cold.map(|(key, stored)| {
             let is_kept = limits.metadata.topic_by_id(key.topic_id).is_some();
             ShareStateRecord::Snapshot(key.clone(), is_kept.then(|| stored.next_snapshot(now.wall_ms)))
@@ -137,7 +148,11 @@ impl CoordinatorShard for ShareStateShard {
     type Settings = ShareStateLimits;
 
     fn limited(settings: &ShareStateLimits, limits: DecisionLimits) -> ShareStateLimits {
-        ShareStateLimits { memory_max: limits.memory.kept, ..settings.clone() }
+        ShareStateLimits {
+            memory_max: limits.memory.kept,
+            record_bytes_max: limits.records_bytes,
+            ..settings.clone()
+        }
     }
 
     fn replay(&mut self, offset: i64, _producer_id: Option<i64>, record: ShareStateRecord, _now_ms: i64) {

@@ -144,7 +144,10 @@ impl<'a> Decision<'a> {
             return ShareStateRecord::Update(self.key.clone(), update);
         }
         let mut changed = stored.clone();
-        changed.apply(update);
+        changed.apply(update.clone());
+        if !changed.fits_snapshot(self.key, self.limits) {
+            return ShareStateRecord::Update(self.key.clone(), update);
+        }
         changed.header.create_timestamp = self.now.wall_ms;
         ShareStateRecord::Snapshot(self.key.clone(), Some(changed.next_snapshot(self.now.wall_ms)))
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, SortedMap, TopicIdPartition, Uuid};
 use klamm_coordinator::group::contract::GroupResponse;
-use klamm_coordinator::group::share::partitions::{StateStep, StateWork};
+use klamm_coordinator::group::share::partitions::{STEP_IS_EARLY, StateStep, StateWork};
 use klamm_coordinator::share::shard::contract::{StateRefusal, StateRequest, StateResponse};
 
 use super::persister;
@@ -14,6 +14,10 @@ use crate::host::events::ShareEvent;
 
 /// The outcome for each partition.
 pub type Outcomes = SortedMap<TopicIdPartition, StateResponse>;
+
+/// How long a step waits for the outcome of an earlier one, and at which interval it is repeated.
+const WAIT_MS: i64 = 15_000;
+const RETRY_MS: i64 = 20;
 
 /// Lets the group's coordinator take a step.
 ///
@@ -24,16 +28,25 @@ pub async fn step(
     group_id: &str,
     step: StateStep,
 ) -> Result<StateWork, StateRefusal> {
-    let (settings, now) = (coordinators.common.settings(), coordinators.common.now());
-    let asked = coordinators.groups.ask(&settings, group_id, now, |shard, id, limits, now| {
-        shard.share_state_step(id, group_id, &step, limits, now)
-    });
-    let GroupResponse::Share(answer) = asked?.await else {
-        unreachable!("a step of {group_id} has another response")
-    };
-    match ErrorCode::from_code(answer.response.error_code) {
-        ErrorCode::None => Ok(answer.work),
-        error => Err(StateRefusal { error, message: answer.response.error_message }),
+    let common = &coordinators.common;
+    let until = common.host.clock.mono().plus_ms(WAIT_MS);
+    loop {
+        let now = common.now();
+        let asked = coordinators.groups.ask(&common.settings(), group_id, now, |shard, id, limits, now| {
+            shard.share_state_step(id, group_id, &step, limits, now)
+        });
+        let GroupResponse::Share(answer) = asked?.await else {
+            unreachable!("a step of {group_id} has another response")
+        };
+        let message = answer.response.error_message;
+        match ErrorCode::from_code(answer.response.error_code) {
+            ErrorCode::None => return Ok(answer.work),
+            STEP_IS_EARLY if now.mono < until => common.sleep(RETRY_MS).await,
+            STEP_IS_EARLY => {
+                return Err(StateRefusal { error: ErrorCode::CoordinatorLoadInProgress, message });
+            }
+            error => return Err(StateRefusal { error, message }),
+        }
     }
 }
 
@@ -47,6 +60,9 @@ pub async fn initialize(
     work: StateWork,
 ) -> Result<Outcomes, StateRefusal> {
     let StateWork { state_epoch, partitions } = work;
+    if partitions.is_empty() {
+        return Ok(Outcomes::new());
+    }
     let requests =
         partitions.into_iter().map(|(id, start)| (id, StateRequest::Initialize { state_epoch, start }));
     let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
@@ -68,6 +84,9 @@ pub async fn delete(
         (&coordinators.common.host.tasks, coordinators.clone(), Arc::<str>::from(group_id));
     let deletion = async move {
         let work = step(&coordinators, &group_id, StateStep::Delete(topics)).await?;
+        if work.partitions.is_empty() {
+            return Ok(SortedMap::new());
+        }
         let requests = work.partitions.into_iter().map(|(id, _)| (id, StateRequest::Delete));
         let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
         log_first_failure(&coordinators, &group_id, "delete the state", &outcomes);

@@ -22,8 +22,11 @@ use crate::waiting::tasks::Boxed;
 const RETRYING_MS: i64 = 15_000;
 /// Maximum time for the response of another broker: twice the default of `share.coordinator.write.timeout.ms`.
 const ATTEMPT_MS: u32 = 10_000;
-/// Pauses between attempts double from the first value to the second.
-const PAUSE_MS: (i64, i64) = (5, 250);
+/// The pause between attempts doubles from the first value to the second.
+const FIRST_PAUSE_MS: i64 = 5;
+const PAUSE_MAX_MS: i64 = 250;
+/// Number of connections to each other broker. Kafka handles only one request of a connection at a time.
+const LANES: u32 = 4;
 
 /// The broker that leads a partition.
 pub enum Leader {
@@ -54,13 +57,13 @@ pub async fn ask(
     mut requests: SortedMap<TopicIdPartition, StateRequest>,
 ) -> SortedMap<TopicIdPartition, StateResponse> {
     let common = &coordinators.common;
-    let (until, mut pause_ms) = (common.host.clock.mono().plus_ms(RETRYING_MS), PAUSE_MS.0);
+    let (until, mut pause_ms) = (common.host.clock.mono().plus_ms(RETRYING_MS), FIRST_PAUSE_MS);
     let mut responses: SortedMap<_, StateResponse> =
         requests.keys().map(|id| (*id, Err(ErrorCode::CoordinatorNotAvailable.into()))).collect();
     while !requests.is_empty() {
         for (id, response) in attempt(coordinators, group_id, &requests).await {
             if requests.contains_key(&id) {
-                if !response.as_ref().is_err_and(|refusal| may_pass(common, id, refusal.error)) {
+                if !response.as_ref().is_err_and(|refusal| is_retriable(common, id, refusal.error)) {
                     requests.remove(&id);
                 }
                 responses.insert(id, response);
@@ -70,7 +73,7 @@ pub async fn ask(
             break;
         }
         common.sleep(pause_ms).await;
-        pause_ms = PAUSE_MS.1.min(2 * pause_ms);
+        pause_ms = PAUSE_MAX_MS.min(2 * pause_ms);
     }
     responses
 }
@@ -109,7 +112,7 @@ pub async fn create_topic(common: &Common, topic: CreatableTopic) -> Result<(), 
 }
 
 /// Whether an error may be gone in the next attempt. A coordinator may not know a new topic yet.
-fn may_pass(common: &Common, id: TopicIdPartition, error: ErrorCode) -> bool {
+fn is_retriable(common: &Common, id: TopicIdPartition, error: ErrorCode) -> bool {
     match error {
         ErrorCode::NotCoordinator
         | ErrorCode::CoordinatorNotAvailable
@@ -210,7 +213,11 @@ fn call<Q: StateApi>(
     group_id: &str,
     requests: Requests,
 ) -> Boxed<'static, Result<Responses, PeerFault>> {
-    let response =
-        common.host.peers.call((peer, Channel::ShareState), ATTEMPT_MS, Q::from_requests(group_id, requests));
+    let lane = requests[0].0.partition.unsigned_abs() % LANES;
+    let response = common.host.peers.call(
+        (peer, Channel::ShareState(lane)),
+        ATTEMPT_MS,
+        Q::from_requests(group_id, requests),
+    );
     Box::pin(async move { response.await.map(Q::into_responses) })
 }

@@ -51,7 +51,7 @@ async fn acknowledge(
     replicas.shares.sessions.lock().advance(&member.key, request.share_session_epoch)?;
     let mut acknowledged = Acknowledged::default();
     for topic in &request.topics {
-        for partition in &topic.partitions {
+        for partition in topic.partitions.iter().filter(|it| !it.acknowledgement_batches.is_empty()) {
             let id = TopicIdPartition { topic_id: topic.topic_id, partition: partition.partition_index };
             let mut batches = partition
                 .acknowledgement_batches

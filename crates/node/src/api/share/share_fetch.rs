@@ -23,6 +23,7 @@ use super::leader::fetch::{Fetch, Fetched};
 use super::leader::member::{Acknowledged, Member, NewLeaders};
 use super::leader::reading::{Delivery, Payload};
 use crate::api::call::Response;
+use crate::api::partition::fetch::FEW_PARTITIONS;
 use crate::api::usage::Usage;
 use crate::api::{Api, Authorization, Cost, Handler, Listeners, Owner};
 use crate::broker::ReplicaManager;
@@ -39,7 +40,7 @@ pub const API: Api = Api {
         (Operation::Read, ResourceType::Group),
         (Operation::Read, ResourceType::Topic),
     ]),
-    cost: Cost::Request,
+    cost: Cost::FetchSession,
     handler: Handler::Boxed(|mut call| {
         Box::pin(async move {
             let request = call.decode()?;
@@ -78,6 +79,9 @@ async fn fetch(
         }
         ids => ids?,
     };
+    if ids.len() > FEW_PARTITIONS {
+        context.connection.note_fetches_many();
+    }
     let outcomes = member.acknowledge(acknowledged, request.share_session_epoch == CLOSE).await;
     let quota_max = usage.and_then(Usage::fetch_bytes_max);
     let max_bytes =

@@ -267,3 +267,37 @@ fn the_state_topic_is_pruned_and_keeps_the_state() {
     let mut a = shares.consumer("a");
     assert_eq!(shares.fetch(&mut a), [(0, 0, 2)]);
 }
+
+#[test]
+fn a_dead_letter_that_the_topic_refuses_takes_no_other_with_it() {
+    let mut shares = Shares::with_group(&DEAD_LETTERS);
+    let configs = [("errors.deadletterqueue.group.enable", "true"), ("cleanup.policy", "compact")];
+    create_topic(&mut shares.sim, &mut shares.admin, "dlq.t", 1, &configs);
+    shares.produce_jobs(BatchOptions::default(), &[(Some("k"), "a", None), (None, "b", None), (Some("l"), "c", None)]);
+    let mut a = shares.consumer("a");
+    shares.fetch(&mut a);
+    shares.acknowledge(&mut a, &[(0, 2, REJECT)]);
+    let values: Vec<String> = dead_letters(&mut shares).into_iter().map(|[value, ..]| value).collect();
+    assert_eq!(values, ["a", "c"]);
+    assert!(shares.log().contains("from offset 1 to 1: the dead-letter topic responds with INVALID_RECORD"));
+}
+
+#[test]
+fn a_fetch_that_does_not_wait_gets_records_from_a_partition_that_is_loaded_for_it() {
+    let mut shares = Shares::with_group(&[]);
+    shares.produce(3);
+    let mut a = shares.consumer("a");
+    assert_eq!(acquired(&shares.fetch_with(&mut a, |request| request.max_wait_ms = 0)), [(0, 2, 1)]);
+}
+
+#[test]
+fn a_reset_reaches_a_leader_at_which_a_session_has_remained() {
+    let mut shares = Shares::with_group(&[]);
+    shares.produce(1);
+    let mut a = shares.consumer("a");
+    shares.fetch(&mut a);
+    shares.acknowledge(&mut a, &[(0, 0, ACCEPT)]);
+    assert_eq!(shares.reset(0), 0);
+    pass(&mut shares.sim, 31_000);
+    assert_eq!(shares.fetch(&mut a), [(0, 0, 1)]);
+}

@@ -174,3 +174,18 @@ fn a_delay_above_its_maximum_is_refused() {
         assert_eq!(shares.configure(&[configs]), ErrorCode::InvalidConfig.code(), "{configs:?}");
     }
 }
+
+#[test]
+fn a_back_off_continues_when_retention_removes_other_records() {
+    let mut shares = Shares::with_group(&[("klamm.share.retry.backoff.ms", "100000")]);
+    (0..2).for_each(|_| shares.produce(1));
+    let mut a = shares.consumer("a");
+    assert_eq!(shares.fetch(&mut a), [(0, 1, 1)]);
+    shares.acknowledge(&mut a, &[(0, 1, RELEASE)]);
+    pass(&mut shares.sim, 50_000);
+    klamm_sim::calls::delete_records(&mut shares.sim, &mut shares.admin, "t", 0, 1);
+    pass(&mut shares.sim, 49_000);
+    assert_eq!(shares.fetch(&mut a), []);
+    pass(&mut shares.sim, 22_000);
+    assert_eq!(shares.fetch(&mut a), [(1, 1, 2)]);
+}

@@ -83,7 +83,7 @@ const PREFERRED_REPLICA: i16 = 11;
 /// A fetch of more partitions takes milliseconds. Its session can only be used by connections that have sent a
 /// request with more than this number of partitions, so that the server can recognise them before it schedules a
 /// request ([`Connection::fetches_many`](crate::Connection::fetches_many)).
-const FEW_PARTITIONS: usize = 2_000;
+pub(crate) const FEW_PARTITIONS: usize = 2_000;
 
 /// Size of one partition of a waiting fetch, with its entry in the partition. With a session, a small request may have very
 /// many.

@@ -37,50 +37,66 @@ const RETRY_MS: i64 = 500;
 
 /// Why dead letters were not written.
 enum Failure {
-    Passing(ErrorCode),
-    Lasting(String),
+    Temporary(ErrorCode),
+    /// The topic does not accept one of the letters.
+    Refused(ErrorCode),
+    /// The settings allow no letters.
+    Permanent(String),
 }
 
 impl From<ErrorCode> for Failure {
     fn from(error: ErrorCode) -> Failure {
-        match error.is_retriable() && error != ErrorCode::CorruptMessage {
-            true => Failure::Passing(error),
-            false => Failure::Lasting(format!("the dead letters cannot be written: {}", error.name())),
+        use ErrorCode as E;
+        match error {
+            E::MessageTooLarge
+            | E::RecordListTooLarge
+            | E::InvalidRecord
+            | E::CorruptMessage
+            | E::InvalidTimestamp => Failure::Refused(error),
+            _ => Failure::Temporary(error),
         }
     }
 }
 
-/// Writes dead letters until no record is dead.
+/// Writes dead letters until no record is dead. The letters of a refused batch are sent one by one, and a refused letter
+/// once more without its key and value.
 pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
+    let (mut singles, mut refusal) = (0, None);
     loop {
         let dead: Vec<DeadRange> = {
             let mut led = share.state.lock();
             let single = |range: DeadRange| {
                 (range.first..=range.last).map(move |it| DeadRange { first: it, last: it, ..range })
             };
-            let dead: Vec<_> = led
-                .active()
-                .map(|it| it.dead().flat_map(single).take(LETTERS_MAX).collect())
-                .unwrap_or_default();
-            led.is_burying = !dead.is_empty();
+            let most = if singles > 0 { 1 } else { LETTERS_MAX };
+            let dead: Vec<_> =
+                led.active().map(|it| it.dead().flat_map(single).take(most).collect()).unwrap_or_default();
+            led.writes_dead_letters = !dead.is_empty();
             dead
         };
-        let done = match dead.is_empty() {
-            true => return,
-            false => write(&replicas, &share, &dead).await,
-        };
-        let count = match done {
-            Ok(count) => count,
-            Err(Failure::Passing(error)) => {
+        let Some(first) = dead.first().map(|record| record.first) else { return };
+        let cause = refusal.filter(|(offset, _)| *offset == first).map(|(_, error)| error);
+        let written = match write(&replicas, &share, &dead, cause).await {
+            Ok(count) => Ok(count),
+            Err(Failure::Temporary(error)) => {
                 log_failure(&replicas, &share, "write dead letters", error.into());
                 replicas.common.sleep(RETRY_MS).await;
                 continue;
             }
-            Err(Failure::Lasting(why)) => {
-                report(&replicas.common, &share, (dead[0].first, dead[dead.len() - 1].last), why);
-                dead.len()
+            Err(Failure::Refused(error)) if cause.is_none() => {
+                (singles, refusal) = (singles.max(dead.len()), (dead.len() == 1).then_some((first, error)));
+                continue;
             }
+            Err(Failure::Refused(error)) => {
+                Err(format!("the dead-letter topic responds with {}", error.name()))
+            }
+            Err(Failure::Permanent(why)) => Err(why),
         };
+        let count = written.unwrap_or_else(|why| {
+            report(&replicas.common, &share, (first, dead[dead.len() - 1].last), why);
+            dead.len()
+        });
+        singles = singles.saturating_sub(count);
         replicas.shares.change(&share, replicas.common.now(), |led| {
             let Ok(partition) = led.active() else { return };
             dead[..count].iter().for_each(|record| partition.archive_dead(record.first, record.last));
@@ -97,23 +113,24 @@ fn report(common: &Common, share: &LedShare, offsets: (i64, i64), why: String) {
     });
 }
 
-/// Writes one batch, and returns the number of its letters.
+/// Writes one batch, and returns the number of its letters. After a `refusal`, they have only headers.
 async fn write(
     replicas: &ReplicaManager,
     share: &Arc<LedShare>,
     dead: &[DeadRange],
+    refusal: Option<ErrorCode>,
 ) -> Result<usize, Failure> {
     let common = &replicas.common;
     let config = common.share_group_config(&share.key.group_id);
     let name = config
         .dead_letter_topic
         .as_deref()
-        .ok_or(Failure::Lasting("the group has no dead-letter topic".to_owned()))?;
+        .ok_or(Failure::Permanent("the group has no dead-letter topic".to_owned()))?;
     let id = target(common, name, share.key.partition).await?;
     let letters = Letters {
         share: share.clone(),
         dead: dead.to_vec(),
-        copies: config.copies_dead_records,
+        copies: config.copies_dead_records && refusal.is_none(),
         bytes_max: common.topic_config(&common.image.get(), name).max_message_bytes.max(0) as usize,
         limits: replicas.batch_limits.for_reading(),
         now_ms: common.host.clock.wall_ms(),
@@ -122,10 +139,12 @@ async fn write(
     let Batch { bytes, count, without_record } =
         on_reader(&partition, move |partition, scratch| letters.build(partition, scratch)).await?;
     send(replicas, name, id, bytes).await?;
-    for offset in without_record {
-        let why = format!(
-            "the record is too large for max.message.bytes of {name}, so its dead letter has only headers"
-        );
+    let refused = refusal
+        .filter(|_| config.copies_dead_records)
+        .map(|error| format!("is refused with {}", error.name()));
+    let causes = without_record.into_iter().map(|(offset, why)| (offset, why.to_owned()));
+    for (offset, why) in causes.chain(refused.map(|why| (dead[0].first, why))) {
+        let why = format!("the record {why}, so its dead letter in {name} has only headers");
         report(common, share, (offset, offset), why);
     }
     Ok(count)
@@ -165,13 +184,18 @@ async fn target(common: &Common, name: &str, partition: i32) -> Result<TopicIdPa
             };
             // The next attempt finds the topic. Brokers that are missing for its replicas may come back.
             return Err(match create_topic(common, topic).await.map_err(|refusal| refusal.error) {
-                Ok(()) => Failure::Passing(ErrorCode::None),
-                Err(error @ ErrorCode::InvalidReplicationFactor) => Failure::Passing(error),
-                Err(error) => error.into(),
+                Ok(()) => Failure::Temporary(ErrorCode::None),
+                Err(error @ (ErrorCode::InvalidTopicException | ErrorCode::PolicyViolation)) => {
+                    Failure::Permanent(format!(
+                        "the dead-letter topic {name} cannot be created: {}",
+                        error.name()
+                    ))
+                }
+                Err(error) => Failure::Temporary(error),
             });
         }
     };
-    Err(Failure::Lasting(format!("the dead-letter topic {name} {why}")))
+    Err(Failure::Permanent(format!("the dead-letter topic {name} {why}")))
 }
 
 /// Produces a batch with acks=all.
@@ -243,8 +267,8 @@ struct Letters {
 struct Batch {
     bytes: Bytes,
     count: usize,
-    /// Offsets of records that are too large to be copied.
-    without_record: Vec<i64>,
+    /// Offsets of records that were not copied, with the cause.
+    without_record: Vec<(i64, &'static str)>,
 }
 
 /// Key and value of a record.
@@ -259,8 +283,8 @@ impl Letters {
             if self.copies && dead.first >= read_end {
                 (contents, read_end) = self.read_batch(partition, dead.first, scratch)?;
             }
-            let (values, mut content) =
-                (self.header_values(dead), contents.remove(&dead.first).unwrap_or_default());
+            let (values, found) = (self.header_values(dead), contents.remove(&dead.first));
+            let (is_missing, mut content) = (self.copies && found.is_none(), found.unwrap_or_default());
             let headers: Vec<_> = values
                 .iter()
                 .map(|(key, value)| Header { key: key.as_bytes(), value: Some(value.as_bytes()) })
@@ -270,9 +294,11 @@ impl Letters {
             size += own + content.iter().flatten().map(Vec::len).sum::<usize>();
             match (size > self.bytes_max, builder.count()) {
                 (true, 1..) => break,
-                (true, _) => without_record
-                    .extend((std::mem::take(&mut content) != [None, None]).then_some(dead.first)),
-                (false, _) => {}
+                (true, _) if std::mem::take(&mut content) != [None, None] => {
+                    without_record.push((dead.first, "is too large for max.message.bytes"));
+                }
+                _ if is_missing => without_record.push((dead.first, "is deleted or damaged")),
+                _ => {}
             }
             let appended =
                 builder.append(self.now_ms, content[0].as_deref(), content[1].as_deref(), &headers);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono, TopicIdPartition};
 use klamm_config::ShareGroupConfig;
-use klamm_coordinator::share::partition::{Acquired, Demand, LogBatch, SharePartition};
+use klamm_coordinator::share::partition::{Acquired, Demand, LogBatch, ReadPlan, SharePartition};
 
 use super::member::Member;
 use super::reading::{self, Delivery, Found, Payload};
@@ -12,11 +12,16 @@ use super::spans::SpanRead;
 use super::{partition_of, storage};
 use crate::partitions::Partition;
 use crate::shares::LedShare;
-use crate::waiting::gather::{Gather, pause};
+use crate::waiting::gather::Gather;
 
 /// Maximum bytes of one partition in a response, besides a single larger batch. Bytes from before the last start are
 /// checked when they are read, whether or not their records are acquired.
 const PARTITION_BYTES_MAX: i64 = 8 << 20;
+
+/// A fetch waits at least this long for a share partition that is being loaded.
+const LOAD_WAIT_MS: i64 = 200;
+/// Maximum number of reads of one partition that find nothing for the member, before other requests may run.
+const EMPTY_READS_MAX: usize = 16;
 
 /// What a member asks for.
 pub struct Fetch<'a> {
@@ -80,11 +85,13 @@ impl Fetch<'_> {
         let (common, shares) = (&self.member.replicas.common, &self.member.replicas.shares);
         let (session, mut config) = (shares.sessions.lock().id(&self.member.key), self.member.config.clone());
         let mut waiting = Waiting { member: self.member, shares: Vec::new(), gather: Gather::new(1) };
+        let (load_deadline, mut has_waited) = (common.host.clock.mono().plus_ms(LOAD_WAIT_MS), true);
         while session.is_some() {
-            let (is_late, is_patient) =
-                (common.host.clock.mono() >= self.deadline, self.min_bytes > 1 && config.queue.is_none());
-            parts.iter_mut().for_each(|part| self.find_share(part));
-            if is_patient {
+            let is_loading = parts.iter_mut().map(|part| self.find_share(part)).fold(false, |a, b| a | b);
+            let deadline = if is_loading { self.deadline.max(load_deadline) } else { self.deadline };
+            let is_late = common.host.clock.mono() >= deadline;
+            let has_min_bytes = self.min_bytes > 1 && config.queue.is_none();
+            if has_min_bytes {
                 waiting.renew();
                 waiting.shares.extend(parts.iter().filter_map(|part| part.share.clone()));
                 waiting
@@ -92,14 +99,14 @@ impl Fetch<'_> {
                     .iter()
                     .for_each(|share| share.state.lock().add_fetch(waiting.gather.clone(), true));
             }
-            let may_acquire = is_late || !is_patient || self.has_enough(&parts, &config).await;
+            let may_acquire = is_late || !has_min_bytes || self.has_enough(&parts, &config).await;
             if (may_acquire && self.acquire_all(&mut parts, &config).await)
                 || is_late
                 || parts.iter().all(|it| it.delivery.is_err())
             {
                 break;
             }
-            if !is_patient {
+            if !has_min_bytes {
                 waiting.renew();
                 waiting.shares.extend(
                     parts.iter().filter(|part| part.delivery.is_ok()).filter_map(|part| part.share.clone()),
@@ -108,8 +115,18 @@ impl Fetch<'_> {
                     shares.change(share, common.now(), |led| led.add_fetch(waiting.gather.clone(), false))
                 });
             }
-            let _deadline = common.host.timers.arm(self.deadline, waiting.gather.clone());
-            waiting.gather.wait().await;
+            // A load may have ended before the fetch took its place.
+            let is_loaded = is_loading && waiting.shares.iter().all(|share| !share.state.lock().is_loading);
+            let is_over = is_loaded || waiting.gather.is_over();
+            if is_over && !has_waited {
+                // Only a timer lets the other connections of this thread run.
+                common.sleep(0).await;
+            }
+            has_waited = !is_over;
+            if !is_over {
+                let _deadline = common.host.timers.arm(deadline, waiting.gather.clone());
+                waiting.gather.wait().await;
+            }
             if shares.sessions.lock().id(&self.member.key) != session {
                 break;
             }
@@ -126,8 +143,8 @@ impl Fetch<'_> {
         }
     }
 
-    /// Finds the share partition, and has it loaded if necessary.
-    fn find_share(&self, part: &mut Fetched) {
+    /// Finds the share partition, and has it loaded if necessary. Returns true in that case.
+    fn find_share(&self, part: &mut Fetched) -> bool {
         let replicas = self.member.replicas;
         let earlier = part.share.take().and_then(|share| share.state.lock().delivering().err());
         let found = match earlier.or(part.delivery.as_ref().err().copied()) {
@@ -143,33 +160,37 @@ impl Fetch<'_> {
             Some(ErrorCode::CoordinatorNotAvailable) => Err(ErrorCode::NotLeaderOrFollower),
             Some(error) => Err(error),
         };
-        match found {
-            Ok(share) => {
-                if share.state.lock().is_in_doubt {
-                    storage::begin_load(replicas, &share);
-                }
-                part.share = Some(share);
-            }
-            Err(error) => part.delivery = Err(error),
+        let Ok(share) = found.inspect_err(|error| part.delivery = Err(*error)) else { return false };
+        let is_in_doubt = share.state.lock().is_in_doubt;
+        if is_in_doubt {
+            storage::begin_load(replicas, &share);
         }
+        part.share = Some(share);
+        is_in_doubt
     }
 
     /// Whether the partitions have `min_bytes` from their next offsets on, or an error.
     async fn has_enough(&self, parts: &[Fetched], config: &ShareGroupConfig) -> bool {
         let mut missing = self.min_bytes;
         for share in parts.iter().filter_map(|part| part.share.as_ref()) {
-            let next =
-                share.state.lock().delivering().ok().flatten().and_then(|partition| partition.next_offset());
-            let (Some(first), Ok(partition)) = (next, partition_of(self.member.replicas, share)) else {
+            let plan = share.state.lock().plan(1);
+            let (Some(ReadPlan { first, .. }), Ok(partition)) =
+                (plan, partition_of(self.member.replicas, share))
+            else {
                 continue;
             };
+            let (high_watermark, last_stable) = partition.consumer_ends();
+            let end = if config.reads_committed { last_stable } else { high_watermark };
             let read = SpanRead {
                 max_bytes: missing as u32,
                 min_one_batch: true,
-                ..read_of(config, (first, first), 0)
+                ..read_of(config, (first, end), 0)
             };
             match reading::spans(&partition, read).await {
-                Ok(spans) if spans.bytes_found() < missing => missing -= spans.bytes_found(),
+                // As in Kafka, a fetch does not wait while the log continues in another segment.
+                Ok(spans) if spans.bytes_found() < missing && spans.end >= end => {
+                    missing -= spans.bytes_found()
+                }
                 Err(ErrorCode::OffsetOutOfRange) if first >= partition.log_start() => {}
                 _ => return true,
             }
@@ -225,7 +246,7 @@ struct Acquiring<'a> {
 
 impl Acquiring<'_> {
     async fn run(&self) -> Result<Delivery, ErrorCode> {
-        loop {
+        for _ in 0..EMPTY_READS_MAX {
             let found = match self.share.state.lock().delivering() {
                 Ok(Some(partition)) => Some(**partition.config() == **self.config),
                 _ => None,
@@ -233,7 +254,13 @@ impl Acquiring<'_> {
             match found {
                 None => return Ok(Delivery::default()),
                 Some(false) => {
-                    _ = self.fetch.change(self.share, &mut |partition| partition.set_config(self.config))
+                    // The settings of this fetch may be the older ones.
+                    let newest =
+                        self.fetch.member.replicas.common.share_group_config(&self.share.key.group_id);
+                    self.fetch.change(self.share, &mut |partition| partition.set_config(&newest));
+                    if newest != *self.config {
+                        return Ok(Delivery::default());
+                    }
                 }
                 Some(true) => {}
             }
@@ -242,7 +269,7 @@ impl Acquiring<'_> {
             match delivery {
                 Ok(Some(delivery)) => return Ok(delivery),
                 // The offsets had no records for the member, or another member was faster.
-                Ok(None) => pause().await,
+                Ok(None) => {}
                 Err(ErrorCode::OffsetOutOfRange) => {
                     let log_start = self.partition.log_start();
                     if self.fetch.change(self.share, &mut |partition| partition.skip_to(log_start))
@@ -254,6 +281,7 @@ impl Acquiring<'_> {
                 Err(error) => return Err(error),
             }
         }
+        Ok(Delivery::default())
     }
 
     /// Reads the next batches of the log, and acquires what is available of them.
@@ -275,7 +303,8 @@ impl Acquiring<'_> {
             partition.skip_missing(plan.first, log.first().map_or(spans.end, |batch| batch.first) - 1);
             let acquired = partition.acquire(self.demand, &log, now);
             aborted.iter().for_each(|(first, last)| {
-                partition.discard(&self.demand.member_id, &acquired, (*first, *last))
+                partition.discard(&self.demand.member_id, &acquired, (*first, *last));
+                partition.skip_missing(*first, *last);
             });
             acquired
         });

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use klamm_base::{ErrorCode, Mono, SortedMap, TopicIdPartition};
+use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
 use klamm_config::ShareGroupConfig;
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::partition::Acknowledgement;
@@ -15,6 +15,7 @@ use crate::api::share::{check_enabled, is_member_id};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
+use crate::shares::Led;
 use crate::waiting::tasks::{Completing, join_all};
 
 /// The sender of a request.
@@ -25,9 +26,16 @@ pub struct Member<'a> {
     pub config: Arc<ShareGroupConfig>,
 }
 
-/// The acknowledgements of a request by partition, or why they are malformed.
+/// Maximum number of ranges with one type each in a request. A range needs 24 times the byte that describes it.
+const RANGES_MAX: usize = 1_000_000;
+
+/// The acknowledgements of a request.
 #[derive(Default)]
-pub struct Acknowledged(SortedMap<TopicIdPartition, Result<Vec<Acknowledgement>, ErrorCode>>);
+pub struct Acknowledged {
+    /// With an error if they are malformed.
+    by_partition: SortedMap<TopicIdPartition, Result<Vec<Acknowledgement>, ErrorCode>>,
+    ranges: usize,
+}
 
 impl Acknowledged {
     /// Adds batches, each with its first and last offset and its types.
@@ -37,12 +45,14 @@ impl Acknowledged {
         batches: &mut dyn Iterator<Item = ((i64, i64), &[i8])>,
         may_renew: bool,
     ) {
-        let all = self.0.entry(id).or_insert(Ok(Vec::new()));
+        let entry = self.by_partition.entry(id).or_insert(Ok(Vec::new()));
         for (offsets, types) in batches {
-            if let Ok(Err(error)) =
-                all.as_mut().map(|all| Acknowledgement::add_batch(all, offsets, types, may_renew))
-            {
-                *all = Err(error);
+            let Ok(all) = entry else { return };
+            self.ranges += types.chunk_by(i8::eq).count();
+            if self.ranges > RANGES_MAX {
+                *entry = Err(ErrorCode::InvalidRequest);
+            } else if let Err(error) = Acknowledgement::add_batch(all, offsets, types, may_renew) {
+                *entry = Err(error);
             }
         }
     }
@@ -93,7 +103,7 @@ impl<'a> Member<'a> {
         closes: bool,
     ) -> SortedMap<TopicIdPartition, StateRefusal> {
         let (mut outcomes, mut ids, mut commits) = (SortedMap::new(), Vec::new(), Vec::new());
-        for (id, all) in acknowledged.0 {
+        for (id, all) in acknowledged.by_partition {
             match self.begin(id, all) {
                 Ok(Some(commit)) => {
                     ids.push(id);
@@ -103,7 +113,7 @@ impl<'a> Member<'a> {
             }
         }
         if closes {
-            commits.append(&mut close_session(self.replicas, &self.key));
+            commits.append(&mut close_session(self.replicas, &self.key, None));
         }
         let committed = ids.into_iter().zip(join_all(commits).await);
         outcomes.extend(committed.map(|(id, outcome)| (id, outcome.err().unwrap_or(ErrorCode::None.into()))));
@@ -136,14 +146,19 @@ impl<'a> Member<'a> {
     }
 }
 
-/// Closes a session and releases its records. After a group's last session, an administrator may change its state.
+/// Closes a session and releases its records; if an `id` is given, only the session with that id.
+/// After a group's last session, an administrator may change its state.
 pub fn close_session(
     replicas: &Arc<ReplicaManager>,
     key: &SessionKey,
+    id: Option<u64>,
 ) -> Vec<Completing<Result<(), StateRefusal>>> {
     let shares = &replicas.shares;
     let (ids, has_others) = {
         let mut sessions = shares.sessions.lock();
+        if id.is_some() && id != sessions.id(key) {
+            return Vec::new();
+        }
         (sessions.close(key), sessions.has_group(&key.group_id))
     };
     let read = ids.into_iter().filter_map(|id| shares.get(&key_of(key, id)));
@@ -156,9 +171,7 @@ pub fn close_session(
     let releases = releases.collect();
     if !has_others {
         for share in shares.all().into_iter().filter(|share| share.key.group_id == key.group_id) {
-            shares.change(&share, replicas.common.now(), |led| {
-                (led.is_in_doubt, led.check_at) = (true, Mono::ZERO)
-            });
+            shares.change(&share, replicas.common.now(), Led::doubt);
         }
     }
     releases

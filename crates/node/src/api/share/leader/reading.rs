@@ -127,9 +127,12 @@ fn part_of(
     let is_sparse = span.last - span.first >= 2 * offsets.len() as i64;
     // Batches of the older formats are sent whole.
     let Some(batch) = BatchView::parse(&stored).ok().filter(|_| is_sparse) else { return Ok(stored.into()) };
+    // The copy gets a new checksum, so the consumer could not notice damage.
+    batch.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
     let (part, absent) = select(&batch, &offsets, limits, scratch).map_err(|_| ErrorCode::CorruptMessage)?;
     missing.extend(absent.into_iter().map(|offset| (offset, offset)));
-    Ok(part.unwrap_or_default())
+    // The copy is not compressed.
+    Ok(part.map_or(Bytes::new(), |part| if part.len() < stored.len() { part } else { stored.into() }))
 }
 
 /// The offsets from `first` on that lie in no batch.

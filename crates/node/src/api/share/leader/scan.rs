@@ -82,17 +82,21 @@ fn read(
     let needs_records = config.has_schedule || config.is_ordered;
     let bytes = if needs_records { spans.bytes()? } else { Vec::new() };
     let mut step = Step { end: spans.end, ..Step::default() };
+    let or_now = |timestamp: i64| if timestamp < 0 { now_ms } else { timestamp };
     for span in spans.all.iter().filter(|span| !span.is_control && !span.is_aborted) {
         if !needs_records {
-            let due_ms = due_ms(&config, span.timestamp, None).0.unwrap_or(now_ms);
+            let due_ms = due_ms(&config, or_now(span.timestamp), None).0.unwrap_or(now_ms);
             step.push(Scanned { first: span.first, last: span.last, due_ms, key: None });
             continue;
         }
         each_record(span, &bytes, limits, scratch, &mut |record| {
             let headers =
                 record.headers.iter().filter(|header| config.has_schedule && header.key == DELIVER_AT);
-            let (due_ms, is_valid) =
-                due_ms(&config, record.timestamp, headers.last().map(|it| it.value.unwrap_or_default()));
+            let (due_ms, is_valid) = due_ms(
+                &config,
+                or_now(record.timestamp),
+                headers.last().map(|it| it.value.unwrap_or_default()),
+            );
             let key = record.key.filter(|_| config.is_ordered).map(key_hash);
             if record.offset >= first {
                 step.invalid_headers += i64::from(!is_valid);
@@ -133,7 +137,9 @@ pub(super) fn each_record(
     visit: &mut dyn FnMut(&Record<'_>),
 ) -> Result<(), ErrorCode> {
     let upgraded;
-    let batch = match AnyBatch::parse(span.within(bytes)).map_err(|_| ErrorCode::CorruptMessage)? {
+    let stored = AnyBatch::parse(span.within(bytes)).map_err(|_| ErrorCode::CorruptMessage)?;
+    stored.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
+    let batch = match stored {
         AnyBatch::V2(batch) => batch,
         AnyBatch::Legacy(legacy) => {
             upgraded = legacy.upgrade(limits, scratch).map_err(|_| ErrorCode::CorruptMessage)?;

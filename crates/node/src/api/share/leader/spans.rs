@@ -7,8 +7,9 @@ use klamm_replica::ReadBound;
 
 use crate::partitions::{Partition, PartitionRead, Read};
 
-/// After a batch of less than the first size, the second size is read at once, which saves system calls.
-const SMALL_BATCH: (u32, usize) = (2_048, 32_768);
+/// After a small batch, the next headers are read together, which saves system calls.
+const SMALL_BATCH_BYTES: u32 = 2_048;
+const READ_AHEAD_BYTES: usize = 32_768;
 
 /// A batch in a file.
 #[derive(Clone, Copy, Debug)]
@@ -86,8 +87,9 @@ impl SpanRead {
         while end <= self.last && (slice.len - position) as usize >= BatchPrefix::SIZE {
             let wanted = BatchHeader::SIZE.min((slice.len - position) as usize);
             if (position - window_at) as usize + wanted > window.len() {
-                let is_small = all.last().is_some_and(|span| span.size < SMALL_BATCH.0);
-                let len = if is_small { SMALL_BATCH.1.min((slice.len - position) as usize) } else { wanted };
+                let is_small = all.last().is_some_and(|span| span.size < SMALL_BATCH_BYTES);
+                let len =
+                    if is_small { READ_AHEAD_BYTES.min((slice.len - position) as usize) } else { wanted };
                 (window, window_at) = (read_bytes(&slice, position, len)?, position);
             }
             let head = &window[(position - window_at) as usize..];

@@ -34,6 +34,7 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) -> Result<(
     // The epoch stays the same for one share partition, because a read with a later one would fence its own writes.
     let current = partition.leader_epoch()?;
     let leader_epoch = *share.state.lock().leader_epoch.get_or_insert(current);
+    let doubts = share.state.lock().doubts;
     let mut state = ask_one(&replicas.coordinators, &share.key, StateRequest::Read { leader_epoch }).await?;
     let config = replicas.common.share_group_config(&share.key.group_id);
     if state.start < 0 {
@@ -46,7 +47,8 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) -> Result<(
     let (ends, now) = (partition.consumer_ends(), replicas.common.now());
     let has_sessions = replicas.shares.sessions.lock().has_group(&share.key.group_id);
     let is_current = replicas.shares.change(share, now, |led| {
-        (led.is_loading, led.is_in_doubt) = (false, !has_sessions);
+        (led.is_loading, led.wakes_all) = (false, true);
+        led.is_in_doubt = !has_sessions || led.doubts != doubts;
         led.extend(ends);
         match &led.phase {
             Phase::Loading => {
@@ -65,6 +67,18 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) -> Result<(
         replicas.shares.remove(share, ErrorCode::FencedStateEpoch);
     }
     Ok(())
+}
+
+/// Drops the share partition if an administrator has reset or deleted its state. A member that was removed from the group
+/// may have kept its session meanwhile.
+pub async fn compare_epoch(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
+    let Ok(stored) = ask_one(&replicas.coordinators, &share.key, StateRequest::Summarize).await else {
+        return;
+    };
+    let epoch = share.state.lock().active().map(|partition| partition.state_epoch());
+    if epoch.is_ok_and(|epoch| epoch != stored.state_epoch || stored.start < 0) {
+        replicas.shares.remove(&share, ErrorCode::FencedStateEpoch);
+    }
 }
 
 /// The offset that `share.auto.offset.reset` selects.

@@ -15,7 +15,7 @@ const CHECK_MS: i64 = 30_000;
 /// Visits the share partitions that are due. Futures that are dropped here continue as tasks.
 pub fn turn(replicas: &Arc<ReplicaManager>, now: Now) {
     let (due, closed) = replicas.shares.take_work();
-    closed.iter().for_each(|session| drop(close_session(replicas, session)));
+    closed.iter().for_each(|(key, id)| drop(close_session(replicas, key, Some(*id))));
     due.into_iter().for_each(|share| visit(replicas, share, now));
 }
 
@@ -30,18 +30,18 @@ fn visit(replicas: &Arc<ReplicaManager>, share: Arc<LedShare>, now: Now) {
         Ok(())
     });
     drop(expiry);
-    let (scans, buries) = replicas.shares.change(&share, now, |led| {
+    let (scans, has_dead) = replicas.shares.change(&share, now, |led| {
         let scans = !led.is_scanning && led.scan_request(has_memory).is_some();
-        let buries = !led.is_burying && led.active().is_ok_and(|partition| partition.has_dead());
-        (led.is_scanning, led.is_burying, led.visit_at) =
-            (led.is_scanning || scans, led.is_burying || buries, Mono::NEVER);
-        (scans, buries)
+        let has_dead = !led.writes_dead_letters && led.active().is_ok_and(|partition| partition.has_dead());
+        (led.is_scanning, led.writes_dead_letters, led.visit_at) =
+            (led.is_scanning || scans, led.writes_dead_letters || has_dead, Mono::NEVER);
+        (scans, has_dead)
     });
     let tasks = &replicas.common.host.tasks;
     if scans {
         tasks.spawn(Box::pin(scan::run(replicas.clone(), share.clone())));
     }
-    if buries {
+    if has_dead {
         tasks.spawn(Box::pin(dead_letters::run(replicas.clone(), share)));
     }
 }
@@ -56,16 +56,25 @@ fn check(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>, now: Now) {
     let has_sessions = replicas.shares.sessions.lock().has_group(&share.key.group_id);
     let (is_periodic, is_at_rest) = replicas.shares.change(share, now, |led| {
         let is_periodic = std::mem::replace(&mut led.check_at, now.mono.plus_ms(CHECK_MS)) != Mono::ZERO;
+        let is_in_doubt = led.is_in_doubt;
         let is_at_rest = led.active().is_ok_and(|partition| {
             partition.set_config(&config);
-            partition.skip_to(log_start);
+            if !is_in_doubt {
+                partition.skip_to(log_start);
+            }
             partition.is_at_rest()
         });
         (is_periodic, is_at_rest)
     });
     match (has_sessions, config.queue) {
         (false, None) if is_at_rest => replicas.shares.remove(share, ErrorCode::FencedStateEpoch),
-        (false, Some(_)) if is_periodic => storage::begin_load(replicas, share),
+        _ if is_periodic && is_at_rest => {
+            replicas
+                .common
+                .host
+                .tasks
+                .spawn(Box::pin(storage::compare_epoch(replicas.clone(), share.clone())));
+        }
         _ => {}
     }
 }
