@@ -5,7 +5,7 @@ import time
 import types
 
 from masks import Masks
-from running import Ran, expected
+from running import Ran
 from scenario import Step
 
 PORT, OTHER_PORT = "23456", "23457"
@@ -47,8 +47,6 @@ def check():
     assert lines(same) == right, "what differs from run to run is told apart"
     sort = Step("$", "x", {"sort": ""})
     assert lines("b\na\n", step=sort) == lines("a\nb\n", step=sort) != lines("a\na\n", step=sort)
-    step = Step("$", "x", {"klamm-lacks": "Fetch"}, [], "\tFetch(1): 4 to 18 [usable: 18],\n\tProduce(0): 0 to 13\n")
-    assert expected(step, "klamm") != expected(step, "jvm") == lines(step.stdout)
 
 
 def check_files(folder: pathlib.Path, sessions):

@@ -109,14 +109,6 @@ def shown(stdout, stderr, code):
     return lines + [f"! {line}" for line in stderr] + [f"= {code}"]
 
 
-def expected(step, broker):
-    stdout, lacking = step.stdout, step.option("klamm-lacks")
-    if lacking and broker == "klamm":
-        apis = "|".join(lacking.split())
-        stdout = re.sub(rf"^(\t(?:{apis})\(\d+\)): .*?(,?)$", r"\1: UNSUPPORTED\2", stdout, flags=re.MULTILINE)
-    return shown(stdout, step.stderr, step.code)
-
-
 def launch(command, context, tools, **streams):
     words = shlex.split(context.fill(command.replace("\\\n", " ")))
     return subprocess.Popen(tools.line(words[0], words[1:]), cwd=context.folder, env=environment(context.folder),
@@ -271,7 +263,7 @@ class Way:
         lines = []
         try:
             for step, ran in self.run(scenario):
-                wanted = expected(step, self.broker)
+                wanted = shown(step.stdout, step.stderr, step.code)
                 if wanted != ran.lines() and self.is_comparable(step):
                     lines.append(f"$ {step.command}")
                     lines += difflib.unified_diff(wanted, ran.lines(), "Kafka", "here", lineterm="", n=3)

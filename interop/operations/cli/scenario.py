@@ -26,7 +26,6 @@ OPTIONS = {
     "until": "seconds and a text: the program is ended with SIGTERM once its output has the text",
     "grep": "a regular expression: only what it finds is compared, or what its groups are, a line for each line",
     "keep": "a name and a regular expression: its groups in standard output become the placeholders {NAME1}, {NAME2}",
-    "klamm-lacks": "APIs that Klamm does not serve yet; once it does the scenario fails",
     "script": "Kafka's shell script prints a part of the output, so it is not compared when only the Java class runs",
 }
 
