@@ -220,6 +220,11 @@ impl Conversation {
                 assert!(before.is_none_or(|before| before <= epoch), "{group_id} {of} goes back");
             }
         }
+        self.shard
+            .group_ids()
+            .iter()
+            .filter_map(|id| self.shard.streams(id))
+            .for_each(StreamsGroup::assert_consistent);
         self.epochs.retain(|(group_id, of), _| {
             let group = self.shard.consumer(group_id);
             group.is_some_and(|group| of.is_empty() || group.member(of).is_some())

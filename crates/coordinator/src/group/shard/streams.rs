@@ -235,15 +235,15 @@ impl GroupShard {
                     .push(GroupAfter::Expired { group_id: group_id.clone(), member_id: member_id.clone() });
                 leave::without(group, member_id)
             }
-            TimerKey::Delay { .. } => target::after_delay(group, limits, now),
+            TimerKey::Delay { .. } => {
+                let changes = target::after_delay(group, limits, now);
+                // Without memory for the assignment, the next heartbeat tries again.
+                let growth = Memory { kept: group.growth(&changes), uncommitted: 0 };
+                if self.check_memory(growth, limits).is_ok() { changes } else { Vec::new() }
+            }
             _ => Vec::new(),
         };
-        // Without memory for the assignment, the next heartbeat tries again.
-        if self.check_memory(Memory { kept: group.growth(&changes), uncommitted: 0 }, limits).is_ok()
-            || !result.after.is_empty()
-        {
-            result.records = records(&group.group_id, changes);
-        }
+        result.records = records(&group.group_id, changes);
         Some(self.count_awaited(result))
     }
 

@@ -206,8 +206,13 @@ impl StreamsGroup {
         part.held_bytes().saturating_sub(before)
     }
 
-    /// Checks that no task runs twice, and that instance ids are unique.
+    /// Checks what holds also for a damaged log.
     pub fn validate(&self) {
+        assert!(self.recent.reporters().all(|id| self.members.contains_key(id)), "offsets of a stranger");
+    }
+
+    /// Checks what decisions guarantee: no task runs twice, and instance ids are unique.
+    pub fn assert_consistent(&self) {
         let (mut active, mut instances) = (SortedSet::new(), SortedSet::new());
         for (member_id, StreamsMember { metadata, current, .. }) in &self.members {
             let tasks = current.assigned.iter().chain(current.revoking.iter());
@@ -218,6 +223,5 @@ impl StreamsGroup {
             assert!(is_unique, "{member_id} shares its instance id");
             assert!(current.epoch <= self.stored.epoch, "{member_id} is ahead of its group");
         }
-        assert!(self.recent.reporters().all(|id| self.members.contains_key(id)), "offsets of a stranger");
     }
 }
