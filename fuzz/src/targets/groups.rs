@@ -1,7 +1,7 @@
 //! `__consumer_offsets`: records as any client with write access could produce them, replayed as at a start; then
 //! time passes, and all requests are sent.
 
-use super::consumer_groups;
+use super::{consumer_groups, streams_groups};
 use crate::Target;
 use crate::allocation::bounded;
 use crate::input::{Input, put_piece};
@@ -93,6 +93,7 @@ fn live(shard: &mut GroupShard, end: i64) {
     shard.validate();
     ask(shard, &limits);
     consumer_groups::ask(shard, &limits, NOW, |shard, result| carry_out(shard, result, &limits, end, NOW));
+    streams_groups::ask(shard, &limits, NOW, |shard, result| carry_out(shard, result, &limits, end, NOW));
     let mut now = NOW;
     for _ in 0..DUE_MAX {
         let Some(due) = shard.next_due() else { break };

@@ -3,7 +3,7 @@
 //! - [`messages`]: requests, responses, records of all logs as messages
 //! - [`records`]: record sets of produce requests and segments; [`compression`]: streams of each codec
 //! - [`metadata`]: the metadata log, its snapshots and control records
-//! - [`groups`]: `__consumer_offsets`, with `consumer_groups`; [`transactions`]: `__transaction_state`
+//! - [`groups`]: `__consumer_offsets`, with `consumer_groups` and `streams_groups`; [`transactions`]: `__transaction_state`
 //! - [`logs`]: directories of partitions; [`files`]: the small files of a log directory
 //! - [`properties`]: settings of all kinds; [`patterns`]: regular expressions of clients
 //! - [`words`]: what tools read of command lines, HTTP, and networks of ACLs
@@ -11,6 +11,7 @@
 //! - [`certificates`]: X.509 certificates of TLS, with `stores`
 //! - [`protobuf`]: Protobuf schemas and their records
 //! - [`schemas`]: Avro and JSON Schema, with their records
+//! - [`telemetry`]: metrics that clients push
 //! - [`node`]: a whole node, and frames to it
 
 pub mod certificates;
@@ -29,6 +30,8 @@ pub mod records;
 pub mod sasl;
 pub mod schemas;
 mod stores;
+mod streams_groups;
+pub mod telemetry;
 pub mod transactions;
 pub mod words;
 
@@ -57,5 +60,6 @@ pub const ALL: &[Target] = &[
     certificates::TARGET,
     protobuf::TARGET,
     schemas::TARGET,
+    telemetry::TARGET,
     node::TARGET,
 ];
