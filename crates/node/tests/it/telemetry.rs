@@ -168,7 +168,11 @@ fn a_client_gets_all_subscriptions_that_match_and_pushes_only_those() {
 
     receiver.subscribe("b", &[("interval.ms", "3000")]);
     assert_eq!(receiver.push(&push), ErrorCode::UnknownSubscriptionId);
-    assert_eq!(receiver.ask(push.client_instance_id).push_interval_ms, 3_000);
+    let told = receiver.ask(push.client_instance_id);
+    assert_eq!(told.push_interval_ms, 3_000);
+    let (subscription_id, compression_type) = (told.subscription_id, CompressionType::Zstd as i8);
+    let empty = PushTelemetryRequest { subscription_id, compression_type, metrics: Default::default(), ..push };
+    assert_eq!((receiver.push(&empty), receiver.series().len()), (ErrorCode::None, 0));
 }
 
 #[test]

@@ -53,9 +53,9 @@ fn handle(
     };
     telemetry.clients.lock().admit(&visit, request.terminating, fault)?;
     // Without a subscription, nothing of the push would be kept.
-    let Some(codec) = codec.filter(|_| !request.metrics.is_empty() && !selection.metrics.is_empty()) else {
-        return Ok(());
-    };
+    let Some(codec) = codec.filter(|_| !selection.metrics.is_empty()) else { return Ok(()) };
+    // A client without any of the subscribed metrics sends no bytes, whatever its codec. Its earlier series end with that.
+    let codec = if request.metrics.is_empty() { CompressionType::None } else { codec };
     let Some(push) = read(codec, &request.metrics, &visit) else {
         telemetry.clients.lock().counts.invalid_pushes += 1;
         common.log(RequestEvent::PushNotRead { client_id: identity.client_id.clone() });
