@@ -169,15 +169,19 @@ def count(lines: list[str], cluster: Cluster, instances: Instances, arguments: a
     check_counts(lines, cluster)
 
 
+def described(cluster: Cluster, *options: str) -> str:
+    """What Kafka's tool prints about the group."""
+    line = tool("org.apache.kafka.tools.streams.StreamsGroupCommand", "--bootstrap-server", cluster.bootstrap, "--describe",
+                "--group", "word-count", *options)
+    return subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
+
+
 def settled_members(cluster: Cluster) -> list[str] | None:
     """Both members with their epochs and tasks, as Kafka's tool prints them, if the group is stable."""
     with Connection(cluster.bootstrap) as admin:
         if not any(group.group_id == "word-count" and group.group_state == "Stable" for group in admin.ask("ListGroups").groups):
             return None
-    line = tool("org.apache.kafka.tools.streams.StreamsGroupCommand", "--bootstrap-server", cluster.bootstrap, "--describe",
-                "--group", "word-count", "--members", "--verbose")
-    printed = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True).stdout
-    members = sorted(row for row in printed.splitlines() if row.startswith("word-count"))
+    members = sorted(row for row in described(cluster, "--members", "--verbose").splitlines() if row.startswith("word-count"))
     return members if len(members) == 2 and all("STANDBY" in row for row in members) else None
 
 
@@ -196,6 +200,8 @@ def count_in_turns(lines: list[str], cluster: Cluster, instances: Instances) -> 
             after = settled_members(cluster)
             assert after == before, f"{program.name} has changed the group from {before} to {after}"
             print(f"{program.name} continues", *before, sep="\n", flush=True)
+            if program is KLAMM:
+                wait_for("the topology is described", lambda: "KSTREAM-AGGREGATE" in described(cluster, "--topology"))
             instances.replace(turn % 2)
             wait_for("the member is replaced", lambda old=before: settled_members(cluster) not in (None, old), PATIENCE)
 
