@@ -106,7 +106,7 @@ group.share.session.timeout.ms: {kind: INT, min: 1}
 group.streams.acceptable.recovery.lag: {kind: LONG, min: 0}
 group.streams.assignment.interval.ms: {kind: INT, min: 0}
 group.streams.assignor.offload.enable: {kind: BOOLEAN}
-group.streams.assignors: {kind: LIST}
+group.streams.assignors: {kind: LIST, listOf: ["sticky"]}
 group.streams.heartbeat.interval.ms: {kind: INT, min: 1}
 group.streams.initial.rebalance.delay.ms: {kind: INT, min: 0}
 group.streams.max.assignment.interval.ms: {kind: INT, min: 0}
@@ -158,6 +158,9 @@ klamm.frame.max.ms: {kind: LONG, min: 1}
 klamm.frame.min.bytes.per.second: {kind: INT, min: 1}
 klamm.group.consumer.rebalance.heartbeat.interval.ms: {kind: INT, min: 1}
 klamm.group.memory.max.bytes: {kind: LONG, min: 1048576}
+klamm.group.share.rebalance.heartbeat.interval.ms: {kind: INT, min: 1}
+klamm.group.streams.max.description.bytes: {kind: INT, min: 0}
+klamm.group.streams.max.tasks: {kind: INT, min: 1}
 klamm.http.listener: {kind: STRING}
 klamm.log.dir.reserve.bytes: {kind: LONG, min: 0}
 klamm.log.dir.stall.ms: {kind: LONG, min: 1}
@@ -205,6 +208,13 @@ klamm.schema.registry.topic: {kind: STRING}
 klamm.schema.registry.topic.replication.factor: {kind: INT, min: 1, max: 32767}
 klamm.schema.registry.trusted.writers: {kind: STRING}
 klamm.send.stall.max.ms: {kind: LONG, min: 1}
+klamm.share.index.memory.max.bytes: {kind: LONG, min: 1048576}
+klamm.share.state.memory.max.bytes: {kind: LONG, min: 1048576}
+klamm.telemetry.max.clients: {kind: INT, min: 1}
+klamm.telemetry.max.series: {kind: INT, min: 1}
+klamm.telemetry.max.series.per.client: {kind: INT, min: 1}
+klamm.telemetry.memory.max.bytes: {kind: INT, min: 65536}
+klamm.telemetry.receiver: {kind: STRING, oneOf: ["auto", "on", "off"]}
 klamm.transaction.memory.max.bytes: {kind: LONG, min: 1048576}
 leader.imbalance.check.interval.seconds: {kind: LONG, min: 1}
 listener.security.protocol.map: {kind: STRING}

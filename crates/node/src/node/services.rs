@@ -11,7 +11,6 @@ use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext, Session
 use super::Node;
 use super::metrics::{SessionMetrics, session_metrics};
 use crate::api::connection::accounts::ClusterAccounts;
-use crate::broker::Broker;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::broker::end_offsets::PartitionName;
 use crate::broker::telemetry::TelemetryMetrics;
@@ -54,12 +53,14 @@ impl<'a> Services<'a> {
         self.0.broker.common.end_offsets(partitions).await
     }
 
-    /// What clients have pushed; `None` if the broker wants no metrics and knows no client.
-    pub fn telemetry(self, now: Now) -> Option<TelemetryMetrics> {
-        let Broker { telemetry, common, .. } = &*self.0.broker;
-        let metrics = telemetry.clients.lock().metrics(now.mono);
-        (metrics.instances > 0 || telemetry.is_advertised(&common.settings().observing.telemetry))
-            .then_some(metrics)
+    /// What clients have pushed.
+    pub fn telemetry(self, now: Now) -> TelemetryMetrics {
+        self.0.broker.telemetry.clients.lock().metrics(now.mono)
+    }
+
+    /// Whether clients are asked for their metrics.
+    pub fn receives_telemetry(self) -> bool {
+        self.0.broker.telemetry.is_advertised(&self.0.broker.common.settings().observing.telemetry)
     }
 
     pub fn fetch_sessions(self) -> SessionMetrics {

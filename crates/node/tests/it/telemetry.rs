@@ -107,7 +107,7 @@ impl Receiver {
     }
 
     fn metrics(&self) -> TelemetryMetrics {
-        Services(self.sim.node()).telemetry(self.sim.now).expect("the receiver is on")
+        Services(self.sim.node()).telemetry(self.sim.now)
     }
 
     fn series(&self) -> Vec<String> {
@@ -121,7 +121,7 @@ impl Receiver {
 }
 
 #[test]
-fn the_apis_are_advertised_when_somebody_wants_and_can_read_the_metrics() {
+fn the_apis_are_advertised_when_the_metrics_are_wanted_and_can_be_read() {
     let listener = ("klamm.http.listener", ":0");
     let cases: [(&[_], _); 4] = [
         (&[], [false, false]),
@@ -170,8 +170,10 @@ fn a_client_gets_all_subscriptions_that_match_and_pushes_only_those() {
     assert_eq!(receiver.push(&push), ErrorCode::UnknownSubscriptionId);
     let told = receiver.ask(push.client_instance_id);
     assert_eq!(told.push_interval_ms, 3_000);
+    receiver.sim.advance(3_000);
     let (subscription_id, compression_type) = (told.subscription_id, CompressionType::Zstd as i8);
-    let empty = PushTelemetryRequest { subscription_id, compression_type, metrics: Default::default(), ..push };
+    let empty =
+        PushTelemetryRequest { subscription_id, compression_type, metrics: Default::default(), ..push };
     assert_eq!((receiver.push(&empty), receiver.series().len()), (ErrorCode::None, 0));
 }
 

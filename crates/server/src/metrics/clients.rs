@@ -3,10 +3,25 @@
 //! Every family is a gauge, also those whose names end with `_total`: clients may disagree about the type of a name, and
 //! a family with two types would fail the whole scrape.
 
-use klamm_base::SortedMap;
+use klamm_base::{Mono, SortedMap};
 use klamm_node::{Series, TelemetryMetrics};
 
+use super::rates::Rates;
 use super::text::Text;
+
+/// Kafka's `client-metrics`, without those for single clients.
+pub fn write_of_kafka(text: &mut Text, telemetry: &TelemetryMetrics, rates: &mut Rates, now: Mono) {
+    const RATE: &str = "kafka_server_client_metrics_unknown_subscription_request_rate";
+    let (help, count) =
+        ("Pushes for a subscription that has changed.", telemetry.counts.unknown_subscriptions);
+    text.number(
+        "kafka_server_client_metrics_instance_count",
+        "Clients that have asked or pushed lately.",
+        telemetry.instances,
+    );
+    text.number("kafka_server_client_metrics_unknown_subscription_request_count", help, count);
+    text.number(RATE, "The same per second.", rates.per_second(RATE, count, now));
+}
 
 pub fn write(text: &mut Text, telemetry: &TelemetryMetrics) {
     let ids = Vec::from_iter(telemetry.clients.iter().map(|client| client.identity.instance_id.to_string()));
@@ -42,11 +57,6 @@ pub fn write(text: &mut Text, telemetry: &TelemetryMetrics) {
 
 fn write_receiver(text: &mut Text, telemetry: &TelemetryMetrics) {
     let series: usize = telemetry.clients.iter().map(|client| client.series.len()).sum();
-    text.number(
-        "klamm_telemetry_clients",
-        "Clients that have used the APIs for telemetry lately.",
-        telemetry.instances,
-    );
     text.number("klamm_telemetry_series", "Series of all clients.", series);
     text.number("klamm_telemetry_memory_bytes", "Memory of these series.", telemetry.bytes);
     let counts = telemetry.counts;
@@ -61,11 +71,6 @@ fn write_receiver(text: &mut Text, telemetry: &TelemetryMetrics) {
             "klamm_telemetry_throttled_requests",
             "Requests that came before their interval was over.",
             counts.throttled_requests,
-        ),
-        (
-            "klamm_telemetry_unknown_subscriptions",
-            "Pushes for a subscription that has changed.",
-            counts.unknown_subscriptions,
         ),
         ("klamm_telemetry_dropped_series", "Data points that exceeded a limit.", counts.dropped_series),
     ] {

@@ -124,7 +124,8 @@ impl Observed {
             true => self.leader_ends.lock().await.of_groups(&self.work, &metrics).await,
             false => Ends::default(),
         };
-        let mut text = Text::new(format);
+        let services = klamm_node::Services(node);
+        let (mut text, telemetry) = (Text::new(format), services.telemetry(now));
         let memory = &mut *self.memory.lock();
         let process = memory.process.look(now.mono);
         if dialects.jmx || dialects.beans {
@@ -135,6 +136,7 @@ impl Observed {
             partitions::write(&mut text, &metrics, max);
             controller::write(&mut text, &metrics, now);
             groups::write(&mut text, &metrics.groups, &mut memory.rates, now.mono);
+            clients::write_of_kafka(&mut text, &telemetry, &mut memory.rates, now.mono);
             transactions::write(&mut text, &metrics.transactions);
             shares::write(&mut text, &metrics);
             network::write_requests(&mut text, &self.requests, &mut memory.windows, now.mono);
@@ -155,7 +157,7 @@ impl Observed {
             groups::write_for_exporter(&mut text, &metrics.groups, &ends);
         }
         process::write(&mut text, &process);
-        if let Some(telemetry) = klamm_node::Services(node).telemetry(now) {
+        if services.receives_telemetry() || !telemetry.clients.is_empty() {
             clients::write(&mut text, &telemetry);
         }
         text.finish()

@@ -3,7 +3,7 @@
 //! | Request | Accepted |
 //! |---|---|
 //! | GetTelemetrySubscriptions | an interval after the last request, or after an error that a new subscription resolves |
-//! | PushTelemetry | after GetTelemetrySubscriptions, an interval after the last push, or as the last one |
+//! | PushTelemetry | after a GetTelemetrySubscriptions that was not early, an interval after the last push, or as the last one |
 //!
 //! A changed subscription resets the times. Clients expire when the next request or scrape finds them overdue.
 
@@ -95,11 +95,13 @@ impl Clients {
     /// THROTTLING_QUOTA_EXCEEDED, INVALID_REQUEST
     pub fn ask(&mut self, visit: &Visit<'_>) -> Result<(), ErrorCode> {
         let pace = self.visited(visit)?;
-        if !pace.may_ask && is_early(pace.asked_at.max(pace.pushed_at), visit) {
+        let may_ask = std::mem::take(&mut pace.may_ask);
+        if !is_early(pace.asked_at.max(pace.pushed_at), visit) {
+            (pace.asked_at, pace.may_push) = (Some(visit.now), true);
+        } else if !may_ask {
             self.counts.throttled_requests += 1;
             return Err(ErrorCode::ThrottlingQuotaExceeded);
         }
-        (pace.asked_at, pace.may_push, pace.may_ask) = (Some(visit.now), true, false);
         Ok(())
     }
 

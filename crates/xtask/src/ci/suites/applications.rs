@@ -26,6 +26,26 @@ pub const STEPS: &[Step] = &[
         },
     },
     Step {
+        name: "streams-group",
+        meaning: "the same with group.protocol=streams",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 90,
+        covers: &["crates/coordinator/src/group/streams", "crates/node/src/api/streams"],
+        run: Run::Suite {
+            folder: "applications/streams",
+            arguments: &["--streams-group", "--kafka", "--kill", "--secure"],
+            variables: &[],
+        },
+    },
+    Step {
+        name: "streams-switch",
+        meaning: "a live streams group continues when Kafka and Klamm take turns on its data",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 140,
+        covers: &["crates/coordinator/src/group/streams"],
+        run: Run::Suite { folder: "applications/streams", arguments: &["--switch"], variables: &[] },
+    },
+    Step {
         name: "connect",
         meaning: "Kafka Connect copies a file exactly once while workers and brokers are killed",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],

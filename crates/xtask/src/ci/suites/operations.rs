@@ -18,6 +18,14 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "operations/metrics", arguments: &[], variables: &[] },
     },
     Step {
+        name: "telemetry",
+        meaning: "Java's clients and librdkafka push their metrics, and /metrics shows them",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 15,
+        covers: &["crates/node/src/api/telemetry", "crates/node/src/broker/telemetry"],
+        run: Run::Suite { folder: "operations/telemetry", arguments: &[], variables: &[] },
+    },
+    Step {
         name: "monitoring",
         meaning: "alerts fire for their causes, and the metrics of rules and dashboard exist",
         needs: &[Need::Python, Need::Klamm],
