@@ -24,9 +24,7 @@ mod rules;
 pub mod security;
 mod share_groups;
 mod sockets;
-mod streams_groups;
 mod synonyms;
-mod telemetry;
 #[cfg(test)]
 mod tests;
 pub mod topic;
@@ -57,19 +55,17 @@ pub use consumer_groups::{
 pub use describe::{ConfigEntry, ConfigSynonym};
 pub use dynamic::DynamicLevel;
 pub use findings::SettingsFindings;
-pub use groups::GroupSettings;
+pub use groups::{GroupSettings, StreamsGroupConfig, StreamsGroupSettings};
 pub use internal_topics::{InternalTopic, InternalTopicSettings};
 pub use layers::ConfigSource;
 pub use limits::LimitSettings;
 pub use listeners::{Endpoint, ListenerSettings, SecurityProtocol};
-pub use observing::{HttpAddress, ObservingSettings};
+pub use observing::{HttpAddress, ObservingSettings, TelemetryReceiver, TelemetrySettings};
 pub use quorum::QuorumSettings;
 pub use registry::RegistrySettings;
 pub use share_groups::{OffsetReset, QueueConfig, ShareCoordinatorSettings, ShareGroupConfig, ShareSettings};
 pub use sockets::{ConnectionSettings, ListenerLimits, SocketSettings};
-pub use streams_groups::{StreamsGroupConfig, StreamsGroupSettings};
 pub use synonyms::is_secret;
-pub use telemetry::{TelemetryReceiver, TelemetrySettings};
 pub use views::{
     ElectionSettings, FetchSettings, IdentitySettings, LifecycleSettings, LogSettings, MetadataSettings,
     ReplicationSettings, TopicSettings, TransactionSettings,

@@ -17,7 +17,7 @@ use super::classic::After;
 use super::metadata::{GroupMetadata, NoMetadata};
 use super::shard::GroupShard;
 use super::share::partitions::StateWork;
-use super::streams::heartbeat::StreamsHeartbeat;
+use super::streams::response::StreamsHeartbeat;
 use crate::shard::{CoordinatorResult, RequestId};
 
 /// What a decision about groups asks for.

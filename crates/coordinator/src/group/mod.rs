@@ -1,7 +1,7 @@
 //! Groups of all types: the decisions of their coordinator, and its records.
 //!
 //! - [`records`]: the messages of `__consumer_offsets`; [`record`]: the same as values
-//! - [`contract`]: inputs and results; [`memory`]: the size of the state in bytes
+//! - [`contract`]: inputs and results; [`refusal`]: errors; [`memory`]: the size of the state in bytes
 //! - [`kind`]: groups of all kinds, and what differs between them
 //! - [`classic`]: the protocol in which a member assigns the partitions; [`consumer`]: that in which the coordinator does
 //! - [`streams`]: groups of Kafka Streams applications, whose tasks the coordinator assigns
@@ -20,6 +20,7 @@ mod offset_table;
 pub mod offsets;
 pub mod record;
 pub mod records;
+pub mod refusal;
 pub mod shard;
 pub mod share;
 pub mod streams;

@@ -10,7 +10,7 @@ use super::records::offsets::{
     LegacyOffsetCommitKey, LegacyOffsetCommitValue, OffsetCommitKey, OffsetCommitValue,
 };
 use super::share::record::ShareRecord;
-use super::streams::record::StreamsRecord;
+use super::streams::record::{Change, StreamsRecord};
 use crate::prefixed::{self, Written};
 
 /// The version in which Kafka 4.4 writes groups.
@@ -57,6 +57,12 @@ pub enum RecordFault {
 }
 
 impl GroupRecord {
+    /// The records of changes to one streams group.
+    pub fn of_streams(group_id: &str, changes: Vec<Change>) -> Vec<GroupRecord> {
+        let record = |change| GroupRecord::Streams(StreamsRecord { group_id: group_id.to_owned(), change });
+        changes.into_iter().map(record).collect()
+    }
+
     /// Key and value in the format of the log.
     ///
     /// # Panics

@@ -14,10 +14,10 @@ use std::sync::Arc;
 
 use klamm_base::ErrorCode;
 use klamm_coordinator::group::contract::{GroupResponse, GroupResult};
-use klamm_coordinator::group::streams::heartbeat::StreamsHeartbeat;
 use klamm_coordinator::group::streams::member::{Current, target_from_record};
 use klamm_coordinator::group::streams::record::{Change, StreamsRecord};
 use klamm_coordinator::group::streams::request::check;
+use klamm_coordinator::group::streams::response::StreamsHeartbeat;
 use klamm_coordinator::group::streams::tasks::Tasks;
 use klamm_wire::streams_group_describe::Assignment;
 use klamm_wire::streams_group_heartbeat::request::{

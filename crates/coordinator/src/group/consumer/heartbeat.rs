@@ -25,19 +25,7 @@ use super::target::{self, Participant};
 use super::write;
 use crate::group::contract::{Caller, GroupLimits};
 use crate::group::records::consumer::{ClassicMemberMetadata, ConsumerGroupMemberMetadataValue};
-
-/// An error with a message for the client.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refusal {
-    pub error: ErrorCode,
-    pub message: String,
-}
-
-impl Refusal {
-    pub fn new(error: ErrorCode, message: impl Into<String>) -> Refusal {
-        Refusal { error, message: message.into() }
-    }
-}
+pub use crate::group::refusal::Refusal;
 
 /// What follows from a heartbeat.
 #[derive(Debug)]

@@ -12,15 +12,17 @@ use klamm_wire::{
 use super::GroupShard;
 use super::metrics::Counts;
 use crate::group::classic::ClassicGroupState;
-use crate::group::consumer::heartbeat::Refusal;
 use crate::group::contract::{Caller, GroupAfter, GroupLimits, GroupResponse, GroupResult};
 use crate::group::kind::Group;
 use crate::group::record::GroupRecord;
 use crate::group::records::classic::GroupMetadataKey;
-use crate::group::streams::description::{self, Description};
-use crate::group::streams::heartbeat::{Accepted, Heartbeat, StreamsHeartbeat};
+use crate::group::refusal::Refusal;
+use crate::group::streams::description;
+use crate::group::streams::heartbeat::{Accepted, Heartbeat};
 use crate::group::streams::member::{LEAVE_STATIC, MemberState};
-use crate::group::streams::record::{Change, StreamsRecord, records};
+use crate::group::streams::recent::Description;
+use crate::group::streams::record::{Change, StreamsRecord};
+use crate::group::streams::response::StreamsHeartbeat;
 use crate::group::streams::status::shortened;
 use crate::group::streams::{StreamsGroup, leave, target};
 use crate::group::timer::TimerKey;
@@ -108,7 +110,7 @@ impl GroupShard {
             Some(None) => self.timers.cancel(&step),
             None => {}
         }
-        Ok((replaced.into_iter().chain(records(group_id, changes)).collect(), answer))
+        Ok((replaced.into_iter().chain(GroupRecord::of_streams(group_id, changes)).collect(), answer))
     }
 
     /// The group for a member: a new one, or one in the place of an empty classic group, which the record deletes. The
@@ -155,7 +157,7 @@ impl GroupShard {
             status: Some(Vec::new()),
             ..StreamsGroupHeartbeatResponse::default()
         };
-        Ok((records(group_id, changes), StreamsHeartbeat { response, to_create: Vec::new() }))
+        Ok((GroupRecord::of_streams(group_id, changes), StreamsHeartbeat { response, to_create: Vec::new() }))
     }
 
     /// StreamsGroupTopologyDescriptionUpdate. Nothing is written, so the response is sent at once.
@@ -243,7 +245,7 @@ impl GroupShard {
             }
             _ => Vec::new(),
         };
-        result.records = records(&group.group_id, changes);
+        result.records = GroupRecord::of_streams(&group.group_id, changes);
         Some(self.count_awaited(result))
     }
 

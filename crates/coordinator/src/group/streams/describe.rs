@@ -8,10 +8,9 @@ use klamm_wire::streams_group_describe::{
 use klamm_wire::streams_group_heartbeat::request;
 
 use super::assignor;
-use super::description::Description;
 use super::group::StreamsGroup;
 use super::member::StreamsMember;
-use super::recent::Offsets;
+use super::recent::{Description, Offsets};
 use super::tasks::{Role, TaskList, Tasks};
 use super::topics::Layout;
 use crate::group::contract::GroupLimits;
@@ -24,7 +23,11 @@ const AVAILABLE: i8 = 3;
 impl StreamsGroup {
     pub fn describe(&self, with_description: bool, limits: &GroupLimits) -> DescribedGroup {
         let topology = self.topology.as_ref().map(|topology| {
-            let layout = self.compare(topology, limits).ok().map(|it| it.layout).filter(|it| it.is_ready());
+            let layout = self
+                .compare(topology, &*limits.metadata, &limits.streams)
+                .ok()
+                .map(|it| it.layout)
+                .filter(|it| it.is_ready());
             let all = topology.subtopologies.iter().map(|it| subtopology(it, layout.as_deref()));
             described::Topology { epoch: topology.epoch, subtopologies: Some(all.collect()) }
         });

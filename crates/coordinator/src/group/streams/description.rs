@@ -12,9 +12,10 @@ use klamm_wire::streams_group_topology_description_update::{
 };
 
 use super::group::StreamsGroup;
+use super::recent::Description;
 use super::request::require;
-use crate::group::consumer::heartbeat::Refusal;
 use crate::group::contract::GroupLimits;
+use crate::group::refusal::Refusal;
 
 /// Time after which a member is asked again if no description has come.
 const ASK_AGAIN_MS: i64 = 30_000;
@@ -27,22 +28,6 @@ const TEXT_BYTES: usize = 40;
 const SOURCE: i8 = 1;
 const PROCESSOR: i8 = 2;
 const SINK: i8 = 3;
-
-#[derive(Clone, Debug, Default)]
-pub enum Description {
-    #[default]
-    Missing,
-    /// Members are not asked again before the group has been empty, or the coordinator changes.
-    TooLarge,
-    /// With its memory.
-    Kept(Arc<described::TopologyDescription>, usize),
-}
-
-impl Description {
-    pub fn held_bytes(&self) -> usize {
-        if let Description::Kept(_, bytes) = self { *bytes } else { 0 }
-    }
-}
 
 /// Whether a member is asked for the description now; if so, when the next one may be. The first member of an empty
 /// group is always asked, because processors can change while the topics stay the same.

@@ -3,19 +3,19 @@
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, SortedMap, SortedSet};
+use klamm_config::StreamsGroupSettings;
 
-use super::description::Description;
 use super::member::{Current, LEAVE, StreamsMember, target_from_record};
-use super::recent::{Compared, Recent};
+use super::recent::{Compared, Description, Recent};
 use super::record::Change;
 use super::status::shortened;
 use super::tasks::Role;
 use super::topics::Layout;
 use super::topology::Topology;
-use crate::group::consumer::heartbeat::Refusal;
-use crate::group::contract::GroupLimits;
 use crate::group::memory;
+use crate::group::metadata::GroupMetadata;
 use crate::group::records::streams::StreamsGroupMetadataValue;
+use crate::group::refusal::Refusal;
 
 /// The epoch of a new group and of its empty target assignment. Member epoch 0 means a join.
 const FIRST_EPOCH: i32 = 1;
@@ -91,9 +91,9 @@ impl StreamsGroup {
     pub(super) fn compare(
         &self,
         topology: &Arc<Topology>,
-        limits: &GroupLimits,
+        metadata: &dyn GroupMetadata,
+        settings: &StreamsGroupSettings,
     ) -> Result<Compared, Refusal> {
-        let metadata = &*limits.metadata;
         let is_own = self.topology.as_ref().is_some_and(|own| Arc::ptr_eq(own, topology));
         let (last, version) =
             (self.recent.compared.as_ref().filter(|_| is_own), metadata.topics_changed_at());
@@ -103,7 +103,7 @@ impl StreamsGroup {
         let metadata_hash = topology.metadata_hash(metadata);
         let layout = match last.filter(|last| last.metadata_hash == metadata_hash) {
             Some(last) => last.layout.clone(),
-            None => Arc::new(Layout::of(topology, metadata, limits.streams.tasks_max)?),
+            None => Arc::new(Layout::of(topology, metadata, settings.tasks_max)?),
         };
         Ok(Compared { version, metadata_hash, layout })
     }

@@ -9,9 +9,8 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Mono, Now};
 use klamm_config::StreamsGroupConfig;
-use klamm_wire::create_topics::CreatableTopic;
+use klamm_wire::StreamsGroupHeartbeatRequest;
 use klamm_wire::streams_group_heartbeat::response::Status;
-use klamm_wire::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 
 use super::group::StreamsGroup;
 use super::member::{MemberState, StreamsMember};
@@ -19,15 +18,16 @@ use super::recent::{Compared, Offsets};
 use super::reconcile::Step;
 use super::record::Change;
 use super::request::sorted_offsets;
+use super::response::StreamsHeartbeat;
 use super::sender::{self, Sender};
 use super::status::{StatusCode, shortened};
 use super::tasks::Tasks;
 use super::topics::Layout;
 use super::topology::Topology;
 use super::{description, response, target};
-use crate::group::consumer::heartbeat::Refusal;
 use crate::group::contract::{Caller, GroupLimits};
 use crate::group::records::streams::StreamsGroupMetadataValue;
+use crate::group::refusal::Refusal;
 
 /// Kafka's mark for a description in its plug-in that must be replaced or deleted.
 const DESCRIPTION_UNCERTAIN: i32 = -2;
@@ -42,22 +42,6 @@ pub struct Heartbeat<'a> {
     /// The group waits for more members before its first assignment.
     pub is_delayed: bool,
     pub now: Now,
-}
-
-/// The response, and the internal topics that the caller must create.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct StreamsHeartbeat {
-    pub response: StreamsGroupHeartbeatResponse,
-    pub to_create: Vec<CreatableTopic>,
-}
-
-impl StreamsHeartbeat {
-    pub fn refused(error: ErrorCode, error_message: Option<String>) -> StreamsHeartbeat {
-        let (error_code, status) = (error.code(), Some(Vec::new()));
-        let response =
-            StreamsGroupHeartbeatResponse { error_code, error_message, status, ..Default::default() };
-        StreamsHeartbeat { response, to_create: Vec::new() }
-    }
 }
 
 /// What follows from a heartbeat.
@@ -131,7 +115,7 @@ impl<'a> Heartbeat<'a> {
         }
         let (topology, is_topology_new) = self.topology()?;
         changes.extend(is_topology_new.then(|| Change::Topology(Some(topology.to_record()))));
-        let compared = group.compare(&topology, self.limits)?;
+        let compared = group.compare(&topology, &*self.limits.metadata, &self.limits.streams)?;
         check_tasks(request, &topology, &compared.layout)?;
         let (offsets, status) = (self.offsets()?, response::stale(&member, &topology).into_iter().collect());
         let mut draft =

@@ -6,7 +6,7 @@ use klamm_wire::offset_commit::OffsetCommitRequestTopic;
 
 use super::group::StreamsGroup;
 use super::member::Current;
-use super::record::{Change, records};
+use super::record::Change;
 use super::tasks::{Role, Task};
 use crate::group::kind::{CommitApi, GroupKind, is_outside, is_unnamed};
 use crate::group::record::GroupRecord;
@@ -61,7 +61,7 @@ impl GroupKind for StreamsGroup {
 
     /// Kafka loads these tombstones only in this order.
     fn tombstones(&self) -> Result<Vec<GroupRecord>, &'static str> {
-        Ok(records(
+        Ok(GroupRecord::of_streams(
             &self.group_id,
             vec![Change::TargetEpoch(None), Change::Group(None), Change::Topology(None)],
         ))

@@ -7,7 +7,7 @@ use super::member::{Current, LEAVE_STATIC};
 use super::record::Change;
 use super::sender;
 use super::tasks::Tasks;
-use crate::group::consumer::heartbeat::Refusal;
+use crate::group::refusal::Refusal;
 
 /// Records for a heartbeat with a negative epoch.
 ///

@@ -8,12 +8,12 @@
 //! | Reconciling | a member does not have its target assignment yet |
 //! | Stable | otherwise |
 //!
-//! - [`record`]: what the log has; [`group`], [`member`], [`tasks`], [`topology`]: the state; `recent`: the part of it
+//! - [`record`]: what the log has; [`group`], [`member`], [`tasks`], [`topology`]: the state; [`recent`]: the part of it
 //!   that is not in the log
 //! - [`request`]: checks of a heartbeat alone; `sender`: the member that has sent it; [`heartbeat`], [`leave`]: decisions
 //! - [`topics`]: numbers of partitions and tasks; `target`, [`assignor`]: the target assignment; `reconcile`: a member's
 //!   steps towards it
-//! - `response`, [`status`]: what a member is told; `describe`, [`description`]: what administrators are told
+//! - [`response`], [`status`]: what a member is told; `describe`, [`description`]: what administrators are told
 //! - `kind`: offsets and deletion; `java_order`: how Kafka chooses among equals
 
 pub mod assignor;
@@ -25,11 +25,11 @@ mod java_order;
 mod kind;
 pub mod leave;
 pub mod member;
-mod recent;
+pub mod recent;
 mod reconcile;
 pub mod record;
 pub mod request;
-mod response;
+pub mod response;
 mod sender;
 pub mod status;
 pub(crate) mod target;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use klamm_base::{Mono, SortedMap};
+use klamm_wire::streams_group_describe::TopologyDescription;
 use klamm_wire::streams_group_heartbeat::request::TaskOffset;
 
-use super::description::Description;
 use super::tasks::TASK_BYTES;
 use super::topics::Layout;
 
@@ -40,6 +40,23 @@ pub struct Compared {
     pub version: i64,
     pub metadata_hash: i64,
     pub layout: Arc<Layout>,
+}
+
+/// The description of the topology.
+#[derive(Clone, Debug, Default)]
+pub enum Description {
+    #[default]
+    Missing,
+    /// Members are not asked again before the group has been empty, or the coordinator changes.
+    TooLarge,
+    /// With its memory.
+    Kept(Arc<TopologyDescription>, usize),
+}
+
+impl Description {
+    pub fn held_bytes(&self) -> usize {
+        if let Description::Kept(_, bytes) = self { *bytes } else { 0 }
+    }
 }
 
 /// Sums of changelog offsets that a member has reported, sorted by task.

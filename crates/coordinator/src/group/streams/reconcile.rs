@@ -17,7 +17,7 @@ use klamm_wire::StreamsGroupHeartbeatRequest;
 use super::group::StreamsGroup;
 use super::member::{Current, MemberState, StreamsMember};
 use super::tasks::{Role, Task, Tasks, owns_any};
-use crate::group::consumer::heartbeat::Refusal;
+use crate::group::refusal::Refusal;
 
 pub struct Step<'a> {
     pub group: &'a StreamsGroup,

@@ -3,7 +3,6 @@
 use bytes::Bytes;
 use klamm_base::codec::{DecodeError, Message, Reader};
 
-use crate::group::record::GroupRecord;
 use crate::group::records::streams::{
     StreamsGroupCurrentMemberAssignmentValue, StreamsGroupMemberMetadataKey, StreamsGroupMemberMetadataValue,
     StreamsGroupMetadataKey, StreamsGroupMetadataValue, StreamsGroupTargetAssignmentMemberValue,
@@ -74,12 +73,6 @@ impl Change {
         let value = StreamsGroupTargetAssignmentMetadataValue { assignment_epoch, assignment_timestamp };
         Change::TargetEpoch(Some(value))
     }
-}
-
-/// The records of changes to one group.
-pub fn records(group_id: &str, changes: Vec<Change>) -> Vec<GroupRecord> {
-    let record = |change| GroupRecord::Streams(StreamsRecord { group_id: group_id.to_owned(), change });
-    changes.into_iter().map(record).collect()
 }
 
 impl StreamsRecord {

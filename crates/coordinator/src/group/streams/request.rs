@@ -8,7 +8,7 @@ use klamm_wire::streams_group_heartbeat::request::{KeyValue, Subtopology, TaskOf
 
 use super::member::LEAVE_STATIC;
 use super::status::shortened;
-use crate::group::consumer::heartbeat::Refusal;
+use crate::group::refusal::Refusal;
 
 /// Maximum length of a subtopology's id, which is compared for each task. Kafka Streams uses numbers.
 const SUBTOPOLOGY_ID_BYTES_MAX: usize = 255;

@@ -1,8 +1,9 @@
 //! The parts of a heartbeat's response: tasks, statuses, and the partitions behind each user endpoint.
 
-use klamm_base::SortedSet;
+use klamm_base::{ErrorCode, SortedSet};
 use klamm_config::StreamsGroupConfig;
 use klamm_wire::StreamsGroupHeartbeatResponse;
+use klamm_wire::create_topics::CreatableTopic;
 use klamm_wire::streams_group_heartbeat::response::{
     Endpoint, EndpointToPartitions, Status, TaskIds, TopicPartition,
 };
@@ -13,7 +14,23 @@ use super::tasks::{Role, Task, TaskList, Tasks};
 use super::topology::{Topology, inputs};
 use crate::group::metadata::GroupMetadata;
 
-pub fn of(
+/// The response, and the internal topics that the caller must create.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct StreamsHeartbeat {
+    pub response: StreamsGroupHeartbeatResponse,
+    pub to_create: Vec<CreatableTopic>,
+}
+
+impl StreamsHeartbeat {
+    pub fn refused(error: ErrorCode, error_message: Option<String>) -> StreamsHeartbeat {
+        let (error_code, status) = (error.code(), Some(Vec::new()));
+        let response =
+            StreamsGroupHeartbeatResponse { error_code, error_message, status, ..Default::default() };
+        StreamsHeartbeat { response, to_create: Vec::new() }
+    }
+}
+
+pub(super) fn of(
     member_id: &str,
     member: &StreamsMember,
     config: &StreamsGroupConfig,
@@ -35,19 +52,19 @@ pub fn of(
     }
 }
 
-pub fn stale(member: &StreamsMember, topology: &Topology) -> Option<Status> {
+pub(super) fn stale(member: &StreamsMember, topology: &Topology) -> Option<Status> {
     let (own, of_group) = (member.metadata.topology_epoch, topology.epoch);
     let detail = || format!("The member has topology epoch {own}, and the group has {of_group}.");
     (own < of_group).then(|| StatusCode::StaleTopology.with(detail()))
 }
 
-pub fn shutdown(member_id: &str) -> Status {
+pub(super) fn shutdown(member_id: &str) -> Status {
     let detail =
         format!("Member {} has asked all instances of the application to stop.", shortened(member_id));
     StatusCode::ShutdownApplication.with(detail)
 }
 
-pub fn missing_tags(member: &StreamsMember, config: &StreamsGroupConfig) -> Option<Status> {
+pub(super) fn missing_tags(member: &StreamsMember, config: &StreamsGroupConfig) -> Option<Status> {
     let has = |tag: &String| member.metadata.client_tags.iter().any(|it| it.key == *tag);
     let missing = Vec::from_iter(config.rack_aware_tags.iter().filter(|tag| !has(tag)));
     let detail = || {
@@ -58,7 +75,7 @@ pub fn missing_tags(member: &StreamsMember, config: &StreamsGroupConfig) -> Opti
 
 /// For interactive queries: the input partitions of each member that has an endpoint (Kafka:
 /// `EndpointToPartitionsManager`).
-pub fn endpoints(
+pub(super) fn endpoints(
     members: &[&StreamsMember],
     topology: &Topology,
     metadata: &dyn GroupMetadata,

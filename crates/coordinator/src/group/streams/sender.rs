@@ -10,10 +10,10 @@ use super::record::Change;
 use super::request::require;
 use super::status::shortened;
 use super::tasks::owns_any;
-use crate::group::consumer::heartbeat::Refusal;
 use crate::group::contract::Caller;
 use crate::group::records::streams::StreamsGroupMemberMetadataValue;
 use crate::group::records::streams::streams_group_member_metadata::{Endpoint, KeyValue};
+use crate::group::refusal::Refusal;
 
 /// The sender as it was before its heartbeat.
 pub struct Sender<'a> {

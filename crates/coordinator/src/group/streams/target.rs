@@ -65,7 +65,7 @@ pub(super) fn changes(members: &[Entrant<'_>], targets: &[Tasks], epoch: i32, no
 /// epoch and computes it.
 pub(crate) fn after_delay(group: &StreamsGroup, limits: &GroupLimits, now: Now) -> Vec<Change> {
     let Some(topology) = &group.topology else { return Vec::new() };
-    match group.compare(topology, limits) {
+    match group.compare(topology, &*limits.metadata, &limits.streams) {
         Ok(compared)
             if compared.metadata_hash == group.stored.metadata_hash
                 && group.stored.epoch > group.target_epoch =>

@@ -15,9 +15,9 @@ use klamm_wire::streams_group_heartbeat::response::Status;
 use super::java_order::{bucket, buckets_for};
 use super::status::{StatusCode, listed, shortened};
 use super::topology::{Topology, inputs, internal_topics};
-use crate::group::consumer::heartbeat::Refusal;
 use crate::group::metadata::GroupMetadata;
 use crate::group::records::streams::streams_group_topology::{CopartitionGroup, Subtopology, TopicInfo};
+use crate::group::refusal::Refusal;
 
 /// A topology compared with the topics of the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]

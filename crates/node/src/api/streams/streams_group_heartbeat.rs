@@ -6,10 +6,10 @@
 //! | 1 | the request for a description of the topology, the status MISSING_CLIENT_TAGS, a recovery lag of 64 bits |
 
 use klamm_base::{ErrorCode, SortedSet};
-use klamm_coordinator::group::consumer::heartbeat::Refusal;
 use klamm_coordinator::group::contract::GroupResponse;
-use klamm_coordinator::group::streams::heartbeat::StreamsHeartbeat;
+use klamm_coordinator::group::refusal::Refusal;
 use klamm_coordinator::group::streams::request::check;
+use klamm_coordinator::group::streams::response::StreamsHeartbeat;
 use klamm_coordinator::group::streams::status::listed;
 use klamm_metadata::topic_name;
 use klamm_wire::streams_group_heartbeat::request::Topology;

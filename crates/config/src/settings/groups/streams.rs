@@ -3,8 +3,8 @@
 
 use std::ops::RangeInclusive;
 
-use super::values::Values;
 use crate::properties::Properties;
+use crate::settings::values::Values;
 
 /// `group.streams.*`
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,10 +1,13 @@
 //! Settings of the group coordinator. Kafka: `GroupCoordinatorConfig`.
 
+mod streams;
+
 use std::sync::Arc;
+
+pub use streams::{StreamsGroupConfig, StreamsGroupSettings};
 
 use super::consumer_groups::ConsumerGroupSettings;
 use super::share_groups::ShareSettings;
-use super::streams_groups::StreamsGroupSettings;
 use super::values::Values;
 
 /// Limits of classic groups and of what groups commit; times in milliseconds.
