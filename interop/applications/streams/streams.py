@@ -13,6 +13,7 @@ consumer, which uses the group protocol of KIP-848 while the application has its
 """
 import argparse
 import collections
+import functools
 import os
 import pathlib
 import random
@@ -185,6 +186,10 @@ def settled_members(cluster: Cluster) -> list[str] | None:
     return members if len(members) == 2 and all("STANDBY" in row for row in members) else None
 
 
+def has_other_members(cluster: Cluster, before: list[str]) -> bool:
+    return settled_members(cluster) not in (None, before)
+
+
 def count_in_turns(lines: list[str], cluster: Cluster, instances: Instances) -> None:
     """Each program continues the group of the other one, and then replaces one of its members."""
     node, part = cluster.nodes[1], len(lines) // 3 + 1
@@ -203,7 +208,7 @@ def count_in_turns(lines: list[str], cluster: Cluster, instances: Instances) -> 
             if program is KLAMM:
                 wait_for("the topology is described", lambda: "KSTREAM-AGGREGATE" in described(cluster, "--topology"))
             instances.replace(turn % 2)
-            wait_for("the member is replaced", lambda old=before: settled_members(cluster) not in (None, old), PATIENCE)
+            wait_for("the member is replaced", functools.partial(has_other_members, cluster, before), PATIENCE)
 
 
 if __name__ == "__main__":

@@ -19,6 +19,8 @@ from wait import wait_for
 
 SUBSCRIPTION, PUSH_TELEMETRY = 16, 72
 RECORDS = 25
+# A metric of both producers.
+BOTH_HAVE = "kafka_client_producer_connection_creation_total"
 # A client id with the characters that the formats escape.
 HOSTILE = 'rd-"producer"\\{x}'
 # Labels and value of each sample, by its name.
@@ -83,7 +85,7 @@ def check(broker: Dev, port: int, poll: Callable[[], object]) -> None:
     subscribe(broker, "org.apache.kafka.producer.connection.")
     def has_followed(samples: Samples) -> bool:
         names = [name for name in samples if name.startswith("kafka_client_")]
-        return all(name.startswith("kafka_client_producer_connection_") for name in names) and len(samples[names[0]]) == 2
+        return all(name.startswith("kafka_client_producer_connection_") for name in names) and len(samples.get(BOTH_HAVE, [])) == 2
     samples = wait_for("all clients follow the new subscription", scraped(has_followed), 90)
     for counter in ("invalid_pushes", "dropped_series"):
         assert samples[f"klamm_telemetry_{counter}_total"][0][1] == 0, counter
@@ -106,7 +108,6 @@ def main() -> None:
               java("consumer.ConsoleConsumer", *common, "client.id=java-consumer", "--from-beginning"), contextlib.closing(consumer)):
             print("x\n" * RECORDS, end="", file=sending.stdin, flush=True)
             check(broker, port, lambda: (producer.poll(0), consumer.poll(0.2)))
-        del producer
     print("telemetry: all clients were seen")
 
 

@@ -158,13 +158,7 @@ impl Node {
             host: host(peers, clock, rng, events),
             is_stopping: AtomicBool::new(false),
         });
-        let coordinators = Arc::new(Coordinators {
-            common: common.clone(),
-            groups: GroupCoordinators::default(),
-            transactions: TransactionCoordinators::default(),
-            shares: ShareCoordinators::default(),
-            producer_ids: ProducerIds::default(),
-        });
+        let coordinators = Arc::new(coordinators(common.clone()));
         let replicas =
             Arc::new(replica_manager(directories, &settings, common.clone(), coordinators.clone()));
         let metadata = MetadataManager {
@@ -308,6 +302,16 @@ impl Node {
         drop(lifecycle);
         let is_active = self.broker.metadata.controller.is_active();
         (!is_active).then(|| self.broker.metadata.fetcher.lock().fault())
+    }
+}
+
+fn coordinators(common: Arc<Common>) -> Coordinators {
+    Coordinators {
+        common,
+        groups: GroupCoordinators::default(),
+        transactions: TransactionCoordinators::default(),
+        shares: ShareCoordinators::default(),
+        producer_ids: ProducerIds::default(),
     }
 }
 

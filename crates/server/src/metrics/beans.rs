@@ -188,13 +188,14 @@ const BEANS: &[(&str, Kind, &[&str])] = &[
 ];
 
 /// Metrics of Kafka's newer library have the same names in both dialects.
-const SAME: [&str; 6] = [
+const SAME: [&str; 7] = [
     "kafka_server_app_info_",
     "kafka_server_raft_metrics_",
     "kafka_server_broker_metadata_metrics_",
     "kafka_server_group_coordinator_metrics_",
     "kafka_server_transaction_coordinator_metrics_",
     "kafka_server_socket_server_metrics_",
+    "kafka_server_client_metrics_",
 ];
 
 /// Parts of names that this dialect does not have: some are labels here, and `groups` adds those samples itself.

@@ -153,7 +153,7 @@ class Application:
             yield from self.send(label, name, self.staying(name))
         elif kind == "odd":
             request = self.staying(name)
-            unknown = {role: [] for role in ROLES} | {"active_tasks": [{"subtopology_id": "0", "partitions": [7]}]}
+            unknown: dict = {role: [] for role in ROLES} | {"active_tasks": [{"subtopology_id": "0", "partitions": [7]}]}
             epochs = [{"member_epoch": max(1, request["member_epoch"] + by)} for by in (-2, -1, 1)]
             yield from self.send(label, name, request | chance.choice((
                 *epochs, unknown, {"rack_id": "r"}, {"instance_id": "c"}, {"task_offsets": self.offsets()},
