@@ -32,6 +32,7 @@
 //! - [`connection`]: one connection, its requests and their versions; [`security`]: its TLS and SASL
 //! - [`cluster`]: nodes, controller, coordinators, leaders, retries
 //! - [`producer`]: sends records; [`consumer`]: reads partitions; [`group`]: members of groups
+//! - [`share`]: members of share groups
 //! - [`admin`]: administration of a cluster
 //! - `registry`: a client of a Schema Registry, with the feature `registry`
 //! - [`telemetry`]: sends metrics to the cluster; [`runtime`]: time, retries and tasks
@@ -52,6 +53,7 @@ pub mod properties;
 pub mod registry;
 pub mod runtime;
 pub mod security;
+pub mod share;
 pub mod telemetry;
 
 pub use address::{Address, NoAddress};

@@ -18,6 +18,7 @@ mod record;
 #[cfg(feature = "registry")]
 pub mod registry;
 mod serialize;
+mod sharing;
 mod statistics;
 
 pub use admin::Admin;
@@ -40,4 +41,5 @@ pub use record::{ConsumerRecord, Header, ProducerRecord, RecordMetadata};
 #[cfg(feature = "json")]
 pub use serialize::Json;
 pub use serialize::{Deserializer, Origin, Serializer, Standard};
+pub use sharing::{Acknowledgement, ShareConsumer};
 pub use statistics::{BrokerStatistics, ConsumedPartition, ProducedPartition, Statistics, Traffic};

@@ -217,6 +217,8 @@ pub struct ConsumerRecord<K, V> {
     pub value: Option<V>,
     /// The headers, in the order in which they were added.
     pub headers: Vec<Header>,
+    /// Only from a [`ShareConsumer`](crate::ShareConsumer): the number of deliveries, including this one.
+    pub delivery_count: Option<u16>,
 }
 
 impl<K, V> ConsumerRecord<K, V> {
@@ -237,6 +239,7 @@ impl<K, V> ConsumerRecord<K, V> {
             key,
             value,
             headers: Vec::new(),
+            delivery_count: None,
         }
     }
 

@@ -6,6 +6,7 @@ mod consuming;
 mod extensions;
 mod groups;
 mod producing;
+mod sharing;
 mod transactions;
 
 use std::time::{Duration, Instant};

@@ -12,6 +12,7 @@
 //! - [`transactions`]: list, describe and abort transactions, and the producers of partitions
 //! - [`groups`]: list, delete, and the offsets of groups; [`describe_groups`]: their members
 //! - [`group_details`]: the request behind [`describe_groups`]; [`group_state`]: names of states and types
+//! - [`share_groups`], [`streams_groups`]: what only these kinds of groups have
 //! - [`acls`]: describe, create and delete ACLs; [`delegation_tokens`]: create, renew, expire and describe tokens
 //! - [`quotas`]: limits of clients; [`users`]: SCRAM credentials
 //! - [`plans`]: calculations that Kafka's tools share with the console and the command line
@@ -33,6 +34,8 @@ pub mod quorum;
 pub mod quotas;
 pub mod reassignments;
 pub mod records;
+pub mod share_groups;
+pub mod streams_groups;
 pub mod topics;
 pub mod transactions;
 #[cfg(feature = "sasl")]

@@ -63,6 +63,14 @@ requests! {
     from 0: UnregisterControllerRequest => UnregisterControllerResponse;
     from 0: ConsumerGroupDescribeRequest => ConsumerGroupDescribeResponse;
     from 0: ConsumerGroupHeartbeatRequest => ConsumerGroupHeartbeatResponse;
+    from 0: ShareGroupHeartbeatRequest => ShareGroupHeartbeatResponse;
+    from 0: ShareGroupDescribeRequest => ShareGroupDescribeResponse;
+    from 0: ShareFetchRequest => ShareFetchResponse;
+    from 0: ShareAcknowledgeRequest => ShareAcknowledgeResponse;
+    from 0: DescribeShareGroupOffsetsRequest => DescribeShareGroupOffsetsResponse;
+    from 0: AlterShareGroupOffsetsRequest => AlterShareGroupOffsetsResponse;
+    from 0: DeleteShareGroupOffsetsRequest => DeleteShareGroupOffsetsResponse;
+    from 0: StreamsGroupDescribeRequest => StreamsGroupDescribeResponse;
     from 0: ListConfigResourcesRequest => ListConfigResourcesResponse;
     from 0: DescribeTopicPartitionsRequest => DescribeTopicPartitionsResponse;
     from 0: ListPartitionReassignmentsRequest => ListPartitionReassignmentsResponse;

@@ -35,7 +35,7 @@ mod options;
 mod reading;
 mod rebalance;
 mod standalone;
-mod task;
+pub(crate) mod task;
 mod watch;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -53,7 +53,7 @@ pub enum PropertiesFault {
         name: String,
         class: String,
     },
-    /// The fault of a config provider, in Kafka's words.
+    /// The fault of a config provider or of a share consumer's setting, in Kafka's words.
     Provider {
         text: String,
     },

@@ -8,13 +8,14 @@
 //!
 //! - [`table`]: names, types and defaults; [`values`]: parsed and checked values
 //! - [`providers`]: variables in values, such as `${env:NAME}`; [`duration`]: durations such as `P2DT3H`
-//! - `security`: the settings of TLS and SASL
+//! - `security`: the settings of TLS and SASL; `share`: those of share consumers
 //! - [`fault`]: refused properties, and warnings
 
 pub mod duration;
 mod fault;
 mod providers;
 mod security;
+mod share;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -30,6 +31,7 @@ pub use klamm_config::{Properties, parse_properties};
 pub use providers::Resolved;
 #[cfg(feature = "registry")]
 pub(crate) use providers::resolve;
+pub use share::{ShareSettings, share_consumer};
 pub use table::{Effect, effect, is_of_admin, names};
 
 use crate::cluster::{ClusterOptions, Role};

@@ -118,7 +118,7 @@ pub const CONSUMER: &[Definition] = &[
 ];
 
 /// Beginnings of the names that are checked and have no effect in this client.
-const WITHOUT_EFFECT: [&str; 17] = [
+const WITHOUT_EFFECT: [&str; 16] = [
     "bootstrap.resolve.",
     "buffer.memory.allocation.",
     "client.dns.",
@@ -134,7 +134,6 @@ const WITHOUT_EFFECT: [&str; 17] = [
     "partitioner.availability.",
     "partitioner.rack.",
     "security.providers",
-    "share.",
     "value.",
 ];
 

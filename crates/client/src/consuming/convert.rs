@@ -43,6 +43,7 @@ fn with<K, V>(raw: ConsumedRecord, key: Option<K>, value: Option<V>) -> Consumer
         has_log_append_time: raw.timestamp_type == Some(TimestampType::LogAppendTime),
         key,
         value,
+        delivery_count: None,
         headers: raw.headers.iter().map(header).collect(),
     }
 }

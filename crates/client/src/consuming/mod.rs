@@ -6,7 +6,7 @@
 //! - `offset`: positions and committed offsets
 
 mod consumer;
-mod convert;
+pub(crate) mod convert;
 mod listener;
 mod member;
 mod offset;

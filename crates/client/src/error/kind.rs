@@ -49,7 +49,7 @@ pub enum ErrorKind {
     BufferFull,
     /// A serializer has failed.
     Serialization,
-    /// A deserializer has failed. The consumer stays at this record.
+    /// A deserializer has failed. The consumer stays at this record; a share consumer releases it.
     Deserialization,
     /// The position does not exist in the partition, and `auto.offset.reset` is `none`.
     OffsetOutOfRange,
@@ -72,6 +72,9 @@ pub enum ErrorKind {
     /// The Schema Registry has refused a request, or its response cannot be used: see
     /// [`Error::registry_code`](crate::Error::registry_code). A consumer stays at its record, which is not the cause.
     Registry,
+    /// A [`ShareConsumer`](crate::ShareConsumer) could not acknowledge records, for example because their locks have expired or
+    /// their leader has changed. They may be delivered again. The consumer can continue.
+    Acknowledgement,
 }
 
 impl ErrorKind {

@@ -253,6 +253,13 @@ impl Error {
         }
     }
 
+    /// The same acknowledgement cannot be repeated, and the consumer can continue.
+    pub(crate) fn of_acknowledgement(message: impl fmt::Display, fault: &ClientFault) -> Error {
+        let mut error = Error::new(ErrorKind::Acknowledgement, message).with_request(fault);
+        error.0.remedy = Remedy::None;
+        error
+    }
+
     pub(crate) fn of_record(fault: &ProduceFault) -> Error {
         let hint = match fault {
             ProduceFault::NoMemory { .. } => {

@@ -1,0 +1,192 @@
+//! Membership in a share group (Kafka: `ShareHeartbeatRequestManager`, `ShareMembershipManager`).
+//!
+//! | Event | Epoch | Next heartbeat |
+//! |---|---|---|
+//! | start | 0 | at once, with the subscription |
+//! | response | that of the response | after its interval; sooner while the member has no partitions |
+//! | new subscription | unchanged | at once, with the subscription |
+//! | retriable fault | unchanged | after a pause, with the subscription, so that the response has the assignment |
+//! | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID | 0, no partitions | the same |
+//! | other fault; no poll in time | 0, no partitions | none until the next poll |
+//!
+//! A member does not confirm assignments, because partitions are shared.
+
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use klamm_base::ErrorCode;
+use klamm_base::rng::{SeededRng, random_uuid};
+use klamm_wire::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
+use tokio::sync::Notify;
+use tokio::sync::mpsc::UnboundedSender;
+use tokio::time::Instant;
+
+use super::acknowledgements::PartitionId;
+use super::event::Event;
+use super::options::ShareOptions;
+use crate::group::task::Task;
+use crate::runtime::backoff::doubled;
+use crate::{ClientFault, Cluster, Connection, CoordinatorType};
+
+const JOIN_EPOCH: i32 = 0;
+const LEAVE_EPOCH: i32 = -1;
+
+pub struct Membership {
+    shared: Arc<Shared>,
+    heartbeats: Option<Task<()>>,
+}
+
+/// The state that polls and heartbeats share.
+struct Shared {
+    options: Arc<ShareOptions>,
+    member_id: String,
+    state: Mutex<State>,
+    subscribed: Notify,
+}
+
+struct State {
+    topics: BTreeSet<String>,
+    polled: Instant,
+}
+
+impl Membership {
+    pub fn new(options: Arc<ShareOptions>) -> Membership {
+        let member_id = random_uuid(&mut SeededRng::new(RandomState::new().hash_one(&options.group_id)));
+        let state = Mutex::new(State { topics: BTreeSet::new(), polled: Instant::now() });
+        let shared = Shared { options, member_id: member_id.to_string(), state, subscribed: Notify::new() };
+        Membership { shared: Arc::new(shared), heartbeats: None }
+    }
+
+    pub fn member_id(&self) -> &str {
+        &self.shared.member_id
+    }
+
+    pub fn subscribe(&self, topics: BTreeSet<String>) {
+        self.shared.state().topics = topics;
+        self.shared.subscribed.notify_one();
+    }
+
+    /// Notes a poll, and joins the group if this consumer is not a member.
+    pub fn poll(&mut self, cluster: &Cluster, events: &UnboundedSender<Event>, now: Instant) {
+        self.shared.state().polled = now;
+        if self.heartbeats.is_none() {
+            let (shared, cluster, events) =
+                (self.shared.clone(), cluster.with_own_connections(), events.clone());
+            self.heartbeats = Some(Task::spawn_in_background(async move {
+                let ended = shared.heartbeats(&cluster, &events).await;
+                // The receiver is gone when the consumer is.
+                let _ = events.send(Event::Left(ended));
+            }));
+        }
+    }
+
+    /// The heartbeats have ended.
+    pub fn left(&mut self) {
+        self.heartbeats = None;
+    }
+
+    /// # Errors
+    /// [`ClientFault`]: the coordinator removes the member when its session expires.
+    pub async fn leave(&mut self, cluster: &Cluster) -> Result<(), ClientFault> {
+        if self.heartbeats.take().is_none() {
+            return Ok(());
+        }
+        match self.shared.send(cluster, LEAVE_EPOCH, false).await.map(drop) {
+            // The first heartbeat has not arrived.
+            Err(ClientFault::Refused {
+                error: ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound,
+                ..
+            }) => Ok(()),
+            left => left,
+        }
+    }
+}
+
+impl Shared {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sends heartbeats until a fault that is not retriable, or until the application stops polling.
+    async fn heartbeats(
+        &self,
+        cluster: &Cluster,
+        events: &UnboundedSender<Event>,
+    ) -> Result<(), ClientFault> {
+        let assign = |partitions: Vec<PartitionId>| drop(events.send(Event::Assigned(partitions)));
+        let (mut epoch, mut is_full, mut failures) = (JOIN_EPOCH, true, 0);
+        // Number of responses since the member last had partitions.
+        let mut empty_responses = Some(0);
+        loop {
+            let pause = match self.send(cluster, epoch, is_full).await {
+                Ok(response) => {
+                    (epoch, is_full, failures) = (response.member_epoch, false, 0);
+                    if let Some(partitions) = partitions_of(&response) {
+                        empty_responses = partitions.is_empty().then_some(empty_responses.unwrap_or(0));
+                        assign(partitions);
+                    }
+                    let first = cluster.options().retry_backoff;
+                    let interval = Duration::from_millis(response.heartbeat_interval_ms.max(0) as u64);
+                    // Partitions are assigned once their state is initialized, which takes much less than an interval.
+                    let pause = empty_responses.map_or(interval, |count| doubled(first, count / 2, interval));
+                    empty_responses = empty_responses.map(|count: u32| count.saturating_add(1));
+                    pause.min(interval)
+                }
+                Err(fault) => {
+                    match fault.error_code() {
+                        Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId) => {
+                            (epoch, empty_responses) = (JOIN_EPOCH, Some(0));
+                            assign(Vec::new());
+                        }
+                        _ if fault.is_retriable() => {}
+                        _ => return Err(fault),
+                    }
+                    (is_full, failures) = (true, failures + 1);
+                    cluster.options().backoff().pause(failures - 1)
+                }
+            };
+            if tokio::time::timeout(pause, self.subscribed.notified()).await.is_ok() {
+                (is_full, empty_responses) = (true, Some(0));
+            }
+            if self.state().polled.elapsed() >= self.options.max_poll_interval {
+                tracing::warn!("no poll within max.poll.interval.ms; leaving the share group");
+                // Without a response the session expires instead.
+                let _ = self.send(cluster, LEAVE_EPOCH, false).await;
+                return Ok(());
+            }
+        }
+    }
+
+    async fn send(
+        &self,
+        cluster: &Cluster,
+        member_epoch: i32,
+        is_full: bool,
+    ) -> Result<ShareGroupHeartbeatResponse, ClientFault> {
+        let request = &ShareGroupHeartbeatRequest {
+            group_id: self.options.group_id.clone(),
+            member_id: self.member_id.clone(),
+            member_epoch,
+            rack_id: self.options.rack.clone().filter(|_| is_full),
+            subscribed_topic_names: is_full.then(|| self.state().topics.iter().cloned().collect()),
+        };
+        let call = |coordinator: Connection| async move { coordinator.call(request).await };
+        let kind = CoordinatorType::Group;
+        let mut response = cluster.try_coordinator(kind, &request.group_id, call, |it| it.error_code).await?;
+        ClientFault::check(response.error_code, response.error_message.take()).map_err(|fault| {
+            fault.or_message(|error| match error {
+                ErrorCode::UnsupportedVersion => "share groups need the feature share.version".to_owned(),
+                _ => format!("cannot join the share group {}", request.group_id),
+            })
+        })?;
+        Ok(response)
+    }
+}
+
+/// The new assignment, if it has changed.
+fn partitions_of(response: &ShareGroupHeartbeatResponse) -> Option<Vec<PartitionId>> {
+    let topics = response.assignment.as_ref()?.topic_partitions.iter();
+    Some(topics.flat_map(|topic| topic.partitions.iter().map(|index| (topic.topic_id, *index))).collect())
+}
