@@ -11,16 +11,21 @@ pub const REGISTRY_START: &str = "schema-registry-start";
 pub const RUN_CLASS: &str = "kafka-run-class";
 
 /// Java's `main` classes and the scripts that run them.
-const CLASSES: [(&str, &str); 34] = [
+const CLASSES: [(&str, &str); 46] = [
     ("kafka.Kafka", SERVER_START),
     ("kafka.admin.ConfigCommand", "kafka-configs"),
     ("kafka.tools.StorageTool", "kafka-storage"),
+    ("org.apache.kafka.connect.cli.ConnectDistributed", "connect-distributed"),
+    ("org.apache.kafka.connect.cli.ConnectStandalone", "connect-standalone"),
+    ("org.apache.kafka.connect.mirror.MirrorMaker", "connect-mirror-maker"),
     ("org.apache.kafka.shell.MetadataShell", "kafka-metadata-shell"),
     ("org.apache.kafka.tools.AclCommand", "kafka-acls"),
     ("org.apache.kafka.tools.BrokerApiVersionsCommand", "kafka-broker-api-versions"),
     ("org.apache.kafka.tools.ClientMetricsCommand", "kafka-client-metrics"),
     ("org.apache.kafka.tools.ClusterTool", "kafka-cluster"),
     ("org.apache.kafka.tools.ConfigCommand", "kafka-configs"),
+    ("org.apache.kafka.tools.ConnectInternalTopics", "connect-internal-topics"),
+    ("org.apache.kafka.tools.ConnectPluginPath", "connect-plugin-path"),
     ("org.apache.kafka.tools.ConsoleProducer", "kafka-console-producer"),
     ("org.apache.kafka.tools.ConsumerPerformance", "kafka-consumer-perf-test"),
     ("org.apache.kafka.tools.DelegationTokenCommand", "kafka-delegation-tokens"),
@@ -36,16 +41,23 @@ const CLASSES: [(&str, &str); 34] = [
     ("org.apache.kafka.tools.MetadataQuorumCommand", "kafka-metadata-quorum"),
     ("org.apache.kafka.tools.ProducerPerformance", "kafka-producer-perf-test"),
     ("org.apache.kafka.tools.ReplicaVerificationTool", "kafka-replica-verification"),
+    ("org.apache.kafka.tools.ShareConsumerPerformance", "kafka-share-consumer-perf-test"),
     ("org.apache.kafka.tools.StreamsResetter", "kafka-streams-application-reset"),
     ("org.apache.kafka.tools.TopicCommand", "kafka-topics"),
     ("org.apache.kafka.tools.TransactionsCommand", "kafka-transactions"),
     ("org.apache.kafka.tools.VerifiableConsumer", "kafka-verifiable-consumer"),
     ("org.apache.kafka.tools.VerifiableProducer", "kafka-verifiable-producer"),
+    ("org.apache.kafka.tools.VerifiableShareConsumer", "kafka-verifiable-share-consumer"),
     ("org.apache.kafka.tools.consumer.ConsoleConsumer", "kafka-console-consumer"),
     ("org.apache.kafka.tools.consumer.ConsoleShareConsumer", "kafka-console-share-consumer"),
     ("org.apache.kafka.tools.consumer.group.ConsumerGroupCommand", "kafka-consumer-groups"),
     ("org.apache.kafka.tools.consumer.group.ShareGroupCommand", "kafka-share-groups"),
     ("org.apache.kafka.tools.reassign.ReassignPartitionsCommand", "kafka-reassign-partitions"),
+    ("org.apache.kafka.tools.streams.StreamsGroupCommand", "kafka-streams-groups"),
+    ("org.apache.kafka.trogdor.agent.Agent", "trogdor"),
+    ("org.apache.kafka.trogdor.agent.AgentClient", "trogdor"),
+    ("org.apache.kafka.trogdor.coordinator.Coordinator", "trogdor"),
+    ("org.apache.kafka.trogdor.coordinator.CoordinatorClient", "trogdor"),
 ];
 
 /// `kafka-storage` of `/opt/kafka/bin/kafka-storage.sh`; `None` if it is not one of Kafka's names.
@@ -63,16 +75,30 @@ pub fn of_class(class: &str) -> Option<&'static str> {
     CLASSES.iter().find(|(known, _)| *known == class).map(|(_, name)| *name)
 }
 
-/// The reason why one of Kafka's programs is not supported.
+/// Kafka's scripts that need a JVM. They exist as links, and print their [`refusal`].
+pub const JVM_ONLY: [&str; 7] = [
+    "connect-distributed",
+    "connect-internal-topics",
+    "connect-mirror-maker",
+    "connect-plugin-path",
+    "connect-standalone",
+    "kafka-jmx",
+    "trogdor",
+];
+
+/// The reason why one of Kafka's programs is not supported, and an alternative.
 pub fn refusal(name: &str) -> Option<&'static str> {
     match name {
-        "kafka-jmx" => {
-            Some("kafka-jmx reads the metrics of Java processes; klamm serves its metrics over HTTP")
-        }
-        "trogdor" => Some("trogdor is a test framework for Kafka's Java code, which klamm does not have"),
+        "kafka-jmx" => Some(
+            "kafka-jmx reads the metrics of Java processes; klamm serves its metrics over HTTP, at /metrics",
+        ),
+        "trogdor" => Some(
+            "trogdor is a test framework that needs a JVM; for load, use kafka-producer-perf-test, \
+             kafka-consumer-perf-test or kafka-share-consumer-perf-test, or run Kafka's trogdor against klamm's brokers",
+        ),
         _ if name.starts_with("connect-") => Some(
-            "Connect runs plugins written in Java, which klamm does not support: use Kafka's Connect with \
-             klamm's brokers",
+            "Connect runs plugins written in Java, and this program has no Connect worker; the connect-* scripts of \
+             Apache Kafka, including MirrorMaker, work with klamm's brokers",
         ),
         _ => None,
     }

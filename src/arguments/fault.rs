@@ -86,7 +86,11 @@ impl fmt::Display for UsageFault {
             UsageFault::SecondDir(dir) => {
                 write!(f, "install-links takes only one directory; unexpected argument {dir}")?
             }
-            UsageFault::UnknownClass(class) => write!(f, "unknown Java class {class}")?,
+            UsageFault::UnknownClass(class) => write!(
+                f,
+                "unknown Java class {class}; this program has no JVM and knows only the classes of Kafka's scripts: run \
+                 others with kafka-run-class.sh of Apache Kafka"
+            )?,
         }
         write!(f, " (see klamm --help)")
     }

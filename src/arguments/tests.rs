@@ -96,8 +96,9 @@ fn invalid_command_lines_are_explained() {
         ("klamm install-links", "install-links needs a directory"),
         ("klamm install-links a b", "install-links takes only one directory; unexpected argument b"),
         ("klamm install-links --all", "install-links has no option --all"),
-        ("kafka-run-class.sh no.Such", "unknown Java class no.Such"),
     ];
+    let unknown = parsed("kafka-run-class.sh no.Such").expect_err("no class").to_string();
+    assert!(unknown.starts_with("unknown Java class no.Such; this program has no JVM"), "{unknown}");
     for (line, text) in faults {
         let fault = parsed(line).expect_err(line);
         assert_eq!(fault.to_string(), format!("{text} (see klamm --help)"));

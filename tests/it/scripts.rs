@@ -48,9 +48,23 @@ fn scripts_have_the_names_of_kafkas() {
         (code, err.as_str()),
         (
             Some(1),
-            "klamm: kafka-jmx reads the metrics of Java processes; klamm serves its metrics over HTTP\n"
+            "klamm: kafka-jmx reads the metrics of Java processes; klamm serves its metrics over HTTP, at /metrics\n"
         )
     );
+    for (name, alternative) in
+        [("trogdor.sh", "kafka-producer-perf-test"), ("connect-standalone.sh", "no Connect worker")]
+    {
+        let (code, _, err) = script(tree.path(), name, &[]);
+        assert!(code == Some(1) && err.contains(alternative), "{err}");
+    }
+    for name in [
+        "kafka-share-groups.sh",
+        "kafka-streams-groups",
+        "kafka-console-share-consumer.sh",
+        "kafka-client-metrics.sh",
+    ] {
+        assert_eq!(script(tree.path(), name, &["--version"]).1, "4.4.0\n", "{name}");
+    }
     let (code, out, err) = script(tree.path(), "kafka-topics.sh", &["--help"]);
     assert!(
         code == Some(1) && out.is_empty() && err.contains("--bootstrap-server <String: server to"),

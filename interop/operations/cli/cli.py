@@ -12,7 +12,8 @@ sys.path.insert(0, str(HERE.parents[1] / "lib"))
 
 import planted
 import tools
-from prepare import Local, Preparer
+from nodes import SHARE_GROUPS
+from prepare import GroupPreparer, Local, Preparer
 from running import Way
 from scenario import File
 from servers import SecuredServer, Server
@@ -24,6 +25,9 @@ ALONE = ("kafka-storage", "kafka-metadata-shell", "kafka-server-start", "kafka-s
 FRESH = {"course": 1, "three-brokers": 3}
 # Files whose broker has TLS, SASL and the authorizer.
 SECURED = ("kafka-acls", "kafka-delegation-tokens", "security")
+# Files with a broker of their own, since share groups create an internal topic, which other scenarios would list.
+OF_GROUPS = ("kafka-client-metrics", "kafka-console-share-consumer", "kafka-share-consumer-perf-test", "kafka-share-groups",
+             "kafka-streams-application-reset", "kafka-streams-groups", "kafka-verifiable-share-consumer")
 # Tools that run in their own process namespace, since kafka-server-stop stops every server that it finds.
 APART = ("kafka-server-start", "kafka-server-stop")
 
@@ -62,11 +66,13 @@ def run_way(name, files, arguments):
             run_files(Way(kit, None, Local(kit), broker, home), name, alone, arguments, counts)
         sessions = [[file] for file in files if file.tool in FRESH]
         sessions.append([file for file in files if file.tool in SECURED])
-        sessions.append([file for file in files if file.tool not in (*ALONE, *FRESH, *SECURED)])
+        sessions.append([file for file in files if file.tool in OF_GROUPS])
+        sessions.append([file for file in files if file.tool not in (*ALONE, *FRESH, *SECURED, *OF_GROUPS)])
         for number, some in enumerate(filter(None, sessions)):
             place, tool = home / f"server-{number}", some[0].tool
-            with SecuredServer(broker, place) if tool in SECURED else Server(broker, place, FRESH.get(tool, 1)) as server:
-                preparer = Preparer(server.bootstrap)
+            settings = (*SHARE_GROUPS, "share.coordinator.state.topic.num.partitions=3") if tool in OF_GROUPS else ()
+            with SecuredServer(broker, place) if tool in SECURED else Server(broker, place, FRESH.get(tool, 1), settings) as server:
+                preparer = (GroupPreparer if tool in OF_GROUPS else Preparer)(server.bootstrap)
                 if tool not in FRESH:
                     preparer.warm()
                 run_files(Way(kit, server, preparer, broker, home), name, some, arguments, counts)

@@ -9,7 +9,10 @@
     + settled                                        a pause, in which Kafka learns of a delegation token
     + transaction ID TOPIC open|commit|abort         a record in a transaction, which stays open until the scenario ends, or ends
     + members GROUP N                               waits until the group is stable with N members
-    + config topics|brokers NAME SETTING=VALUE ...
+    + share GROUP MEMBER TOPIC                      a member of a share group, until `+ leave` or the end of the scenario
+    + streams GROUP MEMBER TOPIC                    the same in a streams group, with a repartition topic and a changelog
+    + leave                                         these members leave
+    + config topics|brokers|groups NAME SETTING=VALUE ...
     + file NAME                                     its lines follow, each after a `|`
     + folder NAME
     + written PATH                                  waits until the broker has written to this file
@@ -30,6 +33,7 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic, ResourceType)
 
 from connection import Connection
+from members import ShareMember, StreamsMember
 from nodes import CLUSTER_ID, server_properties
 from tools import environment
 from wait import wait_for
@@ -39,12 +43,13 @@ WAIT = 30
 # Methods of verbs that have the name of an attribute.
 VERBS = {"members": "members_"}
 # Constants of the protocol.
+CLIENT_METRICS, GROUP = 16, 32
 BROKER, DYNAMIC_BROKER, DYNAMIC_DEFAULT, SET, DELETE = 4, 2, 3, 0, 1
 # Otherwise librdkafka logs every closed connection to standard error.
 SILENT = logging.getLogger("librdkafka")
 SILENT.addHandler(logging.NullHandler())
 SILENT.propagate = False
-KINDS = {"topics": ResourceType.TOPIC, "brokers": ResourceType.BROKER}
+KINDS = {"topics": ResourceType.TOPIC, "brokers": ResourceType.BROKER, "groups": ResourceType.GROUP}
 
 
 class Member(threading.Thread):
@@ -256,6 +261,43 @@ class Preparer:
              "configs": [{"name": key, "config_operation": operation, "value": value}
                          for key, operation, value in changes]}])
         assert answer.responses[0].error_code == 0, answer
+
+
+class GroupPreparer(Preparer):
+    """Also prepares share and streams groups, and deletes them, the settings of groups, and subscriptions to metrics."""
+
+    def __init__(self, bootstrap: str) -> None:
+        super().__init__(bootstrap)
+        self.joined: list[ShareMember | StreamsMember] = []
+
+    def share(self, group: str, member: str, topic: str) -> None:
+        self.joined.append(ShareMember(self.bootstrap, group, member, topic))
+
+    def streams(self, group: str, member: str, topic: str) -> None:
+        self.config("groups", group, "streams.initial.rebalance.delay.ms=0")
+        self.joined.append(StreamsMember(self.bootstrap, group, member, topic))
+
+    def leave(self) -> None:
+        while self.joined:
+            self.joined.pop().leave()
+
+    def delete_groups(self) -> None:
+        self.leave()
+        with Connection(self.bootstrap) as connection:
+            def gone() -> bool:
+                groups = [group.group_id for group in connection.ask("ListGroups").groups]
+                connection.ask("DeleteGroups", groups_names=groups)
+                return not groups
+            wait_for("groups are deleted", gone, 2 * WAIT)
+            wait_for("their settings are deleted", lambda: not self.delete_settings(connection), WAIT)
+
+    def delete_settings(self, connection: Connection) -> bool:
+        """Whether there were any."""
+        resources = connection.ask("ListConfigResources", resource_types=[CLIENT_METRICS, GROUP]).config_resources
+        for resource in resources:
+            named = {"resource_type": resource.resource_type, "resource_name": resource.resource_name}
+            connection.ask("AlterConfigs", validate_only=False, resources=[named | {"configs": []}])
+        return bool(resources)
 
 
 class Local:

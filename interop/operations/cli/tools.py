@@ -34,6 +34,13 @@ CLASSES = {
     "kafka-verifiable-producer": f"{TOOLS}.VerifiableProducer",
     "kafka-verifiable-consumer": f"{TOOLS}.VerifiableConsumer",
     "kafka-e2e-latency": f"{TOOLS}.EndToEndLatency",
+    "kafka-client-metrics": f"{TOOLS}.ClientMetricsCommand",
+    "kafka-console-share-consumer": f"{TOOLS}.consumer.ConsoleShareConsumer",
+    "kafka-share-consumer-perf-test": f"{TOOLS}.ShareConsumerPerformance",
+    "kafka-share-groups": f"{TOOLS}.consumer.group.ShareGroupCommand",
+    "kafka-streams-application-reset": f"{TOOLS}.StreamsResetter",
+    "kafka-streams-groups": f"{TOOLS}.streams.StreamsGroupCommand",
+    "kafka-verifiable-share-consumer": f"{TOOLS}.VerifiableShareConsumer",
 }
 # Tools that are shell scripts, or start with one.
 SCRIPTS = ("kafka-server-start", "kafka-server-stop", "kafka-broker-api-versions")

@@ -4,11 +4,10 @@ use std::io;
 
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_tool_base::Environment;
-use klamm_tool_base::cluster::registry;
 use klamm_tool_base::command_line::log;
-use klamm_tool_base::exception::Exception;
 
 use super::options::ConsumerCommand;
+use super::printer::Failure;
 
 /// The logger of the tool.
 pub const CLASS: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
@@ -22,12 +21,6 @@ pub struct Formatted {
     pub failure: Option<Failure>,
 }
 
-pub struct Failure {
-    pub exception: Exception,
-    /// False if the Schema Registry has failed. Then the record is neither skipped nor committed.
-    pub is_of_record: bool,
-}
-
 /// Waits only for the Schema Registry.
 pub async fn format<'r>(
     command: &ConsumerCommand,
@@ -36,21 +29,7 @@ pub async fn format<'r>(
 ) -> io::Result<Formatted> {
     let mut formatted = Formatted::default();
     for record in records {
-        let mut print = |record: &ConsumedRecord| {
-            let printed = command.formatter.print(record, &mut formatted.text);
-            printed.map_err(|exception| Failure { exception, is_of_record: true })
-        };
-        let printed = match &command.decoder {
-            None => print(record),
-            Some(decoder) => match decoder.decode(record).await {
-                Ok(decoded) => print(&decoded),
-                Err(fault) => Err(Failure {
-                    exception: registry::exception(&fault),
-                    is_of_record: fault.is_of_record(),
-                }),
-            },
-        };
-        if let Err(failure) = printed {
+        if let Err(failure) = command.printer.print(record, None, &mut formatted.text).await {
             if !(failure.is_of_record && command.skips_errors()) {
                 formatted.failure = Some(failure);
                 break;

@@ -4,8 +4,8 @@
 //! CreateTime:ms ⇥ Partition:n ⇥ Offset:n ⇥ Delivery:n ⇥ Epoch:n ⇥ name:value,name:value ⇥ key ⇥ value
 //! ```
 //!
-//! By default only the value is printed. Delivery count and leader epoch are always `NOT_PRESENT`: Kafka's console
-//! consumer does not pass them to its formatters, only its console share consumer does.
+//! By default only the value is printed. The leader epoch is always `NOT_PRESENT`, because Kafka's tools do not pass it to
+//! their formatters. Only share consumers have a delivery count.
 
 use std::io::Write;
 
@@ -66,9 +66,14 @@ impl MessageFormatter {
     ///
     /// # Errors
     /// Java's exception. The part before it is printed.
-    pub fn print(&self, record: &ConsumedRecord, out: &mut Vec<u8>) -> Result<(), Exception> {
+    pub fn print(
+        &self,
+        record: &ConsumedRecord,
+        delivery_count: Option<i16>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), Exception> {
         match self {
-            MessageFormatter::Default(formatter) => formatter.print(record, out),
+            MessageFormatter::Default(formatter) => formatter.print(record, delivery_count, out),
             MessageFormatter::NoOp => Ok(()),
             MessageFormatter::Coordinator(formatter) => formatter.print(record, out),
         }
@@ -135,7 +140,12 @@ impl DefaultFormatter {
         (formatter, complaints)
     }
 
-    fn print(&self, record: &ConsumedRecord, out: &mut Vec<u8>) -> Result<(), Exception> {
+    fn print(
+        &self,
+        record: &ConsumedRecord,
+        delivery_count: Option<i16>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), Exception> {
         // The line separator follows the last column.
         let mut left = self.columns();
         let mut end = |out: &mut Vec<u8>| {
@@ -155,7 +165,10 @@ impl DefaultFormatter {
             end(out);
         }
         if self.print_delivery {
-            out.extend_from_slice(b"Delivery:NOT_PRESENT");
+            match delivery_count {
+                Some(count) => print_number(out, b"Delivery:", count.into()),
+                None => out.extend_from_slice(b"Delivery:NOT_PRESENT"),
+            }
             end(out);
         }
         if self.print_epoch {
@@ -275,7 +288,7 @@ mod tests {
             MessageFormatter::new(DEFAULT_CLASS, &properties.collect()).expect("the class is there");
         assert_eq!(complaints, []);
         let mut out = Vec::new();
-        let printed = formatter.print(record, &mut out);
+        let printed = formatter.print(record, None, &mut out);
         let text = String::from_utf8(out).expect("texts are UTF-8");
         match printed {
             Ok(()) => text,

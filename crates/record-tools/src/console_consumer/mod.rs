@@ -10,21 +10,21 @@
 //! - [`session`]: from the first poll to leaving the group; [`output`]: the thread that writes
 //! - [`batch`]: the records of a poll as text; [`schemas`]: data as JSON, for `kafka-avro-console-consumer` and the two
 //!   others
-//! - [`formatter`]: records as lines; [`deserializer`]: bytes as objects
+//! - [`printer`], [`formatter`]: records as lines; [`deserializer`]: bytes as objects
 //! - [`coordinator_records`]: records of Kafka's own topics as JSON
 
 mod batch;
 mod coordinator_records;
 mod deserializer;
 mod formatter;
-mod options;
-mod output;
+pub(crate) mod options;
+pub(crate) mod output;
+pub(crate) mod printer;
 mod schemas;
-mod session;
+pub(crate) mod session;
 mod source;
 
 use std::io;
-use std::sync::atomic::Ordering;
 
 use klamm_base::TopicPartition;
 use klamm_client_core::Cluster;
@@ -62,19 +62,9 @@ pub fn run_for(format: Option<Format>, arguments: &[String], env: &mut Environme
         Ok(command) => command,
         Err(exit) => return ENDING.report(Err(exit), env),
     };
-    // Records that standard output has not accepted are not committed.
-    env.checks_output.store(true, Ordering::Relaxed);
-    let consumed = std::thread::scope(|scope| {
-        let output = Output::start(scope, &mut *env.out);
-        let mut nothing = io::sink();
-        let mut env =
-            Environment::new(&mut nothing, &mut *env.err, env.disk.clone(), &mut *env.rng, env.now_ms);
-        connect::block_on(consume(&command, output, &mut env)).unwrap_or_else(|fault| Err(fault.into()))
-    });
-    env.checks_output.store(false, Ordering::Relaxed);
-    let code = match consumed {
+    let code = match output::run(env, |output, env| connect::block_on(consume(&command, output, env))?) {
         Ok(code) => code,
-        Err(exit) => report(exit, env)?,
+        Err(exit) => report(exit, (&ENDING, CLASS), env)?,
     };
     if command.says_events() {
         writeln!(env.out, "shutdown_complete")?;
@@ -83,13 +73,17 @@ pub fn run_for(format: Option<Format>, arguments: &[String], env: &mut Environme
 }
 
 /// Logs the fault that ended the run, as Kafka does.
-fn report(exit: Exit, env: &mut Environment<'_>) -> io::Result<u8> {
+pub(crate) fn report(
+    exit: Exit,
+    (ending, class): (&Ending<'_>, &str),
+    env: &mut Environment<'_>,
+) -> io::Result<u8> {
     let thrown = match exit {
         Exit::Option(fault) => format!("{}: {fault}", fault.class()),
         Exit::Exception(exception) => exception.to_string(),
-        exit => return ENDING.report(Err(exit), env),
+        exit => return ending.report(Err(exit), env),
     };
-    log::error(env, CLASS, "Unknown error when running consumer: ")?;
+    log::error(env, class, "Unknown error when running consumer: ")?;
     writeln!(env.err, "{thrown}")?;
     Ok(1)
 }

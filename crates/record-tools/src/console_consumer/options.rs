@@ -14,9 +14,10 @@ use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 use klamm_tool_base::command_line::log;
 
 use super::formatter::{self, MessageFormatter};
+use super::printer::Printer;
 use super::schemas::{self, SchemaDecoder};
 
-const TOPIC: Opt = Opt::new("topic", "Topic to read.").takes("topic");
+pub const TOPIC: Opt = Opt::new("topic", "Topic to read.").takes("topic");
 const INCLUDE: Opt = Opt::new("include", "Regular expression for the names of the topics to read.")
     .takes("Java regex (String)");
 const PARTITION: Opt =
@@ -26,47 +27,48 @@ const PARTITION: Opt =
 const OFFSET: Opt = Opt::new("offset", "Offset to start at with --partition: a number, earliest or latest.")
     .takes("consume offset")
     .or("latest");
-const CONSUMER_PROPERTY: Opt =
+pub const CONSUMER_PROPERTY: Opt =
     Opt::new("consumer-property", "(DEPRECATED) Old name of --command-property.").takes("consumer_prop");
-const COMMAND_PROPERTY: Opt =
+pub const COMMAND_PROPERTY: Opt =
     Opt::new("command-property", "Setting of the consumer, key=value.").takes("consumer_prop");
-const CONSUMER_CONFIG: Opt =
+pub const CONSUMER_CONFIG: Opt =
     Opt::new("consumer.config", "(DEPRECATED) Old name of --command-config.").takes("config file");
-const COMMAND_CONFIG: Opt =
+pub const COMMAND_CONFIG: Opt =
     Opt::new("command-config", "Properties file for the consumer; --command-property overrides it.")
         .takes("config file");
-const FORMATTER: Opt = Opt::new("formatter", "Class that formats records for the output.")
+pub const FORMATTER: Opt = Opt::new("formatter", "Class that formats records for the output.")
     .takes("class")
     .or(formatter::DEFAULT_CLASS);
-const PROPERTY: Opt = Opt::new("property", "(DEPRECATED) Old name of --formatter-property.").takes("prop");
-const FORMATTER_PROPERTY: Opt = Opt::new(
+pub const PROPERTY: Opt =
+    Opt::new("property", "(DEPRECATED) Old name of --formatter-property.").takes("prop");
+pub const FORMATTER_PROPERTY: Opt = Opt::new(
     "formatter-property",
     "Setting of the formatter, key=value:\n print.timestamp=true|false\n print.key=true|false\n \
-     print.offset=true|false\n print.epoch=true|false\n print.partition=true|false\n \
+     print.offset=true|false\n print.delivery=true|false\n print.epoch=true|false\n print.partition=true|false\n \
      print.headers=true|false\n print.value=true|false\n key.separator=<text>\n line.separator=<text>\n \
      headers.separator=<text>\n null.literal=<text>\n key.deserializer=<class>\n \
      value.deserializer=<class>\n headers.deserializer=<class>\nA deserializer gets the settings that begin \
      with its name and a dot, such as key.deserializer.encoding.",
 )
 .takes("prop");
-const FORMATTER_CONFIG: Opt =
+pub const FORMATTER_CONFIG: Opt =
     Opt::new("formatter-config", "Properties file for the formatter; --formatter-property overrides it.")
         .takes("config file");
 const FROM_BEGINNING: Opt =
     Opt::new("from-beginning", "Start at the oldest record if the group has no committed offset.");
-const MAX_MESSAGES: Opt =
+pub const MAX_MESSAGES: Opt =
     Opt::new("max-messages", "Exit after this many records.").takes("num_messages").of(Kind::Integer);
-const TIMEOUT_MS: Opt =
+pub const TIMEOUT_MS: Opt =
     Opt::new("timeout-ms", "Exit if no record arrives for this many ms.").takes("timeout_ms").of(Kind::Long);
 const SKIP_MESSAGE_ON_ERROR: Opt = Opt::new("skip-message-on-error", "Skip records that cannot be printed.");
-const BOOTSTRAP_SERVER: Opt =
+pub const BOOTSTRAP_SERVER: Opt =
     Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")
         .takes("server to connect to");
-const KEY_DESERIALIZER: Opt =
+pub const KEY_DESERIALIZER: Opt =
     Opt::new("key-deserializer", "Deserializer class for keys.").takes("deserializer for keys");
-const VALUE_DESERIALIZER: Opt =
+pub const VALUE_DESERIALIZER: Opt =
     Opt::new("value-deserializer", "Deserializer class for values.").takes("deserializer for values");
-const ENABLE_SYSTEST_EVENTS: Opt =
+pub const ENABLE_SYSTEST_EVENTS: Opt =
     Opt::new("enable-systest-events", "Log lifecycle events, for system tests.");
 const ISOLATION_LEVEL: Opt = Opt::new(
     "isolation-level",
@@ -108,9 +110,7 @@ pub struct ConsumerCommand {
     pub start: StartAt,
     pub timeout: Option<Duration>,
     pub consumer_properties: Properties,
-    pub formatter: MessageFormatter,
-    /// Converts records before the formatter gets them.
-    pub decoder: Option<SchemaDecoder>,
+    pub printer: Printer,
 }
 
 impl ConsumerCommand {
@@ -133,7 +133,7 @@ impl ConsumerCommand {
         say_deprecated(&options, COMMAND_CONFIG, CONSUMER_CONFIG, env)?;
         let file = self::command_config(&options, &command_config)?;
         let given = checks::parse_key_value_args(&options.values(&command_property), true)?;
-        let group = group_id(&options, &file, &given)?;
+        let group = group_id(&options, &file, &given, CONSUMER_CONFIG)?;
         if group.is_some() && partition.is_some() {
             return Err(Exit::usage("Options group and partition cannot be specified together."));
         }
@@ -142,9 +142,9 @@ impl ConsumerCommand {
         let consumer_properties = consumer_properties(&options, properties, group, env)?;
         let start = start_at(&options)?;
         let timeout_ms = options.number::<i64>(&TIMEOUT_MS)?.and_then(|ms| u64::try_from(ms).ok());
-        let (formatter, decoder) = formatter(format, &options, env)?;
+        let printer = printer(format, &options, env)?;
         let timeout = timeout_ms.map(Duration::from_millis);
-        Ok(ConsumerCommand { options, partition, start, timeout, consumer_properties, formatter, decoder })
+        Ok(ConsumerCommand { options, partition, start, timeout, consumer_properties, printer })
     }
 
     /// # Errors
@@ -164,10 +164,7 @@ impl ConsumerCommand {
     /// # Errors
     /// No number.
     pub fn max_messages(&self) -> Result<Option<u64>, Exit> {
-        Ok(match self.options.number::<i32>(&MAX_MESSAGES)? {
-            None | Some(-1) => None,
-            Some(count) => Some(u64::try_from(count).unwrap_or(0)),
-        })
+        max_messages(&self.options)
     }
 
     pub fn skips_errors(&self) -> bool {
@@ -177,6 +174,14 @@ impl ConsumerCommand {
     pub fn says_events(&self) -> bool {
         self.options.has(&ENABLE_SYSTEST_EVENTS)
     }
+}
+
+/// `None`: without an end.
+pub fn max_messages(options: &Options) -> Result<Option<u64>, Exit> {
+    Ok(match options.number::<i32>(&MAX_MESSAGES)? {
+        None | Some(-1) => None,
+        Some(count) => Some(u64::try_from(count).unwrap_or(0)),
+    })
 }
 
 fn check_required(options: &Options) -> Result<Option<i32>, Exit> {
@@ -196,7 +201,7 @@ fn check_required(options: &Options) -> Result<Option<i32>, Exit> {
 }
 
 /// The name that was used. Both together are an error.
-fn newest(options: &Options, new: Opt, old: Opt) -> Result<Opt, Exit> {
+pub fn newest(options: &Options, new: Opt, old: Opt) -> Result<Opt, Exit> {
     match (options.has(&old), options.has(&new)) {
         (true, true) => {
             let (old, new) = (old.name, new.name);
@@ -207,7 +212,7 @@ fn newest(options: &Options, new: Opt, old: Opt) -> Result<Opt, Exit> {
     }
 }
 
-fn say_deprecated(options: &Options, new: Opt, old: Opt, env: &mut Environment<'_>) -> Result<(), Exit> {
+pub fn say_deprecated(options: &Options, new: Opt, old: Opt, env: &mut Environment<'_>) -> Result<(), Exit> {
     if options.has(&old) {
         let (old, new) = (old.name, new.name);
         writeln!(
@@ -219,7 +224,12 @@ fn say_deprecated(options: &Options, new: Opt, old: Opt, env: &mut Environment<'
 }
 
 /// A group may be named in three places, which must agree.
-fn group_id(options: &Options, file: &Properties, given: &Properties) -> Result<Option<String>, Exit> {
+pub fn group_id(
+    options: &Options,
+    file: &Properties,
+    given: &Properties,
+    config: Opt,
+) -> Result<Option<String>, Exit> {
     let option = options.value(&GROUP)?.map(str::to_owned);
     let places = [option, file.get("group.id").cloned(), given.get("group.id").cloned()];
     let mut ids: Vec<String> = Vec::new();
@@ -233,7 +243,8 @@ fn group_id(options: &Options, file: &Properties, given: &Properties) -> Result<
         let ids: Vec<String> = ids.iter().map(|id| format!("'{id}'")).collect();
         return Err(Exit::Usage(format!(
             "The group ids provided in different places (directly using '--group', via '--consumer-property', or via \
-             '--consumer.config') do not match. Detected group ids: {}",
+             '--{}') do not match. Detected group ids: {}",
+            config.name,
             ids.join(", ")
         )));
     }
@@ -290,11 +301,11 @@ fn start_at(options: &Options) -> Result<StartAt, Exit> {
 }
 
 /// Errors of the options are printed with the usage.
-fn formatter(
+pub fn printer(
     format: Option<Format>,
     options: &Options,
     env: &mut Environment<'_>,
-) -> Result<(MessageFormatter, Option<SchemaDecoder>), Exit> {
+) -> Result<Printer, Exit> {
     let class = options.value(&FORMATTER).map_err(|fault| as_usage(fault.into()))?.unwrap_or_default();
     let format =
         if options.has(&FORMATTER) { registry::format_of(class, "MessageFormatter") } else { format };
@@ -316,7 +327,7 @@ fn formatter(
         log::error(env, formatter::DEFAULT_CLASS, text)?;
         writeln!(env.err, "{}", complaint.exception)?;
     }
-    Ok((formatter, decoder))
+    Ok(Printer { formatter, decoder })
 }
 
 fn as_usage(exit: Exit) -> Exit {

@@ -1,9 +1,17 @@
 //! Standard output on its own thread, so that heartbeats are sent while no program reads it.
 
 use std::io::{self, Write};
+use std::pin::pin;
+use std::sync::atomic::Ordering;
 use std::thread::Scope;
+use std::time::Duration;
 
+use klamm_tool_base::Environment;
+use klamm_tool_base::command_line::interrupt::Interrupts;
 use tokio::sync::{mpsc, oneshot};
+
+/// Time for a write to end after a signal.
+const WRITE_GRACE: Duration = Duration::from_millis(500);
 
 /// Writes text on a thread, which ends when this is dropped.
 pub struct Output {
@@ -23,8 +31,22 @@ pub struct Written {
     pub result: io::Result<()>,
 }
 
+/// Runs `work` with standard output on a thread. Its writes can fail, so that records that are not written are read again.
+pub fn run<T>(env: &mut Environment<'_>, work: impl FnOnce(Output, &mut Environment<'_>) -> T) -> T {
+    env.checks_output.store(true, Ordering::Relaxed);
+    let result = std::thread::scope(|scope| {
+        let (output, mut nothing) = (Output::start(scope, &mut *env.out), io::sink());
+        work(
+            output,
+            &mut Environment::new(&mut nothing, &mut *env.err, env.disk.clone(), &mut *env.rng, env.now_ms),
+        )
+    });
+    env.checks_output.store(false, Ordering::Relaxed);
+    result
+}
+
 impl Output {
-    pub fn start<'scope>(scope: &'scope Scope<'scope, '_>, out: &'scope mut (dyn Write + Send)) -> Output {
+    fn start<'scope>(scope: &'scope Scope<'scope, '_>, out: &'scope mut (dyn Write + Send)) -> Output {
         let (texts, mut waiting) = mpsc::channel::<Text>(1);
         scope.spawn(move || {
             while let Some(Text { bytes, written }) = waiting.blocking_recv() {
@@ -35,8 +57,23 @@ impl Output {
         Output { texts }
     }
 
+    /// Writes, and returns the exit code of a signal that has arrived meanwhile. After a signal, the result of a blocked
+    /// output is unknown.
+    pub async fn write_or_signal(
+        &self,
+        bytes: Vec<u8>,
+        interrupts: &mut Interrupts,
+    ) -> (Option<Written>, Option<u8>) {
+        let mut writing = pin!(self.write(bytes));
+        tokio::select! {
+            biased;
+            written = &mut writing => (Some(written), None),
+            code = interrupts.next() => (tokio::time::timeout(WRITE_GRACE, writing).await.ok(), Some(code)),
+        }
+    }
+
     /// Writes and flushes.
-    pub async fn write(&self, bytes: Vec<u8>) -> Written {
+    async fn write(&self, bytes: Vec<u8>) -> Written {
         let (written, is_written) = oneshot::channel();
         // The thread receives until this channel is dropped.
         let _ = self.texts.send(Text { bytes, written }).await;

@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::pin::pin;
 use std::time::Duration;
 
 use klamm_base::ErrorCode;
@@ -22,8 +21,6 @@ use super::source::RecordSource;
 
 /// Maximum time of a poll without a timeout.
 const POLL_MAX: Duration = Duration::from_secs(3600);
-/// Time for a write to end after a signal.
-const WRITE_GRACE: Duration = Duration::from_millis(500);
 
 pub struct ConsumerSession<'a> {
     command: &'a ConsumerCommand,
@@ -38,7 +35,7 @@ pub struct ConsumerSession<'a> {
 }
 
 /// Why the session ends.
-enum End {
+pub enum End {
     Enough,
     /// Standard output is closed.
     OutputClosed,
@@ -47,6 +44,28 @@ enum End {
     Receiving(Exception),
     /// Formatting has failed, and so does the command.
     Formatting(Exception),
+}
+
+impl End {
+    /// Prints what Kafka's tool prints before it closes its consumer.
+    pub fn say(&self, class: &str, env: &mut Environment<'_>) -> io::Result<()> {
+        match self {
+            End::Receiving(exception) => {
+                log::error(env, class, "Error processing message, terminating consumer process: ")?;
+                writeln!(env.err, "{exception}")
+            }
+            End::OutputClosed => writeln!(env.err, "Unable to write to standard out, closing consumer."),
+            _ => Ok(()),
+        }
+    }
+
+    pub fn code(self) -> Result<u8, Exit> {
+        match self {
+            End::Enough | End::OutputClosed | End::Receiving(_) => Ok(0),
+            End::Signal(code) => Ok(code),
+            End::Formatting(exception) => Err(exception.into()),
+        }
+    }
 }
 
 impl<'a> ConsumerSession<'a> {
@@ -75,13 +94,7 @@ impl<'a> ConsumerSession<'a> {
             Ok(max) => Ok(self.show_all(topic, max, &mut left, env).await?),
             Err(exit) => Err(exit),
         };
-        if let Ok(End::Receiving(exception)) = &ended {
-            log::error(env, CLASS, "Error processing message, terminating consumer process: ")?;
-            writeln!(env.err, "{exception}")?;
-        }
-        if let Ok(End::OutputClosed) = &ended {
-            writeln!(env.err, "Unable to write to standard out, closing consumer.")?;
-        }
+        ended.iter().try_for_each(|end| end.say(CLASS, env))?;
         // If leaving fails, the coordinator removes the member when its session expires.
         let closed = tokio::select! {
             closed = self.source.close(left) => closed,
@@ -91,11 +104,7 @@ impl<'a> ConsumerSession<'a> {
             log::warn(env, CLASS, format!("[{}] Failed to leave the group: {fault}", self.client))?;
         }
         writeln!(env.err, "Processed a total of {} messages", self.count)?;
-        match ended? {
-            End::Enough | End::OutputClosed | End::Receiving(_) => Ok(0),
-            End::Signal(code) => Ok(code),
-            End::Formatting(exception) => Err(exception.into()),
-        }
+        ended?.code()
     }
 
     /// `left`: records that were received and not written.
@@ -166,19 +175,9 @@ impl<'a> ConsumerSession<'a> {
             formatted = batch::format(self.command, records.iter().take(left), env) => formatted?,
             code = self.interrupts.next() => return Ok(Some(End::Signal(code))),
         };
-        let mut writing = pin!(self.output.write(text));
-        let (written, signal) = tokio::select! {
-            biased;
-            written = &mut writing => (written, None),
-            code = self.interrupts.next() => {
-                // The number of bytes that a blocked output has accepted is unknown: these records are read again.
-                let end = End::Signal(code);
-                match tokio::time::timeout(WRITE_GRACE, writing).await {
-                    Ok(written) => (written, Some(end)),
-                    Err(_) => return Ok(Some(end)),
-                }
-            }
-        };
+        let (written, signal) = self.output.write_or_signal(text, &mut self.interrupts).await;
+        let signal = signal.map(End::Signal);
+        let Some(written) = written else { return Ok(signal) };
         let count = ends.partition_point(|end| *end <= written.bytes);
         records.drain(..count);
         self.count += count as u64;
@@ -224,6 +223,6 @@ impl<'a> ConsumerSession<'a> {
 }
 
 /// Kafka throws this exception without a message.
-fn timed_out() -> Exception {
+pub fn timed_out() -> Exception {
     Exception { class: TIMEOUT.into(), message: None, cause: None }
 }

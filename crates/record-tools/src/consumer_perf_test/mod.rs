@@ -3,8 +3,8 @@
 //! - [`options`]: the command line; [`progress`]: what is printed; [`date_format`]: times in a format of Java
 
 mod date_format;
-mod options;
-mod progress;
+pub(crate) mod options;
+pub(crate) mod progress;
 
 use std::io;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
 use klamm_tool_base::exception::Exception;
 
 use crate::console_consumer::pattern;
-use options::{ConsumerTest, PARSER, Topics};
+use options::{ConsumerTest, Measurement, PARSER, Topics};
 use progress::Progress;
 
 const POLL: Duration = Duration::from_millis(100);
@@ -46,7 +46,7 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
     connect::block_on(async {
         let consumer = Consumer::new(Cluster::with_security(settings.cluster, security), settings.consumer);
         let mut consumer = GroupConsumer::new(consumer, group, subscription);
-        let measured = measure(&mut consumer, &test, env).await;
+        let measured = measure(&mut consumer, &test.measurement, env).await;
         // If leaving fails, the coordinator removes the member when its session expires.
         let _ = consumer.close().await;
         measured
@@ -55,7 +55,7 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<(), Exit> 
 
 async fn measure(
     consumer: &mut GroupConsumer,
-    test: &ConsumerTest,
+    test: &Measurement,
     env: &mut Environment<'_>,
 ) -> Result<(), Exit> {
     let thrown = |fault: ClientFault| Exception::of_fault(fault, "poll");
@@ -83,13 +83,6 @@ async fn measure(
             break;
         }
     }
-    if progress.records() < test.records {
-        writeln!(
-            env.out,
-            "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) exceeded. You can use the \
-             --timeout option to increase the timeout.",
-            test.timeout_ms
-        )?;
-    }
+    test.warn_if_short(progress.records(), env.out)?;
     Ok(progress.print_total(env.out)?)
 }

@@ -1,59 +1,63 @@
 //! The command line (Kafka: `ConsumerPerformance.ConsumerPerfOptions`).
 
+use std::io::{self, Write};
+
 use klamm_config::Properties;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::settings::command_config;
 use klamm_tool_base::command_line::exit::Exit;
-use klamm_tool_base::command_line::jopt::{Kind, Opt, Parser, checks};
+use klamm_tool_base::command_line::jopt::{Kind, Opt, Options, Parser, checks};
 use klamm_tool_base::exception::Exception;
 
 use super::date_format::DateFormat;
 
-const SERVER: Opt = Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")
+pub const SERVER: Opt = Opt::new("bootstrap-server", "REQUIRED: Brokers to connect to, host:port,host:port.")
     .takes("server to connect to");
-const TOPIC: Opt = Opt::new("topic", "Topic to read.").takes("topic");
+pub const TOPIC: Opt = Opt::new("topic", "Topic to read.").takes("topic");
 const INCLUDE: Opt = Opt::new("include", "Regular expression for the names of the topics to read.")
     .takes("Java regex (String)");
 const GROUP: Opt =
     Opt::new("group", "Consumer group to join; by default perf-consumer- and a random number.").takes("gid");
-const FETCH_SIZE: Opt = Opt::new("fetch-size", "Maximum number of bytes per partition in a response.")
+pub const FETCH_SIZE: Opt = Opt::new("fetch-size", "Maximum number of bytes per partition in a response.")
     .takes("size")
     .of(Kind::Integer)
     .or("1048576");
-const PROPERTY: Opt =
+pub const PROPERTY: Opt =
     Opt::new("command-property", "Setting of the consumer, key=value; overrides --command-config.")
         .takes("prop1=val1");
 const FROM_LATEST: Opt = Opt::new(
     "from-latest",
     "Start at the end, instead of at the oldest record, if the group has no committed offset.",
 );
-const SOCKET_BUFFER: Opt = Opt::new("socket-buffer-size", "Size of the TCP receive buffer, in bytes.")
+pub const SOCKET_BUFFER: Opt = Opt::new("socket-buffer-size", "Size of the TCP receive buffer, in bytes.")
     .takes("size")
     .of(Kind::Integer)
     .or("2097152");
-const CONSUMER_CONFIG: Opt =
+pub const CONSUMER_CONFIG: Opt =
     Opt::new("consumer.config", "(DEPRECATED) Old name of --command-config.").takes("config file");
-const CONFIG: Opt = Opt::new("command-config", "Properties file for the consumer.").takes("config file");
-const PRINT_METRICS: Opt = Opt::new("print-metrics", "Accepted without effect: this client has no metrics.");
+pub const CONFIG: Opt = Opt::new("command-config", "Properties file for the consumer.").takes("config file");
+pub const PRINT_METRICS: Opt =
+    Opt::new("print-metrics", "Accepted without effect: this client has no metrics.");
 const DETAILED: Opt =
     Opt::new("show-detailed-stats", "Print a line for each reporting interval instead of a summary.");
-const TIMEOUT: Opt = Opt::new("timeout", "Exit if no record arrives for this many ms.")
+pub const TIMEOUT: Opt = Opt::new("timeout", "Exit if no record arrives for this many ms.")
     .may_take("milliseconds")
     .of(Kind::Long)
     .or("10000");
-const MESSAGES: Opt =
+pub const MESSAGES: Opt =
     Opt::new("messages", "(DEPRECATED) Old name of --num-records.").takes("count").of(Kind::Long);
-const NUM_RECORDS: Opt =
+pub const NUM_RECORDS: Opt =
     Opt::new("num-records", "REQUIRED: Number of records to read.").takes("count").of(Kind::Long);
-const INTERVAL: Opt =
+pub const INTERVAL: Opt =
     Opt::new("reporting-interval", "With --show-detailed-stats: time between two lines, in ms.")
         .takes("interval_ms")
         .of(Kind::Long)
         .or("5000");
-const DATE_FORMAT: Opt = Opt::new("date-format", "Format of times, a pattern for Java's SimpleDateFormat.")
-    .takes("date format")
-    .or("yyyy-MM-dd HH:mm:ss:SSS");
-const HIDE_HEADER: Opt = Opt::new("hide-header", "Print no header.");
+pub const DATE_FORMAT: Opt =
+    Opt::new("date-format", "Format of times, a pattern for Java's SimpleDateFormat.")
+        .takes("date format")
+        .or("yyyy-MM-dd HH:mm:ss:SSS");
+pub const HIDE_HEADER: Opt = Opt::new("hide-header", "Print no header.");
 
 pub const PARSER: Parser = Parser::new(&[
     SERVER,
@@ -82,16 +86,21 @@ pub enum Topics {
     Matching(String),
 }
 
-/// A measurement.
+/// A valid command line.
 pub struct ConsumerTest {
     pub topics: Topics,
+    pub measurement: Measurement,
+    pub properties: Properties,
+}
+
+/// What is measured and printed, also for share groups.
+pub struct Measurement {
     pub records: u64,
     pub timeout_ms: i64,
     pub interval_ms: i64,
     pub is_detailed: bool,
     pub has_header: bool,
     pub date_format: DateFormat,
-    pub properties: Properties,
 }
 
 impl ConsumerTest {
@@ -107,16 +116,7 @@ impl ConsumerTest {
         )?;
         checks::check_required_args(&options, &[&SERVER])?;
         checks::check_one_of_args(&options, &[&TOPIC, &INCLUDE])?;
-        checks::check_one_of_args(&options, &[&MESSAGES, &NUM_RECORDS])?;
-        checks::check_invalid_args(&options, &CONSUMER_CONFIG, &[&CONFIG])?;
-        for (old, new) in [(&MESSAGES, &NUM_RECORDS), (&CONSUMER_CONFIG, &CONFIG)] {
-            if options.has(old) {
-                writeln!(env.out, "Warning: --{} is deprecated. Use --{} instead.", old.name, new.name)?;
-            }
-        }
-        let mut properties =
-            command_config(&options, if options.has(&CONSUMER_CONFIG) { &CONSUMER_CONFIG } else { &CONFIG })?;
-        properties.extend(checks::parse_key_value_args(&options.values(&PROPERTY), true)?);
+        let mut properties = given_properties(&options, env)?;
         let group = match options.value(&GROUP)? {
             Some(group) => group.to_owned(),
             None => format!("perf-consumer-{}", env.rng.next_u64() % 100_000),
@@ -137,20 +137,56 @@ impl ConsumerTest {
             Some(topic) => Topics::Named(topic.to_owned()),
             None => Topics::Matching(options.value(&INCLUDE)?.unwrap_or_default().to_owned()),
         };
+        Ok(ConsumerTest { topics, measurement: Measurement::read(&options)?, properties })
+    }
+}
+
+impl Measurement {
+    /// # Errors
+    /// The end of the command.
+    pub fn read(options: &Options) -> Result<Measurement, Exit> {
         let records = if options.has(&MESSAGES) { &MESSAGES } else { &NUM_RECORDS };
         let interval_ms = options.number(&INTERVAL)?.unwrap_or_default();
         if interval_ms <= 0 {
             return Err(Exception::illegal_argument("Reporting interval must be greater than 0.").into());
         }
-        Ok(ConsumerTest {
-            topics,
+        Ok(Measurement {
             records: u64::try_from(options.number::<i64>(records)?.unwrap_or_default()).unwrap_or_default(),
             timeout_ms: options.number(&TIMEOUT)?.unwrap_or_default(),
             interval_ms,
             is_detailed: options.has(&DETAILED),
             has_header: !options.has(&HIDE_HEADER),
             date_format: DateFormat::new(options.value(&DATE_FORMAT)?.unwrap_or_default())?,
-            properties,
         })
     }
+
+    pub fn warn_if_short(&self, records: u64, out: &mut dyn Write) -> io::Result<()> {
+        if records >= self.records {
+            return Ok(());
+        }
+        writeln!(
+            out,
+            "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) exceeded. You can use the \
+             --timeout option to increase the timeout.",
+            self.timeout_ms
+        )
+    }
+}
+
+/// Checks the options that have an old name, and reads the properties of the file and of the command line.
+///
+/// # Errors
+/// The end of the command.
+pub fn given_properties(options: &Options, env: &mut Environment<'_>) -> Result<Properties, Exit> {
+    checks::check_one_of_args(options, &[&MESSAGES, &NUM_RECORDS])?;
+    checks::check_invalid_args(options, &CONSUMER_CONFIG, &[&CONFIG])?;
+    for (old, new) in [(&MESSAGES, &NUM_RECORDS), (&CONSUMER_CONFIG, &CONFIG)] {
+        if options.has(old) {
+            writeln!(env.out, "Warning: --{} is deprecated. Use --{} instead.", old.name, new.name)?;
+        }
+    }
+    let mut properties =
+        command_config(options, if options.has(&CONSUMER_CONFIG) { &CONSUMER_CONFIG } else { &CONFIG })?;
+    properties.extend(checks::parse_key_value_args(&options.values(&PROPERTY), true)?);
+    Ok(properties)
 }

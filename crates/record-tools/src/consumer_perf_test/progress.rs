@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use klamm_tool_base::command_line::environment::wall_clock_ms;
 
 use super::date_format::DateFormat;
-use super::options::ConsumerTest;
+use super::options::Measurement;
 
 const JOIN_COLUMNS: &str = "rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec";
 
@@ -28,19 +28,19 @@ pub struct Progress<'a> {
 }
 
 #[derive(Clone, Copy, Default)]
-struct Count {
-    records: u64,
-    bytes: u64,
+pub struct Count {
+    pub records: u64,
+    pub bytes: u64,
 }
 
 impl Count {
-    fn mib(self) -> f64 {
+    pub fn mib(self) -> f64 {
         self.bytes as f64 / f64::from(1 << 20)
     }
 }
 
 /// A number with four digits after the point, as Java prints it.
-struct Fixed(f64);
+pub struct Fixed(pub f64);
 
 impl fmt::Display for Fixed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -51,12 +51,12 @@ impl fmt::Display for Fixed {
     }
 }
 
-fn per_second(count: f64, ms: i64) -> Fixed {
+pub fn per_second(count: f64, ms: i64) -> Fixed {
     Fixed(count / (ms as f64 / 1000.0))
 }
 
 impl Progress<'_> {
-    pub fn new(test: &ConsumerTest) -> Progress<'_> {
+    pub fn new(test: &Measurement) -> Progress<'_> {
         let now_ms = wall_clock_ms();
         Progress {
             date_format: &test.date_format,

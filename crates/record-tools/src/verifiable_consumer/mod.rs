@@ -1,6 +1,6 @@
 //! `kafka-verifiable-consumer`: reads a topic in a group, and prints what happens as JSON (Kafka: `VerifiableConsumer`).
 
-mod options;
+pub(crate) mod options;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
@@ -186,7 +186,7 @@ fn thrown(fault: ClientFault) -> Exception {
     Exception::of_fault(fault, "commitSync")
 }
 
-fn data_of(record: &ConsumedRecord) -> String {
+pub(crate) fn data_of(record: &ConsumedRecord) -> String {
     let text = |field: &Option<bytes::Bytes>| {
         field.as_ref().map(|bytes| String::from_utf8_lossy(bytes).into_owned())
     };
@@ -196,7 +196,7 @@ fn data_of(record: &ConsumedRecord) -> String {
     event.with("offset", record.offset).finish()
 }
 
-fn print(event: &str, env: &mut Environment<'_>) -> io::Result<()> {
+pub(crate) fn print(event: &str, env: &mut Environment<'_>) -> io::Result<()> {
     writeln!(env.out, "{event}")?;
     env.out.flush()
 }

@@ -10,7 +10,7 @@ use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Match
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::exception::Exception;
 
-const TOPIC: ArgOpt = ArgOpt::long_only("topic", ArgTakes::Value, "Topic to read.").required();
+pub const TOPIC: ArgOpt = ArgOpt::long_only("topic", ArgTakes::Value, "Topic to read.").required();
 const PROTOCOL: ArgOpt = ArgOpt::long_only(
     "group-protocol",
     ArgTakes::Value,
@@ -33,7 +33,7 @@ const MAX_MESSAGES: ArgOpt =
         .metavar("MAX-MESSAGES");
 const SESSION_TIMEOUT: ArgOpt =
     ArgOpt::long_only("session-timeout", ArgTakes::Integer, "Session timeout, in ms.").metavar("TIMEOUT-MS");
-const VERBOSE: ArgOpt = ArgOpt::long_only("verbose", ArgTakes::Nothing, "Print each record.");
+pub const VERBOSE: ArgOpt = ArgOpt::long_only("verbose", ArgTakes::Nothing, "Print each record.");
 const AUTO_COMMIT: ArgOpt = ArgOpt::long_only(
     "enable-autocommit",
     ArgTakes::Nothing,
@@ -61,10 +61,10 @@ const STRATEGY: ArgOpt = ArgOpt::long_only(
 const CONSUMER_CONFIG: ArgOpt =
     ArgOpt::long_only("consumer.config", ArgTakes::Value, "(DEPRECATED) Old name of --command-config.")
         .metavar("CONFIG-FILE");
-const CONFIG: ArgOpt =
+pub const CONFIG: ArgOpt =
     ArgOpt::long_only("command-config", ArgTakes::Value, "Properties file for the consumer.")
         .metavar("CONFIG-FILE");
-const SERVER: ArgOpt =
+pub const SERVER: ArgOpt =
     ArgOpt::long_only("bootstrap-server", ArgTakes::Value, "Brokers to connect to, host:port,host:port.")
         .metavar("HOST1:PORT1[,HOST2:PORT2[...]]")
         .required()

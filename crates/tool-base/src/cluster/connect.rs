@@ -4,8 +4,10 @@ use std::io;
 use std::net::ToSocketAddrs;
 use std::pin::{Pin, pin};
 
-use klamm_client_core::properties::{self, ConsumerSettings, ProducerSettings, PropertiesFault};
-use klamm_client_core::{Address, Cluster, ClusterOptions, Security};
+use klamm_client_core::properties::{
+    self, ConsumerSettings, ProducerSettings, PropertiesFault, ShareSettings,
+};
+use klamm_client_core::{Address, Cluster, ClusterOptions, ErrorCode, Security};
 use klamm_config::Properties;
 
 use crate::Environment;
@@ -76,6 +78,28 @@ pub fn consumer_settings(
         properties::consumer(&properties).map_err(|fault| invalid_settings(&fault, "consumer"))?;
     log_notes(&settings.notes, "org.apache.kafka.clients.consumer.ConsumerConfig", env)?;
     resolve_names(&mut settings.cluster, "consumer", env)?;
+    Ok((settings, security))
+}
+
+/// Like [`consumer_settings`], for a share consumer.
+///
+/// # Errors
+/// The exception that constructing Kafka's share consumer ends in.
+pub fn share_consumer_settings(
+    properties: &Properties,
+    env: &mut Environment<'_>,
+) -> Result<(ShareSettings, Security), Exit> {
+    const CLIENT: &str = "share consumer";
+    let (security, properties) = client_security(properties, CLIENT)?;
+    let mut settings =
+        properties::share_consumer(&properties).map_err(|fault| invalid_settings(&fault, CLIENT))?;
+    if settings.share.group_id.trim().is_empty() {
+        let cause =
+            Exception::of_code(ErrorCode::InvalidGroupId, Some("group.id must not be empty".to_owned()));
+        return Err(not_constructed(CLIENT, &cause).into());
+    }
+    log_notes(&settings.notes, "org.apache.kafka.clients.consumer.ShareConsumerConfig", env)?;
+    resolve_names(&mut settings.cluster, CLIENT, env)?;
     Ok((settings, security))
 }
 

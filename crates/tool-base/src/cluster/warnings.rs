@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::sync::Mutex;
 
 use klamm_client_core::properties::PropertiesNote;
+use klamm_client_core::share::Acknowledged;
 use klamm_client_core::{Address, ClientFault, Cluster, ClusterOptions, OnUnreachable};
 
 use crate::Environment;
@@ -17,6 +18,20 @@ pub const NETWORK_CLIENT: &str = "org.apache.kafka.clients.NetworkClient";
 pub fn log_notes(notes: &[PropertiesNote], class: &str, env: &mut Environment<'_>) -> io::Result<()> {
     let mut warnings = notes.iter().filter(|note| note.is_warning());
     warnings.try_for_each(|note| log::warn(env, note.logger().unwrap_or(class), note))
+}
+
+/// Logs the acknowledgements of a share consumer that have failed.
+pub fn log_failed_acknowledgements(
+    results: &[Acknowledged],
+    class: &str,
+    err: &mut dyn io::Write,
+) -> io::Result<()> {
+    for acknowledged in results {
+        if let Err(fault) = &acknowledged.result {
+            log::warn_to(err, class, format_args!("Cannot acknowledge {acknowledged}: {fault}"))?;
+        }
+    }
+    Ok(())
 }
 
 /// Has `client` log, as Java's clients do, that a server of the bootstrap list takes no connection: operations retry for

@@ -2,6 +2,7 @@
 
 pub mod acls;
 pub mod broker_api_versions;
+pub mod client_metrics;
 pub mod cluster;
 pub mod configs;
 pub mod consumer_groups;
@@ -16,8 +17,11 @@ pub mod metadata_quorum;
 pub mod metadata_shell;
 pub mod reassign_partitions;
 pub mod server_stop;
+pub mod share_groups;
 pub mod start_check;
 pub mod storage;
+pub mod streams_application_reset;
+pub mod streams_groups;
 pub mod topics;
 pub mod transactions;
 
@@ -26,8 +30,9 @@ use std::io;
 use klamm_client_core::registry::Format::{Avro, Json, Protobuf};
 
 use klamm_record_tools::{
-    console_consumer, console_producer, consumer_perf_test, dump_log, e2e_latency, producer_perf_test,
-    replica_verification, verifiable_consumer, verifiable_producer,
+    console_consumer, console_producer, console_share_consumer, consumer_perf_test, dump_log, e2e_latency,
+    producer_perf_test, replica_verification, share_consumer_perf_test, verifiable_consumer,
+    verifiable_producer, verifiable_share_consumer,
 };
 use klamm_tool_base::Environment;
 
@@ -39,10 +44,12 @@ const COMMANDS: &[(&str, Command)] = &[
     ("kafka-avro-console-consumer", |arguments, env| console_consumer::run_for(Some(Avro), arguments, env)),
     ("kafka-avro-console-producer", |arguments, env| console_producer::run_for(Some(Avro), arguments, env)),
     ("kafka-broker-api-versions", broker_api_versions::run),
+    ("kafka-client-metrics", client_metrics::run),
     ("kafka-cluster", cluster::run),
     ("kafka-configs", configs::run),
     ("kafka-console-consumer", console_consumer::run),
     ("kafka-console-producer", console_producer::run),
+    ("kafka-console-share-consumer", console_share_consumer::run),
     ("kafka-consumer-groups", consumer_groups::run),
     ("kafka-consumer-perf-test", consumer_perf_test::run),
     ("kafka-delegation-tokens", delegation_tokens::run),
@@ -72,11 +79,16 @@ const COMMANDS: &[(&str, Command)] = &[
     ("kafka-reassign-partitions", reassign_partitions::run),
     ("kafka-replica-verification", replica_verification::run),
     ("kafka-server-stop", server_stop::run),
+    ("kafka-share-consumer-perf-test", share_consumer_perf_test::run),
+    ("kafka-share-groups", share_groups::run),
     ("kafka-storage", storage::run),
+    ("kafka-streams-application-reset", streams_application_reset::run),
+    ("kafka-streams-groups", streams_groups::run),
     ("kafka-topics", topics::run),
     ("kafka-transactions", transactions::run),
     ("kafka-verifiable-consumer", verifiable_consumer::run),
     ("kafka-verifiable-producer", verifiable_producer::run),
+    ("kafka-verifiable-share-consumer", verifiable_share_consumer::run),
 ];
 
 /// The command called `name`: a bare name, `name.sh`, `name.bat`, each with or without a path.

@@ -45,8 +45,19 @@ pub async fn groups(cluster: &Cluster, options: &Options, env: &mut Environment<
 pub async fn offsets(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
     let group_id = options.value(&options::GROUP)?.unwrap_or_default();
     let mut results = JavaHashMap::default();
-    let partitions = partitions(cluster, options, &mut results).await?;
-    let top_level = match delete_offsets(cluster, group_id, &partitions).await {
+    let partitions = partitions(cluster, &options.values(&options::TOPIC), &mut results).await?;
+    delete_partitions(cluster, group_id, &partitions, results, env).await
+}
+
+/// Deletes offsets, and prints the result of each partition together with `results`.
+pub async fn delete_partitions(
+    cluster: &Cluster,
+    group_id: &str,
+    partitions: &BTreeSet<TopicPartition>,
+    mut results: JavaHashMap<TopicPartition, Option<String>>,
+    env: &mut Environment<'_>,
+) -> Result<(), Exit> {
+    let top_level = match delete_offsets(cluster, group_id, partitions).await {
         Ok(codes) => {
             let code = |place: &TopicPartition| codes.get(place).copied().unwrap_or(ErrorCode::None);
             let error = |code| Exception::of_code(code, None).to_string();
@@ -76,13 +87,13 @@ pub async fn offsets(cluster: &Cluster, options: &Options, env: &mut Environment
 }
 
 /// The partitions to delete; topics that cannot be described are added to `results`.
-async fn partitions(
+pub async fn partitions(
     cluster: &Cluster,
-    options: &Options,
+    arguments: &[&str],
     results: &mut JavaHashMap<TopicPartition, Option<String>>,
 ) -> Result<BTreeSet<TopicPartition>, Exit> {
     let (mut partitions, mut whole) = (BTreeSet::new(), BTreeSet::new());
-    for argument in options.values(&options::TOPIC) {
+    for &argument in arguments {
         match argument.contains(':') {
             true => partitions.extend(topics::with_partitions(argument)?),
             false => drop(whole.insert(argument.to_owned())),

@@ -10,7 +10,7 @@ use klamm_client_core::admin::describe_groups::{
     DescribeFault, GroupDescription, MemberDescription, describe_groups,
 };
 use klamm_client_core::admin::group_state::GroupState;
-use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec, list_offsets};
+use klamm_client_core::admin::records::OffsetSpec;
 use klamm_client_core::group::commits::Committed;
 use klamm_java::JavaHashMap;
 use klamm_tool_base::Environment;
@@ -18,6 +18,7 @@ use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::command_line::jopt::Options;
 use klamm_tool_base::exception::{Exception, KAFKA};
 
+use super::resetter::offsets_of;
 use super::tables::{self, MISSING, OffsetRow};
 use super::{chosen_groups, committed, in_runtime, of_group_call, options, print_error, topics};
 
@@ -158,23 +159,4 @@ async fn offset_rows(
     let led: BTreeSet<TopicPartition> = partitions().filter(is_led).cloned().collect_by_inserting();
     let ends = offsets_of(cluster, led, OffsetSpec::Latest).await?;
     Ok(all.into_iter().map(|offsets| (offsets.group.clone(), offsets.rows(&ends))).collect())
-}
-
-/// One kind of offset of some partitions.
-///
-/// # Errors
-/// The first exception, as Kafka's tool throws it.
-pub async fn offsets_of(
-    cluster: &Cluster,
-    partitions: BTreeSet<TopicPartition>,
-    spec: OffsetSpec,
-) -> Result<BTreeMap<TopicPartition, i64>, Exception> {
-    let wanted = partitions.into_iter().map(|partition| (partition, spec)).collect_by_inserting();
-    let found = list_offsets(cluster, &wanted, IsolationLevel::ReadUncommitted).await;
-    let found = found.into_iter().map(|(partition, offset)| {
-        let thrown = |fault| Exception::of_partition_fault(fault, "listOffsets", &partition).in_future();
-        let offset = offset.map_err(|fault| in_runtime(thrown(fault)))?.offset;
-        Ok((partition, offset))
-    });
-    found.collect()
 }

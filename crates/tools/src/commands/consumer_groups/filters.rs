@@ -22,14 +22,22 @@ const TYPES: [GroupType; 2] = [GroupType::Consumer, GroupType::Classic];
 /// # Errors
 /// Java's IllegalArgumentException for a word that is no state.
 pub fn states(text: &str) -> Result<Vec<GroupState>, Exception> {
+    states_of(text, &STATES)
+}
+
+/// As [`states`], for groups that have these states.
+///
+/// # Errors
+/// As [`states`].
+pub fn states_of(text: &str, valid: &[GroupState]) -> Result<Vec<GroupState>, Exception> {
     if text.is_empty() {
         return Ok(Vec::new());
     }
     let states: Vec<GroupState> = words(text).map(GroupState::parse).collect();
-    if states.iter().all(|state| STATES.contains(state)) {
+    if states.iter().all(|state| valid.contains(state)) {
         return Ok(states);
     }
-    let valid = STATES.map(GroupState::name).join(", ");
+    let valid = Vec::from_iter(valid.iter().map(|state| state.name())).join(", ");
     Err(Exception::illegal_argument(format!("Invalid state list '{text}'. Valid states are: {valid}")))
 }
 

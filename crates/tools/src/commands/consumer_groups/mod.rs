@@ -5,21 +5,25 @@
 //!
 //! - [`options`]: flags and their rules; [`filters`]: states and types; [`topics`]: partitions as they are named
 //! - [`list`], [`describe`], [`delete`], [`reset`]: the actions; [`tables`]: what they print
-//! - [`plan`]: new offsets; [`csv`]: plans as files; [`datetime`]: times
+//! - [`resetter`], [`plan`]: new offsets, for all kinds of groups; [`csv`]: plans as files; [`datetime`]: times
+//! - [`of_type`], [`columns`]: what the tools for share groups and streams groups have in common
 //!
 //! Differences from Kafka, on purpose: of a Java stack trace only the first line is printed; sets whose order differs
 //! from run to run there have one order here.
 
+pub(super) mod columns;
 mod csv;
-mod datetime;
-mod delete;
-mod describe;
+pub(super) mod datetime;
+pub(super) mod delete;
+pub(super) mod describe;
 mod filters;
 pub mod list;
-mod options;
-mod plan;
+pub(super) mod of_type;
+pub(super) mod options;
+pub(super) mod plan;
 mod reset;
-mod tables;
+pub(super) mod resetter;
+pub(super) mod tables;
 mod topics;
 
 use std::collections::BTreeMap;
@@ -49,19 +53,30 @@ pub fn run(arguments: &[String], env: &mut Environment<'_>) -> io::Result<u8> {
         Ok(options) => options,
         Err(exit) => return ENDING.report(Err(exit), env),
     };
-    let failed = match perform(&options, env) {
-        Ok(()) => return Ok(0),
-        Err(Exit::Exception(exception)) if exception.class == ILLEGAL_ARGUMENT => {
-            return ENDING.report(Err(Exit::usage(exception.message())), env);
+    match perform(&options, env) {
+        Ok(()) => Ok(0),
+        Err(exit) => report_failure(exit, &ENDING, ("consumer", 0), env),
+    }
+}
+
+/// Prints why an action has failed. `kind` and `code` are the kind of groups and the exit code after an exception.
+pub(super) fn report_failure(
+    exit: Exit,
+    ending: &Ending<'_>,
+    (kind, code): (&str, u8),
+    env: &mut Environment<'_>,
+) -> io::Result<u8> {
+    let failed = match exit {
+        Exit::Exception(exception) if exception.class == ILLEGAL_ARGUMENT => {
+            return ending.report(Err(Exit::usage(exception.message())), env);
         }
-        Err(Exit::Exception(exception)) => exception,
-        Err(Exit::Option(fault)) => Exception::new(fault.class(), fault.to_string()),
-        Err(exit) => return ENDING.report(Err(exit), env),
+        Exit::Exception(exception) => exception,
+        Exit::Option(fault) => Exception::new(fault.class(), fault.to_string()),
+        exit => return ending.report(Err(exit), env),
     };
-    let message = format!("Executing consumer group command failed due to {}", failed.message());
-    print_error(&message, env)?;
+    print_error(&format!("Executing {kind} group command failed due to {}", failed.message()), env)?;
     writeln!(env.err, "{failed}")?;
-    Ok(0)
+    Ok(code)
 }
 
 fn perform(options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
@@ -75,7 +90,7 @@ fn perform(options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
 
 async fn act(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<(), Exit> {
     // Kafka reads these options first, even if another action is requested.
-    let reset = reset::Request::of(options)?;
+    let reset = resetter::Request::of(options)?;
     if options.has(&options::LIST) {
         list::run(cluster, options, env).await
     } else if options.has(&options::DESCRIBE) {
@@ -83,7 +98,7 @@ async fn act(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) ->
     } else if options.has(&options::DELETE) {
         delete::groups(cluster, options, env).await
     } else if options.has(&options::RESET_OFFSETS) {
-        reset.run(cluster, options, env).await
+        reset::run(&reset, cluster, options, env).await
     } else {
         delete::offsets(cluster, options, env).await
     }
@@ -100,7 +115,7 @@ fn validate(expression: &str, env: &mut Environment<'_>) -> Result<(), Exit> {
 }
 
 /// The cluster, with the timeout from `--timeout`.
-fn cluster(options: &Options, env: &mut Environment<'_>) -> Result<Cluster, Exit> {
+pub(super) fn cluster(options: &Options, env: &mut Environment<'_>) -> Result<Cluster, Exit> {
     let mut properties = match options.value(&options::COMMAND_CONFIG)? {
         Some(path) => settings::load_properties(path).map_err(in_runtime)?,
         None => Properties::new(),
@@ -117,17 +132,17 @@ fn cluster(options: &Options, env: &mut Environment<'_>) -> Result<Cluster, Exit
 }
 
 /// `Error: ...` below an empty line, on standard output.
-fn print_error(message: &str, env: &mut Environment<'_>) -> io::Result<()> {
+pub(super) fn print_error(message: &str, env: &mut Environment<'_>) -> io::Result<()> {
     writeln!(env.out, "\nError: {message}")
 }
 
 /// The text of a Java exception that was caught and thrown again.
-fn in_runtime(exception: Exception) -> Exception {
+pub(super) fn in_runtime(exception: Exception) -> Exception {
     Exception::new("java.lang.RuntimeException", exception.to_string())
 }
 
 /// The exception of the call with this name in Kafka. A timeout is that of the search for the coordinator.
-fn of_group_call(fault: ClientFault, call: &str) -> Exception {
+pub(super) fn of_group_call(fault: ClientFault, call: &str) -> Exception {
     match fault {
         fault if fault.authentication().is_some() => Exception::of_fault(fault, call),
         ClientFault::TimedOut { .. } | ClientFault::Disconnected { .. } | ClientFault::Unreachable { .. } => {
@@ -147,7 +162,7 @@ async fn chosen_groups(cluster: &Cluster, options: &Options) -> Result<Vec<Strin
 }
 
 /// What a group has committed.
-async fn committed(
+pub(super) async fn committed(
     cluster: &Cluster,
     group_id: &str,
 ) -> Result<BTreeMap<TopicPartition, Committed>, Exception> {

@@ -111,7 +111,7 @@ pub const PARSER: Parser = Parser::new(&[
 ]);
 
 /// Where to reset offsets to; of these one is given at most.
-const SCENARIOS: [&Opt; 8] =
+pub const SCENARIOS: [&Opt; 8] =
     [&TO_OFFSET, &TO_DATETIME, &BY_DURATION, &TO_EARLIEST, &TO_LATEST, &TO_CURRENT, &SHIFT_BY, &FROM_FILE];
 
 /// Reads the command line, and checks the rules that Kafka checks first.
@@ -208,11 +208,16 @@ fn check_reset(options: &Options, env: &mut Environment<'_>) -> Result<(), Exit>
         _ => {}
     }
     check_scope(options, &RESET_OFFSETS)?;
-    for scenario in SCENARIOS {
-        let others: Vec<&Opt> = SCENARIOS.into_iter().filter(|other| other.name != scenario.name).collect();
-        checks::check_invalid_args(options, scenario, &others)?;
-    }
-    Ok(())
+    check_exclusive(options, &SCENARIOS)
+}
+
+/// At most one of `choices` is given.
+///
+/// # Errors
+/// The end of the command.
+pub fn check_exclusive(options: &Options, choices: &[&Opt]) -> Result<(), Exit> {
+    (1..choices.len())
+        .try_for_each(|next| checks::check_invalid_args(options, choices[next - 1], &choices[next..]))
 }
 
 /// The error of a reset without new offsets.

@@ -12,7 +12,7 @@ use klamm_java::JavaHashMap;
 /// Printed for a missing value.
 pub const MISSING: &str = "-";
 /// Minimum width of a column with names.
-const NAME_WIDTH: usize = 15;
+pub const NAME_WIDTH: usize = 15;
 
 /// A partition of a group: the member that reads it, and its offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,7 +38,7 @@ fn width(text: &str) -> usize {
     text.encode_utf16().count()
 }
 
-fn widest<'a>(least: usize, cells: impl Iterator<Item = &'a str>) -> usize {
+pub fn widest<'a>(least: usize, cells: impl Iterator<Item = &'a str>) -> usize {
     cells.map(width).fold(least, usize::max)
 }
 
@@ -48,13 +48,13 @@ fn padded(text: &str, columns: usize) -> String {
 }
 
 /// Cells padded to their columns, with blanks between them; one without a column is not padded.
-fn line(cells: &[&str], columns: &[usize]) -> String {
+pub fn line(cells: &[&str], columns: &[usize]) -> String {
     let cells = cells.iter().enumerate();
     let padded = cells.map(|(at, cell)| padded(cell, columns.get(at).copied().unwrap_or(0)));
     padded.collect::<Vec<_>>().join(" ")
 }
 
-fn or_missing<T: ToString>(value: Option<T>) -> String {
+pub fn or_missing<T: ToString>(value: Option<T>) -> String {
     value.map_or_else(|| MISSING.to_owned(), |value| value.to_string())
 }
 
@@ -84,7 +84,7 @@ pub fn offsets(rows: &[OffsetRow], verbose: bool) -> String {
 }
 
 /// `topic:0,1;topic2:3`, or a dash.
-fn assignment(partitions: &BTreeSet<TopicPartition>) -> String {
+pub fn assignment(partitions: &BTreeSet<TopicPartition>) -> String {
     let mut topics = SortedMap::<&str, Vec<String>>::new();
     for partition in partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition.to_string());
