@@ -53,6 +53,26 @@ test('a static member that has failed prevents a reset until it is removed', asy
   await page.getByText('No members').waitFor();
 });
 
+test('a share group shows its dead records, and is reset', async ({ page, cluster }) => {
+  await fill(cluster, 'mails', 5);
+  await cluster.api('POST', '/groups/mailers/reset', { to: 'earliest', topics: [{ topic: 'mails' }], share: true });
+  await cluster.tool(['kafka-console-share-consumer', '--topic', 'mails', '--group', 'mailers', '--max-messages', '2', '--reject']);
+  await page.goto('/groups/mailers');
+  await stat(page, 'Dead').getByText('2', { exact: true }).waitFor();
+  await page.getByRole('columnheader', { name: 'Locked' }).waitFor();
+  await assertAccessible(page);
+
+  await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
+  await page.getByRole('dialog').getByLabel('Latest').check();
+  await stat(page.getByRole('dialog'), 'New lag').getByText('0', { exact: true }).waitFor();
+  assert.equal(await applyChange(page), 'klamm group reset mailers --to latest');
+  assert.equal((await cluster.api('GET', '/groups/mailers')).lag, 0);
+
+  cluster.startTool(['kafka-console-share-consumer', '--topic', 'mails', '--group', 'mailers']);
+  await page.goto('/groups/mailers/members');
+  await page.getByRole('row').filter({ hasText: 'console-share-consumer' }).getByRole('link', { name: 'mails' }).waitFor();
+});
+
 test('an open transaction is found in its partition and terminated', async ({ page, cluster }) => {
   await fill(cluster, 'payments', 1);
   cluster.startTool(['kafka-producer-perf-test', '--topic', 'payments', '--num-records', '1000', '--throughput', '5', '--record-size', '1',

@@ -39,7 +39,7 @@ async fn member(dev: &Dev, group: &str, protocol: &str) -> KafkaConsumer<(), ()>
     consumer
 }
 
-fn has_row(table: &str, row: &str) -> bool {
+pub fn has_row(table: &str, row: &str) -> bool {
     table.lines().any(|line| line.split_whitespace().eq(row.split(' ')))
 }
 

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_client_core::admin::groups::{delete_groups, delete_offsets};
+use klamm_client_core::admin::share_groups::delete_share_offsets;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
 use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::group::{Group, GroupTopic, Member};
+use super::group::{Group, GroupKind, GroupTopic, Member};
 use super::read;
 use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
@@ -19,7 +20,7 @@ pub struct DeleteGroup {
     pub group: String,
 }
 
-/// Deletes the offsets of a topic that no member reads.
+/// Deletes the offsets of a topic that no member reads. A share group must have no members.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeleteOffsets {
@@ -68,8 +69,17 @@ impl Change for DeleteOffsets {
         Box::pin(async move {
             let group = read::one(cluster, &self.group).await?;
             group.check_permission(Operation::Delete)?;
+            let is_share = group.kind == GroupKind::Share;
+            if is_share {
+                group.check_empty()?;
+            }
             let topic = self.unread_topic(&group)?;
-            if mode == Mode::Apply {
+            if mode == Mode::Apply && is_share {
+                let deleted = delete_share_offsets(cluster, &self.group, &[self.topic.clone()].into()).await;
+                let deleted =
+                    deleted.and_then(|topics| topics.into_values().collect::<std::result::Result<(), _>>());
+                deleted.map_err(|fault| Fault::from(fault).context("cannot delete the offsets"))?;
+            } else if mode == Mode::Apply {
                 let ids =
                     topic.partitions.iter().map(|at| TopicPartition::new(self.topic.as_str(), at.partition));
                 let ids = BTreeSet::from_iter(ids);
@@ -108,7 +118,9 @@ pub(super) fn check_each(
     let Some(first) = failed.first() else { return Ok(()) };
     let fault = Fault::from(ClientFault::refused(code(first)));
     let fault = match code(first) {
-        ErrorCode::UnknownMemberId => fault.with_remedy("A member has joined the group. Stop it first."),
+        ErrorCode::UnknownMemberId | ErrorCode::NonEmptyGroup => {
+            fault.with_remedy("A member has joined the group. Stop it first.")
+        }
         ErrorCode::TopicAuthorizationFailed => {
             fault.with_remedy("The user needs the permission Read on the topic.")
         }

@@ -7,6 +7,7 @@ use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::queue::{Blocked, RecordCounts};
 use crate::brokers::ask::Missing;
 use crate::{Fault, FaultKind, Result};
 
@@ -22,9 +23,9 @@ pub struct Group {
     /// The id of the broker.
     pub coordinator: i32,
     pub assignor: Option<String>,
-    /// Only in groups of the kind `consumer`.
+    /// Not in classic groups.
     pub epoch: Option<i32>,
-    /// Null if unknown, as for share and streams groups.
+    /// Null if unknown.
     pub members: Option<Vec<Member>>,
     /// The sum over all partitions whose lag is known.
     pub lag: Option<i64>,
@@ -34,6 +35,8 @@ pub struct Group {
     pub uncommitted: i64,
     /// The topics that have offsets or that members read.
     pub topics: Vec<GroupTopic>,
+    /// Only in share groups: the sums over the partitions whose leaders report them.
+    pub records: Option<RecordCounts>,
     pub missing: Vec<Missing>,
     /// A bit for each operation that the user may do (KIP-430), if the coordinator was asked.
     #[serde(skip)]
@@ -64,10 +67,22 @@ pub struct Member {
     /// The topics that the member has named.
     pub subscription: Vec<String>,
     pub assignment: Vec<TopicPartitions>,
-    /// The assignment after the rebalance. Only in groups of the kind `consumer`.
+    /// The assignment after the rebalance. Only in groups of the kinds `consumer` and `streams`.
     pub target_assignment: Option<Vec<TopicPartitions>>,
-    /// The sum over its partitions.
+    /// The sum over its partitions. Null in a share group, whose members share them.
     pub lag: Option<i64>,
+    /// Only in streams groups. `assignment` has the partitions of the active tasks.
+    pub tasks: Option<Tasks>,
+}
+
+/// The tasks of a member of a streams group, each as subtopology and partition: `0_3`.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Tasks {
+    /// The instance of the application, whose threads are the members.
+    pub process_id: String,
+    pub active: Vec<String>,
+    pub standby: Vec<String>,
+    pub warmup: Vec<String>,
 }
 
 /// Some partitions of a topic.
@@ -94,16 +109,21 @@ pub struct GroupTopic {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct GroupPartition {
     pub partition: i32,
-    /// The committed offset, which is that of the next record to read.
+    /// The committed offset, which is that of the next record to read. In a share group, the start offset: all records
+    /// before it are finished.
     pub offset: Option<i64>,
     pub start_offset: Option<i64>,
     pub end_offset: Option<i64>,
-    /// Number of offsets in the log from `offset` on. Null without a committed offset, or without a leader.
+    /// Number of offsets in the log from `offset` on. Null without a committed offset, or without a leader. In a share
+    /// group, without the finished ones.
     pub lag: Option<i64>,
     /// Set if the committed offset is not in the log. Consumers then follow `auto.offset.reset`.
     pub outside: Option<Outside>,
-    /// The member to which the partition is assigned.
+    /// The member to which the partition is assigned. Null in a share group.
     pub member_id: Option<String>,
+    /// Only in share groups, if the leader is a broker of Klamm that has loaded the partition for the group.
+    pub records: Option<RecordCounts>,
+    pub blocked: Option<Blocked>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -156,6 +176,12 @@ impl Group {
 }
 
 impl Member {
+    pub(super) fn new(member_id: String, client_id: String, host: &str, subscription: Vec<String>) -> Member {
+        // Brokers write addresses as Java does: `/10.0.0.1`.
+        let host = host.trim_start_matches('/').to_owned();
+        Member { member_id, client_id, host, subscription, ..Member::default() }
+    }
+
     /// The instance id, or else the client id.
     pub fn name(&self) -> &str {
         self.instance_id.as_ref().unwrap_or(&self.client_id)

@@ -66,6 +66,8 @@ pub struct TopicLag {
     pub lag: Option<i64>,
     /// Number of partitions whose committed offset is not in the log.
     pub outside: usize,
+    /// Number of partitions of a share group in which a limit delays later records.
+    pub blocked: usize,
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -99,6 +101,7 @@ impl From<Group> for GroupSummary {
     fn from(group: Group) -> GroupSummary {
         let topic = |topic: GroupTopic| TopicLag {
             outside: topic.partitions.iter().filter(|partition| partition.outside.is_some()).count(),
+            blocked: topic.partitions.iter().filter(|partition| partition.blocked.is_some()).count(),
             name: topic.name,
             lag: topic.lag,
         };

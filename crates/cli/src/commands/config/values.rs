@@ -19,6 +19,7 @@ use crate::{input, parse};
 const SET_EXAMPLES: &str = "Examples:
   klamm config set topic orders retention.ms=7d cleanup.policy=compact,delete
   klamm config set broker default message.max.bytes=8MiB
+  klamm config set group mailers share.auto.offset.reset=earliest
   klamm config set logger 1 root=debug";
 
 #[derive(Subcommand)]

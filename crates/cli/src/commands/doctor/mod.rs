@@ -2,7 +2,7 @@
 //!
 //! - `check`: results; `visit`: the steps to one address; `network`: names and ports; `greeting`: what listens there
 //! - `brokers`: advertised addresses; `cluster`: controller, clock and coordinators; `access`: a topic and a group
-//! - `requests`: what these send
+//! - `queues`: share groups; `requests`: what these send
 
 mod access;
 mod brokers;
@@ -10,6 +10,7 @@ mod check;
 mod cluster;
 mod greeting;
 mod network;
+mod queues;
 mod requests;
 mod visit;
 
@@ -43,7 +44,7 @@ pub struct Flags {
     /// Also check the leaders of this topic, and the permission to read and write it
     #[arg(short, long, value_name = "TOPIC")]
     topic: Option<String>,
-    /// Also check the permission to join this group
+    /// Also check the permission to join this group, and check no other share group
     #[arg(short, long, value_name = "GROUP")]
     group: Option<String>,
 }
@@ -78,6 +79,7 @@ async fn examine(client: &Client, flags: &Flags) -> Vec<Check> {
     if let Some(group) = &flags.group {
         checks.push(access::group(&brokers, group).await);
     }
+    checks.extend(queues::examine(&brokers, flags.group.as_deref()).await);
     // Last: without a controller, the request gets no response, and its connection is closed.
     checks.extend(cluster::controller(&entrance.connection).await);
     checks

@@ -1,5 +1,6 @@
 //! Requests on one connection, without retries. None of them creates a topic.
 
+use klamm_base::SortedMap;
 use klamm_base::codec::{Message, Writer};
 use klamm_client_core::admin::configs::ResourceType;
 use klamm_client_core::{ClientFault, Connection};
@@ -46,6 +47,35 @@ pub async fn configs(
         properties.extend(result.configs.into_iter().filter_map(|config| Some((config.name, config.value?))));
     }
     Ok(properties)
+}
+
+/// The settings with a prefix that groups have set, for each group that the user may describe.
+pub async fn group_settings(
+    connection: &Connection,
+    ids: &[String],
+    prefix: &str,
+) -> Result<SortedMap<String, Properties>, ClientFault> {
+    const DYNAMIC_GROUP_CONFIG: i8 = 8;
+    let resource = |id: &String| DescribeConfigsResource {
+        resource_type: ResourceType::Group as i8,
+        resource_name: id.clone(),
+        configuration_keys: None,
+    };
+    let request =
+        DescribeConfigsRequest { resources: ids.iter().map(resource).collect(), ..Default::default() };
+    let mut groups = SortedMap::<String, Properties>::new();
+    for result in connection.call(&request).await?.results.into_iter().filter(|result| result.error_code == 0)
+    {
+        let own = result
+            .configs
+            .into_iter()
+            .filter(|it| it.config_source == DYNAMIC_GROUP_CONFIG && it.name.starts_with(prefix));
+        groups
+            .entry(result.resource_name)
+            .or_default()
+            .extend(own.filter_map(|it| Some((it.name, it.value?))));
+    }
+    Ok(groups)
 }
 
 /// The SASL mechanisms of the listener, which it names when it refuses one.

@@ -3,23 +3,63 @@
 use std::collections::BTreeMap;
 
 use klamm_base::CollectByInserting;
-use klamm_operations::groups::group::{Group, GroupPartition, Member, Outside, TopicPartitions};
+use klamm_operations::brokers::ask::optional;
+use klamm_operations::configs::{ConfigKind, ConfigQuery, Setting};
+use klamm_operations::groups::group::{
+    Group, GroupKind, GroupPartition, Member, Outside, Tasks, TopicPartitions,
+};
 use klamm_operations::groups::read;
+use serde::Serialize;
 
+use super::queue;
 use crate::context::Context;
 use crate::exit::Done;
 use crate::output::units::count;
 use crate::output::{Cell, Page, Tone};
 
+pub const EXAMPLES: &str = "The settings of a group:
+  klamm config get group mailers
+  klamm config set group mailers share.delivery.count.limit=3 klamm.share.retry.backoff.ms=10s
+  klamm config unset group mailers share.delivery.count.limit";
+
+#[derive(Serialize)]
+struct Described {
+    #[serde(flatten)]
+    group: Group,
+    /// Only for share and streams groups: the settings that differ from the defaults.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    settings: Option<Vec<Setting>>,
+}
+
 pub async fn run(id: &str, context: &Context) -> Done {
-    let group = read::one(&context.cluster().await?, id).await?;
-    context.show(&group, |page| {
-        fields(page, &group);
-        if !group.members().is_empty() {
-            members(page.section("Members"), group.members());
+    let cluster = context.cluster().await?;
+    let mut described = Described { group: read::one(&cluster, id).await?, settings: None };
+    if matches!(described.group.kind, GroupKind::Share | GroupKind::Streams) {
+        let query = ConfigQuery {
+            kind: ConfigKind::Group,
+            name: id.to_owned(),
+            search: String::new(),
+            changed: true,
+        };
+        let settings = query.run(&cluster).await.map(|settings| settings.items);
+        described.settings = optional(settings, "settings", &mut described.group.missing);
+    }
+    let Described { group, settings } = &described;
+    context.show(&described, |page| {
+        fields(page, group);
+        if let Some(settings) = settings.as_ref().filter(|settings| !settings.is_empty()) {
+            page.section("Settings")
+                .table(settings)
+                .column("KEY", |setting| &setting.name)
+                .column("VALUE", |setting| setting.value.as_ref().map(Cell::text));
         }
-        if group.topics.iter().any(|topic| !topic.partitions.is_empty()) {
-            offsets(page.section("Offsets"), &group);
+        if !group.members().is_empty() {
+            members(page.section("Members"), group);
+        }
+        match group.kind {
+            _ if group.topics.iter().all(|topic| topic.partitions.is_empty()) => {}
+            GroupKind::Share => queue::partitions(page.section("Partitions"), group),
+            _ => offsets(page.section("Offsets"), group),
         }
         page.missing(&group.missing);
     })
@@ -34,9 +74,12 @@ fn fields(page: &mut Page, group: &Group) {
         .field("Assignor", &group.assignor)
         .field("Members", group.members.as_ref().map(Vec::len))
         .field("Lag", lag(group.lag, group.is_lag_partial));
+    group.records.iter().for_each(|counts| queue::fields(page, counts));
     if group.uncommitted > 0 {
+        let reason =
+            if group.kind == GroupKind::Share { "has no start offset yet" } else { "has not committed" };
         page.note(format_args!(
-            "the lag lacks up to {} in partitions in which the group has not committed",
+            "the lag lacks up to {} in partitions in which the group {reason}",
             count(group.uncommitted, "record")
         ));
     }
@@ -47,7 +90,14 @@ pub fn lag(lag: Option<i64>, is_partial: bool) -> Cell {
     lag.map(|lag| Cell::number(format_args!("{}{lag}", if is_partial { ">=" } else { "" }))).into()
 }
 
-fn members(page: &mut Page, members: &[Member]) {
+fn members(page: &mut Page, group: &Group) {
+    let members = group.members();
+    let tasks = |member: &Member, role: fn(&Tasks) -> &Vec<String>| {
+        member.tasks.as_ref().map(|tasks| Cell::list(role(tasks)))
+    };
+    let has = |role: fn(&Tasks) -> &Vec<String>| {
+        members.iter().flat_map(|member| &member.tasks).any(|it| !role(it).is_empty())
+    };
     let is_moving =
         |member: &Member| member.target_assignment.as_ref().is_some_and(|to| *to != member.assignment);
     page.table(members)
@@ -57,7 +107,13 @@ fn members(page: &mut Page, members: &[Member]) {
             &member.instance_id
         })
         .wide("MEMBER-ID", |member| &member.member_id)
-        .column("LAG", |member| member.lag)
+        .column_if(group.kind == GroupKind::Streams, "PROCESS", |member| {
+            member.tasks.as_ref().map(|it| &it.process_id)
+        })
+        .column_if(group.kind != GroupKind::Share, "LAG", |member| member.lag)
+        .column_if(group.kind == GroupKind::Streams, "ACTIVE", |member| tasks(member, |it| &it.active))
+        .column_if(has(|it| &it.standby), "STANDBY", |member| tasks(member, |it| &it.standby))
+        .column_if(has(|it| &it.warmup), "WARMUP", |member| tasks(member, |it| &it.warmup))
         .column("ASSIGNMENT", |member| assignment(&member.assignment))
         .column_if(members.iter().any(is_moving), "TARGET", |member| {
             member.target_assignment.as_deref().map(assignment)

@@ -2,6 +2,7 @@
 
 mod describe;
 mod list;
+mod queue;
 mod reset;
 
 use clap::Subcommand;
@@ -19,6 +20,10 @@ pub enum Verb {
     #[command(visible_alias = "ls")]
     List(list::Flags),
     /// Show the members of a group, and its offsets and lag by partition
+    ///
+    /// A share group also has waiting, locked and dead records, and a streams group has tasks. Both are shown with the settings
+    /// that differ from the defaults.
+    #[command(after_help = describe::EXAMPLES)]
     Describe {
         /// Id of the group
         group: String,
@@ -138,7 +143,8 @@ mod tests {
         ];
         for (group, to) in IDS.into_iter().cycle().zip(targets) {
             let topics = vec![topic("-a", vec![]), topic("b", vec![0, 2])];
-            let change = ResetOffsets { group: group.to_owned(), to, topics, previewed: Vec::new() };
+            let share = group.is_empty();
+            let change = ResetOffsets { group: group.to_owned(), to, topics, previewed: Vec::new(), share };
             assert!(
                 matches!(parsed(&change.command()), Verb::Reset(flags) if flags.change() == change),
                 "{change:?}"

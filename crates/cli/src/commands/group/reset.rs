@@ -20,7 +20,8 @@ pub const EXAMPLES: &str = "Examples:
   klamm group reset billing --to earliest --dry-run
   klamm group reset billing --to-time 2h --topic orders
   klamm group reset billing --shift 1 --topic orders:3
-  klamm group reset billing-v2 --to-group billing";
+  klamm group reset billing-v2 --to-group billing
+  klamm group reset mailers --share --to earliest --topic mails";
 
 #[derive(Args)]
 #[command(group = ArgGroup::new("position").required(true))]
@@ -45,6 +46,9 @@ pub struct Flags {
     /// A topic, or some of its partitions as in orders:0,1; can be repeated [default: all that the group has]
     #[arg(short, long = "topic", value_name = "TOPIC", value_parser = topic_partitions)]
     topics: Vec<TopicPartitions>,
+    /// Create the group as a share group if it does not exist
+    #[arg(long)]
+    share: bool,
     #[command(flatten)]
     flags: ChangeFlags,
 }
@@ -58,7 +62,13 @@ impl Flags {
             .or(self.to_time.map(ResetTarget::TimeMs))
             .or(self.to_offset.map(ResetTarget::Offset));
         let to = to.unwrap_or(ResetTarget::Shift(self.shift.unwrap_or(0)));
-        ResetOffsets { group: self.group.clone(), to, topics: self.topics.clone(), previewed: Vec::new() }
+        ResetOffsets {
+            group: self.group.clone(),
+            to,
+            topics: self.topics.clone(),
+            previewed: Vec::new(),
+            share: self.share,
+        }
     }
 }
 

@@ -69,7 +69,11 @@ function trendCell({ trend }) {
 /** @param {any} group */
 function nameCell(group) {
   const isOutside = group.topics.some((/** @type {any} */ topic) => topic.outside > 0);
-  return [nameLink(path`/groups/${group.id}`, shortened(group.id)), isOutside && [' ', badge('Offset outside the log', 'warning')]];
+  const isBlocked = group.topics.some((/** @type {any} */ topic) => topic.blocked > 0);
+  return [
+    nameLink(path`/groups/${group.id}`, shortened(group.id)),
+    isOutside && [' ', badge('Offset outside the log', 'warning')], isBlocked && [' ', badge('Blocked', 'warning')],
+  ];
 }
 
 /** The columns of a list of groups. @type {Record<string, Column<any>>} */

@@ -8,7 +8,10 @@ import { table } from '../../kit/table.js';
 import { navigate, path } from '../../kit/url.js';
 import { partitionList, shortened } from './cells.js';
 
-const WITHOUT_OFFSETS = 'Consumers that return begin where their auto.offset.reset says.';
+/** @typedef {{ id: string, kind: string }} Group */
+
+/** @param {Group} group */
+const withoutOffsets = ({ kind }) => `Consumers that return begin where ${kind === 'share' ? 'the group’s share.auto' : 'their auto'}.offset.reset says.`;
 
 /** @param {{ topics: any[] }} outcome */
 function deletedOffsets({ topics }) {
@@ -24,12 +27,12 @@ function deletedOffsets({ topics }) {
   });
 }
 
-/** @param {string} group */
+/** @param {Group} group */
 export function deleteDialog(group) {
   changeDialog({
     title: 'Delete group', submit: 'Delete', danger: true,
-    description: ['This deletes ', name(shortened(group)), ' with all its offsets. ', WITHOUT_OFFSETS],
-    request: () => ({ method: 'DELETE', path: path`/groups/${group}` }),
+    description: ['This deletes ', name(shortened(group.id)), ' with all its offsets. ', withoutOffsets(group)],
+    request: () => ({ method: 'DELETE', path: path`/groups/${group.id}` }),
     preview: deletedOffsets,
     done: () => {
       toast('Group deleted');
@@ -38,12 +41,12 @@ export function deleteDialog(group) {
   });
 }
 
-/** @param {string} group @param {string} topic */
+/** @param {Group} group @param {string} topic */
 export function deleteOffsetsDialog(group, topic) {
   changeDialog({
     title: 'Delete offsets', submit: 'Delete', danger: true,
-    description: WITHOUT_OFFSETS,
-    request: () => ({ method: 'DELETE', path: path`/groups/${group}/offsets/${topic}` }),
+    description: withoutOffsets(group),
+    request: () => ({ method: 'DELETE', path: path`/groups/${group.id}/offsets/${topic}` }),
     preview: deletedOffsets,
     done: () => toast('Offsets deleted'),
   });

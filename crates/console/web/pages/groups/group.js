@@ -10,6 +10,7 @@ import { path } from '../../kit/url.js';
 import { inWords, kind, shortened, stateTone } from './cells.js';
 import { deleteDialog } from './dialogs.js';
 import { lagChart, lagStats } from './lag.js';
+import { queueNotices, recordStats } from './queue.js';
 import { resetDialog } from './reset.js';
 import { memberTable, offsets } from './tables.js';
 
@@ -26,7 +27,7 @@ function header(group) {
     ],
     actions: [
       hasOffsets(group) && changeButton('Reset offsets', () => resetDialog(group), { icon: 'reset' }),
-      changeButton('Delete', () => deleteDialog(group.id), { kind: 'danger', icon: 'trash' }),
+      changeButton('Delete', () => deleteDialog(group), { kind: 'danger', icon: 'trash' }),
     ],
   };
 }
@@ -41,9 +42,9 @@ function outsideNotice(group) {
 }
 
 /** @param {any} group */
-function uncommittedNotice({ uncommitted }) {
+function uncommittedNotice({ uncommitted, kind: groupKind }) {
   return uncommitted > 0 && notice('info', `The lag lacks up to ${plural(uncommitted, 'record')}.`,
-    'They are in partitions in which the group has not committed, so no trend is calculated.');
+    `They are in partitions in which the group ${groupKind === 'share' ? 'has no start offset yet' : 'has not committed'}, so no trend is calculated.`);
 }
 
 /** @param {string} id */
@@ -55,13 +56,13 @@ function settings(id) {
 function content(group, chosen, redraw) {
   const base = path`/groups/${group.id}`;
   const views = [
-    { tab: 'offsets', label: 'Offsets', draw: () => [group.topics.length > 0 && lagStats(group), lagChart(group.history, redraw), offsets(group)] },
+    { tab: 'offsets', label: 'Offsets', draw: () => [group.topics.length > 0 && lagStats(group), recordStats(group), lagChart(group.history, redraw), offsets(group)] },
     { tab: 'members', label: 'Members', count: group.members?.length, draw: () => memberTable(group) },
     { tab: 'config', label: 'Settings', draw: () => settings(group.id) },
   ].slice(hasOffsets(group) ? 0 : 1);
   const shown = views.find(({ tab }) => tab === chosen) ?? views[0];
   const links = views.map((view) => ({ ...view, href: `${base}/${view.tab}`, current: view === shown }));
-  return [missingNotice(group.missing), outsideNotice(group), uncommittedNotice(group), tabs('Views of the group', links), shown.draw()];
+  return [missingNotice(group.missing), outsideNotice(group), uncommittedNotice(group), queueNotices(group), tabs('Views of the group', links), shown.draw()];
 }
 
 /** @param {import('../../kit/parts.js').Page} page */

@@ -26,7 +26,7 @@ export function lagStats(group) {
   return stats(
     stat('Lag', lag(group), { detail: `in ${plural(partitions, 'partition')} of ${plural(group.topics.length, 'topic')}` }),
     stat('Trend', trend ? trendText(trend) : MISSING, { tone: trend?.direction === 'steady' ? undefined : trendTone(trend), detail: 'change of the lag' }),
-    stat('Consume rate', rate(trend?.consume_rate), { detail: 'records, from commits' }),
+    stat('Consume rate', rate(trend?.consume_rate), { detail: `records, from ${group.kind === 'share' ? 'start offsets' : 'commits'}` }),
     catchUpStat(group.is_lag_partial ? null : group.lag, trend));
 }
 

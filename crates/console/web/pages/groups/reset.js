@@ -94,13 +94,14 @@ function pin(request, outcome) {
   return { ...request, body: { ...Object(request.body), previewed } };
 }
 
-/** @param {{ id: string, topics: { name: string }[] }} group @param {string} [topic] */
+/** @param {{ id: string, kind: string, topics: { name: string }[] }} group @param {string} [topic] */
 export function resetDialog(group, topic) {
   const topics = group.topics.map((each) => each.name);
   const first = topic ?? (topics.length ? ALL : OTHER);
   const anHourAgo = time(Date.now() - 3_600_000).replace(' ', 'T');
   changeDialog({
     title: ['Reset offsets of ', name(shortened(group.id))], submit: 'Reset', wide: true,
+    description: group.kind === 'share' && 'All records from the new start offsets on are delivered again, even those that were accepted.',
     fields: (values) => [
       radios('Continue at', { name: 'target', value: 'earliest' }, TARGETS),
       targetField(values.target, anHourAgo),

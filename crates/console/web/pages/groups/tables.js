@@ -8,6 +8,7 @@ import { empty } from '../../kit/states.js';
 import { path, withQuery } from '../../kit/url.js';
 import { partitionList, partitionName, topicLink } from './cells.js';
 import { deleteOffsetsDialog, removeMemberDialog } from './dialogs.js';
+import { recordColumns } from './queue.js';
 import { resetDialog } from './reset.js';
 
 /** @import { Column } from '../../kit/table.js' */
@@ -25,7 +26,7 @@ const memberName = (member) => member.instance_id ?? member.client_id;
 function topicActions(group, topic) {
   return [
     changeButton('Reset offsets', () => resetDialog(group, topic), { small: true, 'aria-label': `Reset offsets of ${plainName(topic)}` }),
-    changeButton('Delete offsets', () => deleteOffsetsDialog(group.id, topic), { small: true, 'aria-label': `Delete offsets of ${plainName(topic)}` }),
+    changeButton('Delete offsets', () => deleteOffsetsDialog(group, topic), { small: true, 'aria-label': `Delete offsets of ${plainName(topic)}` }),
   ];
 }
 
@@ -56,14 +57,16 @@ function partitionTable(group) {
   const rows = group.topics.flatMap((/** @type {any} */ topic) =>
     topic.partitions.map((/** @type {any} */ at) => ({ ...at, topic: topic.name, member: members.get(at.member_id) })));
   const owner = (/** @type {any} */ row) => row.member && `${memberName(row.member)} ${row.member.host}`;
+  const isShare = group.kind === 'share';
   /** @type {(Column<any> | false)[]} */
   const columns = [
     { title: 'Partition', sort: 'topic', cell: partitionName },
-    { ...numberColumn('Start', 'start_offset'), optional: true },
-    { ...numberColumn('Committed', 'offset'), cell: offsetCell },
+    { ...numberColumn(isShare ? 'Start of the log' : 'Start', 'start_offset'), optional: true },
+    { ...numberColumn(isShare ? 'Start offset' : 'Committed', 'offset'), cell: offsetCell },
     numberColumn('End', 'end_offset'),
     numberColumn('Lag', 'lag'),
-    members.size > 0 && { title: 'Member', sort: 'member', value: owner, wide: true, cell: (row) => ownerCell(row.member) },
+    ...recordColumns(group),
+    members.size > 0 && !isShare && { title: 'Member', sort: 'member', value: owner, wide: true, cell: (row) => ownerCell(row.member) },
   ];
   const key = (/** @type {any} */ row) => `${row.topic} ${row.partition}`;
   return localList({ label: 'Partitions', prefix: 'partitions', columns, rows, key, search: (row) => `${key(row)} ${owner(row) ?? ''}` });
@@ -78,8 +81,18 @@ export function offsets(group) {
 /** @param {any} member */
 const isMoving = (member) => member.target_assignment && JSON.stringify(member.target_assignment) !== JSON.stringify(member.assignment);
 
+/** @param {any} member */
+function taskCell({ tasks }) {
+  const roles = [['Active', tasks.active], ['Standby', tasks.standby], ['Warm-up', tasks.warmup]].filter(([, names]) => names.length);
+  return [
+    roles.map(([role, names]) => h('div', null, h('span', { class: 'muted' }, role), ' ', name(names.join(', ')))),
+    h('div', { class: 'muted small' }, 'Process ', name(tasks.process_id)),
+  ];
+}
+
 /** @param {any} group @returns {(Column<any> | false)[]} */
-function memberColumns({ id, members, protocol_type: protocol }) {
+function memberColumns({ id, kind, members, protocol_type: protocol }) {
+  const hasOwnPartitions = protocol === 'consumer' || kind === 'streams';
   const hasStatic = members.some((/** @type {any} */ member) => member.instance_id !== null);
   const remove = (/** @type {string} */ instance) =>
     changeButton('Remove', () => removeMemberDialog(id, instance), { small: true, 'aria-label': `Remove ${plainName(instance)}` });
@@ -87,8 +100,9 @@ function memberColumns({ id, members, protocol_type: protocol }) {
     { title: 'Client', sort: 'client_id', cell: (member) => [name(member.client_id), h('div', { class: 'muted small' }, name(member.member_id))] },
     { title: 'Host', sort: 'host', cell: (member) => name(member.host) },
     hasStatic && { title: 'Instance id', sort: 'instance_id', cell: (member) => (member.instance_id === null ? MISSING : name(member.instance_id)) },
-    protocol === 'consumer' && numberColumn('Lag', 'lag'),
-    protocol === 'consumer' && { title: 'Assignment', wide: true, cell: (member) => partitionList(member.assignment) },
+    hasOwnPartitions && numberColumn('Lag', 'lag'),
+    kind === 'streams' && { title: 'Tasks', wide: true, cell: taskCell },
+    (hasOwnPartitions || kind === 'share') && { title: 'Assignment', wide: true, cell: (member) => partitionList(member.assignment) },
     members.some(isMoving) && { title: 'Target assignment', wide: true, cell: (member) => partitionList(member.target_assignment) },
     hasStatic && { title: 'Actions', actions: true, cell: (member) => member.instance_id !== null && remove(member.instance_id) },
   ];

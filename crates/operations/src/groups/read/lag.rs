@@ -3,26 +3,43 @@
 use klamm_base::sorting::sort_by;
 use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::TopicPartition;
+use klamm_client_core::admin::share_groups::SharePartition;
 
-use super::offsets::Commits;
+use super::offsets::Offsets;
 use crate::brokers::offsets::{ByPartition, OffsetRange, missing};
-use crate::groups::group::{Group, GroupPartition, GroupTopic, Member, Outside, TopicPartitions, known_sum};
+use crate::groups::group::{
+    Group, GroupKind, GroupPartition, GroupTopic, Member, Outside, TopicPartitions, known_sum,
+};
+use crate::groups::queue::{Blocked, RecordCounts};
 
 /// Adds topics, partitions and all sums to a group.
-pub fn add(mut group: Group, commits: &Commits, ranges: &ByPartition<OffsetRange>) -> Group {
+pub fn add(mut group: Group, offsets: &Offsets, ranges: &ByPartition<OffsetRange>) -> Group {
+    let Offsets { commits, shares } = offsets;
     let at = |id: &TopicPartition| {
-        position(id.partition, commits.get(id).copied(), ranges.get(id).and_then(|range| range.as_ref().ok()))
+        let range = ranges.get(id).and_then(|range| range.as_ref().ok());
+        let position = position(id.partition, commits.get(id).copied(), range);
+        match shares.get(id) {
+            Some(Ok(state)) => shared(position, state),
+            _ => position,
+        }
     };
-    let mut positions: SortedMap<_, _> = commits.keys().map(|id| (id.clone(), at(id))).collect();
+    let mut positions: SortedMap<_, _> =
+        commits.keys().chain(shares.keys()).map(|id| (id.clone(), at(id))).collect();
+    let has_owners = group.kind != GroupKind::Share;
     for member in group.members.iter_mut().flatten() {
         let owned = member.assignment.iter().flat_map(TopicPartitions::ids).map(|id| {
             let position = positions.entry(id.clone()).or_insert_with(|| at(&id));
-            position.member_id = Some(member.member_id.clone());
-            position.lag
+            position.member_id = has_owners.then(|| member.member_id.clone());
+            position.lag.filter(|_| has_owners)
         });
         member.lag = known_sum(owned);
     }
-    let failed = positions.keys().filter_map(|id| Some((id.clone(), Err(ranges.get(id)?.clone().err()?))));
+    group.records = positions.values().filter_map(|position| position.records).reduce(RecordCounts::plus);
+    let fault_of = |id: &TopicPartition| match shares.get(id) {
+        Some(Err(fault)) => Some(fault.clone().into()),
+        _ => ranges.get(id)?.clone().err(),
+    };
+    let failed = positions.keys().filter_map(|id| Some((id.clone(), Err(fault_of(id)?))));
     let failed = missing::<()>(&failed.collect_by_inserting());
     group.is_lag_partial = !failed.is_empty();
     group.missing.extend(failed);
@@ -55,7 +72,19 @@ fn position(partition: i32, offset: Option<i64>, range: Option<&OffsetRange>) ->
         end_offset: range.map(|range| range.end),
         lag: both.map(|(offset, range)| range.end - offset.clamp(range.start, range.end)),
         outside,
-        member_id: None,
+        ..GroupPartition::default()
+    }
+}
+
+/// Only the broker knows which records after the start offset are finished. It also moves the start offset into the log.
+fn shared(position: GroupPartition, state: &SharePartition) -> GroupPartition {
+    let counts = state.counts.first();
+    GroupPartition {
+        lag: if state.lag >= 0 && position.offset.is_some() { Some(state.lag) } else { position.lag },
+        outside: None,
+        records: counts.map(RecordCounts::of),
+        blocked: counts.and_then(Blocked::of),
+        ..position
     }
 }
 
@@ -81,6 +110,7 @@ fn by_name(a: &Member, b: &Member) -> std::cmp::Ordering {
 
 #[cfg(test)]
 mod tests {
+    use super::super::offsets::Commits;
     use super::*;
     use crate::{Fault, FaultKind};
 
@@ -107,7 +137,7 @@ mod tests {
         let mut ranges: ByPartition<_> =
             (0..3).map(|n| (id(n), Ok(OffsetRange { start: 0, end: 10 }))).collect();
         ranges.extend([3, 4].map(|n| (id(n), Err(Fault::new(FaultKind::Unavailable, "no leader")))));
-        let commits = Commits::from([(id(0), 1), (id(1), 6), (id(3), 0)]);
+        let commits = Offsets::from(Commits::from([(id(0), 1), (id(1), 6), (id(3), 0)]));
         let group = add(Group { members: Some(vec![member]), ..Group::default() }, &commits, &ranges);
         let partitions = group.topics[0].partitions.iter().map(|at| (at.lag, at.member_id.as_deref()));
         assert_eq!(

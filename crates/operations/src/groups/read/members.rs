@@ -1,18 +1,16 @@
 //! Kinds, states and members of the groups of one coordinator.
 
-use std::collections::BTreeMap;
-
 use klamm_client_core::admin::group_details::{GroupDetails, MemberDetails, describe_at};
 use klamm_client_core::admin::group_state::{GroupState, GroupType};
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_wire::ListGroupsRequest;
 use klamm_wire::list_groups::ListedGroup;
 
+use super::offsets::ByGroup;
+use super::{share, streams};
 use crate::brokers::ask::Missing;
 use crate::groups::group::{Group, GroupKind, Member, TopicPartitions};
 use crate::{Fault, FaultKind, Result};
-
-pub type ByGroup<T> = BTreeMap<String, Result<T>>;
 
 /// The groups of a broker. Members are known only for those that are empty.
 pub async fn list(cluster: &Cluster, broker: i32) -> Result<Vec<Group>> {
@@ -23,19 +21,31 @@ pub async fn list(cluster: &Cluster, broker: i32) -> Result<Vec<Group>> {
     Ok(cluster.retry(ask).await?.into_iter().map(|group| listed(broker, group)).collect())
 }
 
-pub fn can_describe(kind: GroupKind) -> bool {
-    !matches!(kind, GroupKind::Share | GroupKind::Streams)
-}
-
 /// Describes the listed groups whose members are not known yet.
 pub async fn describe_listed(cluster: &Cluster, broker: i32, groups: &[Group]) -> Result<ByGroup<Group>> {
-    let (mut consumer, mut classic) = (Vec::new(), Vec::new());
-    for group in groups.iter().filter(|group| group.members.is_none() && can_describe(group.kind)) {
-        if group.kind == GroupKind::Consumer { &mut consumer } else { &mut classic }.push(group.id.clone());
+    let mut described = ByGroup::new();
+    for kind in [GroupType::Consumer, GroupType::Classic, GroupType::Share, GroupType::Streams] {
+        let unknown = groups.iter().filter(|group| group.members.is_none() && type_of(group.kind) == kind);
+        let ids = Vec::from_iter(unknown.map(|group| group.id.clone()));
+        match describe(cluster, broker, kind, &ids, false).await {
+            Ok(found) => described.extend(found),
+            // Early versions of Kafka list these groups, but describe them in other versions of the request.
+            Err(fault) if fault.kind == FaultKind::Unsupported => {
+                described.extend(ids.into_iter().map(|id| (id, Err(fault.clone()))));
+            }
+            Err(fault) => return Err(fault),
+        }
     }
-    let mut described = describe(cluster, broker, GroupType::Consumer, &consumer, false).await?;
-    described.extend(describe(cluster, broker, GroupType::Classic, &classic, false).await?);
     Ok(described)
+}
+
+fn type_of(kind: GroupKind) -> GroupType {
+    match kind {
+        GroupKind::Classic | GroupKind::OffsetsOnly => GroupType::Classic,
+        GroupKind::Consumer => GroupType::Consumer,
+        GroupKind::Share => GroupType::Share,
+        GroupKind::Streams => GroupType::Streams,
+    }
 }
 
 /// Describes a group of unknown kind, with the user's permissions.
@@ -53,6 +63,12 @@ pub async fn find(cluster: &Cluster, broker: i32, id: &str) -> Result<Group> {
         Err(fault) if is_other_kind(&fault) || hides_topics(&fault) => {
             let listed = list(cluster, broker).await?.into_iter().find(|group| group.id == id);
             let mut group = listed.ok_or_else(|| no_group(id))?;
+            if matches!(group.kind, GroupKind::Share | GroupKind::Streams) {
+                match only(describe(cluster, broker, type_of(group.kind), &[id.to_owned()], true).await) {
+                    Ok(described) => return Ok(described),
+                    Err(fault) => group.missing.push(Missing::new("members", fault)),
+                }
+            }
             group.missing.extend(hides_topics(&fault).then(|| Missing::new("members", fault)));
             Ok(group)
         }
@@ -95,9 +111,14 @@ async fn describe(
     with_operations: bool,
 ) -> Result<ByGroup<Group>> {
     let mut described = ByGroup::new();
-    if !ids.is_empty() {
-        for (id, group) in describe_at(cluster, broker, kind, ids, with_operations).await? {
-            described.insert(id, group_of(broker, group));
+    match kind {
+        _ if ids.is_empty() => {}
+        GroupType::Share => return share::describe(cluster, broker, ids, with_operations).await,
+        GroupType::Streams => return streams::describe(cluster, broker, ids, with_operations).await,
+        _ => {
+            for (id, group) in describe_at(cluster, broker, kind, ids, with_operations).await? {
+                described.insert(id, group_of(broker, group));
+            }
         }
     }
     Ok(described)
@@ -127,15 +148,10 @@ fn group_of(coordinator: i32, group: std::result::Result<GroupDetails, ClientFau
 /// A member whose assignment cannot be decoded is shown without partitions.
 fn member_of(MemberDetails { description, subscription, .. }: MemberDetails) -> Member {
     Member {
-        member_id: description.member_id,
         instance_id: description.group_instance_id,
-        client_id: description.client_id,
-        // Brokers write addresses as Java does: `/10.0.0.1`.
-        host: description.host.trim_start_matches('/').to_owned(),
-        subscription,
         assignment: TopicPartitions::of(&description.assignment),
         target_assignment: description.target_assignment.as_ref().map(TopicPartitions::of),
-        lag: None,
+        ..Member::new(description.member_id, description.client_id, &description.host, subscription)
     }
 }
 

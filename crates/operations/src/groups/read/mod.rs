@@ -3,23 +3,25 @@
 //! The number of requests grows with the brokers, and by three for every [`BATCH`] groups. A broker lists the groups
 //! that it coordinates, so their coordinators are not looked up.
 //!
-//! - [`members`], [`offsets`]: requests to a coordinator; [`lag`]: the calculation
+//! - [`members`], [`offsets`], [`share`], [`streams`]: requests to a coordinator; [`lag`]: the calculation
 
 mod lag;
 mod members;
 mod offsets;
+mod share;
+mod streams;
 
 use klamm_base::sorting::sort_by;
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Cluster, CoordinatorType, TopicPartition};
 
-use super::group::Group;
+use super::group::{Group, GroupKind};
 use crate::brokers::ask::{self, Missing};
 use crate::brokers::coordinators;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{ByPartition, OffsetRange, missing, ranges};
 use crate::{Fault, FaultKind, Result, page};
-use offsets::Commits;
+use offsets::{ByGroup, Offsets};
 
 /// Maximum number of groups in a request.
 const BATCH: usize = 500;
@@ -56,7 +58,8 @@ async fn list(cluster: &Cluster) -> Result<(Vec<(i32, Vec<Group>)>, Vec<Missing>
 pub async fn one(cluster: &Cluster, id: &str) -> Result<Group> {
     let ask = |broker| async move {
         let group = members::find(cluster, broker, id).await?;
-        let commits = offsets::fetch(cluster, broker, &[id]).await?.remove(id).transpose()?;
+        let commits =
+            offsets_of(cluster, broker, std::slice::from_ref(&group)).await?.remove(id).transpose()?;
         Ok((group, commits.unwrap_or_default()))
     };
     let found = coordinators::ask(cluster, CoordinatorType::Group, id, ask).await;
@@ -76,16 +79,15 @@ fn explain(id: &str, fault: Fault) -> Fault {
 }
 
 /// Adds members and offsets to the groups that a broker has listed.
-async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) -> Vec<(Group, Commits)> {
+async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) -> Vec<(Group, Offsets)> {
     let mut commits = Vec::with_capacity(groups.len());
     for batch in groups.chunks_mut(BATCH) {
-        let ids: Vec<&str> = batch.iter().map(|group| group.id.as_str()).collect();
         let (mut described, mut fetched) = tokio::join!(
             ask::within(ask::TIME_LIMIT, members::describe_listed(cluster, broker, batch)),
-            ask::within(ask::TIME_LIMIT, offsets::fetch(cluster, broker, &ids)),
+            ask::within(ask::TIME_LIMIT, offsets_of(cluster, broker, batch)),
         );
         for group in batch {
-            if group.members.is_none() && members::can_describe(group.kind) {
+            if group.members.is_none() {
                 match take(&mut described, &group.id) {
                     Some(Ok(described)) => *group = described,
                     Some(Err(fault)) => group.missing.push(Missing::new("members", fault)),
@@ -99,16 +101,29 @@ async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) 
     groups.into_iter().zip(commits.into_iter().map(Option::unwrap_or_default)).collect()
 }
 
+async fn offsets_of(cluster: &Cluster, broker: i32, groups: &[Group]) -> Result<ByGroup<Offsets>> {
+    let ids = |is_share: bool| {
+        let groups = groups.iter().filter(|group| (group.kind == GroupKind::Share) == is_share);
+        Vec::from_iter(groups.map(|group| group.id.as_str()))
+    };
+    let mut found = offsets::fetch(cluster, broker, &ids(false)).await?;
+    match share::offsets(cluster, broker, &ids(true)).await {
+        Ok(shares) => found.extend(shares),
+        Err(fault) => found.extend(ids(true).into_iter().map(|id| (id.to_owned(), Err(fault.clone())))),
+    }
+    Ok(found)
+}
+
 /// The part of a response that is about one group.
-fn take<T>(response: &mut Result<members::ByGroup<T>>, id: &str) -> Option<Result<T>> {
+fn take<T>(response: &mut Result<ByGroup<T>>, id: &str) -> Option<Result<T>> {
     response.as_mut().map_or_else(|fault| Some(Err(fault.clone())), |parts| parts.remove(id))
 }
 
 /// Asked after the commits, so that a group that keeps up is not found to be after the end.
-async fn ranges_of(cluster: &Cluster, groups: &[(Group, Commits)]) -> Result<ByPartition<OffsetRange>> {
+async fn ranges_of(cluster: &Cluster, groups: &[(Group, Offsets)]) -> Result<ByPartition<OffsetRange>> {
     let mut ids = std::collections::BTreeSet::<TopicPartition>::new();
-    for (group, commits) in groups {
-        ids.extend(commits.keys().cloned());
+    for (group, offsets) in groups {
+        ids.extend(offsets.commits.keys().chain(offsets.shares.keys()).cloned());
         ids.extend(
             group.members().iter().flat_map(|member| &member.assignment).flat_map(|topic| topic.ids()),
         );

@@ -5,24 +5,46 @@ use std::sync::Arc;
 
 use klamm_base::CollectByInserting;
 use klamm_client_core::admin::groups::committed_offsets;
+use klamm_client_core::admin::share_groups::SharePartition;
+use klamm_client_core::cluster::ByPartition;
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
 use klamm_wire::offset_fetch::{OffsetFetchRequestGroup, OffsetFetchResponseGroup};
 use klamm_wire::{ApiKey, OffsetFetchRequest};
 
-use super::members::ByGroup;
 use crate::Result;
 
+pub type ByGroup<T> = BTreeMap<String, Result<T>>;
 pub type Commits = BTreeMap<TopicPartition, i64>;
+
+/// Where a group is in its partitions.
+#[derive(Default)]
+pub struct Offsets {
+    /// The committed offsets, or the start offsets of a share group.
+    pub commits: Commits,
+    /// Empty unless it is a share group.
+    pub shares: ByPartition<SharePartition>,
+}
+
+impl From<Commits> for Offsets {
+    fn from(commits: Commits) -> Offsets {
+        Offsets { commits, shares: ByPartition::new() }
+    }
+}
 
 /// The first version with several groups (KIP-709), and the last one with names of topics.
 const FIRST_BATCHED: i16 = 8;
 const LAST_WITH_NAMES: i16 = 9;
 
-pub async fn fetch(cluster: &Cluster, broker: i32, ids: &[&str]) -> Result<ByGroup<Commits>> {
+pub async fn fetch(cluster: &Cluster, broker: i32, ids: &[&str]) -> Result<ByGroup<Offsets>> {
+    if ids.is_empty() {
+        return Ok(ByGroup::new());
+    }
     let connection = cluster.node(broker).await?;
     if connection.ranges().version_of(ApiKey::OffsetFetch, LAST_WITH_NAMES)? < FIRST_BATCHED {
-        let singly = ids.iter().map(|id| async move { ((*id).to_owned(), fetch_one(cluster, id).await) });
+        let singly = ids
+            .iter()
+            .map(|id| async move { ((*id).to_owned(), fetch_one(cluster, id).await.map(Offsets::from)) });
         return Ok(join_all(singly.collect()).await.into_iter().collect());
     }
     let group = |id: &&str| OffsetFetchRequestGroup {
@@ -35,7 +57,7 @@ pub async fn fetch(cluster: &Cluster, broker: i32, ids: &[&str]) -> Result<ByGro
     Ok(response
         .groups
         .into_iter()
-        .map(|group| (group.group_id.clone(), commits(group)))
+        .map(|group| (group.group_id.clone(), commits(group).map(Offsets::from)))
         .collect_by_inserting())
 }
 
@@ -46,7 +68,7 @@ async fn fetch_one(cluster: &Cluster, id: &str) -> Result<Commits> {
 
 fn commits(group: OffsetFetchResponseGroup) -> Result<Commits> {
     let mut commits = Commits::new();
-    // The response for a share group, whose offsets are elsewhere.
+    // The group was deleted after it was listed.
     if group.error_code != ErrorCode::GroupIdNotFound.code() {
         ClientFault::check(group.error_code, None)?;
     }

@@ -8,7 +8,8 @@ use klamm_base::{CollectByInserting, SortedSet};
 use klamm_client_core::admin::groups::alter_offsets;
 use klamm_client_core::admin::plans::offsets::Position;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
-use klamm_client_core::{Cluster, TopicPartition};
+use klamm_client_core::admin::share_groups::alter_share_offsets;
+use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
 use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -22,7 +23,7 @@ use crate::units::time_text;
 use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 use plan::{OffsetMove, Partition, PartitionReset, ResetTarget};
 
-/// Sets the offsets of a group without members.
+/// Sets the offsets of a group without members. A share group gets all records from there on again, even finished ones.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ResetOffsets {
@@ -34,6 +35,9 @@ pub struct ResetOffsets {
     /// The result of a dry run. If given, these offsets are set, although the logs may have grown since.
     #[serde(default)]
     pub previewed: Vec<OffsetMove>,
+    /// A group that does not exist is created as a share group, and an existing one must be one.
+    #[serde(default)]
+    pub share: bool,
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -56,7 +60,10 @@ impl Change for ResetOffsets {
     type Outcome = OffsetsReset;
 
     fn command(&self) -> CommandLine {
-        let command = CommandLine::new("group reset").operand(&self.group).option("topic", &self.topics);
+        let command = CommandLine::new("group reset")
+            .operand(&self.group)
+            .option("topic", &self.topics)
+            .flag("share", self.share);
         match self.to.clone() {
             ResetTarget::Group(other) => command.option("to-group", [other]),
             ResetTarget::Earliest => command.option("to", ["earliest"]),
@@ -81,16 +88,17 @@ impl Change for ResetOffsets {
                 }
                 found => Some(found?),
             };
+            let is_share = group.as_ref().map_or(self.share, |group| group.kind == GroupKind::Share);
+            if self.share && !is_share {
+                return Err(Fault::invalid(format!("group {} is not a share group", self.group)));
+            }
             let obstacle = group.as_ref().and_then(|group| check(group).err());
             if let (Some(obstacle), Mode::Apply) = (&obstacle, mode) {
                 return Err(obstacle.clone());
             }
             let partitions = self.plan(cluster, &group.as_ref().map(committed).unwrap_or_default()).await?;
             if mode == Mode::Apply {
-                let offsets: BTreeMap<_, _> =
-                    partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect_by_inserting();
-                let response = alter_offsets(cluster, &self.group, &offsets).await;
-                check_each("reset", &offsets.into_keys().collect(), response)?;
+                self.apply(cluster, &partitions, is_share).await?;
             }
             let sum =
                 |part: fn(&PartitionReset) -> i64| partitions.iter().map(part).fold(0, i64::saturating_add);
@@ -105,6 +113,21 @@ impl Change for ResetOffsets {
 type Committed = BTreeMap<TopicPartition, Option<i64>>;
 
 impl ResetOffsets {
+    async fn apply(&self, cluster: &Cluster, partitions: &[PartitionReset], is_share: bool) -> Result<()> {
+        let offsets: BTreeMap<_, _> =
+            partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect_by_inserting();
+        let code = |(id, result): (_, std::result::Result<(), ClientFault>)| {
+            (id, result.err().and_then(|fault| fault.error_code()).unwrap_or(ErrorCode::None))
+        };
+        let response = match is_share {
+            true => alter_share_offsets(cluster, &self.group, &offsets)
+                .await
+                .map(|all| all.into_iter().map(code).collect_by_inserting()),
+            false => alter_offsets(cluster, &self.group, &offsets).await,
+        };
+        check_each("reset", &offsets.into_keys().collect(), response)
+    }
+
     async fn plan(&self, cluster: &Cluster, committed: &Committed) -> Result<Vec<PartitionReset>> {
         let mut model = match &self.to {
             ResetTarget::Group(other) if self.previewed.is_empty() => {
@@ -186,10 +209,6 @@ fn existing(layout: &Layout, chosen: &[TopicPartitions]) -> Result<Vec<TopicPart
 }
 
 fn check(group: &Group) -> Result<()> {
-    if group.kind == GroupKind::Share {
-        return Err(Fault::new(FaultKind::Unsupported, "the offsets of share groups cannot be reset here")
-            .with_remedy("Use kafka-share-groups.sh of Apache Kafka."));
-    }
     group.check_permission(Operation::Read)?;
     group.check_empty()
 }
