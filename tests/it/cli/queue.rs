@@ -1,6 +1,6 @@
 //! `klamm group` and `klamm doctor` with share groups.
 
-use klamm_client::{Acknowledgement, Config, ConsumerRecord, ShareConsumer};
+use klamm_client::{Acknowledgement, Bytes, Config, ConsumerRecord, ShareConsumer};
 use serde_json::{Value, json};
 
 use super::group::has_row;
@@ -17,7 +17,7 @@ fn queue(records: usize) -> Dev {
 }
 
 /// A member that has locked this number of records.
-async fn member(dev: &Dev, count: usize) -> (ShareConsumer, Vec<ConsumerRecord<bytes::Bytes, bytes::Bytes>>) {
+async fn member(dev: &Dev, count: usize) -> (ShareConsumer, Vec<ConsumerRecord<Bytes, Bytes>>) {
     let config = Config::new(&dev.address).set("group.id", "mailers").set("client.id", "worker");
     let config =
         config.set("share.acknowledgement.mode", "explicit").set("share.acquire.mode", "record_limit");

@@ -83,7 +83,8 @@ impl Reading {
         let mode = constant(matches.value(MODE.long).unwrap_or("auto"), &modes, class)?;
         let pattern = pattern(matches.value(PATTERN.long).unwrap_or_default(), mode)?;
         let file = matches.value(CONFIG.long).map(settings::load_properties);
-        let mut properties = file.transpose()?.unwrap_or_default();
+        let file = file.transpose().map_err(|thrown| UsageFault::Caught(thrown.message().to_owned()))?;
+        let mut properties = file.unwrap_or_default();
         for (name, value) in [
             ("group.id", matches.value(GROUP.long)),
             ("bootstrap.servers", matches.value(SERVER.long)),

@@ -59,7 +59,7 @@ pub async fn one(cluster: &Cluster, id: &str) -> Result<Group> {
     let ask = |broker| async move {
         let group = members::find(cluster, broker, id).await?;
         let commits =
-            offsets_of(cluster, broker, std::slice::from_ref(&group)).await?.remove(id).transpose()?;
+            offsets_of(cluster, broker, std::slice::from_ref(&group)).await.remove(id).transpose()?;
         Ok((group, commits.unwrap_or_default()))
     };
     let found = coordinators::ask(cluster, CoordinatorType::Group, id, ask).await;
@@ -84,7 +84,7 @@ async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) 
     for batch in groups.chunks_mut(BATCH) {
         let (mut described, mut fetched) = tokio::join!(
             ask::within(ask::TIME_LIMIT, members::describe_listed(cluster, broker, batch)),
-            ask::within(ask::TIME_LIMIT, offsets_of(cluster, broker, batch)),
+            offsets_of(cluster, broker, batch),
         );
         for group in batch {
             if group.members.is_none() {
@@ -94,24 +94,32 @@ async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) 
                     None => {}
                 }
             }
-            let found = take(&mut fetched, &group.id);
+            let found = fetched.remove(&group.id);
             commits.push(found.and_then(|found| ask::optional(found, "offsets", &mut group.missing)));
         }
     }
     groups.into_iter().zip(commits.into_iter().map(Option::unwrap_or_default)).collect()
 }
 
-async fn offsets_of(cluster: &Cluster, broker: i32, groups: &[Group]) -> Result<ByGroup<Offsets>> {
+/// Share groups have a longer time limit of their own, because their coordinator has to ask other brokers.
+async fn offsets_of(cluster: &Cluster, broker: i32, groups: &[Group]) -> ByGroup<Offsets> {
     let ids = |is_share: bool| {
         let groups = groups.iter().filter(|group| (group.kind == GroupKind::Share) == is_share);
         Vec::from_iter(groups.map(|group| group.id.as_str()))
     };
-    let mut found = offsets::fetch(cluster, broker, &ids(false)).await?;
-    match share::offsets(cluster, broker, &ids(true)).await {
-        Ok(shares) => found.extend(shares),
-        Err(fault) => found.extend(ids(true).into_iter().map(|id| (id.to_owned(), Err(fault.clone())))),
+    let (others, shares) = (ids(false), ids(true));
+    let (of_others, of_shares) = tokio::join!(
+        ask::within(ask::TIME_LIMIT, offsets::fetch(cluster, broker, &others)),
+        ask::within(ask::TIME_LIMIT * 2, share::offsets(cluster, broker, &shares)),
+    );
+    let mut found = ByGroup::new();
+    for (ids, response) in [(others, of_others), (shares, of_shares)] {
+        match response {
+            Ok(groups) => found.extend(groups),
+            Err(fault) => found.extend(ids.into_iter().map(|id| (id.to_owned(), Err(fault.clone())))),
+        }
     }
-    Ok(found)
+    found
 }
 
 /// The part of a response that is about one group.

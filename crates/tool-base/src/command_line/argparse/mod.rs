@@ -120,6 +120,8 @@ pub enum UsageFault {
     },
     /// Options that are invalid together, or a value out of its range; in the words of the command.
     Invalid(&'static str),
+    /// The message of an exception that the command has caught.
+    Caught(String),
 }
 
 /// A sub-command, with the options before it.
@@ -245,6 +247,7 @@ impl fmt::Display for UsageFault {
                 choices.join(",")
             ),
             UsageFault::Invalid(text) => f.write_str(text),
+            UsageFault::Caught(text) => f.write_str(text),
             UsageFault::UnreadableFile { path } => write!(f, "Could not read arguments from file '{path}'"),
         }
     }

@@ -35,8 +35,10 @@ impl ArgParser {
         let mut indent = "usage: ".len() + program.len() + 1;
         let mut text = format!("usage: {program}");
         let mut column = text.len();
+        // argparse4j counts the indentation of the first line below a long name twice.
+        let mut surplus = 0;
         if column > PROGRAM_MAX {
-            (indent, column) = ("usage: ".len(), WIDTH);
+            (indent, column, surplus) = ("usage: ".len(), WIDTH, "usage:".len());
         }
         let is_main = self.prog == main.prog;
         let common = if is_main { Vec::new() } else { main.option_parts(|option| option.required) };
@@ -44,7 +46,7 @@ impl ArgParser {
         for part in parts {
             if column + 1 + part.len() > WIDTH {
                 text.push_str(&format!("\n{:indent$}{part}", ""));
-                column = indent + part.len();
+                column = indent + part.len() + std::mem::take(&mut surplus);
             } else {
                 text.push_str(&format!(" {part}"));
                 column += 1 + part.len();

@@ -150,8 +150,8 @@ pub async fn offsets_of(
 /// The cause of a future's exception.
 fn unpacked(thrown: &Exception) -> Exception {
     let text = thrown.message();
-    let message = text.split_once(": ").map_or(text, |(_, message)| message);
-    Exception::new(exception::KAFKA, message)
+    let (class, message) = text.split_once(": ").unwrap_or((exception::KAFKA, text));
+    Exception { class: class.to_owned().into(), message: Some(message.to_owned()), cause: None }
 }
 
 pub async fn committed_places(

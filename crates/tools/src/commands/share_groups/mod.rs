@@ -14,6 +14,7 @@ use std::io;
 use klamm_base::ErrorCode;
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::group_state::{GroupState, GroupType};
+use klamm_java::JavaHashMap;
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::connect;
 use klamm_tool_base::command_line::exit::{Ending, Exit, Thrown};
@@ -58,7 +59,11 @@ async fn act(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) ->
             )
         };
         let (empty, refused) = GROUPS.deletable(cluster, options, unknown).await?;
-        GROUPS.print_deletions(&GROUPS.delete(cluster, &empty, refused).await, env)
+        // Kafka copies the map, which changes its order.
+        let mut failed =
+            JavaHashMap::with_capacity(if refused.is_empty() { 16 } else { refused.len() * 4 / 3 + 1 });
+        refused.into_iter().for_each(|(id, exception)| failed.insert(id, exception));
+        GROUPS.print_deletions(&GROUPS.delete(cluster, &empty, failed).await, env)
     } else if options.has(&RESET_OFFSETS) {
         offsets::reset(cluster, options, env).await
     } else {
