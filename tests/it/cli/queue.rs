@@ -1,5 +1,7 @@
 //! `klamm group` and `klamm doctor` with share groups.
 
+use std::time::Duration;
+
 use klamm_client::{Acknowledgement, Bytes, Config, ConsumerRecord, ShareConsumer};
 use serde_json::{Value, json};
 
@@ -51,7 +53,7 @@ async fn a_share_group_is_described_reset_and_deleted() {
     consumer.commit().await.unwrap();
     let described =
         dev.until("group describe mailers", |text| has_row(text, "Dead 1") && has_row(text, "Lag 9"));
-    for row in ["Locked 2", "worker 127.0.0.1 mails:0", "share.record.lock.duration.ms 60000 (1m)"] {
+    for row in ["Locked 2", "worker 127.0.0.1 mails:0", "share.record.lock.duration.ms 60000 (1 minute)"] {
         assert!(has_row(&described, row), "{row}\n{described}");
     }
     let partition = dev.json("group describe mailers")["topics"][0]["partitions"][0].take();
@@ -75,9 +77,17 @@ async fn a_share_group_is_described_reset_and_deleted() {
 #[tokio::test]
 async fn a_blocked_partition_is_named_with_its_limit() {
     let dev = queue(150);
-    dev.ok("config set group mailers share.partition.max.record.locks=100 share.record.lock.duration.ms=1m");
-    let _member = member(&dev, 100).await;
-    let blocked = "share.partition.max.record.locks is reached, and offset 0 is the oldest unfinished one";
+    dev.ok("config set group mailers klamm.share.lookahead.records=100 klamm.share.delay.ms=1h");
+    let (mut consumer, _) = member(&dev, 0).await;
+    let waiting = async {
+        while dev.json("group list")["items"][0]["topics"][0]["blocked"] != 1 {
+            // A partition is blocked once records follow those that the leader has read ahead.
+            assert_eq!(dev.run_with_input("record produce mails", "later\n").status, 0);
+            assert_eq!(consumer.poll(Duration::from_millis(100)).await.unwrap(), []);
+        }
+    };
+    tokio::time::timeout(PATIENCE, waiting).await.unwrap();
+    let blocked = "by the limit on klamm.share.lookahead.records; offset 0 is the oldest unfinished one";
     dev.until("--timeout 30s doctor", |text| {
         text.contains("mails-0 is blocked for mailers") && text.contains(blocked)
     });

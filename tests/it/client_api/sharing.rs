@@ -221,13 +221,9 @@ async fn no_record_is_lost_when_the_leader_moves() {
     let mut consumer = worker(&dev.address, &ONE_AT_A_TIME);
     let held = next(&mut consumer).await;
     let leader = || dev.json("topic describe jobs")["partitions"][0]["leader"].as_i64();
-    let replicas = dev.json("topic describe jobs")["partitions"][0]["replicas"].to_string();
-    let old = leader().expect("a leader");
-    let new = serde_json::from_str::<Vec<i64>>(&replicas)
-        .expect("ids")
-        .into_iter()
-        .find(|id| *id != old)
-        .expect("two");
+    let replicas = dev.json("topic describe jobs")["partitions"][0]["replicas"].take();
+    let mut brokers = replicas.as_array().expect("replicas").iter().map(|replica| replica["broker"].as_i64());
+    let new = brokers.find(|id| *id != leader()).flatten().expect("a follower");
     let plan =
         format!(r#"{{"version":1,"partitions":[{{"topic":"jobs","partition":0,"replicas":[{new}]}}]}}"#);
     let plan = dev.file("plan.json", plan);

@@ -22,7 +22,7 @@ pub struct RecordCounts {
 /// A limit keeps later records of a partition from being delivered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Blocked {
-    /// The name of the setting.
+    /// The name of the setting, or `stored ranges` for the size of the stored state.
     pub limit: String,
     /// The oldest unfinished record.
     pub offset: i64,

@@ -7,8 +7,9 @@ use klamm_tool_base::command_line::argparse::{ArgOpt, ArgParser, ArgTakes, Match
 use klamm_tool_base::command_line::exit::Exit;
 use klamm_tool_base::exception::Exception;
 
-use crate::verifiable_consumer::options::{CONFIG, SERVER, TOPIC, VERBOSE};
+use crate::verifiable_consumer::options::{self as common, CONFIG, TOPIC, VERBOSE};
 
+const SERVER: ArgOpt = ArgOpt { exclusive: None, ..common::SERVER };
 const GROUP: ArgOpt =
     ArgOpt::long_only("group-id", ArgTakes::Value, "Share group to join.").required().metavar("GROUP-ID");
 const MAX_MESSAGES: ArgOpt = ArgOpt::long_only(

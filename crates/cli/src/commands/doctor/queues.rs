@@ -81,9 +81,9 @@ fn of_counts(id: &str, partition: &TopicPartition, counts: &ShareRecordCounts) -
     let (evidence, remedy) = if !limit.is_empty() {
         (
             format!(
-                "{partition} is blocked for {id}: {limit} is reached, and offset {offset} is the oldest unfinished one"
+                "{partition} is blocked for {id} by the limit on {limit}; offset {offset} is the oldest unfinished one"
             ),
-            "Later records are late, not lost. Let the consumers finish the oldest records, or raise the limit. Records \
+            "Later records are late, not lost. Let the consumers finish the oldest records, or raise the setting. Records \
              with long delays can go to a topic of their own.",
         )
     } else if *expired > 0 {

@@ -30,7 +30,7 @@ pub fn partitions(page: &mut Page, group: &Group) {
         if let Some(blocked) = &at.blocked {
             let (partition, limit, offset) = (at.partition, &blocked.limit, blocked.offset);
             page.warn(format_args!(
-                "{topic}-{partition} is blocked: {limit} is reached, and offset {offset} is the oldest unfinished one"
+                "{topic}-{partition} is blocked by the limit on {limit}; offset {offset} is the oldest unfinished one"
             ));
         }
     }

@@ -32,7 +32,7 @@ export function queueNotices(group) {
   const blocked = group.topics.flatMap((/** @type {any} */ topic) =>
     topic.partitions.filter((/** @type {any} */ at) => at.blocked).map((/** @type {any} */ at) => ({ ...at, topic: topic.name })));
   const line = (/** @type {any} */ at) =>
-    h('div', null, partitionName(at), ': ', h('code', null, name(at.blocked.limit)), ` is reached; offset ${count(at.blocked.offset)} is the oldest unfinished one.`);
+    h('div', null, partitionName(at), ': the limit on ', h('code', null, name(at.blocked.limit)), ` is reached; offset ${count(at.blocked.offset)} is the oldest unfinished one.`);
   const invalid = group.records?.invalid_headers;
   return [
     blocked.length > 0 && notice('warning', `A limit delays later records in ${plural(blocked.length, 'partition')}.`, blocked.slice(0, BLOCKED_SHOWN).map(line)),
