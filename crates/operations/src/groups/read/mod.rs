@@ -25,6 +25,8 @@ use offsets::{ByGroup, Offsets};
 
 /// Maximum number of groups in a request.
 const BATCH: usize = 500;
+/// Maximum time for the offsets of share groups, for which the coordinator asks other brokers.
+const SHARE_TIME_LIMIT: std::time::Duration = std::time::Duration::from_secs(6);
 
 /// All groups that the user may describe, sorted by id, and the reasons why others may be absent.
 ///
@@ -56,14 +58,23 @@ async fn list(cluster: &Cluster) -> Result<(Vec<(i32, Vec<Group>)>, Vec<Missing>
 /// # Errors
 /// The group does not exist, the user may not describe it, or its coordinator does not respond.
 pub async fn one(cluster: &Cluster, id: &str) -> Result<Group> {
+    let offsets = async |group: &Group| {
+        let mut found = offsets_of(cluster, group.coordinator, std::slice::from_ref(group)).await;
+        found.remove(id).transpose().map(Option::unwrap_or_default)
+    };
     let ask = |broker| async move {
         let group = members::find(cluster, broker, id).await?;
-        let commits =
-            offsets_of(cluster, broker, std::slice::from_ref(&group)).await.remove(id).transpose()?;
-        Ok((group, commits.unwrap_or_default()))
+        let commits = if group.kind == GroupKind::Share { None } else { Some(offsets(&group).await?) };
+        Ok((group, commits))
     };
-    let found = coordinators::ask(cluster, CoordinatorType::Group, id, ask).await;
-    let found = [found.map_err(|fault| explain(id, fault))?];
+    let found = async {
+        match coordinators::ask(cluster, CoordinatorType::Group, id, ask).await? {
+            (group, Some(commits)) => Ok((group, commits)),
+            // Those of a share group may take longer than `ask` allows.
+            (group, None) => offsets(&group).await.map(|commits| (group, commits)),
+        }
+    };
+    let found = [found.await.map_err(|fault| explain(id, fault))?];
     let ranges = ranges_of(cluster, &found).await?;
     let [(group, commits)] = found;
     Ok(lag::add(group, &commits, &ranges))
@@ -101,7 +112,7 @@ async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) 
     groups.into_iter().zip(commits.into_iter().map(Option::unwrap_or_default)).collect()
 }
 
-/// Share groups have a longer time limit of their own, because their coordinator has to ask other brokers.
+/// A slow response about share groups does not hide the offsets of the others.
 async fn offsets_of(cluster: &Cluster, broker: i32, groups: &[Group]) -> ByGroup<Offsets> {
     let ids = |is_share: bool| {
         let groups = groups.iter().filter(|group| (group.kind == GroupKind::Share) == is_share);
@@ -110,7 +121,7 @@ async fn offsets_of(cluster: &Cluster, broker: i32, groups: &[Group]) -> ByGroup
     let (others, shares) = (ids(false), ids(true));
     let (of_others, of_shares) = tokio::join!(
         ask::within(ask::TIME_LIMIT, offsets::fetch(cluster, broker, &others)),
-        ask::within(ask::TIME_LIMIT * 2, share::offsets(cluster, broker, &shares)),
+        ask::within(SHARE_TIME_LIMIT, share::offsets(cluster, broker, &shares)),
     );
     let mut found = ByGroup::new();
     for (ids, response) in [(others, of_others), (shares, of_shares)] {
