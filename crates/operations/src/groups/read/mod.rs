@@ -3,26 +3,30 @@
 //! The number of requests grows with the brokers, and by three for every [`BATCH`] groups. A broker lists the groups
 //! that it coordinates, so their coordinators are not looked up.
 //!
-//! - [`members`], [`offsets`]: requests to a coordinator; [`lag`]: the calculation
+//! - [`members`], [`offsets`], [`share`], [`streams`]: requests to a coordinator; [`lag`]: the calculation
 
 mod lag;
 mod members;
 mod offsets;
+mod share;
+mod streams;
 
 use klamm_base::sorting::sort_by;
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{Cluster, CoordinatorType, TopicPartition};
 
-use super::group::Group;
+use super::group::{Group, GroupKind};
 use crate::brokers::ask::{self, Missing};
 use crate::brokers::coordinators;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{ByPartition, OffsetRange, missing, ranges};
 use crate::{Fault, FaultKind, Result, page};
-use offsets::Commits;
+use offsets::{ByGroup, Offsets};
 
 /// Maximum number of groups in a request.
 const BATCH: usize = 500;
+/// Maximum time for the offsets of share groups, for which the coordinator asks other brokers.
+const SHARE_TIME_LIMIT: std::time::Duration = std::time::Duration::from_secs(6);
 
 /// All groups that the user may describe, sorted by id, and the reasons why others may be absent.
 ///
@@ -54,13 +58,23 @@ async fn list(cluster: &Cluster) -> Result<(Vec<(i32, Vec<Group>)>, Vec<Missing>
 /// # Errors
 /// The group does not exist, the user may not describe it, or its coordinator does not respond.
 pub async fn one(cluster: &Cluster, id: &str) -> Result<Group> {
+    let offsets = async |group: &Group| {
+        let mut found = offsets_of(cluster, group.coordinator, std::slice::from_ref(group)).await;
+        found.remove(id).transpose().map(Option::unwrap_or_default)
+    };
     let ask = |broker| async move {
         let group = members::find(cluster, broker, id).await?;
-        let commits = offsets::fetch(cluster, broker, &[id]).await?.remove(id).transpose()?;
-        Ok((group, commits.unwrap_or_default()))
+        let commits = if group.kind == GroupKind::Share { None } else { Some(offsets(&group).await?) };
+        Ok((group, commits))
     };
-    let found = coordinators::ask(cluster, CoordinatorType::Group, id, ask).await;
-    let found = [found.map_err(|fault| explain(id, fault))?];
+    let found = async {
+        match coordinators::ask(cluster, CoordinatorType::Group, id, ask).await? {
+            (group, Some(commits)) => Ok((group, commits)),
+            // Those of a share group may take longer than `ask` allows.
+            (group, None) => offsets(&group).await.map(|commits| (group, commits)),
+        }
+    };
+    let found = [found.await.map_err(|fault| explain(id, fault))?];
     let ranges = ranges_of(cluster, &found).await?;
     let [(group, commits)] = found;
     Ok(lag::add(group, &commits, &ranges))
@@ -76,39 +90,59 @@ fn explain(id: &str, fault: Fault) -> Fault {
 }
 
 /// Adds members and offsets to the groups that a broker has listed.
-async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) -> Vec<(Group, Commits)> {
+async fn of_coordinator(cluster: &Cluster, broker: i32, mut groups: Vec<Group>) -> Vec<(Group, Offsets)> {
     let mut commits = Vec::with_capacity(groups.len());
     for batch in groups.chunks_mut(BATCH) {
-        let ids: Vec<&str> = batch.iter().map(|group| group.id.as_str()).collect();
         let (mut described, mut fetched) = tokio::join!(
             ask::within(ask::TIME_LIMIT, members::describe_listed(cluster, broker, batch)),
-            ask::within(ask::TIME_LIMIT, offsets::fetch(cluster, broker, &ids)),
+            offsets_of(cluster, broker, batch),
         );
         for group in batch {
-            if group.members.is_none() && members::can_describe(group.kind) {
+            if group.members.is_none() {
                 match take(&mut described, &group.id) {
                     Some(Ok(described)) => *group = described,
                     Some(Err(fault)) => group.missing.push(Missing::new("members", fault)),
                     None => {}
                 }
             }
-            let found = take(&mut fetched, &group.id);
+            let found = fetched.remove(&group.id);
             commits.push(found.and_then(|found| ask::optional(found, "offsets", &mut group.missing)));
         }
     }
     groups.into_iter().zip(commits.into_iter().map(Option::unwrap_or_default)).collect()
 }
 
+/// A slow response about share groups does not hide the offsets of the others.
+async fn offsets_of(cluster: &Cluster, broker: i32, groups: &[Group]) -> ByGroup<Offsets> {
+    let ids = |is_share: bool| {
+        let groups = groups.iter().filter(|group| (group.kind == GroupKind::Share) == is_share);
+        Vec::from_iter(groups.map(|group| group.id.as_str()))
+    };
+    let (others, shares) = (ids(false), ids(true));
+    let (of_others, of_shares) = tokio::join!(
+        ask::within(ask::TIME_LIMIT, offsets::fetch(cluster, broker, &others)),
+        ask::within(SHARE_TIME_LIMIT, share::offsets(cluster, broker, &shares)),
+    );
+    let mut found = ByGroup::new();
+    for (ids, response) in [(others, of_others), (shares, of_shares)] {
+        match response {
+            Ok(groups) => found.extend(groups),
+            Err(fault) => found.extend(ids.into_iter().map(|id| (id.to_owned(), Err(fault.clone())))),
+        }
+    }
+    found
+}
+
 /// The part of a response that is about one group.
-fn take<T>(response: &mut Result<members::ByGroup<T>>, id: &str) -> Option<Result<T>> {
+fn take<T>(response: &mut Result<ByGroup<T>>, id: &str) -> Option<Result<T>> {
     response.as_mut().map_or_else(|fault| Some(Err(fault.clone())), |parts| parts.remove(id))
 }
 
 /// Asked after the commits, so that a group that keeps up is not found to be after the end.
-async fn ranges_of(cluster: &Cluster, groups: &[(Group, Commits)]) -> Result<ByPartition<OffsetRange>> {
+async fn ranges_of(cluster: &Cluster, groups: &[(Group, Offsets)]) -> Result<ByPartition<OffsetRange>> {
     let mut ids = std::collections::BTreeSet::<TopicPartition>::new();
-    for (group, commits) in groups {
-        ids.extend(commits.keys().cloned());
+    for (group, offsets) in groups {
+        ids.extend(offsets.commits.keys().chain(offsets.shares.keys()).cloned());
         ids.extend(
             group.members().iter().flat_map(|member| &member.assignment).flat_map(|topic| topic.ids()),
         );
