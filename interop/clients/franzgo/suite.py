@@ -24,7 +24,7 @@ VERDICTS = {"PASS": PASSED, "FAIL": FAILED, "SKIP": SKIPPED}
 def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
     """Includes subtests. On Klamm the tests in `left_out.json` do not run."""
     line = [os.environ["KGO_TESTS"], "-test.v", f"-test.timeout={LIMIT}", f"-test.run={options.run}"]
-    if options.program is KLAMM:
+    if options.program is KLAMM and upstream.reasons():
         line.append(f"-test.skip={'|'.join(f'^{name}$' for name in upstream.reasons())}")
     with single(home, options.program) as broker, upstream.SecuredNode(home / "secured", options.program) as secured:
         login = secured.login()
