@@ -7,7 +7,7 @@ pub const ALWAYS: [&str; 8] = ["fmt", "tidy", "shape", "clippy", "lint", "test",
 /// run every step. The groups are listed, not computed, so that a new step or duration moves no other step to another turn.
 pub const TURNS: [&[&str]; 8] = [
     &["planted", "answers", "schemas", "quotas", "kill9", "tls", "validation", "flights", "librdkafka-tls"],
-    &["fuzz", "golden", "configs", "metrics", "hostile", "dumplog", "kafkapython", "logdirs"],
+    &["fuzz", "golden", "configs", "metrics", "hostile", "dumplog", "kafkapython", "logdirs", "shares"],
     &["properties", "bench", "kafkatests", "clients", "faults", "serializers", "sarama", "balance"],
     &["cli", "kerberos", "migration", "history", "compaction", "librdkafka-consumer", "power"],
     &["client", "console", "quorum", "security-clusters", "streams", "franzgo", "migration-oldest"],

@@ -67,6 +67,19 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "clients/franzgo", arguments: &[], variables: &[] },
     },
     Step {
+        name: "shares",
+        meaning: "share groups behave as on Kafka, and lose nothing when nodes are killed",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Go, Need::Klamm],
+        seconds: 120,
+        covers: &[
+            "crates/coordinator/src/share",
+            "crates/coordinator/src/group/share",
+            "crates/node/src/api/share",
+            "crates/node/src/shares",
+        ],
+        run: Run::Suite { folder: "clients/shares", arguments: &[], variables: &[] },
+    },
+    Step {
         name: "sarama",
         meaning: "sarama's own test of quotas",
         needs: &[Need::Python, Need::Go, Need::Klamm],

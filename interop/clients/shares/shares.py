@@ -1,0 +1,51 @@
+"""Tests share groups with Kafka 4.4.0 and with the share consumers of Java, librdkafka and franz-go."""
+import argparse
+import pathlib
+import shutil
+import sys
+import tempfile
+import time
+import traceback
+from collections.abc import Callable
+
+import handover
+import kills
+import queues
+import responses
+
+PARTS: dict[str, Callable[[pathlib.Path, argparse.Namespace], None]] = {
+    "responses": lambda home, options: responses.run(home, range(options.seed, options.seed + options.seeds)),
+    "directory": lambda home, options: handover.directory(home, options.seed),
+    "mixed": lambda home, options: handover.mixed(home, options.seed),
+    "kills": lambda home, options: kills.run(home, options.seed, options.kills),
+    "queues": lambda home, options: queues.run(home, options.seed),
+}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; by default all")
+    parser.add_argument("--seed", type=int, default=1, help="the first seed")
+    parser.add_argument("--seeds", type=int, default=5, help="number of seeds of responses")
+    parser.add_argument("--kills", type=int, default=3, help="number of kills")
+    parser.add_argument("--keep", type=pathlib.Path, help="a folder for the logs and data directories of parts that fail")
+    options = parser.parse_args()
+    if unknown := set(options.parts) - PARTS.keys():
+        parser.error(f"unknown parts: {', '.join(sorted(unknown))}")
+    failed = []
+    for part in options.parts or PARTS:
+        began = time.monotonic()
+        with tempfile.TemporaryDirectory(prefix="klamm-shares-") as home:
+            try:
+                PARTS[part](pathlib.Path(home), options)
+            except Exception:
+                traceback.print_exc(file=sys.stdout)
+                failed.append(part)
+                if options.keep:
+                    shutil.copytree(home, options.keep / part, dirs_exist_ok=True)
+        print(f"{'FAILED' if part in failed else 'passed'} {time.monotonic() - began:5.1f} s  {part}", flush=True)
+    sys.exit(1 if failed else 0)
+
+
+if __name__ == "__main__":
+    main()
