@@ -46,7 +46,7 @@ pub fn write(text: &mut Text, groups: &GroupsMetrics, rates: &mut Rates, now: Mo
     }
     let all = &groups.all;
     text.number(&format!("{NEW}_offset_count"), "Offsets that groups have committed.", all.offsets);
-    let counters: [Counter; 6] = [
+    let counters: [Counter; 7] = [
         (
             "group_completed_rebalance_count",
             "group_completed_rebalance_rate",
@@ -64,6 +64,12 @@ pub fn write(text: &mut Text, groups: &GroupsMetrics, rates: &mut Rates, now: Mo
             "streams_group_rebalance_rate",
             "New epochs of streams groups.",
             all.streams_rebalances,
+        ),
+        (
+            "share_group_rebalance_count",
+            "share_group_rebalance_rate",
+            "New epochs of share groups.",
+            all.share_rebalances,
         ),
         ("offset_commit_count", "offset_commit_rate", "Offsets committed.", all.offset_commits),
         ("offset_expiration_count", "offset_expiration_rate", "Expired offsets.", all.offset_expirations),

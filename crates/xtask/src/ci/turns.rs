@@ -6,7 +6,18 @@ pub const ALWAYS: [&str; 8] = ["fmt", "tidy", "shape", "clippy", "lint", "test",
 /// All other steps, in groups of about the same duration. The number of a commit selects one group, so eight consecutive commits
 /// run every step. The groups are listed, not computed, so that a new step or duration moves no other step to another turn.
 pub const TURNS: [&[&str]; 8] = [
-    &["planted", "answers", "schemas", "quotas", "kill9", "tls", "validation", "flights", "librdkafka-tls"],
+    &[
+        "planted",
+        "answers",
+        "schemas",
+        "quotas",
+        "kill9",
+        "tls",
+        "validation",
+        "flights",
+        "librdkafka-tls",
+        "shares",
+    ],
     &[
         "fuzz",
         "golden",

@@ -273,7 +273,10 @@ fn a_dead_letter_that_the_topic_refuses_takes_no_other_with_it() {
     let mut shares = Shares::with_group(&DEAD_LETTERS);
     let configs = [("errors.deadletterqueue.group.enable", "true"), ("cleanup.policy", "compact")];
     create_topic(&mut shares.sim, &mut shares.admin, "dlq.t", 1, &configs);
-    shares.produce_jobs(BatchOptions::default(), &[(Some("k"), "a", None), (None, "b", None), (Some("l"), "c", None)]);
+    shares.produce_jobs(
+        BatchOptions::default(),
+        &[(Some("k"), "a", None), (None, "b", None), (Some("l"), "c", None)],
+    );
     let mut a = shares.consumer("a");
     shares.fetch(&mut a);
     shares.acknowledge(&mut a, &[(0, 2, REJECT)]);
