@@ -17,7 +17,6 @@
 //! * `lifecycle` – start, registration, new metadata, periodic disk work
 //! * [`api`] – the table of APIs, the pipeline, and one file for each API
 //! * `broker` – the owners of state, side by side
-//! * `shares` – share partitions and share sessions
 //! * `coordinators`, `replication`, `partitions` – groups and transactions; followers and ISRs; logs
 //! * `metadata` – the quorum, the controller and the images
 //! * `host` – interfaces between the node and its host
@@ -32,7 +31,6 @@ mod metadata;
 mod node;
 mod partitions;
 mod replication;
-mod shares;
 mod waiting;
 
 pub use broker::authorizer::{Authorizer, Operation, Resource, ResourceType};
@@ -58,8 +56,8 @@ pub use node::{
     RegistrationState, ReplicaSync, RuntimeMetrics, ScrubCounts, Services, SessionMetrics, Standing,
     StopRisk, TopicMetrics, TransactionsMetrics,
 };
+pub use partitions::shares::{ShareMetrics, SharesMetrics};
 pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};
 pub use replication::isr_changes::IsrCounts;
-pub use shares::{ShareMetrics, SharesMetrics};
 pub use waiting::schema_lookups::{SchemaLookup, SchemaLookups};
 pub use waiting::slow_work::{SlowWork, SlowWorkQueue};

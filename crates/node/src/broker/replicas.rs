@@ -15,13 +15,13 @@ use crate::metadata::image::ImageView;
 use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
+use crate::partitions::shares::Shares;
 use crate::partitions::{BatchLimits, Directory, Partition, Partitions, PlannedReplicas};
 use crate::replication::doubt::Doubt;
 use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
 use crate::replication::isr_changes::IsrChanges;
 use crate::replication::requests::Replica;
-use crate::shares::Shares;
 use crate::waiting::gather::Wakes;
 use crate::waiting::idle_partitions::IdleChanges;
 

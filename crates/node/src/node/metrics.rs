@@ -35,7 +35,7 @@ pub struct NodeMetrics {
     pub scrubbed: ScrubCounts,
     pub groups: GroupsMetrics,
     pub transactions: TransactionsMetrics,
-    pub shares: crate::shares::SharesMetrics,
+    pub shares: crate::partitions::shares::SharesMetrics,
     pub share_coordinators: RuntimeMetrics,
 }
 

@@ -8,6 +8,7 @@
 //! * [`directory`] – log directories, and where replicas are placed; `full_disk` – when a replica without space leaves the ISR
 //! * [`maintenance`] – retention, compaction and flushing
 //! * [`internal_topics`] – topics that the cluster keeps for itself; `log_config` – settings of a topic for its log
+//! * [`shares`] – what share groups have acquired of the partitions that this broker leads, and their sessions
 //! * `metrics` – the state and the counters of a partition
 
 pub mod directory;
@@ -20,6 +21,7 @@ pub mod log_states;
 pub mod maintenance;
 mod metrics;
 pub mod partition;
+pub mod shares;
 pub mod table;
 #[cfg(test)]
 pub mod test_partition;

@@ -17,7 +17,9 @@ use super::group::{Partitions, ShareGroup, StatePartitions, by_topic};
 use super::record::{ShareRecord, ShareValue};
 use crate::group::metadata::{GroupMetadata, TopicMetadata};
 use crate::group::records::share::{ShareGroupStatePartitionMetadataValue, TopicInfo, TopicPartitionsInfo};
-use crate::share::shard::contract::NO_START;
+
+/// The start offset of a share partition whose leader chooses it by `share.auto.offset.reset`.
+pub const NO_START: i64 = -1;
 
 /// A step of an administrator's request, or the outcome of requests to share coordinators.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,11 +6,9 @@ use klamm_base::ErrorCode;
 use klamm_config::ShareCoordinatorSettings;
 
 use crate::group::metadata::GroupMetadata;
+pub use crate::group::share::partitions::NO_START;
 use crate::shard::RequestId;
 use crate::share::ranges::StateRange;
-
-/// The start offset of a share partition whose leader chooses it by `share.auto.offset.reset`.
-pub const NO_START: i64 = -1;
 
 /// What decisions of the share coordinator depend on.
 #[derive(Clone, Debug)]

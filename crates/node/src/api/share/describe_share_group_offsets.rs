@@ -25,7 +25,7 @@ use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::peers::{Channel, Peer};
 use crate::host::request::RequestContext;
-use crate::shares::ShareMetrics;
+use crate::partitions::shares::ShareMetrics;
 
 pub const API: Api = Api {
     key: ApiKey::DescribeShareGroupOffsets,

@@ -75,7 +75,7 @@ pub const STEPS: &[Step] = &[
             "crates/coordinator/src/share",
             "crates/coordinator/src/group/share",
             "crates/node/src/api/share",
-            "crates/node/src/shares",
+            "crates/node/src/partitions/shares",
         ],
         run: Run::Suite { folder: "clients/shares", arguments: &[], variables: &[] },
     },

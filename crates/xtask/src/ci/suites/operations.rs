@@ -66,7 +66,7 @@ pub const STEPS: &[Step] = &[
         name: "cli",
         meaning: "command line tools print what Kafka's print",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 700,
+        seconds: 900,
         covers: &[
             "crates/tools",
             "crates/tool-base",

@@ -25,7 +25,7 @@ use crate::host::events::ShareEvent;
 use crate::host::peers::{Channel, REQUEST_TIMEOUT_MS};
 use crate::host::request::{Connection, ListenerRole, Principal, RequestContext};
 use crate::partitions::Partition;
-use crate::shares::LedShare;
+use crate::partitions::shares::LedShare;
 
 /// The topic setting that allows dead letters.
 const ENABLE: &str = "errors.deadletterqueue.group.enable";

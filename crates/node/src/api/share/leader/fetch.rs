@@ -11,7 +11,7 @@ use super::reading::{self, Delivery, Found, Payload};
 use super::spans::SpanRead;
 use super::{partition_of, storage};
 use crate::partitions::Partition;
-use crate::shares::LedShare;
+use crate::partitions::shares::LedShare;
 use crate::waiting::gather::Gather;
 
 /// Maximum bytes of one partition in a response, besides a single larger batch. Bytes from before the last start are
@@ -311,7 +311,7 @@ impl Acquiring<'_> {
         let acquired = reading::without(&acquired.unwrap_or_default(), &aborted, i64::MAX - 1);
         let Some((first, last)) = bounds(&acquired) else { return Ok(None) };
         let Some(slice) = spans.slice(first, last) else {
-            // All offsets lie in a gap between two batches.
+            // All offsets are in a gap between two batches.
             self.fetch.change(self.share, &mut |partition| {
                 partition.discard(&self.demand.member_id, &acquired, (first, last))
             });

@@ -15,7 +15,7 @@ use crate::api::share::{check_enabled, is_member_id};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
-use crate::shares::Led;
+use crate::partitions::shares::Led;
 use crate::waiting::tasks::{Completing, join_all};
 
 /// The sender of a request.

@@ -25,7 +25,7 @@ use klamm_wire::ApiKey;
 use crate::broker::ReplicaManager;
 use crate::host::events::ShareEvent;
 use crate::partitions::Partition;
-use crate::shares::LedShare;
+use crate::partitions::shares::LedShare;
 
 /// The partition of a share partition, while the leadership lasts.
 fn partition_of(replicas: &ReplicaManager, share: &LedShare) -> Result<Arc<Partition>, ErrorCode> {

@@ -135,7 +135,7 @@ fn part_of(
     Ok(part.map_or(Bytes::new(), |part| if part.len() < stored.len() { part } else { stored.into() }))
 }
 
-/// The offsets from `first` on that lie in no batch.
+/// The offsets from `first` on that are in no batch.
 fn gaps(mut first: i64, spans: &Spans) -> Vec<(i64, i64)> {
     let batches = spans.all.iter().map(|span| (span.first, span.last)).chain([(spans.end, spans.end)]);
     let gaps = batches.map(|(next, last)| (std::mem::replace(&mut first, last + 1), next - 1));

@@ -10,7 +10,7 @@ use super::spans::{Span, SpanRead};
 use super::{log_failure, on_reader, partition_of};
 use crate::broker::ReplicaManager;
 use crate::partitions::Partition;
-use crate::shares::LedShare;
+use crate::partitions::shares::LedShare;
 
 /// Maximum bytes and records of one step, besides those of its last batch. The index gets them under its lock.
 const STEP_BYTES: u32 = 1 << 20;
@@ -125,7 +125,7 @@ impl Step {
     }
 }
 
-/// Calls `visit` for the records of a batch of any format, which lies in `bytes`.
+/// Calls `visit` for the records of a batch of any format, which is in `bytes`.
 ///
 /// # Errors
 /// CORRUPT_MESSAGE

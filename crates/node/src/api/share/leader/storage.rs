@@ -11,8 +11,8 @@ use klamm_replica::ReadBound;
 use super::{log_failure, on_reader, partition_of};
 use crate::api::share::persister::ask_one;
 use crate::broker::ReplicaManager;
+use crate::partitions::shares::{Led, LedShare, Phase};
 use crate::partitions::{ListOffset, OffsetSpec, Partition};
-use crate::shares::{Led, LedShare, Phase};
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::tasks::Completing;
 

@@ -7,7 +7,7 @@ use klamm_base::{ErrorCode, Mono, Now};
 use super::member::close_session;
 use super::{dead_letters, partition_of, scan, storage};
 use crate::broker::ReplicaManager;
-use crate::shares::LedShare;
+use crate::partitions::shares::LedShare;
 
 /// Interval at which a share partition follows the settings and the log start, if no fetch does that.
 const CHECK_MS: i64 = 30_000;
