@@ -462,7 +462,7 @@ fn share_groups(node: &mut Guarded) {
         ($($request:ident with $topic:path),*) => {$({
             use $topic as Topic;
             let topics = vec![Topic { topic_id, partitions: vec![Default::default()] }];
-            let response = node.ask(0, &$request { group_id: group_id(), topics }, &[(ClusterAction, Cluster)]);
+            let response = node.ask(0, &$request { group_id: group_id(), topics }, &[(Operation::ClusterAction, ResourceType::Cluster)]);
             assert_eq!(response.results[0].partitions[0].error_code, CLUSTER);
         })*};
     }

@@ -41,8 +41,7 @@ impl LeaderEnds {
         elsewhere.dedup();
         let now = work.clock.mono();
         if self.must_ask(&elsewhere, now) {
-            let mut asking =
-                pin!(klamm_node::Services(&work.node).end_offsets(elsewhere.iter().cloned().collect()));
+            let mut asking = pin!(klamm_node::Services(&work.node).end_offsets(elsewhere.to_vec()));
             let responses = poll_fn(|context| {
                 let polled = asking.as_mut().poll(context);
                 work.look_after();

@@ -20,17 +20,13 @@ const GAUGES: [OfPartition; 2] = [
     }),
 ];
 const COUNTERS: [OfPartition; 3] = [
-    (
-        "klamm_share_records_dead_total",
-        "Records that were rejected or have reached the delivery limit.",
-        |it| it.counts.dead,
-    ),
-    (
-        "klamm_share_records_expired_total",
-        "Waiting records that retention or compaction has removed.",
-        |it| it.counts.expired,
-    ),
-    ("klamm_share_invalid_headers_total", "Records with an invalid header klamm.deliver.at.", |it| {
+    ("klamm_share_records_dead", "Records that were rejected or have reached the delivery limit.", |it| {
+        it.counts.dead
+    }),
+    ("klamm_share_records_expired", "Waiting records that retention or compaction has removed.", |it| {
+        it.counts.expired
+    }),
+    ("klamm_share_invalid_headers", "Records with an invalid header klamm.deliver.at.", |it| {
         it.counts.invalid_headers
     }),
 ];
@@ -51,7 +47,7 @@ pub fn write(text: &mut Text, metrics: &NodeMetrics) {
     );
     let help = "Memory of the indexes of waiting records.";
     text.number("klamm_share_index_bytes", help, shares.index_bytes as u64);
-    let mut family = text.counter("klamm_share_acknowledgements_total", "Acknowledged offsets by type.");
+    let mut family = text.counter("klamm_share_acknowledgements", "Acknowledged offsets by type.");
     for (kind, count) in ["gap", "accept", "release", "reject", "renew"].into_iter().zip(shares.acknowledged)
     {
         family.add(&[("type", kind)], count);

@@ -70,7 +70,7 @@ impl GroupShard {
                 if !is_outcome && !group.is_empty() {
                     return Err(Refusal::new(ErrorCode::NonEmptyGroup, "The group is not empty."));
                 }
-                if !is_outcome && self.share_work.contains(group_id) {
+                if !is_outcome && self.share_work.contains(&group_id.to_owned()) {
                     return Err(Refusal::new(
                         STEP_IS_EARLY,
                         "Another request changes the offsets of the group.",
