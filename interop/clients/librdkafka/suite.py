@@ -29,7 +29,9 @@ VERSION = "4.4.0"
 SETTINGS = ["auto.create.topics.enable=true", "num.partitions=4", "connections.max.idle.ms=40000",
             "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"]
 # The scenarios of the suite, with the settings of the broker that they need.
-SCENARIOS = {"default": [], "noautocreate": ["auto.create.topics.enable=false"]}
+# `shares` is not a scenario of the runner: the tests of share groups fail when the broker closes an idle connection.
+SCENARIOS = {"default": [], "noautocreate": ["auto.create.topics.enable=false"],
+             "shares": ["connections.max.idle.ms=1200000", "group.share.min.record.lock.duration.ms=1000"]}
 # Of a single node: tests create ACLs for the only user.
 ACLS = [*AUTHORIZER, "super.users=", "allow.everyone.if.no.acl.found=true"]
 # The tests of SASL, and their parts after a colon. The other parts need share groups or tokens without a signature.
@@ -63,7 +65,7 @@ def numbers(options: argparse.Namespace) -> dict[str, list[str]]:
     reasons = left_out(options)
     for name, flags in rows:
         if not ("TEST_F_LOCAL" in flags or "TEST_F_MANUAL" in flags or name[:4] >= "8000"):
-            scenario = "noautocreate" if '"noautocreate"' in flags else "default"
+            scenario = "noautocreate" if '"noautocreate"' in flags else "shares" if "_share_" in name else "default"
             (skipped if name in reasons else found)[scenario].add(name[:4])
     return {scenario: sorted(members - skipped[scenario]) for scenario, members in found.items()}
 
@@ -178,7 +180,7 @@ def run(options: argparse.Namespace, home: pathlib.Path) -> upstream.Results:
         settings = [*SETTINGS, *SCENARIOS[scenario], *([] if is_cluster() else ACLS)]
         with single(folder, options.program, settings) as broker:
             configure(folder, broker.bootstrap)
-            found = run_all(members, folder, broker.bootstrap, root, scenario, options)
+            found = run_all(members, folder, broker.bootstrap, root, scenario.replace("shares", "default"), options)
         results |= {name: result for name, result in found.items() if result[0] != SKIPPED or name not in results}
     if options.save:
         verdicts = {name: verdict.upper() for name, (verdict, _) in results.items()}
