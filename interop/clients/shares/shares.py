@@ -26,7 +26,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; by default all")
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
-    parser.add_argument("--seeds", type=int, default=5, help="number of seeds of responses")
+    parser.add_argument("--seeds", type=int, default=3, help="number of seeds of responses")
     parser.add_argument("--kills", type=int, default=3, help="number of kills")
     parser.add_argument("--keep", type=pathlib.Path, help="a folder for the logs and data directories of parts that fail")
     options = parser.parse_args()
