@@ -4,7 +4,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Self
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, Producer, ShareConsumer, TopicPartition
 
 from acknowledged import PAUSE, Records
 from topic_values import topic_values
@@ -160,3 +160,33 @@ class Group(Client):
             return bool(self.errors) or not any(missing)
 
         wait_for(f"the group with the protocol {self.protocol} has read everything", is_over)
+
+
+class ShareGroup(Client):
+    """The only member of a share group. It accepts the records of `Records`."""
+
+    NAME = "readers-share"
+
+    def __init__(self, bootstrap: str, security: Mapping[str, str]) -> None:
+        super().__init__()
+        self.consumer = ShareConsumer({"bootstrap.servers": bootstrap, "group.id": self.NAME, "log_level": 0, **security})
+        self.consumer.subscribe([Records.TOPIC])
+        self.seen: set[tuple[int, int]] = set()
+        self.confirmed: set[tuple[int, int]] = set()
+
+    def step(self) -> None:
+        messages = [message for message in self.consumer.poll(0.2) if not message.error()]
+        records = {(message.partition() or 0, int(message.value() or 0)) for message in messages}
+        assert records.isdisjoint(self.confirmed), f"gets accepted records again: {sorted(records & self.confirmed)[:10]}"
+        self.seen |= records
+        if records:
+            stored = {partition.partition for partition, error in self.consumer.commit_sync().items() if error is None}
+            self.confirmed |= {record for record in records if record[0] in stored}
+
+    def close(self) -> None:
+        self.consumer.close()
+
+    def wait_until_read(self, acknowledged: list[set[int]]) -> None:
+        """Returns when the group has got all these records, by partition, or has failed."""
+        wanted = {(partition, number) for partition, numbers in enumerate(acknowledged) for number in numbers}
+        wait_for("the share group has read everything", lambda: bool(self.errors) or wanted <= self.seen)

@@ -9,11 +9,12 @@
 
 A variant is named after its nodes (three `combined` ones, or three brokers and three `separate` controllers), its quorum
 (`static` or `dynamic` voters), and how a node ends (`stopped` or `killed` with SIGKILL). In each of them an idempotent and
-a transactional producer write, a group of each protocol reads, and topics are created and configured. At the end nothing
+a transactional producer write, a group of each protocol and a share group read, and topics are created and configured. At the end nothing
 that was acknowledged is lost, repeated or out of order, and no group has read again what it had committed, and no feature
 has another level.
 """
 import argparse
+import contextlib
 import itertools
 import json
 import os
@@ -24,8 +25,8 @@ import time
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from acknowledged import Changes, Records, check
-from administration import allow
-from clients import Group, Transactions
+from administration import GROUP, allow, alter
+from clients import Group, ShareGroup, Transactions
 from connection import Connection
 from controllers import FIRST_CONTROLLER, Quorum
 from nodes import KAFKA, KLAMM, OLDER_KAFKA, Program
@@ -38,7 +39,8 @@ PARTITIONS = 6
 # Of `klamm serve --check`: the node can be switched.
 READY = 0
 SETTINGS = ["offsets.topic.replication.factor=3", "offsets.topic.num.partitions=3", "transaction.state.log.replication.factor=3",
-            "transaction.state.log.min.isr=2", "transaction.state.log.num.partitions=3", "group.initial.rebalance.delay.ms=0"]
+            "transaction.state.log.min.isr=2", "transaction.state.log.num.partitions=3", "group.initial.rebalance.delay.ms=0",
+            "share.coordinator.state.topic.num.partitions=3"]
 
 
 def wait_until_in_sync(quorum: Quorum) -> None:
@@ -131,18 +133,26 @@ def migrate(variant: str, is_secure: bool, version: str) -> None:
             created.result(PATIENCE)
         if is_secure:
             give_rights(quorum)
+        # Earlier releases lack share groups, or have them only as a preview.
+        if not version:
+            with Connection(quorum.nodes[1].bootstrap, login=quorum.login()) as connection:
+                alter(connection, GROUP, ShareGroup.NAME, {"share.auto.offset.reset": "earliest"})
         bootstrap, writer, reader = quorum.bootstrap, quorum.login("writer").librdkafka(), quorum.login("reader").librdkafka()
         with (Changes(bootstrap, writer) as changes, Transactions(bootstrap, writer) as transactions,
-              Group(bootstrap, "old", "classic", reader) as old, Group(bootstrap, "new", protocol, reader) as new):
+              Group(bootstrap, "old", "classic", reader) as old, Group(bootstrap, "new", protocol, reader) as new,
+              contextlib.ExitStack() as stack):
+            groups: list[Group | ShareGroup] = [old, new]
+            if not version:
+                groups.append(stack.enter_context(ShareGroup(bootstrap, reader)))
             with Records(bootstrap, PARTITIONS, writer) as records:
                 levels = feature_levels(quorum)
                 for program in (KLAMM, OLDER_KAFKA if version else KAFKA):
                     switch(quorum, program, end == "killed")
                     changes.wait_for(5)
                     assert feature_levels(quorum) == levels, (levels, feature_levels(quorum))
-            for group in (old, new):
+            for group in groups:
                 group.wait_until_read(records.acknowledged)
-        assert not old.errors + new.errors, old.errors + new.errors
+        assert not any(group.errors for group in groups), [group.errors for group in groups]
         records.check()
         transactions.check()
         check(quorum, changes.answered)
