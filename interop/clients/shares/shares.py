@@ -12,6 +12,7 @@ import handover
 import kills
 import queues
 import responses
+import speed
 
 PARTS: dict[str, Callable[[pathlib.Path, argparse.Namespace], None]] = {
     "responses": lambda home, options: responses.run(home, range(options.seed, options.seed + options.seeds)),
@@ -19,12 +20,13 @@ PARTS: dict[str, Callable[[pathlib.Path, argparse.Namespace], None]] = {
     "mixed": lambda home, options: handover.mixed(home, options.seed),
     "kills": lambda home, options: kills.run(home, options.seed, options.kills),
     "queues": lambda home, options: queues.run(home, options.seed),
+    "speed": lambda home, _: speed.run(home),
 }
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; by default all")
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; by default all but speed")
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
     parser.add_argument("--seeds", type=int, default=3, help="number of seeds of responses")
     parser.add_argument("--kills", type=int, default=3, help="number of kills")
@@ -33,7 +35,7 @@ def main() -> None:
     if unknown := set(options.parts) - PARTS.keys():
         parser.error(f"unknown parts: {', '.join(sorted(unknown))}")
     failed = []
-    for part in options.parts or PARTS:
+    for part in options.parts or [part for part in PARTS if part != "speed"]:
         began = time.monotonic()
         with tempfile.TemporaryDirectory(prefix="klamm-shares-") as home:
             try:
