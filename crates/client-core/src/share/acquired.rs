@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use bytes::Bytes;
+use klamm_base::sorting::sort_by_key;
 use klamm_base::{ErrorCode, TopicPartition, Uuid};
 use klamm_records::{AnyBatch, Scratch};
 use klamm_wire::share_fetch::AcquiredRecords;
@@ -46,7 +47,16 @@ pub struct Acquired {
 
 impl Acquired {
     pub fn new(source: Source, mut ranges: Vec<AcquiredRecords>, bytes: Bytes) -> Acquired {
-        ranges.retain(|range| 0 <= range.first_offset && range.first_offset <= range.last_offset);
+        // An offset that is named twice would be acknowledged as a gap.
+        sort_by_key(&mut ranges, |range| range.first_offset);
+        let mut next = 0;
+        ranges.retain_mut(|range| {
+            let is_valid = range.first_offset >= 0;
+            range.first_offset = range.first_offset.max(next);
+            let is_kept = is_valid && range.first_offset <= range.last_offset;
+            next = if is_kept { range.last_offset.saturating_add(1) } else { next };
+            is_kept
+        });
         Acquired { source, decoded: VecDeque::new(), ranges: ranges.into(), rest: bytes }
     }
 

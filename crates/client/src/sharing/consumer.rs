@@ -169,7 +169,10 @@ impl<K: 'static, V: 'static> ShareConsumer<K, V> {
             let converted = match interceptors.is_empty() {
                 true => convert(record, &*self.keys, &*self.values),
                 false => {
+                    // Acknowledgements name a record by its position, so interceptors cannot change that.
+                    let (partition, offset) = (record.partition.clone(), record.offset);
                     convert_intercepted(record, (&*self.keys, &*self.values), interceptors, &mut self.waiting)
+                        .map(|converted| ConsumerRecord { partition, offset, ..converted })
                 }
             };
             let counted =

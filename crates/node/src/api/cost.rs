@@ -163,6 +163,7 @@ mod tests {
         let of_nodes = TABLE.iter().filter(|api| {
             api.authorization == Authorization::Cluster(Operation::ClusterAction)
                 && api.key != ApiKey::Envelope
+                && find(api.key, ListenerRole::Controller).is_some()
         });
         for api in of_nodes {
             let class = class_on(&on_controller, api.key, 100);

@@ -228,7 +228,12 @@ impl GroupShard {
     ) -> Option<GroupResult> {
         let group = self.streams(key.group_id())?;
         let mut result = GroupResult { is_replayed: true, ..GroupResult::default() };
+        let is_revoking = |id: &String| {
+            group.members().get(id).is_some_and(|it| it.current.state == MemberState::Unrevoked)
+        };
         let changes = match key {
+            // The records of the revocation may have been refused.
+            TimerKey::Step { member_id, .. } if !is_revoking(member_id) => Vec::new(),
             TimerKey::Session { group_id, member_id } | TimerKey::Step { group_id, member_id }
                 if group.members().contains_key(member_id) =>
             {

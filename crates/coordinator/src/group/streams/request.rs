@@ -88,7 +88,9 @@ fn fault_of(it: &Subtopology) -> Option<&'static str> {
     let mut names = SortedSet::new();
     let are_unique = (repartitioned.iter().chain(changelogs))
         .all(|topic| names.insert(topic.name.as_str()) && has_unique_keys(&topic.topic_configs));
+    let mut sources = SortedSet::new();
     let faults = [
+        (!it.source_topics.iter().all(|name| sources.insert(name.as_str())), "has a source topic twice"),
         (it.subtopology_id.len() > SUBTOPOLOGY_ID_BYTES_MAX, "has an id of more than 255 bytes"),
         (
             changelogs.iter().any(|topic| topic.partitions != 0),

@@ -243,7 +243,7 @@ fn dead_letters_that_cannot_be_written_are_logged() {
     create_topic(&mut shares.sim, &mut shares.admin, "dlq.t", 1, &configs);
     shares.acknowledge(&mut a, &[(1, 1, REJECT)]);
     assert_eq!(dead_letters(&mut shares), [["", "1", "Offset rejected by client."]]);
-    assert!(shares.log().contains("its dead letter has only headers"));
+    assert!(shares.log().contains("its dead letter in dlq.t has only headers"));
 }
 
 #[test]
@@ -300,6 +300,9 @@ fn a_reset_reaches_a_leader_at_which_a_session_has_remained() {
     let mut a = shares.consumer("a");
     shares.fetch(&mut a);
     shares.acknowledge(&mut a, &[(0, 0, ACCEPT)]);
+    for epoch in [0, -1] {
+        assert_eq!(super::members::beat(&mut shares, "a", epoch).error_code, 0);
+    }
     assert_eq!(shares.reset(0), 0);
     pass(&mut shares.sim, 31_000);
     assert_eq!(shares.fetch(&mut a), [(0, 0, 1)]);

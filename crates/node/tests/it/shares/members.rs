@@ -8,7 +8,7 @@ use klamm_wire::*;
 
 use super::{ACCEPT, Shares, pass};
 
-fn beat(shares: &mut Shares, member_id: &str, member_epoch: i32) -> ShareGroupHeartbeatResponse {
+pub fn beat(shares: &mut Shares, member_id: &str, member_epoch: i32) -> ShareGroupHeartbeatResponse {
     let subscribed_topic_names = (member_epoch >= 0).then(|| vec!["t".to_owned()]);
     let (group_id, member_id) = ("g".to_owned(), member_id.to_owned());
     shares.call(

@@ -53,11 +53,14 @@ pub async fn reset(cluster: &Cluster, options: &Options, env: &mut Environment<'
     }
     let needs_own = !options.has(&TOPIC) || options.has(&TO_CURRENT);
     let own = if needs_own { partitions_of(cluster, id, env).await? } else { BTreeMap::new() };
-    let partitions = match options.has(&TOPIC) {
+    let mut partitions = match options.has(&TOPIC) {
         true => resetter::named_partitions(cluster, &options.values(&TOPIC)).await?,
         false => own.keys().map(|id| (id.clone(), 0)).collect::<Offsets>().keys().cloned().collect(),
     };
     resetter::check_partitions(cluster, &partitions).await?;
+    // A partition that was never read has no current offset, and the end of its log would skip its records.
+    partitions
+        .retain(|id| !options.has(&TO_CURRENT) || own.get(id).is_none_or(|state| state.start_offset >= 0));
     let starts = own.into_iter().map(|(id, state)| (id, state.start_offset)).filter(|(_, start)| *start >= 0);
     let plan = request
         .plan(id, &partitions, Current::Given(starts.collect_by_inserting()), cluster, options, env)

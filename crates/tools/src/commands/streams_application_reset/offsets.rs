@@ -118,6 +118,13 @@ async fn of_inputs(
         let offset = new_offset(&partition, position, in_file.map_or(target, Target::Offset), env)?;
         plan.insert(partition, offset);
     }
+    if let Some((other, _)) = file.iter().flat_map(|file| file.iter()).find(|(id, _)| plan.get(*id).is_none())
+    {
+        return Err(Exception::illegal_argument(format!(
+            "{other} of the reset plan is not in an input topic"
+        ))
+        .into());
+    }
     for (TopicPartition { topic, partition }, offset) in plan.iter() {
         writeln!(env.out, "Topic: {topic} Partition: {partition} Offset: {offset}")?;
     }

@@ -13,7 +13,7 @@ use super::group::{GROUPS, describe, input_partitions};
 use super::internal_topics;
 use super::options::{ALL_INPUT_TOPICS, DELETE_ALL_TOPICS, DELETE_TOPIC, INPUT_TOPIC};
 use crate::commands::consumer_groups::columns::{Column, table};
-use crate::commands::consumer_groups::options::{EXECUTE, EXPORT, FROM_FILE};
+use crate::commands::consumer_groups::options::{EXECUTE, EXPORT, FROM_FILE, SHIFT_BY, TO_CURRENT};
 use crate::commands::consumer_groups::plan::Offsets;
 use crate::commands::consumer_groups::resetter::{self, Current, Request};
 use crate::commands::consumer_groups::{committed, in_runtime, print_error};
@@ -23,7 +23,14 @@ pub async fn run(cluster: &Cluster, options: &Options, env: &mut Environment<'_>
     for id in GROUPS.chosen(cluster, options).await? {
         let state = match describe(cluster, &id, false).await {
             Ok(group) => Some(GroupState::parse(&group.group_state)),
-            Err(thrown) if resetter::is_not_found(&thrown) => None,
+            // A group of another type is also "not found", and its offsets must not be shifted.
+            Err(thrown)
+                if resetter::is_not_found(&thrown)
+                    && !options.has(&SHIFT_BY)
+                    && !options.has(&TO_CURRENT) =>
+            {
+                None
+            }
             Err(thrown) => return Err(in_runtime(thrown).into()),
         };
         if let Some(active) = state.filter(|state| !matches!(state, GroupState::Empty | GroupState::Dead)) {
