@@ -17,11 +17,7 @@ FOREIGN = ["consumer-empty", "consumer-busy", "share-empty", "share-busy", "stre
 ALL = FOREIGN + ["consumer-gone", "streams-gone", "classic-empty", "classic-busy", "simple"]
 
 DELIBERATE = {f"what_is_there: {group}, an epoch, OffsetFetch v9": "Kafka fails on the null member id"
-              for group in ("consumer-empty", "consumer-busy", "consumer-gone", "streams-empty", "streams-gone")} | {
-    "at_the_end: a share group goes, DeleteGroups v2": "its state lies in partitions that are not served yet",
-    "at_the_end: a share group goes, DeleteGroups v3": "its state lies in partitions that are not served yet",
-    "at_the_end: what is left, ListGroups v5": "the share group is left",
-}
+              for group in ("consumer-empty", "consumer-busy", "consumer-gone", "streams-empty", "streams-gone")}
 
 
 def what_is_there():
