@@ -247,7 +247,7 @@ def commit_alone(connection):
 
 
 def share(bootstrap):
-    """Reads records in a share group, which only Kafka's console consumer supports."""
+    """Reads records in a share group, with Kafka's console consumer."""
     done = subprocess.run(
         tool("org.apache.kafka.tools.consumer.ConsoleShareConsumer", "--bootstrap-server", bootstrap,
              "--topic", "groups", "--group", "group-share", "--max-messages", "30", "--timeout-ms", "30000"),
