@@ -33,8 +33,9 @@ def record(connection):
         for resource in named(connection, kind):
             answer = connection.ask("DescribeConfigs", include_synonyms=False, include_documentation=False, resources=[
                 {"resource_type": kind, "resource_name": resource, "configuration_keys": None}])
+            # Klamm also describes its own settings.
             found[f"settings of {resource}"] = ordered(
-                (c.name, c.value, c.config_source) for c in answer.results[0].configs)
+                (c.name, c.value, c.config_source) for c in answer.results[0].configs if not c.name.startswith("klamm."))
     for tool in TOOLS:
         found[" ".join(tool)] = printed(connection, *tool)
     return found
