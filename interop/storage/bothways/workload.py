@@ -265,7 +265,7 @@ def fill_coordinators(connection, bootstrap, seed):
 
 
 def fill_jvm(connection, bootstrap):
-    """Writes what only Kafka can: ACLs, quotas and share groups."""
+    """Has Kafka write ACLs, quotas and a share group."""
     restrict(connection)
     share(bootstrap)
 
