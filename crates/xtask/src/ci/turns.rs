@@ -42,6 +42,7 @@ pub const TURNS: [&[&str]; 8] = [
         "soak",
         "exactlyonce",
         "streams-group",
+        "cli-jvm",
     ],
     &[
         "package",

@@ -66,7 +66,7 @@ pub const STEPS: &[Step] = &[
         name: "cli",
         meaning: "command line tools print what Kafka's print",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
-        seconds: 900,
+        seconds: 350,
         covers: &[
             "crates/tools",
             "crates/tool-base",
@@ -78,7 +78,19 @@ pub const STEPS: &[Step] = &[
         ],
         run: Run::Suite {
             folder: "operations/cli",
-            arguments: &["--ways", "ours-klamm,ours-jvm/3,jvm-klamm/6,jvm-jvm/12"],
+            arguments: &["--ways", "ours-klamm,ours-jvm/3"],
+            variables: &[],
+        },
+    },
+    Step {
+        name: "cli-jvm",
+        meaning: "Kafka's command line tools print the same on Klamm as on Kafka",
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 400,
+        covers: &["crates/node/src/api"],
+        run: Run::Suite {
+            folder: "operations/cli",
+            arguments: &["--ways", "jvm-klamm/8,jvm-jvm/24"],
             variables: &[],
         },
     },
