@@ -117,6 +117,8 @@ def converse(family, host, port, controller_port, end):
             try:
                 asked = messages.ALL[api.lstrip("@")]
                 answer = waiting.receive() if waiting else connection.ask(asked, version, body)
+                if hasattr(family, "amend"):
+                    family.amend(body, answer)
                 mask.learn(answer)
                 masked = mask.masked(answer) if label is not None else None
             except Closed:

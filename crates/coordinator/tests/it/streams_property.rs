@@ -114,8 +114,8 @@ impl Application {
         let answer = said.last().and_then(|line| line.split_once(": thread ")).expect("a response").1;
         match answer.split_once(" epoch=").filter(|_| answer.starts_with('m')) {
             _ if answer.starts_with("COORDINATOR_NOT_AVAILABLE") => {}
-            // After a lost response, the client cannot know whether its tasks have changed.
-            Some(_) if !is_lost => {
+            Some(_) if is_lost => {}
+            Some(_) => {
                 let member =
                     self.conversation.shard.streams("g").and_then(|it| it.member(&format!("m{id}")).ok());
                 thread.epoch = member.expect("a member").current.epoch;

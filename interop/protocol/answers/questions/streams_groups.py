@@ -38,6 +38,18 @@ API, DESCRIBE = "StreamsGroupHeartbeat", "StreamsGroupDescribe"
 SOURCES = {"two": 2, "three": 3, "three-too": 3, "five": 5}
 GROUPS, STEPS = 24, 120
 MISSING_INTERNAL_TOPICS = 3
+# The tasks of the last answer with tasks, by group and member.
+LAST_SENT: dict[tuple[str, str], list] = {}
+
+
+def amend(request: dict | None, answer: dict) -> None:
+    """Removes tasks that the member was sent before: only Klamm repeats them for a member that reports others."""
+    if request and answer.get("active_tasks") is not None:
+        member = request["group_id"], request["member_id"]
+        tasks = [sorted(answer[role], key=lambda it: it["subtopology_id"]) for role in ROLES]
+        if request["member_epoch"] > 0 and LAST_SENT.get(member) == tasks:
+            answer.update(dict.fromkeys(ROLES))
+        LAST_SENT[member] = tasks
 
 
 def internal(name: str, partitions: int = 0) -> dict:

@@ -21,7 +21,7 @@ use super::request::sorted_offsets;
 use super::response::StreamsHeartbeat;
 use super::sender::{self, Sender};
 use super::status::{StatusCode, shortened};
-use super::tasks::Tasks;
+use super::tasks::{Tasks, owns_others};
 use super::topics::Layout;
 use super::topology::Topology;
 use super::{description, response, target};
@@ -247,8 +247,10 @@ impl<'a> Heartbeat<'a> {
         status.extend(compared.layout.obstacle.clone());
         status.extend(shutdown_by.map(|member_id| response::shutdown(member_id)));
         status.extend(response::missing_tags(&member, config).filter(|_| self.caller.version >= 1));
-        let mut response =
-            response::of(&request.member_id, &member, config, request.member_epoch == 0 || has_other_tasks);
+        // A client reports its tasks after a lost response. Kafka does not send them again, so a new one would stay idle.
+        let sends_tasks =
+            request.member_epoch == 0 || has_other_tasks || owns_others(request, &member.current.assigned);
+        let mut response = response::of(&request.member_id, &member, config, sends_tasks);
         response.status = Some(status);
         // A new group has nowhere to keep the epoch before its records are applied.
         response.endpoint_information_epoch = if group.topology.is_some() { endpoint_epoch } else { 0 };
