@@ -25,7 +25,7 @@ pub(super) const ROWS: &[Definition] = &[
         .works("Maximum number of series that all clients have pushed; more are dropped."),
     int("klamm.telemetry.max.series.per.client", 2_000)
         .at_least(1)
-        .works("Maximum number of series of one push; more are dropped."),
+        .works("Maximum number of series of one push, with 1 KiB each on average; more are dropped."),
     int("klamm.telemetry.memory.max.bytes", 33_554_432)
         .at_least(65_536)
         .works("Maximum memory of the series that clients have pushed; more are dropped."),

@@ -313,3 +313,26 @@ fn texts_of_clients_become_valid_names_and_unique_labels() {
     ];
     assert_eq!((Vec::from_iter(shown), push.dropped), (expected.map(String::from).to_vec(), 1));
 }
+
+#[test]
+fn one_push_with_long_labels_leaves_memory_for_others() {
+    let mut receiver = Receiver::subscribed(&[]);
+    let (key, value) = ("k".repeat(250), "v".repeat(250));
+    let labels = Vec::from_iter((0..31).flat_map(|n| attribute(1, &format!("{key}{n}"), &value)));
+    let metrics = Vec::from_iter((0..2_000).flat_map(|n| sum(&format!("m{n}"), 2, &[], 1.0)));
+    let push = receiver.first_push(&field(1, &[&field(1, &[&labels]), &field(2, &[&metrics])]));
+    assert_eq!(receiver.push(&push), ErrorCode::None);
+    assert!((2_000_000..=2_048_000).contains(&receiver.metrics().bytes), "{}", receiver.metrics().bytes);
+}
+
+#[test]
+fn values_end_while_the_pushes_of_their_client_are_refused() {
+    let mut receiver = Receiver::subscribed(&[]);
+    let push = receiver.first_push(&data(&[sum("a", 2, &[], 1.0)]));
+    assert_eq!(receiver.push(&push), ErrorCode::None);
+    let damaged = PushTelemetryRequest { metrics: vec![0xff].into(), ..push };
+    for series in [1, 1, 0] {
+        receiver.sim.advance(25_000);
+        assert_eq!((receiver.push(&damaged), receiver.series().len()), (ErrorCode::InvalidRecord, series));
+    }
+}

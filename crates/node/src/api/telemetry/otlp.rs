@@ -124,7 +124,11 @@ impl Reader<'_> {
             self.left.series_max = self.left.series_max.saturating_sub(1);
             let series =
                 labels.map(|labels| Series { name: names::metric_name(name) + suffix, labels, value });
-            match series.filter(|series| series.held_bytes() <= self.left.bytes_max) {
+            match series {
+                Some(series) if series.held_bytes() > self.left.bytes_max => {
+                    self.left.series_max = 0;
+                    self.push.dropped += 1;
+                }
                 Some(series) => {
                     self.left.bytes_max -= series.held_bytes();
                     self.push.samples.push(Sample { series, is_delta });

@@ -28,6 +28,9 @@ pub const API: Api = Api {
     }),
 };
 
+/// Memory that a client may use for each series that it may have. A usual series needs half of it.
+const SERIES_BYTES_MAX: usize = 1_024;
+
 fn handle(
     common: &Common,
     telemetry: &Telemetry,
@@ -52,10 +55,8 @@ fn handle(
         () => None,
     };
     telemetry.clients.lock().admit(&visit, request.terminating, fault)?;
-    // Without a subscription, nothing of the push would be kept.
-    let Some(codec) = codec.filter(|_| !selection.metrics.is_empty()) else { return Ok(()) };
     // A client without any of the subscribed metrics sends no bytes, whatever its codec. Its earlier series end with that.
-    let codec = if request.metrics.is_empty() { CompressionType::None } else { codec };
+    let codec = codec.filter(|_| !request.metrics.is_empty()).unwrap_or(CompressionType::None);
     let Some(push) = read(codec, &request.metrics, &visit) else {
         telemetry.clients.lock().counts.invalid_pushes += 1;
         common.log(RequestEvent::PushNotRead { client_id: identity.client_id.clone() });
@@ -64,7 +65,8 @@ fn handle(
     let dropped = telemetry.clients.lock().store(&visit, push);
     if dropped > 0 {
         let refused = format!("{dropped} series of client {}", identity.client_id);
-        let settings = "klamm.telemetry.max.series, klamm.telemetry.max.series.per.client and klamm.telemetry.memory.max.bytes";
+        let settings = "klamm.telemetry.max.series, klamm.telemetry.max.series.per.client and klamm.telemetry.memory.max.bytes; \
+                        a series may have 32 labels, and names 255 bytes";
         common.log(RequestEvent::LimitReached { refused, settings });
     }
     Ok(())
@@ -77,6 +79,10 @@ fn read(codec: CompressionType, payload: &[u8], visit: &Visit<'_>) -> Option<Pus
         Limits { decompressed_bytes_max: settings.push_bytes_max.unsigned_abs().into(), ..Limits::default() };
     let mut plain = BytesMut::new();
     decompress(codec, payload, &limits, &mut Scratch::new(), &mut plain).ok()?;
-    let limits = PushLimits { series_max: settings.client_series_max, bytes_max: settings.memory_max };
+    if selection.metrics.is_empty() {
+        return Some(Push::default());
+    }
+    let bytes_max = settings.client_series_max.saturating_mul(SERIES_BYTES_MAX).min(settings.memory_max);
+    let limits = PushLimits { series_max: settings.client_series_max, bytes_max };
     otlp::read(&plain, &|metric| selection.wants(metric), limits)
 }

@@ -62,6 +62,8 @@ pub struct TelemetryMetrics {
 struct Client {
     last: ClientSeries,
     bytes: usize,
+    /// When the series are outdated, also if the client sends requests that are refused.
+    outdated_at: Option<Mono>,
     pace: Pace,
 }
 
@@ -140,7 +142,7 @@ impl Clients {
         // Other requests may have displaced the client while its push was read.
         let Some(mut client) = self.remove(id) else { return 0 };
         let (mut kept, mut dropped) = (Vec::new(), push.dropped);
-        client.bytes = 0;
+        (client.bytes, client.outdated_at) = (0, Some(visit.now.plus_ms(kept_ms(visit))));
         for sample in push.samples {
             let bytes = client.bytes + sample.series.held_bytes();
             if self.series + kept.len() < visit.settings.series_max
@@ -186,7 +188,7 @@ impl Clients {
         if client.pace.subscription_id != visit.selection.subscription_id {
             client.pace = Pace { subscription_id: visit.selection.subscription_id, ..Pace::default() };
         }
-        if visit.selection.metrics.is_empty() {
+        if visit.selection.metrics.is_empty() || client.outdated_at.is_some_and(|at| at <= visit.now) {
             (client.last.series, client.bytes) = (Arc::default(), 0);
         }
         client.last.identity = visit.identity.clone();
@@ -195,10 +197,8 @@ impl Clients {
 
     fn insert(&mut self, client: Client, visit: &Visit<'_>) -> &mut Client {
         let id = visit.identity.instance_id;
-        let intervals_ms =
-            if client.pace.has_terminated { 0 } else { 3 * i64::from(visit.selection.interval_ms) };
-        self.expiry[usize::from(!client.last.series.is_empty())]
-            .set(id, visit.now.plus_ms(intervals_ms.max(KEPT_MS_MIN)));
+        let kept_ms = if client.pace.has_terminated { KEPT_MS_MIN } else { kept_ms(visit) };
+        self.expiry[usize::from(!client.last.series.is_empty())].set(id, visit.now.plus_ms(kept_ms));
         self.series += client.last.series.len();
         self.bytes += client.bytes;
         self.by_id.entry(id).or_insert(client)
@@ -217,6 +217,10 @@ impl Clients {
             self.remove(id);
         }
     }
+}
+
+fn kept_ms(visit: &Visit<'_>) -> i64 {
+    (3 * i64::from(visit.selection.interval_ms)).max(KEPT_MS_MIN)
 }
 
 fn is_early(last: Option<Mono>, visit: &Visit<'_>) -> bool {
