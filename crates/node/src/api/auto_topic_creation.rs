@@ -55,7 +55,12 @@ pub fn request(
     let is_within_quota = |topic: &CreatableTopic| {
         let partitions =
             if topic.num_partitions > 0 { topic.num_partitions } else { settings.topics.num_partitions };
-        is_forwarded || creator == Creator::Broker || mutations.admit(partitions.unsigned_abs() as usize)
+        let is_admitted =
+            is_forwarded || creator == Creator::Broker || mutations.admit(partitions.unsigned_abs() as usize);
+        if let Some(until) = remember_until.filter(|_| !is_admitted) {
+            metadata.refused_topics.add(&topic.name, ErrorCode::ThrottlingQuotaExceeded.name(), until);
+        }
+        is_admitted
     };
     {
         let mut requested = metadata.requested_topics.lock();
@@ -109,11 +114,8 @@ fn note_refused(metadata: &MetadataManager, requested: &RequestedTopics, respons
     let common = &metadata.common;
     for topic in response.topics {
         let error = ErrorCode::from_code(topic.error_code);
-        // Another request may have created the topic meanwhile. A client above its quota asks again.
-        if matches!(
-            error,
-            ErrorCode::None | ErrorCode::TopicAlreadyExists | ErrorCode::ThrottlingQuotaExceeded
-        ) {
+        // Another request may have created the topic meanwhile.
+        if matches!(error, ErrorCode::None | ErrorCode::TopicAlreadyExists) {
             continue;
         }
         if let Some(until) = requested.remember_until {
@@ -123,10 +125,17 @@ fn note_refused(metadata: &MetadataManager, requested: &RequestedTopics, respons
                 until,
             );
         }
+        // A client above its quota asks again.
+        if error == ErrorCode::ThrottlingQuotaExceeded {
+            continue;
+        }
         let settings = common.settings();
         let internal = settings.internal_topics.by_name(&topic.name);
-        let setting =
-            internal.map_or("default.replication.factor", |internal| internal.replication_factor_setting);
+        let usual = match requested.remember_until {
+            Some(_) => "the application's replication.factor, or default.replication.factor",
+            None => "default.replication.factor",
+        };
+        let setting = internal.map_or(usual, |internal| internal.replication_factor_setting);
         common.log(RequestEvent::TopicNotCreated {
             topic: topic.name,
             error,
