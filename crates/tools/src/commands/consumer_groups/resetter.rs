@@ -71,7 +71,9 @@ impl Request {
                 _ => return Err(options::no_scenario()),
             },
         };
-        let positions = positions(cluster, group_id, partitions, target, current).await?;
+        let positions =
+            positions(cluster, group_id, partitions, (target, IsolationLevel::ReadUncommitted), current)
+                .await?;
         if let Target::TimeMs(_) = target {
             warn_about_empty(&positions, env)?;
         }
@@ -137,8 +139,17 @@ pub async fn offsets_of(
     partitions: BTreeSet<TopicPartition>,
     spec: OffsetSpec,
 ) -> Result<BTreeMap<TopicPartition, i64>, Exception> {
+    isolated_offsets_of(cluster, partitions, spec, IsolationLevel::ReadUncommitted).await
+}
+
+async fn isolated_offsets_of(
+    cluster: &Cluster,
+    partitions: BTreeSet<TopicPartition>,
+    spec: OffsetSpec,
+    isolation: IsolationLevel,
+) -> Result<BTreeMap<TopicPartition, i64>, Exception> {
     let wanted = partitions.into_iter().map(|partition| (partition, spec)).collect_by_inserting();
-    let found = list_offsets(cluster, &wanted, IsolationLevel::ReadUncommitted).await;
+    let found = list_offsets(cluster, &wanted, isolation).await;
     let found = found.into_iter().map(|(partition, offset)| {
         let thrown = |fault| Exception::of_partition_fault(fault, "listOffsets", &partition).in_future();
         let offset = offset.map_err(|fault| in_runtime(thrown(fault)))?.offset;
@@ -191,7 +202,7 @@ pub async fn positions(
     cluster: &Cluster,
     group_id: &str,
     partitions: &[TopicPartition],
-    target: Target,
+    (target, isolation): (Target, IsolationLevel),
     current: Current,
 ) -> Result<Positions, Exception> {
     let mut all = BTreeSet::new();
@@ -204,7 +215,9 @@ pub async fn positions(
                 Current::Given(offsets) => offsets,
             }
         }
-        Target::TimeMs(ms) => at_time = offsets_of(cluster, all.clone(), OffsetSpec::Timestamp(ms)).await?,
+        Target::TimeMs(ms) => {
+            at_time = isolated_offsets_of(cluster, all.clone(), OffsetSpec::Timestamp(ms), isolation).await?
+        }
         _ => {}
     }
     at_time.retain(|_, offset| *offset != UNKNOWN_OFFSET);
@@ -218,7 +231,7 @@ pub async fn positions(
     with_start.retain(|_| needs_start);
     with_end.retain(needs_end);
     let starts = offsets_of(cluster, with_start, OffsetSpec::Earliest).await?;
-    let ends = offsets_of(cluster, with_end, OffsetSpec::Latest).await?;
+    let ends = isolated_offsets_of(cluster, with_end, OffsetSpec::Latest, isolation).await?;
     let mut positions = Positions::new();
     for id in all {
         let (start, end) =
@@ -271,7 +284,14 @@ async fn from_file(
             let partitions = Vec::from_iter(offsets.keys().cloned());
             clamped(
                 &offsets,
-                &positions(cluster, group_id, &partitions, Target::Offset(0), Current::Committed).await?,
+                &positions(
+                    cluster,
+                    group_id,
+                    &partitions,
+                    (Target::Offset(0), IsolationLevel::ReadUncommitted),
+                    Current::Committed,
+                )
+                .await?,
                 env,
             )
         }

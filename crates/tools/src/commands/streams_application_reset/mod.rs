@@ -12,9 +12,9 @@ mod options;
 
 use std::io;
 
-use klamm_client_core::Cluster;
 use klamm_client_core::admin::streams_groups::is_internal_topic;
 use klamm_client_core::admin::topics::{delete_topics, list_topics};
+use klamm_client_core::{Cluster, ConsumerOptions, properties};
 use klamm_java::{hash_order, java_list};
 use klamm_tool_base::Environment;
 use klamm_tool_base::cluster::{connect, settings};
@@ -53,10 +53,21 @@ fn perform(arguments: &[String], env: &mut Environment<'_>) -> Result<u8, Exit> 
         options.value(&BOOTSTRAP_SERVER)?.unwrap_or_default().to_owned(),
     );
     let cluster = connect::cluster(&properties, env)?;
-    connect::block_on(reset(&cluster, &options, env))?
+    properties.retain(|name, _| {
+        ["bootstrap.servers", "auto.offset.reset", "isolation.level"].contains(&name.as_str())
+    });
+    let consumer = properties::consumer(&properties)
+        .map_err(|fault| connect::invalid_settings(&fault, "consumer"))?
+        .consumer;
+    connect::block_on(reset(&cluster, &consumer, &options, env))?
 }
 
-async fn reset(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) -> Result<u8, Exit> {
+async fn reset(
+    cluster: &Cluster,
+    consumer: &ConsumerOptions,
+    options: &Options,
+    env: &mut Environment<'_>,
+) -> Result<u8, Exit> {
     let id = options.value(&APPLICATION_ID)?.unwrap_or_default();
     members::check_or_remove(cluster, id, options, env).await?;
     let listed =
@@ -70,7 +81,8 @@ async fn reset(cluster: &Cluster, options: &Options, env: &mut Environment<'_>) 
             "----Dry run displays the actions which will be performed when running Streams Reset Tool----"
         )?;
     }
-    let are_all_found = offsets::reset(cluster, id, &topics, options, env).await?;
+    let are_all_found =
+        offsets::reset(&offsets::Group { cluster, id, consumer }, &topics, options, env).await?;
     let of_user = [options.values(&INPUT_TOPICS), options.values(&INTERMEDIATE_TOPICS)].concat();
     topics.retain(|topic| is_internal_topic(topic, id) && !of_user.contains(&topic.as_str()));
     delete_internal_topics(cluster, topics, options, env).await?;

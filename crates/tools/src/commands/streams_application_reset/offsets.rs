@@ -1,8 +1,9 @@
 //! The new offsets of input topics and intermediate topics.
 
 use klamm_base::TopicPartition;
-use klamm_client_core::Cluster;
 use klamm_client_core::admin::plans::offsets::{Position, Target};
+use klamm_client_core::consumer::{OffsetReset, OffsetSpec};
+use klamm_client_core::{Cluster, ConsumerOptions};
 use klamm_java::java_list;
 use klamm_tool_base::Environment;
 use klamm_tool_base::command_line::exit::Exit;
@@ -17,15 +18,24 @@ use crate::commands::consumer_groups::plan::Offsets;
 use crate::commands::consumer_groups::resetter::{self, Current, Request};
 
 const PARSE: &str = "java.text.ParseException";
+const NO_OFFSET: &str = "org.apache.kafka.clients.consumer.NoOffsetForPartitionException";
+
+/// The application's group.
+pub struct Group<'a> {
+    pub cluster: &'a Cluster,
+    pub id: &'a str,
+    /// Kafka's tool finds the offsets with a consumer, so its isolation level and `auto.offset.reset` apply.
+    pub consumer: &'a ConsumerOptions,
+}
 
 /// `topics` are those that exist. Returns whether all named topics do.
 pub async fn reset(
-    cluster: &Cluster,
-    id: &str,
+    group: &Group<'_>,
     topics: &[String],
     options: &Options,
     env: &mut Environment<'_>,
 ) -> Result<bool, Exit> {
+    let Group { cluster, id, .. } = *group;
     let (inputs, intermediates) = (options.values(&INPUT_TOPICS), options.values(&INTERMEDIATE_TOPICS));
     announce(&inputs, &intermediates, env)?;
     let exists = |name: &&str| topics.iter().any(|topic| topic == name);
@@ -41,7 +51,7 @@ pub async fn reset(
         missing.iter().try_for_each(|topic| writeln!(env.out, "{label}{topic}"))?;
     }
     intermediates.retain(|topic| !inputs.contains(topic));
-    let mut plan = match of_inputs(cluster, id, &inputs, options, env).await {
+    let mut plan = match of_inputs(group, &inputs, options, env).await {
         Err(Exit::Exception(thrown)) if [PARSE, "java.io.IOException"].contains(&&*thrown.class) => {
             writeln!(env.err, "ERROR: Resetting offsets failed.")?;
             return Err(thrown.into());
@@ -54,7 +64,7 @@ pub async fn reset(
             "Following intermediate topics offsets will be reset to end (for consumer group {id})"
         )?;
     }
-    for (partition, position) in positions(cluster, id, &intermediates, Target::Latest).await? {
+    for (partition, position) in positions(group, &intermediates, Target::Latest).await? {
         writeln!(env.out, "Topic: {}", partition.topic)?;
         plan.insert(partition, position.end);
     }
@@ -88,30 +98,34 @@ fn announce(inputs: &[&str], intermediates: &[&str], env: &mut Environment<'_>) 
 
 /// The partitions of topics, in the order in which Kafka's tool prints them.
 async fn positions(
-    cluster: &Cluster,
-    id: &str,
+    group: &Group<'_>,
     topics: &[&str],
     target: Target,
 ) -> Result<Vec<(TopicPartition, Position)>, Exit> {
-    let partitions = resetter::named_partitions(cluster, topics).await?;
+    let Group { cluster, id, consumer } = *group;
+    let (partitions, target) =
+        (resetter::named_partitions(cluster, topics).await?, (target, consumer.isolation_level));
     let positions = resetter::positions(cluster, id, &partitions, target, Current::Committed).await?;
     Ok(positions.into_iter().collect::<klamm_java::JavaHashMap<_, _>>().into_iter().collect())
 }
 
 async fn of_inputs(
-    cluster: &Cluster,
-    id: &str,
+    group: &Group<'_>,
     inputs: &[&str],
     options: &Options,
     env: &mut Environment<'_>,
 ) -> Result<Offsets, Exit> {
-    let mut plan = Offsets::default();
+    let (mut plan, id) = (Offsets::default(), group.id);
     if inputs.is_empty() {
         return Ok(plan);
     }
     writeln!(env.out, "Following input topics offsets will be reset to (for consumer group {id})")?;
     let (target, file) = (target(options, env)?, options.value(&FROM_FILE)?.map(read_plan).transpose()?);
-    for (partition, position) in positions(cluster, id, inputs, target).await? {
+    let mut found = positions(group, inputs, target).await?;
+    if let Target::Shift(_) = target {
+        begin_without_commits(group, inputs, &mut found, env.now_ms).await?;
+    }
+    for (partition, position) in found {
         let lacks = || Exception::illegal_argument(format!("The reset plan has no offset for {partition}"));
         let in_file =
             file.as_ref().map(|file| file.get(&partition).copied().ok_or_else(lacks)).transpose()?;
@@ -129,6 +143,36 @@ async fn of_inputs(
         writeln!(env.out, "Topic: {topic} Partition: {partition} Offset: {offset}")?;
     }
     Ok(plan)
+}
+
+/// Without a commit, a shift begins where `auto.offset.reset` says.
+async fn begin_without_commits(
+    group: &Group<'_>,
+    inputs: &[&str],
+    found: &mut [(TopicPartition, Position)],
+    now_ms: i64,
+) -> Result<(), Exit> {
+    let by_time = match group.consumer.offset_reset {
+        OffsetReset::ByDuration { ago_ms } => {
+            positions(group, inputs, Target::TimeMs(now_ms.saturating_sub_unsigned(ago_ms).max(0))).await?
+        }
+        _ => Vec::new(),
+    };
+    for (id, position) in found.iter_mut().filter(|(_, position)| position.committed.is_none()) {
+        position.committed = match group.consumer.offset_reset {
+            OffsetReset::To(OffsetSpec::Earliest) => Some(position.start),
+            OffsetReset::Fail => {
+                let text = format!("Undefined offset with no reset policy for partitions: [{id}]");
+                return Err(Exception::new(NO_OFFSET, text).into());
+            }
+            _ => by_time
+                .iter()
+                .find(|(other, _)| other == id)
+                .and_then(|(_, it)| it.at_time)
+                .or(Some(position.end)),
+        };
+    }
+    Ok(())
 }
 
 /// With a file, an offset that the file replaces.
@@ -159,8 +203,6 @@ fn new_offset(
     target: Target,
     env: &mut Environment<'_>,
 ) -> Result<i64, Exit> {
-    // Without a commit, a shift begins at the end, where Kafka's consumer would.
-    let position = Position { committed: position.committed.or(Some(position.end)), ..position };
     let requested = position.requested(target).unwrap_or_default();
     let offset = position.limited(requested);
     match target {
