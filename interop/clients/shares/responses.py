@@ -383,7 +383,10 @@ class States(Scenario):
             at = first + self.random.randint(1, 8)
             ranges.append({"first": first, "last": at - 1, "state": self.random.choice([0, 0, 2, 3, 4]),
                            "count": self.random.randint(1, 3)})
-        self.of_partition("WriteShareGroupState", state_epoch=self.around(self.state_epoch), ranges=ranges,
+        # Klamm refuses a higher epoch than the stored one on purpose.
+        stored = self.ask("ReadShareGroupStateSummary", group_id=self.name, topics=[
+            {"topic_id": self.name, "partitions": [{"partition": 0}]}])["topics"][0]["partitions"][0]["state_epoch"]
+        self.of_partition("WriteShareGroupState", state_epoch=min(self.around(self.state_epoch), stored), ranges=ranges,
                           leader_epoch=self.around(self.leader_epoch), start_offset=self.around(self.start),
                           complete_count=self.random.randint(-1, 9))
 

@@ -56,8 +56,6 @@ test('a static member that has failed prevents a reset until it is removed', asy
 test('a share group shows its dead records, and is reset', async ({ page, cluster }) => {
   await fill(cluster, 'mails', 5);
   await cluster.api('POST', '/groups/mailers/reset', { to: 'earliest', topics: [{ topic: 'mails' }], share: true });
-  // Without such a setting, the leader forgets its counts when the last consumer has left.
-  await cluster.tool(['kafka-configs', '--alter', '--group', 'mailers', '--add-config', 'klamm.share.retry.backoff.ms=100']);
   await cluster.tool(['kafka-console-share-consumer', '--topic', 'mails', '--group', 'mailers', '--max-messages', '2', '--reject']);
   await page.goto('/groups/mailers');
   await stat(page, 'Dead').getByText('2', { exact: true }).waitFor();

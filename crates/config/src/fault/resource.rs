@@ -8,6 +8,7 @@ use std::fmt;
 pub enum GroupFault {
     Range { name: &'static str, min: i64, max: i64 },
     AtLeast { name: &'static str, min: i64 },
+    AboveSetting { name: &'static str, bound: &'static str, max: i64 },
     AtMost { name: &'static str, max: i64 },
     SessionWithinHeartbeat { session: &'static str, heartbeat: &'static str },
     UnknownAssignor { name: String, known: Vec<String> },
@@ -29,6 +30,9 @@ impl fmt::Display for GroupFault {
         match self {
             GroupFault::Range { name, min, max } => {
                 write!(f, "{name} must be in the range {min} to {max} inclusive.")
+            }
+            GroupFault::AboveSetting { name, bound, max } => {
+                write!(f, "{name} must not exceed {bound}, which is {max}.")
             }
             GroupFault::AtLeast { name, min } => write!(f, "{name} must be greater than or equal to {min}"),
             GroupFault::AtMost { name, max } => write!(f, "{name} must be less than or equal to {max}"),

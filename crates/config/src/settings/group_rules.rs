@@ -156,11 +156,16 @@ pub(super) fn clamp(originals: &mut Properties) {
 fn check_queue(own: &Properties) -> Result<(), ConfigFault> {
     let Some(queue) = QueueConfig::of_group(own) else { return Ok(()) };
     let pairs = [
-        ("klamm.share.delay.ms", queue.delay_ms, queue.delay_max_ms),
-        ("klamm.share.retry.backoff.ms", queue.backoff_ms, queue.backoff_max_ms),
+        ("klamm.share.delay.ms", "klamm.share.delay.max.ms", queue.delay_ms, queue.delay_max_ms),
+        (
+            "klamm.share.retry.backoff.ms",
+            "klamm.share.retry.backoff.max.ms",
+            queue.backoff_ms,
+            queue.backoff_max_ms,
+        ),
     ];
-    match pairs.into_iter().find(|(_, value, max)| value > max) {
-        Some((name, _, max)) => Err(GroupFault::Range { name, min: 0, max }.into()),
+    match pairs.into_iter().find(|(.., value, max)| value > max) {
+        Some((name, bound, _, max)) => Err(GroupFault::AboveSetting { name, bound, max }.into()),
         None => Ok(()),
     }
 }

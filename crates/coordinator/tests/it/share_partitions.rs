@@ -324,7 +324,7 @@ impl World {
 
     fn bury(&mut self) {
         for dead in self.partition.dead().collect::<Vec<_>>() {
-            for offset in dead.first..=dead.last {
+            for offset in dead.first.max(self.log_start)..=dead.last {
                 assert_eq!(self.stored.1.at(offset).map(|range| range.state), Some(ARCHIVING), "{offset}");
             }
             self.partition.archive_dead(dead.first, dead.last);

@@ -81,4 +81,6 @@ pub struct ShareRecordCounts {
     /// The oldest unfinished offset, if there is such a limit.
     #[kafka(default = -1)]
     pub blocked_offset: i64,
+    /// The epoch of the state that the leader has counted. A reset begins a new one.
+    pub state_epoch: i32,
 }

@@ -121,11 +121,6 @@ impl Flights {
         expired
     }
 
-    /// Removes the offsets below `start`, and returns their number.
-    pub fn remove_below(&mut self, start: i64) -> i64 {
-        self.take(0, start - 1, &|_| true).iter().map(Flight::size).sum()
-    }
-
     /// Removes and returns the offsets from `first` to `last` of the flights that are wanted.
     pub fn take(&mut self, first: i64, last: i64, is_wanted: &dyn Fn(&Flight) -> bool) -> Vec<Flight> {
         let overlapping = self.by_last.range(first..).map(|(_, it)| it).take_while(|it| it.first <= last);

@@ -76,6 +76,8 @@ pub struct SharePartition {
     /// What the coordinator has from `start` on, when all writes are committed.
     stored: StateRanges,
     flights: Flights,
+    /// Dead records below `start`, which were removed from the log before their letters were written.
+    deleted_dead: Vec<DeadRange>,
     writes: writes::Writes,
     /// Without an index: the ranges in which offsets were first acquired, as first offset by last offset. They are
     /// delivered again in the same ranges.
@@ -108,7 +110,8 @@ impl SharePartition {
             end,
             stored,
             flights,
-            writes: writes::Writes::new(state.start),
+            deleted_dead: Vec::new(),
+            writes: writes::Writes::default(),
             batches: SortedMap::new(),
             index: None,
             generation: 0,
@@ -171,7 +174,9 @@ impl SharePartition {
         }
         let finished = self.stored.finished_offsets();
         self.stored.prune(log_start);
-        let in_flight = self.flights.remove_below(log_start);
+        let removed = self.flights.take(0, log_start - 1, &|_| true);
+        self.deleted_dead.extend(removed.iter().filter_map(DeadRange::of));
+        let in_flight: i64 = removed.iter().map(Flight::size).sum();
         if let Some(index) = &self.index {
             let known = index.end().min(log_start) - self.start - index.skipped_below(log_start);
             self.totals.expired += (known - (finished - self.stored.finished_offsets()) - in_flight).max(0);

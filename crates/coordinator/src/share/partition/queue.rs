@@ -137,23 +137,23 @@ impl SharePartition {
 
     /// Acquires the records that have been due for longest. Returns ascending ranges.
     pub fn acquire_due(&mut self, demand: &Demand, now: Now) -> Vec<Acquired> {
-        let mut left = demand.max_records.min(self.config.locks_max - self.flights.offsets());
-        let mut acquired = Vec::new();
-        while left > 0 {
+        let mut most = demand.max_records.min(self.config.locks_max - self.flights.offsets());
+        let (mut acquired, mut taken) = (Vec::new(), 0);
+        while taken < most {
             let Some(run) = self.next_run().filter(|run| run.due_ms() <= now.wall_ms) else { break };
             let range =
                 self.available(run.first(), run.last()).next().filter(|range| range.first == run.first());
             let range = range.unwrap_or_else(|| panic!("{run:?} of the index is not available"));
-            let max = match self.part_max(range.count, demand.max_records) {
-                Some(_) if !acquired.is_empty() => break,
-                Some(max) => max.min(std::mem::take(&mut left)),
-                None if range.count == 0 => left.min(self.free_ranges().max(1)),
-                None => left,
-            };
+            // A record that has failed often limits the whole response.
+            most = most.min(self.part_max(range.count, demand.max_records).unwrap_or(most));
+            if taken >= most {
+                break;
+            }
+            let max = (most - taken).min(if range.count == 0 { self.free_ranges().max(1) } else { most });
             let range = Acquired { last: range.first + range.size().min(max) - 1, ..range };
             self.index.iter_mut().for_each(|index| index.take(run, range.last));
             acquired.push(self.lock(range, demand, now.mono));
-            left -= range.size();
+            taken += range.size();
         }
         sort_by_key(&mut acquired, |range| range.first);
         acquired.into_iter().fold(Vec::new(), |mut joined, range| {

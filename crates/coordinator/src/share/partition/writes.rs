@@ -14,15 +14,9 @@ pub(super) struct Writes {
     /// Numbers of the last write that was begun, and of the last one that was committed.
     begun: u64,
     committed: u64,
-    /// The start offset of the last write that was begun, or of the state that was loaded.
-    start: i64,
 }
 
 impl Writes {
-    pub fn new(start: i64) -> Writes {
-        Writes { start, ..Writes::default() }
-    }
-
     pub fn add(&mut self, range: StateRange) {
         self.next.get_or_insert_default().merge(range);
     }
@@ -41,6 +35,18 @@ pub struct DeadRange {
     pub count: i16,
     /// Otherwise they have reached the delivery limit.
     pub is_rejected: bool,
+}
+
+impl DeadRange {
+    /// `None` unless the flight is dead, or is being stored as dead.
+    pub(super) fn of(&Flight { first, last, count, ref status }: &Flight) -> Option<DeadRange> {
+        match *status {
+            Status::Dead { is_rejected } | Status::Storing { outcome: Outcome::Dead { is_rejected }, .. } => {
+                Some(DeadRange { first, last, count, is_rejected })
+            }
+            _ => None,
+        }
+    }
 }
 
 impl SharePartition {
@@ -64,7 +70,6 @@ impl SharePartition {
         let mut ranges = self.writes.next.take_if(|_| is_idle)?;
         ranges.prune(self.start);
         self.writes.begun += 1;
-        self.writes.start = self.start;
         Some(ShareState {
             state_epoch: self.state_epoch,
             leader_epoch,
@@ -103,28 +108,31 @@ impl SharePartition {
         ranges.prune(self.start);
         let is_comparable = self.last_write() == self.writes.committed;
         state.state_epoch == self.state_epoch
-            && (!is_comparable || (state.start == self.writes.start && ranges == self.stored))
+            && (!is_comparable || (state.first_unfinished() == self.start && ranges == self.stored))
     }
 
     /// Whether no record is in flight, and all changes are committed.
     pub fn is_at_rest(&self) -> bool {
-        self.flights.offsets() == 0 && self.last_write() == self.writes.committed
+        self.flights.offsets() == 0 && !self.has_dead() && self.last_write() == self.writes.committed
     }
 
     pub fn has_dead(&self) -> bool {
-        self.flights.has_dead()
+        self.flights.has_dead() || !self.deleted_dead.is_empty()
     }
 
     /// The records that wait for the dead-letter topic.
     pub fn dead(&self) -> impl Iterator<Item = DeadRange> {
-        self.flights.iter().filter_map(|&Flight { first, last, count, ref status }| match *status {
-            Status::Dead { is_rejected } => Some(DeadRange { first, last, count, is_rejected }),
-            _ => None,
-        })
+        let stored = self.flights.iter().filter(|flight| matches!(flight.status, Status::Dead { .. }));
+        self.deleted_dead.iter().copied().chain(stored.filter_map(DeadRange::of))
     }
 
     /// The dead records from `first` to `last` are in the dead-letter topic, or cannot be written to it.
     pub fn archive_dead(&mut self, first: i64, last: i64) {
+        // The letters of a range are written in the order of their offsets.
+        self.deleted_dead.retain_mut(|range| {
+            range.first = if first <= range.first { range.first.max(last + 1) } else { range.first };
+            range.first <= range.last
+        });
         for flight in self.flights.take(first, last, &|flight| matches!(flight.status, Status::Dead { .. })) {
             self.end_flight(flight, ARCHIVED, Outcome::Finished);
         }

@@ -53,6 +53,16 @@ pub struct ShareState {
     pub ranges: Vec<StateRange>,
 }
 
+impl ShareState {
+    /// The start, moved behind the finished ranges that follow it.
+    pub fn first_unfinished(&self) -> i64 {
+        let finished = self.ranges.iter().filter(|range| range.is_finished());
+        finished.fold(self.start, |start, it| {
+            if it.first <= start { start.max(it.last.saturating_add(1)) } else { start }
+        })
+    }
+}
+
 /// An error with a message for the log of the broker that has asked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateRefusal {

@@ -115,7 +115,8 @@ impl<'a> Decision<'a> {
         check_not_negative(change.state_epoch, NEGATIVE_STATE_EPOCH)?;
         let stored = self.for_leader(change.leader_epoch)?;
         let header = &stored.header;
-        if header.state_epoch > change.state_epoch {
+        // Kafka accepts a higher epoch, but it can only be from a deleted group with the same id.
+        if header.state_epoch != change.state_epoch {
             return Err(ErrorCode::FencedStateEpoch.into());
         }
         if !change.ranges.iter().all(StateRange::is_valid) {

@@ -4,13 +4,14 @@
 //! |---|---|
 //! | 1 | the lag: the number of offsets that are not finished (KIP-1226) |
 //!
-//! On request, Klamm adds the numbers of waiting, locked and dead records, which it gets from the leaders.
+//! On request, Klamm adds the numbers of waiting, locked and dead records, which it gets from the leaders. The start
+//! offset is then the first unfinished one. The stored one, which Kafka reports, is from before the last acknowledgement.
 
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, SortedMap, TopicIdPartition, Uuid};
 use klamm_coordinator::share::SharePartitionKey;
-use klamm_coordinator::share::shard::contract::{NO_START, StateRequest};
+use klamm_coordinator::share::shard::contract::{NO_START, ShareState, StateRefusal, StateRequest};
 use klamm_wire::describe_share_group_offsets::{
     DescribeShareGroupOffsetsRequestGroup as AskedGroup, DescribeShareGroupOffsetsRequestTopic as AskedTopic,
     DescribeShareGroupOffsetsResponseGroup as Group, DescribeShareGroupOffsetsResponsePartition as Partition,
@@ -73,6 +74,8 @@ pub async fn handle(
     DescribeShareGroupOffsetsResponse { groups, ..Default::default() }
 }
 
+type States = SortedMap<TopicIdPartition, Result<ShareState, StateRefusal>>;
+
 struct Describing<'a> {
     replicas: &'a ReplicaManager,
     context: &'a RequestContext,
@@ -125,16 +128,18 @@ impl Describing<'_> {
     }
 
     async fn fill(&self, mut topics: Vec<Topic>) -> Vec<Topic> {
-        if self.counts != ONLY_OWN_COUNTS {
-            self.add_offsets(&mut topics).await;
-        }
+        let states =
+            if self.counts == ONLY_OWN_COUNTS { States::new() } else { self.add_offsets(&mut topics).await };
         if matches!(self.counts, ALL_COUNTS | ONLY_OWN_COUNTS) {
             self.add_counts(&mut topics).await;
+        }
+        if self.counts == ALL_COUNTS {
+            self.refine(&mut topics, &states).await;
         }
         topics
     }
 
-    async fn add_offsets(&self, topics: &mut [Topic]) {
+    async fn add_offsets(&self, topics: &mut [Topic]) -> States {
         let (common, partitions) = (&self.replicas.common, &self.replicas.partitions);
         let image = common.image.get();
         let exists = |id: &TopicIdPartition| image.topics.partition(id.topic_id, id.partition).is_some();
@@ -166,6 +171,26 @@ impl Describing<'_> {
                     partition.lag = end.saturating_sub(state.start).saturating_sub(state.finished.into())
                 }
                 None => partition.error_code = ErrorCode::LeaderNotAvailable.code(),
+            }
+        }
+        states
+    }
+
+    /// Moves start offsets behind finished records, and removes the counts from before a reset.
+    async fn refine(&self, topics: &mut [Topic], summaries: &States) {
+        let summary = |id: &TopicIdPartition| summaries.get(id)?.as_ref().ok();
+        // A read with the stored leader epoch changes nothing. If there is a newer leader, it is refused.
+        let reads = each(topics).filter_map(|(id, ..)| {
+            let leader_epoch = summary(&id).filter(|it| it.finished > 0)?.leader_epoch;
+            Some((id, StateRequest::Read { leader_epoch }))
+        });
+        let states = persister::ask(&self.replicas.coordinators, &self.group_id, reads.collect()).await;
+        for (id, _, partition) in each(topics) {
+            partition
+                .counts
+                .retain(|counts| summary(&id).is_none_or(|it| it.state_epoch == counts.state_epoch));
+            if let Some(Ok(state)) = states.get(&id) {
+                partition.start_offset = state.first_unfinished();
             }
         }
     }
@@ -219,7 +244,7 @@ fn each(topics: &mut [Topic]) -> impl Iterator<Item = (TopicIdPartition, &str, &
     )
 }
 
-fn counts_of(ShareMetrics { counts, blocked, .. }: ShareMetrics) -> ShareRecordCounts {
+fn counts_of(ShareMetrics { counts, blocked, state_epoch, .. }: ShareMetrics) -> ShareRecordCounts {
     ShareRecordCounts {
         waiting: counts.waiting,
         locked: counts.locked,
@@ -228,5 +253,6 @@ fn counts_of(ShareMetrics { counts, blocked, .. }: ShareMetrics) -> ShareRecordC
         invalid_headers: counts.invalid_headers,
         blocked_by: blocked.map_or("", |(limit, _)| limit.name()).to_owned(),
         blocked_offset: blocked.map_or(-1, |(_, offset)| offset),
+        state_epoch,
     }
 }

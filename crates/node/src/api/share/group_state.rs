@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, SortedMap, TopicIdPartition, Uuid};
+use klamm_base::{ErrorCode, SortedMap, SortedSet, TopicIdPartition, Uuid};
 use klamm_coordinator::group::contract::GroupResponse;
-use klamm_coordinator::group::share::partitions::{STEP_IS_EARLY, StateStep, StateWork};
+use klamm_coordinator::group::share::partitions::{NO_START, STEP_IS_EARLY, StateStep, StateWork};
 use klamm_coordinator::share::shard::contract::{StateRefusal, StateRequest, StateResponse};
 
 use super::persister;
@@ -64,10 +64,18 @@ pub async fn initialize(
         return Ok(Outcomes::new());
     }
     let requests =
-        partitions.into_iter().map(|(id, start)| (id, StateRequest::Initialize { state_epoch, start }));
+        partitions.iter().map(|&(id, start)| (id, StateRequest::Initialize { state_epoch, start }));
     let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
     log_first_failure(&coordinators, &group_id, "initialize the state", &outcomes);
-    let done = outcomes.iter().map(|(id, outcome)| (*id, outcome.is_ok())).collect();
+    // A topic that is new to the group succeeds as a whole. Otherwise the others would count as added partitions when they are
+    // tried again, and begin at offset 0.
+    let has_failed = |id: &TopicIdPartition| outcomes.get(id).is_none_or(Result::is_err);
+    let failed =
+        SortedSet::from_iter(partitions.iter().filter(|(id, _)| has_failed(id)).map(|(id, _)| id.topic_id));
+    let is_done = |id: &TopicIdPartition, start| {
+        !has_failed(id) && (start != NO_START || !failed.contains(&id.topic_id))
+    };
+    let done = partitions.iter().map(|(id, start)| (*id, is_done(id, *start))).collect();
     step(&coordinators, &group_id, StateStep::Initialized(done)).await.map(|_| outcomes)
 }
 

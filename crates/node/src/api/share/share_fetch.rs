@@ -19,11 +19,11 @@ use klamm_wire::share_fetch::{
 };
 use klamm_wire::{ApiKey, ShareFetchRequest, ShareFetchResponse};
 
-use super::leader::fetch::{Fetch, Fetched};
+use super::leader::fetch::{Fetch, Fetched, WAITING_BYTES};
 use super::leader::member::{Acknowledged, Member, NewLeaders};
 use super::leader::reading::{Delivery, Payload};
 use crate::api::call::Response;
-use crate::api::partition::fetch::FEW_PARTITIONS;
+use crate::api::partition::fetch::{FEW_PARTITIONS, NO_ROOM_THROTTLE_MS};
 use crate::api::usage::Usage;
 use crate::api::{Api, Authorization, Cost, Handler, Listeners, Owner};
 use crate::broker::ReplicaManager;
@@ -82,6 +82,12 @@ async fn fetch(
     if ids.len() > FEW_PARTITIONS {
         context.connection.note_fetches_many();
     }
+    let memory = replicas.common.request_memory_of(&context.connection);
+    let held = memory.reserve_for_waiting_fetch(ids.len() * WAITING_BYTES);
+    let (wait_ms, no_room_ms) = match held {
+        Some(_) => (request.max_wait_ms, 0),
+        None => (0, request.max_wait_ms.clamp(0, NO_ROOM_THROTTLE_MS)),
+    };
     let outcomes = member.acknowledge(acknowledged, request.share_session_epoch == CLOSE).await;
     let quota_max = usage.and_then(Usage::fetch_bytes_max);
     let max_bytes =
@@ -96,7 +102,7 @@ async fn fetch(
         },
         min_bytes: request.min_bytes.min(max_bytes).into(),
         max_bytes: max_bytes.into(),
-        deadline: context.now.mono.plus_ms(request.max_wait_ms.into()),
+        deadline: context.now.mono.plus_ms(wait_ms.into()),
     };
     let mut fetched = fetch.run(ids, request.share_session_epoch).await;
     let bytes = quota_max.map(|_| fetched.iter().map(|it| PARTITION_BYTES + it.size_in_bytes()).sum());
@@ -106,7 +112,7 @@ async fn fetch(
         fetched.drain(..).for_each(|fetched| fetch.undo(&fetched));
     }
     let mut response = respond(&member, fetched, outcomes);
-    response.message.throttle_time_ms = admitted.map_or(0, |admitted| admitted.throttle_ms);
+    response.message.throttle_time_ms = admitted.map_or(0, |admitted| admitted.throttle_ms).max(no_room_ms);
     Ok(response)
 }
 

@@ -6,7 +6,7 @@
 //! Loading   the coordinator has returned the state                      Active
 //! Active    the group's last session on this broker ends                Active, to be compared with the coordinator
 //! any       another broker leads, a read or write of the state fails    Gone
-//! Active    no session, no record in flight and no index                Gone
+//! Active    no session, record in flight, dead record or index          Gone
 //! ```
 
 use std::collections::VecDeque;

@@ -51,6 +51,7 @@ struct Agenda {
 pub struct ShareMetrics {
     pub key: SharePartitionKey,
     pub topic: Arc<str>,
+    pub state_epoch: i32,
     pub counts: Counts,
     /// The limit that keeps later records back, with the oldest unfinished offset.
     pub blocked: Option<(Limit, i64)>,
@@ -184,6 +185,7 @@ impl Shares {
         Some(ShareMetrics {
             key: share.key.clone(),
             topic: share.topic.clone(),
+            state_epoch: partition.state_epoch(),
             counts: partition.counts(),
             blocked,
         })

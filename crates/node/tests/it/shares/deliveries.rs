@@ -244,6 +244,16 @@ fn dead_letters_that_cannot_be_written_are_logged() {
     shares.acknowledge(&mut a, &[(1, 1, REJECT)]);
     assert_eq!(dead_letters(&mut shares), [["", "1", "Offset rejected by client."]]);
     assert!(shares.log().contains("its dead letter in dlq.t has only headers"));
+    shares.produce_jobs(
+        BatchOptions::default(),
+        &[(None, &"x".repeat(1_700), None), (None, &"x".repeat(1_900), None)],
+    );
+    shares.fetch(&mut a);
+    shares.acknowledge(&mut a, &[(2, 3, REJECT)]);
+    assert_eq!(
+        Vec::from_iter(dead_letters(&mut shares).iter().map(|[value, ..]| value.len())),
+        [0, 1_700, 0]
+    );
 }
 
 #[test]
@@ -306,4 +316,124 @@ fn a_reset_reaches_a_leader_at_which_a_session_has_remained() {
     assert_eq!(shares.reset(0), 0);
     pass(&mut shares.sim, 31_000);
     assert_eq!(shares.fetch(&mut a), [(0, 0, 1)]);
+}
+
+/// Of two records, the first is accepted and the second rejected. The dead-letter topic cannot be created.
+fn with_pending_letter() -> Shares {
+    let overrides =
+        [("errors.deadletterqueue.auto.create.topics.enable", "true"), ("default.replication.factor", "2")];
+    let mut shares = Shares::new(&overrides, &[]).and_group(&DEAD_LETTERS);
+    shares.produce(2);
+    let mut a = shares.consumer("a");
+    shares.fetch(&mut a);
+    shares.acknowledge(&mut a, &[(0, 0, ACCEPT), (1, 1, REJECT)]);
+    shares.disconnect(a);
+    shares
+}
+
+fn letters_of_new_topic(shares: &mut Shares) -> Vec<[String; 3]> {
+    create_topic(
+        &mut shares.sim,
+        &mut shares.admin,
+        "dlq.t",
+        1,
+        &[("errors.deadletterqueue.group.enable", "true")],
+    );
+    dead_letters(shares)
+}
+
+#[test]
+fn a_dead_letter_is_written_although_its_record_is_deleted_meanwhile() {
+    let mut shares = with_pending_letter();
+    delete_records(&mut shares.sim, &mut shares.admin, "t", 0, 2);
+    let mut a = shares.consumer("a");
+    assert_eq!(shares.fetch(&mut a), []);
+    assert_eq!(letters_of_new_topic(&mut shares), [["", "1", "Offset rejected by client."]]);
+}
+
+#[test]
+fn a_dead_letter_of_a_deleted_group_does_not_change_its_successor() {
+    let mut shares = with_pending_letter();
+    assert_eq!((super::members::delete_group(&mut shares), shares.reset(0)), (ErrorCode::None, 0));
+    assert_eq!(letters_of_new_topic(&mut shares).len(), 0);
+    let mut a = shares.consumer("a");
+    assert_eq!(shares.fetch(&mut a), [(0, 1, 1)]);
+}
+
+#[test]
+fn a_dead_letter_waits_for_its_topic_and_is_counted_after_the_last_consumer_has_left() {
+    let mut shares = with_pending_letter();
+    pass(&mut shares.sim, 100_000);
+    assert_eq!(shares.offsets().map(|it| it.lag), Some(1));
+    assert!(shares.log().contains("INVALID_REPLICATION_FACTOR"), "{}", shares.log());
+    assert_eq!(letters_of_new_topic(&mut shares), [["v", "1", "Offset rejected by client."]]);
+    pass(&mut shares.sim, 100_000);
+    assert_eq!(shares.offsets().map(|it| (it.lag, it.counts[0].dead)), Some((0, 1)));
+}
+
+#[test]
+fn a_fetch_for_which_there_is_no_memory_does_not_wait() {
+    let overrides =
+        [("klamm.max.fetch.session.partitions", "3000"), ("klamm.queued.max.decoded.bytes", "1048576")];
+    let mut shares = Shares::new(&overrides, &[]).and_group(&[]);
+    let mut a = shares.consumer("a");
+    shares.fetch_with(&mut a, |request| {
+        let partition = |partition_index| klamm_wire::share_fetch::FetchPartition {
+            partition_index,
+            ..Default::default()
+        };
+        request.topics[0].partitions = (0..1_900).map(partition).collect();
+    });
+    let is_waiting = Vec::from_iter((0..10).map(|_| {
+        // Each connection continues the same session.
+        a.client = shares.consumer("a").client;
+        let pending = shares.send_fetch(&mut a, |request| request.max_wait_ms = 25_000);
+        shares.sim.is_waiting(pending.task)
+    }));
+    assert!(is_waiting[0] && !is_waiting[9], "{is_waiting:?}");
+}
+
+#[test]
+fn with_counts_the_start_is_the_first_unfinished_offset_and_a_reset_ends_the_counts() {
+    let mut shares = Shares::with_group(&[]);
+    shares.produce(10);
+    let mut a = shares.consumer("a");
+    shares.fetch(&mut a);
+    shares.acknowledge(&mut a, &[(0, 2, ACCEPT), (3, 3, REJECT), (4, 4, RELEASE), (5, 5, ACCEPT)]);
+    assert_eq!(shares.offsets().map(|it| (it.start_offset, it.lag, it.counts[0].dead)), Some((4, 5, 1)));
+    assert_eq!(shares.acknowledge(&mut a, &[(6, 6, ACCEPT)]), ErrorCode::None, "the leader is not fenced");
+    shares.disconnect(a);
+    [0, -1]
+        .into_iter()
+        .for_each(|epoch| assert_eq!(super::members::beat(&mut shares, "a", epoch).error_code, 0));
+    assert_eq!(shares.reset(10), 0);
+    assert_eq!(shares.offsets().map(|it| (it.start_offset, it.counts)), Some((10, Vec::new())));
+}
+
+#[test]
+fn a_member_that_acknowledges_after_each_fetch_gets_records_of_all_partitions() {
+    let mut shares = Shares::new(&[], &[]);
+    let topic_id = create_topic(&mut shares.sim, &mut shares.admin, "four", 4, &[]);
+    let mut served = [0; 4];
+    for partition in 0..4 {
+        let batch = super::batch_of(BatchOptions::default(), &vec![(None, "v", None); 50], 0);
+        shares.call(9, &klamm_sim::requests::produce("four", &[(partition, batch)]));
+    }
+    shares.reset_topic("four", 4, 0);
+    let mut a = shares.consumer("a");
+    for _ in 0..40 {
+        let response = shares.fetch_with(&mut a, |request| {
+            let partition = |partition_index| klamm_wire::share_fetch::FetchPartition {
+                partition_index,
+                ..Default::default()
+            };
+            (request.max_records, request.share_acquire_mode) = (1, 1);
+            (request.topics[0].topic_id, request.topics[0].partitions) =
+                (topic_id, (0..4).map(partition).collect());
+        });
+        let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+        partitions.for_each(|it| served[it.partition_index as usize] += it.acquired_records.len());
+        shares.acknowledge(&mut a, &[]);
+    }
+    assert!(served.iter().all(|count| *count >= 7), "{served:?}");
 }

@@ -45,7 +45,7 @@ fn members(shares: &mut Shares) -> usize {
         .len()
 }
 
-fn delete_group(shares: &mut Shares) -> ErrorCode {
+pub fn delete_group(shares: &mut Shares) -> ErrorCode {
     ErrorCode::from_code(
         shares.call(3, &DeleteGroupsRequest { groups_names: vec!["g".to_owned()] }).results[0].error_code,
     )
@@ -158,4 +158,35 @@ fn the_log_names_the_setting_if_the_state_topic_cannot_be_created() {
     assert_eq!(beat(&mut shares, "a", 0).error_code, 0);
     pass(&mut shares.sim, 100);
     assert!(shares.log().contains("share.coordinator.state.topic.replication.factor"));
+}
+
+#[test]
+fn a_group_with_the_id_of_a_deleted_one_gets_all_records() {
+    // The leader keeps the share partition of a queue; the other member keeps its session.
+    for (configs, keeps_session) in [(&[("klamm.share.order", "key")][..], false), (&[][..], true)] {
+        let mut shares = Shares::with_group(configs);
+        if keeps_session {
+            let (epoch, _) = settle(&mut shares, "a", 0);
+            assert!(epoch > 1 && beat(&mut shares, "a", -1).error_code == 0 && shares.reset(0) == 0);
+        }
+        shares.produce(10);
+        let mut a = shares.consumer("a");
+        assert_eq!(shares.fetch(&mut a), [(0, 9, 1)]);
+        assert_eq!(
+            shares.acknowledge(&mut a, &[(0, if keeps_session { 8 } else { 9 }, ACCEPT)]),
+            ErrorCode::None
+        );
+        let kept = if keeps_session {
+            Some(a)
+        } else {
+            shares.disconnect(a);
+            None
+        };
+        assert_eq!((delete_group(&mut shares), shares.reset(0)), (ErrorCode::None, 0));
+        if let Some(mut a) = kept {
+            assert_eq!(shares.acknowledge(&mut a, &[(9, 9, ACCEPT)]), ErrorCode::NotLeaderOrFollower);
+        }
+        let mut b = shares.consumer("b");
+        assert_eq!(shares.fetch(&mut b), [(0, 9, 1)]);
+    }
 }

@@ -90,8 +90,14 @@ impl Shares {
     }
 
     pub fn reset(&mut self, start_offset: i64) -> i16 {
-        let partitions = vec![AlterShareGroupOffsetsRequestPartition { partition_index: 0, start_offset }];
-        let topics = vec![AlterShareGroupOffsetsRequestTopic { topic_name: "t".to_owned(), partitions }];
+        self.reset_topic("t", 1, start_offset)
+    }
+
+    pub fn reset_topic(&mut self, name: &str, partitions: i32, start_offset: i64) -> i16 {
+        let partition =
+            |partition_index| AlterShareGroupOffsetsRequestPartition { partition_index, start_offset };
+        let partitions = (0..partitions).map(partition).collect();
+        let topics = vec![AlterShareGroupOffsetsRequestTopic { topic_name: name.to_owned(), partitions }];
         let response = self.call(0, &AlterShareGroupOffsetsRequest { group_id: "g".to_owned(), topics });
         response.responses.first().map_or(response.error_code, |topic| topic.partitions[0].error_code)
     }

@@ -189,3 +189,15 @@ fn a_back_off_continues_when_retention_removes_other_records() {
     pass(&mut shares.sim, 22_000);
     assert_eq!(shares.fetch(&mut a), [(1, 1, 2)]);
 }
+
+#[test]
+fn records_that_have_failed_often_share_a_response_until_their_last_delivery() {
+    let mut shares = Shares::with_group(&[("klamm.share.order", "key")]);
+    shares.produce_jobs(BatchOptions::default(), &keyed(&["x", "x", "y"]));
+    let mut a = shares.consumer("a");
+    for count in 1..=4 {
+        assert_eq!(shares.fetch(&mut a), [(0, 0, count), (2, 2, count)]);
+        shares.acknowledge(&mut a, &[(0, 0, RELEASE), (2, 2, RELEASE)]);
+    }
+    assert_eq!((shares.fetch(&mut a), shares.fetch(&mut a)), (vec![(0, 0, 5)], vec![(2, 2, 5)]));
+}

@@ -91,7 +91,7 @@ const WAITING_BYTES: usize =
     size_of::<Part>() + size_of::<Result<PartitionRead, ErrorCode>>() + size_of::<Read>() + 64;
 
 /// Maximum throttle time for a client whose fetch cannot wait, because it would fetch again at once.
-const NO_ROOM_THROTTLE_MS: i32 = 100;
+pub(crate) const NO_ROOM_THROTTLE_MS: i32 = 100;
 
 /// Maximum memory of all waiting fetches: enough for the partitions of all fetch sessions, because idle consumers wait at the
 /// same time, and at least half of the limit for decoded requests, for fetches without a session.

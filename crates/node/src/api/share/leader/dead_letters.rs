@@ -17,6 +17,7 @@ use klamm_wire::{ApiKey, ProduceRequest};
 
 use super::scan::each_record;
 use super::spans::SpanRead;
+use super::storage::resolve_doubt;
 use super::{log_failure, on_reader, partition_of};
 use crate::api::partition::produce::{self, Produced};
 use crate::api::share::persister::{Leader, create_topic, leader_of};
@@ -81,6 +82,7 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
             Err(Failure::Temporary(error)) => {
                 log_failure(&replicas, &share, "write dead letters", error.into());
                 replicas.common.sleep(RETRY_MS).await;
+                resolve_doubt(&replicas, &share).await;
                 continue;
             }
             Err(Failure::Refused(error)) if cause.is_none() => {
@@ -157,9 +159,10 @@ async fn target(common: &Common, name: &str, partition: i32) -> Result<TopicIdPa
     let is_enabled =
         image.configs.topic(name).get(ENABLE).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
     let why = match image.topic(name) {
-        _ if name.starts_with("__") || !name.starts_with(&*share.dead_letter_topic_prefix) => {
-            "does not begin with errors.deadletterqueue.topic.name.prefix"
-        }
+        _ if name.starts_with("__") || !name.starts_with(&*share.dead_letter_topic_prefix) => &format!(
+            "does not begin with \"{}\" (errors.deadletterqueue.topic.name.prefix)",
+            share.dead_letter_topic_prefix
+        ),
         Some(topic) if is_enabled => {
             return Ok(TopicIdPartition {
                 topic_id: topic.id,
@@ -291,10 +294,13 @@ impl Letters {
                 .collect();
             let own = OVERHEAD
                 + values.iter().map(|(key, value)| OVERHEAD + key.len() + value.len()).sum::<usize>();
-            size += own + content.iter().flatten().map(Vec::len).sum::<usize>();
+            let content_bytes: usize = content.iter().flatten().map(Vec::len).sum();
+            size += own + content_bytes;
             match (size > self.bytes_max, builder.count()) {
                 (true, 1..) => break,
-                (true, _) if std::mem::take(&mut content) != [None, None] => {
+                // The size is an upper bound, so the topic decides on a single letter that may fit.
+                (true, _) if content_bytes > self.bytes_max => {
+                    content = Content::default();
                     without_record.push((dead.first, "is too large for max.message.bytes"));
                 }
                 _ if is_missing => without_record.push((dead.first, "is deleted or damaged")),

@@ -23,6 +23,9 @@ const LOAD_WAIT_MS: i64 = 200;
 /// Maximum number of reads of one partition that find nothing for the member, before other requests may run.
 const EMPTY_READS_MAX: usize = 16;
 
+/// Size of one partition of a waiting fetch, with its entry in the share partition.
+pub const WAITING_BYTES: usize = size_of::<Fetched>() + 32;
+
 /// What a member asks for.
 pub struct Fetch<'a> {
     pub member: &'a Member<'a>,
@@ -71,10 +74,11 @@ impl Waiting<'_> {
 }
 
 impl Fetch<'_> {
-    /// Reads the partitions, beginning with another one for each `turn`.
+    /// Reads the partitions, beginning with another one for each `turn`. Acknowledgements take turns too, so a remainder would
+    /// skip partitions; multiples of the golden ratio reach all of them evenly with any step.
     pub async fn run(&self, mut ids: Vec<TopicIdPartition>, turn: i32) -> Vec<Fetched> {
-        let first = turn.unsigned_abs() as usize % ids.len().max(1);
-        ids.rotate_left(first);
+        let first = (u64::from(turn.unsigned_abs().wrapping_mul(0x9e37_79b9)) * ids.len() as u64) >> 32;
+        ids.rotate_left(first as usize);
         let is_wanted = self.demand.max_records > 0 && self.max_bytes > 0;
         let checked = ids.into_iter().map(|id| Fetched {
             id,

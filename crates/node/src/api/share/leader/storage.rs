@@ -22,11 +22,24 @@ pub fn begin_load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) {
         return;
     }
     let (owner, share) = (replicas.clone(), share.clone());
-    replicas.common.host.tasks.spawn(Box::pin(async move {
-        if let Err(refusal) = load(&owner, &share).await {
-            fail(&owner, &share, "read the state", refusal);
-        }
-    }));
+    replicas.common.host.tasks.spawn(Box::pin(async move { load_or_fail(&owner, &share).await }));
+}
+
+/// Drops a share partition without sessions if an administrator has changed its state.
+pub async fn resolve_doubt(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) {
+    let begins = {
+        let mut led = share.state.lock();
+        led.is_in_doubt && !std::mem::replace(&mut led.is_loading, true)
+    };
+    if begins {
+        load_or_fail(replicas, share).await;
+    }
+}
+
+async fn load_or_fail(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) {
+    if let Err(refusal) = Box::pin(load(replicas, share)).await {
+        fail(replicas, share, "read the state", refusal);
+    }
 }
 
 async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) -> Result<(), StateRefusal> {

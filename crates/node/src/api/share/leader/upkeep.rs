@@ -46,15 +46,15 @@ fn visit(replicas: &Arc<ReplicaManager>, share: Arc<LedShare>, now: Now) {
     }
 }
 
-/// Without sessions, a share partition is dropped. One with an index stays as long as the coordinator has its state, so that
-/// back-offs do not begin again.
+/// Without sessions, a share partition is dropped. One with an index or with dead records stays as long as the coordinator has
+/// its state, so that back-offs do not begin again, and an operator can still see the count.
 fn check(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>, now: Now) {
     let Ok(log_start) = partition_of(replicas, share).map(|partition| partition.log_start()) else {
         return replicas.shares.remove(share, ErrorCode::NotLeaderOrFollower);
     };
     let config = replicas.common.share_group_config(&share.key.group_id);
     let has_sessions = replicas.shares.sessions.lock().has_group(&share.key.group_id);
-    let (is_periodic, is_at_rest) = replicas.shares.change(share, now, |led| {
+    let (is_periodic, is_at_rest, has_dead) = replicas.shares.change(share, now, |led| {
         let is_periodic = std::mem::replace(&mut led.check_at, now.mono.plus_ms(CHECK_MS)) != Mono::ZERO;
         let is_in_doubt = led.is_in_doubt;
         let is_at_rest = led.active().is_ok_and(|partition| {
@@ -64,10 +64,12 @@ fn check(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>, now: Now) {
             }
             partition.is_at_rest()
         });
-        (is_periodic, is_at_rest)
+        (is_periodic, is_at_rest, led.active().is_ok_and(|partition| partition.counts().dead > 0))
     });
     match (has_sessions, config.queue) {
-        (false, None) if is_at_rest => replicas.shares.remove(share, ErrorCode::FencedStateEpoch),
+        (false, None) if is_at_rest && !has_dead => {
+            replicas.shares.remove(share, ErrorCode::FencedStateEpoch)
+        }
         _ if is_periodic && is_at_rest => {
             replicas
                 .common
