@@ -104,3 +104,17 @@ fn a_delay_beyond_the_retention_is_a_warning() {
         ["records of mailers can wait 2h (klamm.share.delay.ms), but mails keeps them for 1h"]
     );
 }
+
+#[test]
+fn a_dead_letter_topic_that_cannot_be_used_is_a_warning() {
+    let dev = queue(1);
+    let dropped = |why: &str| [format!("dead records of mailers are dropped: {why}")];
+    dev.ok("config set group mailers errors.deadletterqueue.topic.name=dead");
+    assert_eq!(warnings(&dev), dropped("dead does not begin with \"dlq.\""));
+    dev.ok("config set group mailers errors.deadletterqueue.topic.name=dlq.mails");
+    assert_eq!(warnings(&dev), dropped("dlq.mails does not exist"));
+    dev.ok("topic create dlq.mails -p 1");
+    assert_eq!(warnings(&dev), dropped("dlq.mails does not allow dead letters"));
+    dev.ok("config set topic dlq.mails errors.deadletterqueue.group.enable=true");
+    assert_eq!(warnings(&dev), [""; 0]);
+}

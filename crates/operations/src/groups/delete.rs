@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klamm_base::CollectByInserting;
 use klamm_client_core::admin::groups::{delete_groups, delete_offsets};
 use klamm_client_core::admin::share_groups::delete_share_offsets;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
@@ -83,7 +84,7 @@ impl Change for DeleteOffsets {
                 let ids =
                     topic.partitions.iter().map(|at| TopicPartition::new(self.topic.as_str(), at.partition));
                 let ids = BTreeSet::from_iter(ids);
-                check_each("delete", &ids, delete_offsets(cluster, &self.group, &ids).await)?;
+                check_each("delete", &ids, delete_offsets(cluster, &self.group, &ids).await.map(outcomes))?;
             }
             Ok(DeletedOffsets { group: self.group.clone(), topics: vec![topic.clone()] })
         })
@@ -106,18 +107,26 @@ impl DeleteOffsets {
     }
 }
 
+type Outcomes = BTreeMap<TopicPartition, std::result::Result<(), ClientFault>>;
+
+pub(super) fn outcomes(codes: BTreeMap<TopicPartition, ErrorCode>) -> Outcomes {
+    codes.into_iter().map(|(id, code)| (id, ClientFault::check(code.code(), None))).collect_by_inserting()
+}
+
 /// Fails unless the coordinator has confirmed each partition. `verb` is what was done to their offsets.
 pub(super) fn check_each(
     verb: &str,
     ids: &BTreeSet<TopicPartition>,
-    response: std::result::Result<BTreeMap<TopicPartition, ErrorCode>, ClientFault>,
+    response: std::result::Result<Outcomes, ClientFault>,
 ) -> Result<()> {
-    let codes = response.map_err(|fault| Fault::from(fault).context(format!("cannot {verb} the offsets")))?;
-    let code = |id| codes.get(id).copied().unwrap_or(ErrorCode::UnknownServerError);
-    let failed = Vec::from_iter(ids.iter().filter(|id| !code(id).is_none()));
-    let Some(first) = failed.first() else { return Ok(()) };
-    let fault = Fault::from(ClientFault::refused(code(first)));
-    let fault = match code(first) {
+    let all = response.map_err(|fault| Fault::from(fault).context(format!("cannot {verb} the offsets")))?;
+    let cause = |id| {
+        all.get(id).map_or(Some(ClientFault::refused(ErrorCode::UnknownServerError)), |it| it.clone().err())
+    };
+    let failed = Vec::from_iter(ids.iter().filter_map(|id| Some((id, cause(id)?))));
+    let Some((first, cause)) = failed.first() else { return Ok(()) };
+    let fault = Fault::from(cause.clone());
+    let fault = match cause.error_code().unwrap_or(ErrorCode::UnknownServerError) {
         ErrorCode::UnknownMemberId | ErrorCode::NonEmptyGroup => {
             fault.with_remedy("A member has joined the group. Stop it first.")
         }
@@ -150,9 +159,9 @@ mod tests {
             (id("b", 0), ErrorCode::TopicAuthorizationFailed),
         ]);
         assert_eq!(
-            check_each("reset", &ids, Ok(codes.clone())).unwrap_err().message,
+            check_each("reset", &ids, Ok(outcomes(codes.clone()))).unwrap_err().message,
             "cannot reset the offset of b-0 and 1 more (1 of 3 partitions have changed): topic authorization failed"
         );
-        assert_eq!(check_each("reset", &BTreeSet::from([id("a", 0)]), Ok(codes)), Ok(()));
+        assert_eq!(check_each("reset", &BTreeSet::from([id("a", 0)]), Ok(outcomes(codes))), Ok(()));
     }
 }

@@ -6,7 +6,7 @@ use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::group::Member;
+use super::group::{GroupKind, Member};
 use super::read;
 use crate::{Change, CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
@@ -39,6 +39,11 @@ impl Change for RemoveMember {
                     "`klamm group describe` shows the members. Others than static ones leave when they stop.",
                 )
             })?;
+            if group.kind == GroupKind::Streams {
+                let fault =
+                    Fault::invalid(format!("{id} is a streams group, whose members cannot be removed"));
+                return Err(fault.with_remedy("A member that has stopped leaves when its session ends."));
+            }
             if mode == Mode::Apply {
                 let removed = remove_member(cluster, id, "", Some(instance_id)).await;
                 removed.map_err(|fault| {

@@ -105,7 +105,7 @@ pub async fn coordinators(entrance: &Entrance, brokers: &[Broker]) -> Check {
     }
 }
 
-async fn cannot_be_created(
+pub async fn cannot_be_created(
     entrance: &Entrance,
     brokers: &[Broker],
     topic: &str,

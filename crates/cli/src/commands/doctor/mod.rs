@@ -79,7 +79,7 @@ async fn examine(client: &Client, flags: &Flags) -> Vec<Check> {
     if let Some(group) = &flags.group {
         checks.push(access::group(&brokers, group).await);
     }
-    checks.extend(queues::examine(&brokers, flags.group.as_deref()).await);
+    checks.extend(queues::examine(&entrance, &brokers, flags.group.as_deref()).await);
     // Last: without a controller, the request gets no response, and its connection is closed.
     checks.extend(cluster::controller(&entrance.connection).await);
     checks

@@ -1,4 +1,4 @@
-//! Share groups: partitions that a limit blocks, and settings of Klamm's queues that cannot work.
+//! Share groups: their state topic, partitions that a limit blocks, and settings that lose records.
 
 use std::time::Duration;
 
@@ -13,14 +13,24 @@ use klamm_wire::{ApiKey, ListGroupsRequest};
 
 use super::brokers::Broker;
 use super::check::Check;
+use super::cluster::{cannot_be_created, cause, is_missing, unavailable};
 use super::requests;
+use super::visit::Entrance;
 use crate::output::units::{count, duration};
 
 const NAME: &str = "share groups";
 const PREFIX: &str = "klamm.share.";
+const STATE_TOPIC: &str = "__share_group_state";
+const STATE_REPLICAS: &str = "share.coordinator.state.topic.replication.factor";
+const LETTERS_TOPIC: &str = "errors.deadletterqueue.topic.name";
+const LETTERS_PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
+const LETTERS_CREATE: &str = "errors.deadletterqueue.auto.create.topics.enable";
+const LETTERS_ENABLE: &str = "errors.deadletterqueue.group.enable";
 /// The defaults of `klamm.share.delay.max.ms` and `klamm.share.retry.backoff.max.ms`.
 const DELAY_MAX_MS: u64 = 604_800_000;
 const BACKOFF_MAX_MS: u64 = 900_000;
+/// The highest `share.delivery.count.limit` that a broker can allow.
+const DELIVERIES_MAX: u64 = 25;
 /// The first version of ListGroups with types.
 const FIRST_WITH_TYPES: i16 = 5;
 
@@ -28,33 +38,56 @@ const FIRST_WITH_TYPES: i16 = 5;
 type Groups = SortedMap<String, Vec<(TopicPartition, Option<ShareRecordCounts>)>>;
 
 /// Checks the share group `only`, or all that the user may describe. Without any, there is no check.
-pub async fn examine(brokers: &[Broker], only: Option<&str>) -> Vec<Check> {
+pub async fn examine(entrance: &Entrance, brokers: &[Broker], only: Option<&str>) -> Vec<Check> {
     let (mut groups, mut checks) = (Groups::new(), Vec::new());
     let asked = join_all(brokers.iter().map(|broker| coordinated(&broker.connection, only)).collect()).await;
     for (broker, found) in brokers.iter().zip(asked) {
         match found {
-            Ok(found) => groups.extend(found),
+            Ok((found, mut unknown)) => {
+                groups.extend(found);
+                checks.append(&mut unknown);
+            }
             Err(fault) => checks.push(Check::unknown(NAME, format_args!("broker {}: {fault}", broker.id))),
         }
     }
     let (Some(first), false) = (brokers.first(), groups.is_empty()) else { return checks };
+    checks.extend(of_state_topic(entrance, brokers).await);
     for (id, partitions) in &groups {
         checks.extend(
             partitions.iter().flat_map(|(partition, counts)| of_counts(id, partition, counts.as_ref()?)),
         );
     }
-    checks.extend(of_settings(brokers, &first.connection, &groups).await);
+    checks.extend(of_settings(brokers, first, &groups).await);
     if checks.is_empty() {
         checks.push(Check::ok(NAME, format_args!("no problem found in {}", count(groups.len(), "group"))));
     }
     checks
 }
 
-/// The share groups that a broker coordinates.
-async fn coordinated(connection: &Connection, only: Option<&str>) -> Result<Groups, ClientFault> {
-    let mut groups = Groups::new();
+async fn of_state_topic(entrance: &Entrance, brokers: &[Broker]) -> Option<Check> {
+    if let Ok(topic) = requests::topic(&entrance.connection, STATE_TOPIC).await {
+        let evidence = unavailable(&entrance.connection, STATE_TOPIC, &topic).await?;
+        return Some(Check::failed(
+            NAME,
+            evidence,
+            "Some groups get no records. Start the brokers that have the replicas.",
+        ));
+    }
+    let evidence = cannot_be_created(entrance, brokers, STATE_TOPIC, STATE_REPLICAS).await?;
+    let remedy = format!(
+        "Share groups get no records. Start more brokers, or lower {STATE_REPLICAS} and share.coordinator.state.topic.min.isr."
+    );
+    Some(Check::failed(NAME, evidence, remedy))
+}
+
+/// The share groups that a broker coordinates, and a check for each whose state is not known completely.
+async fn coordinated(
+    connection: &Connection,
+    only: Option<&str>,
+) -> Result<(Groups, Vec<Check>), ClientFault> {
+    let (mut groups, mut unknown) = (Groups::new(), Vec::new());
     if connection.ranges().at_least(ApiKey::ListGroups, FIRST_WITH_TYPES).is_err() {
-        return Ok(groups);
+        return Ok((groups, unknown));
     }
     let request = ListGroupsRequest { types_filter: vec!["share".to_owned()], ..Default::default() };
     let listed = connection.call(&request).await?.groups;
@@ -62,17 +95,21 @@ async fn coordinated(connection: &Connection, only: Option<&str>) -> Result<Grou
         listed.iter().map(|group| group.group_id.as_str()).filter(|id| only.is_none_or(|only| only == *id));
     let ids = Vec::from_iter(ids);
     if ids.is_empty() {
-        return Ok(groups);
+        return Ok((groups, unknown));
     }
     for group in connection.call(&offsets_request(&ids, true)).await?.groups {
         let id = group.group_id.clone();
-        let partitions = offsets_in(group)?.into_iter();
+        let found = offsets_in(group);
+        let fault =
+            found.as_ref().map_or_else(Some, |all| all.values().find_map(|state| state.as_ref().err()));
+        unknown.extend(fault.map(|fault| Check::unknown(NAME, format_args!("the state of {id}: {fault}"))));
+        let partitions = found.into_iter().flatten();
         groups.insert(
             id,
             partitions.map(|(id, state)| (id, state.ok().and_then(|mut it| it.counts.pop()))).collect(),
         );
     }
-    Ok(groups)
+    Ok((groups, unknown))
 }
 
 fn of_counts(id: &str, partition: &TopicPartition, counts: &ShareRecordCounts) -> Option<Check> {
@@ -109,39 +146,80 @@ fn of_counts(id: &str, partition: &TopicPartition, counts: &ShareRecordCounts) -
 }
 
 /// Kafka's brokers drop the settings that they do not know, so a broker that lacks them is one of Kafka.
-async fn of_settings(brokers: &[Broker], any: &Connection, groups: &Groups) -> Vec<Check> {
+async fn of_settings(brokers: &[Broker], first: &Broker, groups: &Groups) -> Vec<Check> {
     let (ids, mut checks) = (Vec::from_iter(groups.keys().cloned()), Vec::new());
-    let asked = brokers.iter().map(|broker| requests::group_settings(&broker.connection, &ids, PREFIX));
+    let asked = brokers.iter().map(|broker| requests::group_settings(&broker.connection, &ids));
     let by_broker = join_all(asked.collect()).await;
     for (id, partitions) in groups {
         let known = brokers
             .iter()
             .zip(&by_broker)
             .filter_map(|(broker, all)| Some((broker.id, all.as_ref().ok()?.get(id)?)));
-        let (lacking, having): (Vec<_>, Vec<_>) = known.partition(|(_, settings)| settings.is_empty());
-        let Some((_, settings)) = having.first() else {
-            let unknown =
-                || Check::unknown(NAME, format_args!("this user may not describe the settings of {id}"));
-            checks.extend(lacking.is_empty().then(unknown));
+        let (having, lacking): (Vec<_>, Vec<_>) =
+            known.partition(|(_, settings)| settings.keys().any(|name| name.starts_with(PREFIX)));
+        let Some((_, settings)) = having.first().or(lacking.first()) else {
+            let fault = by_broker.iter().find_map(|all| all.as_ref().err());
+            let why = fault.map_or("this user may not describe them".to_owned(), ClientFault::to_string);
+            checks.push(Check::unknown(NAME, format_args!("the settings of {id}: {why}")));
             continue;
         };
-        if !lacking.is_empty() {
+        if let Some(topic) =
+            settings.get(LETTERS_TOPIC).map(|name| name.trim()).filter(|name| !name.is_empty())
+        {
+            let unknown = |fault| {
+                Some(Check::unknown(NAME, format_args!("the dead-letter topic {topic}: {}", cause(&fault))))
+            };
+            checks.extend(dead_letters(first, id, topic).await.unwrap_or_else(unknown));
+        }
+        if !having.is_empty() && !lacking.is_empty() {
             checks.push(mixed(id, settings, lacking.iter().map(|(broker, _)| broker.to_string()).collect()));
         }
         let Some(wait) = longest_wait(settings) else { continue };
         for topic in SortedSet::from_iter(partitions.iter().map(|(partition, _)| &*partition.topic)) {
             let keys = ["retention.ms", "cleanup.policy"];
-            checks.extend(match requests::configs(any, ResourceType::Topic, topic.to_owned(), &keys).await {
-                Ok(of_topic) => retention(id, wait, topic, &of_topic),
-                Err(fault) => Some(Check::unknown(NAME, format_args!("the retention of {topic}: {fault}"))),
-            });
+            checks.extend(
+                match requests::configs(&first.connection, ResourceType::Topic, topic.to_owned(), &keys).await
+                {
+                    Ok(of_topic) => retention(id, wait, topic, &of_topic),
+                    Err(fault) => {
+                        Some(Check::unknown(NAME, format_args!("the retention of {topic}: {fault}")))
+                    }
+                },
+            );
         }
     }
     checks
 }
 
+/// Brokers accept a dead-letter topic that they cannot use, and then drop the dead records.
+async fn dead_letters(broker: &Broker, id: &str, topic: &str) -> Result<Option<Check>, ClientFault> {
+    let (connection, keys) = (&broker.connection, [LETTERS_PREFIX, LETTERS_CREATE]);
+    let of_broker = requests::configs(connection, ResourceType::Broker, broker.id.to_string(), &keys).await?;
+    let is_true = |settings: &Properties, name| {
+        settings.get(name).is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
+    };
+    let prefix = of_broker.get(LETTERS_PREFIX).map_or("", String::as_str);
+    let (why, remedy) =
+        match requests::configs(connection, ResourceType::Topic, topic.to_owned(), &[LETTERS_ENABLE]).await {
+            _ if !topic.starts_with(prefix) => (
+                format!("does not begin with \"{prefix}\""),
+                format!("Use another topic, or change {LETTERS_PREFIX} of the brokers."),
+            ),
+            Ok(of_topic) if is_true(&of_topic, LETTERS_ENABLE) => return Ok(None),
+            Ok(_) => (
+                "does not allow dead letters".to_owned(),
+                format!("Set {LETTERS_ENABLE}=true for the topic."),
+            ),
+            Err(fault) if !is_missing(&fault) => return Err(fault),
+            Err(_) if is_true(&of_broker, LETTERS_CREATE) => return Ok(None),
+            Err(_) => ("does not exist".to_owned(), format!("Create the topic with {LETTERS_ENABLE}=true.")),
+        };
+    Ok(Some(Check::warning(NAME, format_args!("dead records of {id} are dropped: {topic} {why}"), remedy)))
+}
+
 fn mixed(id: &str, settings: &Properties, brokers: Vec<String>) -> Check {
-    let names = Vec::from_iter(settings.keys().map(String::as_str)).join(", ");
+    let names = Vec::from_iter(settings.keys().map(String::as_str).filter(|name| name.starts_with(PREFIX)))
+        .join(", ");
     let evidence = format!("{id} has {names}, which the JVM brokers ignore: {}", brokers.join(", "));
     let remedy = "In partitions that these brokers lead, all waiting records are delivered at once and without order. Move \
                   the leaders of the group's topics to brokers of Klamm, or finish the migration.";
@@ -155,11 +233,17 @@ fn longest_wait(settings: &Properties) -> Option<(&'static str, u64)> {
     };
     let has_schedule =
         settings.get("klamm.share.schedule.enable").is_some_and(|it| it.trim().eq_ignore_ascii_case("true"));
+    // The wait doubles from the second delivery on.
+    let doublings = get("share.delivery.count.limit", DELIVERIES_MAX).1.clamp(2, DELIVERIES_MAX) - 2;
+    let (name, first_ms) = get("klamm.share.retry.backoff.ms", 0);
+    let (last, most) = (
+        (name, first_ms.saturating_mul(1 << doublings)),
+        get("klamm.share.retry.backoff.max.ms", BACKOFF_MAX_MS),
+    );
     let waits = [
         Some(get("klamm.share.delay.ms", 0)),
         has_schedule.then(|| get("klamm.share.delay.max.ms", DELAY_MAX_MS)),
-        (get("klamm.share.retry.backoff.ms", 0).1 > 0)
-            .then(|| get("klamm.share.retry.backoff.max.ms", BACKOFF_MAX_MS)),
+        Some(if last.1 < most.1 { last } else { most }),
     ];
     waits.into_iter().flatten().filter(|(_, ms)| *ms > 0).max_by_key(|(_, ms)| *ms)
 }
@@ -197,6 +281,7 @@ mod tests {
             Some(expected)
         );
         assert!(found("K.retry.backoff.ms=1", "retention.ms=60000").is_some());
+        assert_eq!(found("K.retry.backoff.ms=1 share.delivery.count.limit=5", "retention.ms=60000"), None);
         assert_eq!(found("K.delay.max.ms=9999999 K.order=key", "retention.ms=1"), None);
         for topic in ["retention.ms=-1", "retention.ms=9", "retention.ms=1 cleanup.policy=compact"] {
             assert_eq!(found("K.delay.ms=9", topic), None, "{topic}");

@@ -49,11 +49,10 @@ pub async fn configs(
     Ok(properties)
 }
 
-/// The settings with a prefix that groups have set, for each group that the user may describe.
+/// The settings that groups have set, for each group that the user may describe.
 pub async fn group_settings(
     connection: &Connection,
     ids: &[String],
-    prefix: &str,
 ) -> Result<SortedMap<String, Properties>, ClientFault> {
     const DYNAMIC_GROUP_CONFIG: i8 = 8;
     let resource = |id: &String| DescribeConfigsResource {
@@ -66,10 +65,7 @@ pub async fn group_settings(
     let mut groups = SortedMap::<String, Properties>::new();
     for result in connection.call(&request).await?.results.into_iter().filter(|result| result.error_code == 0)
     {
-        let own = result
-            .configs
-            .into_iter()
-            .filter(|it| it.config_source == DYNAMIC_GROUP_CONFIG && it.name.starts_with(prefix));
+        let own = result.configs.into_iter().filter(|it| it.config_source == DYNAMIC_GROUP_CONFIG);
         groups
             .entry(result.resource_name)
             .or_default()

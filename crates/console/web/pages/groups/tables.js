@@ -104,7 +104,7 @@ function memberColumns({ id, kind, members, protocol_type: protocol }) {
     kind === 'streams' && { title: 'Tasks', wide: true, cell: taskCell },
     (hasOwnPartitions || kind === 'share') && { title: 'Assignment', wide: true, cell: (member) => partitionList(member.assignment) },
     members.some(isMoving) && { title: 'Target assignment', wide: true, cell: (member) => partitionList(member.target_assignment) },
-    hasStatic && { title: 'Actions', actions: true, cell: (member) => member.instance_id !== null && remove(member.instance_id) },
+    hasStatic && kind !== 'streams' && { title: 'Actions', actions: true, cell: (member) => member.instance_id !== null && remove(member.instance_id) },
   ];
 }
 

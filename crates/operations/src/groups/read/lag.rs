@@ -79,8 +79,11 @@ fn position(partition: i32, offset: Option<i64>, range: Option<&OffsetRange>) ->
 /// Only the broker knows which records after the start offset are finished. It also moves the start offset into the log.
 fn shared(position: GroupPartition, state: &SharePartition) -> GroupPartition {
     let counts = state.counts.first();
+    // Until the next fetch, the broker's lag includes deleted records.
+    let lag =
+        position.offset.filter(|_| state.lag >= 0).map(|_| state.lag.min(position.lag.unwrap_or(i64::MAX)));
     GroupPartition {
-        lag: if state.lag >= 0 && position.offset.is_some() { Some(state.lag) } else { position.lag },
+        lag: lag.or(position.lag),
         outside: None,
         records: counts.map(RecordCounts::of),
         blocked: counts.and_then(Blocked::of),

@@ -9,12 +9,12 @@ use klamm_client_core::admin::groups::alter_offsets;
 use klamm_client_core::admin::plans::offsets::Position;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::admin::share_groups::alter_share_offsets;
-use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
+use klamm_client_core::{Cluster, TopicPartition};
 use klamm_security::acl::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::delete::check_each;
+use super::delete::{check_each, outcomes};
 use super::group::{Group, GroupKind, TopicPartitions};
 use super::read;
 use crate::brokers::layout::Layout;
@@ -116,14 +116,9 @@ impl ResetOffsets {
     async fn apply(&self, cluster: &Cluster, partitions: &[PartitionReset], is_share: bool) -> Result<()> {
         let offsets: BTreeMap<_, _> =
             partitions.iter().map(|at| (id_of(&at.change), at.change.to)).collect_by_inserting();
-        let code = |(id, result): (_, std::result::Result<(), ClientFault>)| {
-            (id, result.err().and_then(|fault| fault.error_code()).unwrap_or(ErrorCode::None))
-        };
         let response = match is_share {
-            true => alter_share_offsets(cluster, &self.group, &offsets)
-                .await
-                .map(|all| all.into_iter().map(code).collect_by_inserting()),
-            false => alter_offsets(cluster, &self.group, &offsets).await,
+            true => alter_share_offsets(cluster, &self.group, &offsets).await,
+            false => alter_offsets(cluster, &self.group, &offsets).await.map(outcomes),
         };
         check_each("reset", &offsets.into_keys().collect(), response)
     }
