@@ -8,6 +8,7 @@ import time
 import traceback
 from collections.abc import Callable
 
+import backlog
 import handover
 import kills
 import queues
@@ -21,12 +22,14 @@ PARTS: dict[str, Callable[[pathlib.Path, argparse.Namespace], None]] = {
     "kills": lambda home, options: kills.run(home, options.seed, options.kills),
     "queues": lambda home, options: queues.run(home, options.seed),
     "speed": lambda home, _: speed.run(home),
+    "backlog": lambda home, options: backlog.run(home, options.seed),
 }
+ON_REQUEST = ("speed", "backlog")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; by default all but speed")
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; by default all but {' and '.join(ON_REQUEST)}")
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
     parser.add_argument("--seeds", type=int, default=3, help="number of seeds of responses")
     parser.add_argument("--kills", type=int, default=3, help="number of kills")
@@ -35,7 +38,7 @@ def main() -> None:
     if unknown := set(options.parts) - PARTS.keys():
         parser.error(f"unknown parts: {', '.join(sorted(unknown))}")
     failed = []
-    for part in options.parts or [part for part in PARTS if part != "speed"]:
+    for part in options.parts or [part for part in PARTS if part not in ON_REQUEST]:
         began = time.monotonic()
         with tempfile.TemporaryDirectory(prefix="klamm-shares-") as home:
             try:
