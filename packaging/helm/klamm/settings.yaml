@@ -106,7 +106,7 @@ group.share.session.timeout.ms: {kind: INT, min: 1}
 group.streams.acceptable.recovery.lag: {kind: LONG, min: 0}
 group.streams.assignment.interval.ms: {kind: INT, min: 0}
 group.streams.assignor.offload.enable: {kind: BOOLEAN}
-group.streams.assignors: {kind: LIST, listOf: ["sticky"]}
+group.streams.assignors: {kind: LIST}
 group.streams.heartbeat.interval.ms: {kind: INT, min: 1}
 group.streams.initial.rebalance.delay.ms: {kind: INT, min: 0}
 group.streams.max.assignment.interval.ms: {kind: INT, min: 0}

@@ -140,9 +140,10 @@ pub(super) const ROWS: &[Definition] = &[
         .at_least(0)
         .cluster()
         .works("Minimum time between two assignments of a streams group."),
-    list("group.streams.assignors", "sticky")
-        .some_of(&["sticky"])
-        .works("Task assignors for streams groups; the first one is the default."),
+    list("group.streams.assignors", "sticky").some_of(&[]).partly(
+        "`sticky` is always used",
+        "Task assignors for streams groups; the first one is the default.",
+    ),
     int("group.streams.heartbeat.interval.ms", 5000)
         .at_least(1)
         .works("Heartbeat interval of members of streams groups."),

@@ -33,7 +33,8 @@ mod transactions;
 use klamm_base::SortedMap;
 
 use crate::definition::Definition;
-pub(crate) use queues::{BACKOFF_MAX_MS, DELAY_MAX_MS, LOOKAHEAD_RECORDS};
+pub(crate) use queues::LOOKAHEAD_RECORDS;
+pub use queues::{BACKOFF_MAX_MS, DELAY_MAX_MS};
 use std::sync::LazyLock;
 
 /// Values of `compression.type`.

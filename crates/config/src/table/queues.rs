@@ -2,8 +2,10 @@
 
 use crate::definition::{Definition, boolean, long, string};
 
-pub(crate) const BACKOFF_MAX_MS: i64 = 900_000;
-pub(crate) const DELAY_MAX_MS: i64 = 604_800_000;
+/// The default of `klamm.share.retry.backoff.max.ms`.
+pub const BACKOFF_MAX_MS: i64 = 900_000;
+/// The default of `klamm.share.delay.max.ms`.
+pub const DELAY_MAX_MS: i64 = 604_800_000;
 pub(crate) const LOOKAHEAD_RECORDS: i64 = 1_000_000;
 
 pub(super) const ROWS: &[Definition] = &[

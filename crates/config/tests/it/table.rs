@@ -23,11 +23,7 @@ fn validator_text(row: &Definition) -> String {
         Bounds::Any if row.name == "authorizer.class.name" => "non-null string".to_string(),
         Bounds::Any => String::new(),
         // Kafka loads classes with these names.
-        Bounds::Elements { .. }
-            if ["group.consumer.assignors", "group.streams.assignors"].contains(&row.name) =>
-        {
-            String::new()
-        }
+        Bounds::Elements { .. } if row.name == "group.consumer.assignors" => String::new(),
         Bounds::Range { min, max } if max.is_infinite() => format!("[{min},...]"),
         Bounds::Range { min, max } => format!("[{min},...,{max}]"),
         Bounds::GzipLevel => "[1,...,9] or -1".to_string(),

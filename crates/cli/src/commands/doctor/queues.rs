@@ -8,6 +8,7 @@ use klamm_client_core::admin::share_groups::{offsets_in, offsets_request};
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{ClientFault, Connection};
 use klamm_config::Properties;
+use klamm_config::table::{BACKOFF_MAX_MS, DELAY_MAX_MS};
 use klamm_wire::describe_share_group_offsets::ShareRecordCounts;
 use klamm_wire::{ApiKey, ListGroupsRequest};
 
@@ -26,9 +27,6 @@ const LETTERS_TOPIC: &str = "errors.deadletterqueue.topic.name";
 const LETTERS_PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
 const LETTERS_CREATE: &str = "errors.deadletterqueue.auto.create.topics.enable";
 const LETTERS_ENABLE: &str = "errors.deadletterqueue.group.enable";
-/// The defaults of `klamm.share.delay.max.ms` and `klamm.share.retry.backoff.max.ms`.
-const DELAY_MAX_MS: u64 = 604_800_000;
-const BACKOFF_MAX_MS: u64 = 900_000;
 /// The highest `share.delivery.count.limit` that a broker can allow.
 const DELIVERIES_MAX: u64 = 25;
 /// The first version of ListGroups with types.
@@ -238,11 +236,11 @@ fn longest_wait(settings: &Properties) -> Option<(&'static str, u64)> {
     let (name, first_ms) = get("klamm.share.retry.backoff.ms", 0);
     let (last, most) = (
         (name, first_ms.saturating_mul(1 << doublings)),
-        get("klamm.share.retry.backoff.max.ms", BACKOFF_MAX_MS),
+        get("klamm.share.retry.backoff.max.ms", BACKOFF_MAX_MS.unsigned_abs()),
     );
     let waits = [
         Some(get("klamm.share.delay.ms", 0)),
-        has_schedule.then(|| get("klamm.share.delay.max.ms", DELAY_MAX_MS)),
+        has_schedule.then(|| get("klamm.share.delay.max.ms", DELAY_MAX_MS.unsigned_abs())),
         Some(if last.1 < most.1 { last } else { most }),
     ];
     waits.into_iter().flatten().filter(|(_, ms)| *ms > 0).max_by_key(|(_, ms)| *ms)
