@@ -39,6 +39,9 @@ pub enum StateRequest {
     Summarize,
 }
 
+/// As the leader epoch of a read, asks for the state without fencing any leader. Kafka refuses it.
+pub const NO_LEADER: i32 = i32::MIN;
+
 /// The state of a share partition, or a change of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShareState {

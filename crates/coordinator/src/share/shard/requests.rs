@@ -4,7 +4,9 @@ use core::cmp::Ordering;
 
 use klamm_base::{ErrorCode, Now};
 
-use super::contract::{NO_START, ShareState, ShareStateAfter, ShareStateLimits, StateRefusal, StateRequest};
+use super::contract::{
+    NO_LEADER, NO_START, ShareState, ShareStateAfter, ShareStateLimits, StateRefusal, StateRequest,
+};
 use super::{PARTITION_BYTES, ShareStateRecord, ShareStateResult, ShareStateShard, Stored};
 use crate::shard::RequestId;
 use crate::share::SharePartitionKey;
@@ -50,10 +52,12 @@ impl<'a> Decision<'a> {
         let (record, state) = match request {
             StateRequest::Initialize { state_epoch, start } => (self.initialize(*state_epoch, *start)?, None),
             StateRequest::Read { leader_epoch } => {
-                let stored = self.for_leader(*leader_epoch)?;
+                let is_leader = *leader_epoch != NO_LEADER;
+                let stored = self.for_leader(if is_leader { *leader_epoch } else { i32::MAX })?;
                 let ranges = stored.ranges.iter().copied().collect();
                 let fence = ShareUpdateValue { leader_epoch: *leader_epoch, ..unchanged(stored) };
-                let record = (stored.leader_epoch_max != *leader_epoch).then(|| self.record(stored, fence));
+                let record = (is_leader && stored.leader_epoch_max != *leader_epoch)
+                    .then(|| self.record(stored, fence));
                 (record, Some(ShareState { ranges, ..summary(stored) }))
             }
             StateRequest::Write(change) => (Some(self.write(change)?), None),

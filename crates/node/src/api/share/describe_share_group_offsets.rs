@@ -11,7 +11,9 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, SortedMap, TopicIdPartition, Uuid};
 use klamm_coordinator::share::SharePartitionKey;
-use klamm_coordinator::share::shard::contract::{NO_START, ShareState, StateRefusal, StateRequest};
+use klamm_coordinator::share::shard::contract::{
+    NO_LEADER, NO_START, ShareState, StateRefusal, StateRequest,
+};
 use klamm_wire::describe_share_group_offsets::{
     DescribeShareGroupOffsetsRequestGroup as AskedGroup, DescribeShareGroupOffsetsRequestTopic as AskedTopic,
     DescribeShareGroupOffsetsResponseGroup as Group, DescribeShareGroupOffsetsResponsePartition as Partition,
@@ -179,11 +181,8 @@ impl Describing<'_> {
     /// Moves start offsets behind finished records, and removes the counts from before a reset.
     async fn refine(&self, topics: &mut [Topic], summaries: &States) {
         let summary = |id: &TopicIdPartition| summaries.get(id)?.as_ref().ok();
-        // A read with the stored leader epoch changes nothing. If there is a newer leader, it is refused.
-        let reads = each(topics).filter_map(|(id, ..)| {
-            let leader_epoch = summary(&id).filter(|it| it.finished > 0)?.leader_epoch;
-            Some((id, StateRequest::Read { leader_epoch }))
-        });
+        let ids = each(topics).map(|(id, ..)| id).filter(|id| summary(id).is_some_and(|it| it.finished > 0));
+        let reads = ids.map(|id| (id, StateRequest::Read { leader_epoch: NO_LEADER }));
         let states = persister::ask(&self.replicas.coordinators, &self.group_id, reads.collect()).await;
         for (id, _, partition) in each(topics) {
             partition

@@ -67,15 +67,15 @@ pub async fn initialize(
         partitions.iter().map(|&(id, start)| (id, StateRequest::Initialize { state_epoch, start }));
     let outcomes = persister::ask(&coordinators, &group_id, requests.collect()).await;
     log_first_failure(&coordinators, &group_id, "initialize the state", &outcomes);
-    // A topic that is new to the group succeeds as a whole. Otherwise the others would count as added partitions when they are
-    // tried again, and begin at offset 0.
-    let has_failed = |id: &TopicIdPartition| outcomes.get(id).is_none_or(Result::is_err);
+    // A topic that is new to the group succeeds as a whole. Otherwise its failed partitions would count as added ones when they
+    // are tried again, and begin at offset 0. The others stay in the group's intention, so that a deletion finds their state.
+    let is_ok = |id: &TopicIdPartition| outcomes.get(id).is_some_and(Result::is_ok);
     let failed =
-        SortedSet::from_iter(partitions.iter().filter(|(id, _)| has_failed(id)).map(|(id, _)| id.topic_id));
-    let is_done = |id: &TopicIdPartition, start| {
-        !has_failed(id) && (start != NO_START || !failed.contains(&id.topic_id))
-    };
-    let done = partitions.iter().map(|(id, start)| (*id, is_done(id, *start))).collect();
+        SortedSet::from_iter(partitions.iter().filter(|(id, _)| !is_ok(id)).map(|(id, _)| id.topic_id));
+    let ended = partitions
+        .iter()
+        .filter(|(id, start)| !is_ok(id) || *start != NO_START || !failed.contains(&id.topic_id));
+    let done = ended.map(|(id, _)| (*id, is_ok(id))).collect();
     step(&coordinators, &group_id, StateStep::Initialized(done)).await.map(|_| outcomes)
 }
 

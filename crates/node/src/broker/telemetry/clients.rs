@@ -163,7 +163,8 @@ impl Clients {
 
     pub fn metrics(&mut self, now: Mono) -> TelemetryMetrics {
         self.expire(now);
-        let clients = self.by_id.values().map(|it| &it.last).filter(|it| !it.series.is_empty()).cloned();
+        let current = self.by_id.values().filter(|it| it.outdated_at.is_some_and(|at| now < at));
+        let clients = current.map(|it| &it.last).filter(|it| !it.series.is_empty()).cloned();
         TelemetryMetrics {
             instances: self.by_id.len(),
             clients: clients.collect(),

@@ -356,6 +356,7 @@ fn a_dead_letter_of_a_deleted_group_does_not_change_its_successor() {
     let mut shares = with_pending_letter();
     assert_eq!((super::members::delete_group(&mut shares), shares.reset(0)), (ErrorCode::None, 0));
     assert_eq!(letters_of_new_topic(&mut shares).len(), 0);
+    assert!(shares.log().contains("from offset 1 to 1: the group was reset"));
     let mut a = shares.consumer("a");
     assert_eq!(shares.fetch(&mut a), [(0, 1, 1)]);
 }

@@ -83,6 +83,10 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
                 log_failure(&replicas, &share, "write dead letters", error.into());
                 replicas.common.sleep(RETRY_MS).await;
                 resolve_doubt(&replicas, &share).await;
+                if share.state.lock().active().err() == Some(ErrorCode::FencedStateEpoch) {
+                    let why = "the group was reset while its dead-letter topic was not available".to_owned();
+                    report(&replicas.common, &share, (first, dead[dead.len() - 1].last), why);
+                }
                 continue;
             }
             Err(Failure::Refused(error)) if cause.is_none() => {

@@ -22,24 +22,36 @@ pub fn begin_load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) {
         return;
     }
     let (owner, share) = (replicas.clone(), share.clone());
-    replicas.common.host.tasks.spawn(Box::pin(async move { load_or_fail(&owner, &share).await }));
+    replicas.common.host.tasks.spawn(Box::pin(async move {
+        if let Err(refusal) = load(&owner, &share).await {
+            fail(&owner, &share, "read the state", refusal);
+        }
+    }));
 }
 
-/// Drops a share partition without sessions if an administrator has changed its state.
+/// Drops a share partition without sessions if an administrator has changed its state. It stays while its coordinator is
+/// unavailable.
 pub async fn resolve_doubt(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) {
     let begins = {
         let mut led = share.state.lock();
         led.is_in_doubt && !std::mem::replace(&mut led.is_loading, true)
     };
-    if begins {
-        load_or_fail(replicas, share).await;
+    match if begins { Box::pin(load(replicas, share)).await } else { Ok(()) } {
+        Ok(()) => {}
+        Err(refusal) if is_unavailable(refusal.error) => {
+            replicas
+                .shares
+                .change(share, replicas.common.now(), |led| (led.is_loading, led.wakes_all) = (false, true));
+        }
+        Err(refusal) => _ = fail(replicas, share, "read the state", refusal),
     }
 }
 
-async fn load_or_fail(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) {
-    if let Err(refusal) = Box::pin(load(replicas, share)).await {
-        fail(replicas, share, "read the state", refusal);
-    }
+fn is_unavailable(error: ErrorCode) -> bool {
+    matches!(
+        error,
+        ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable | ErrorCode::CoordinatorLoadInProgress
+    )
 }
 
 async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) -> Result<(), StateRefusal> {
@@ -194,9 +206,7 @@ fn fail(
 ) -> ErrorCode {
     use ErrorCode as E;
     let error = match refusal.error {
-        E::NotCoordinator | E::CoordinatorNotAvailable | E::CoordinatorLoadInProgress => {
-            E::CoordinatorNotAvailable
-        }
+        error if is_unavailable(error) => E::CoordinatorNotAvailable,
         E::FencedLeaderEpoch | E::FencedStateEpoch | E::OffsetNotAvailable => E::NotLeaderOrFollower,
         error @ (E::UnknownTopicOrPartition | E::NotLeaderOrFollower | E::KafkaStorageError) => error,
         _ => E::UnknownServerError,
