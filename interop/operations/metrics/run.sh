@@ -2,18 +2,7 @@
 # Compares /metrics with Kafka 4.4.0's metrics from a JMX exporter; see metrics.py.
 source "$(dirname "$0")/../../lib/env.sh"
 
-# Its parsers read both formats, the stricter one more strictly than scrapers do.
-parser=$INTEROP_WORK/metrics/prometheus_client-0.26.0
-install_parser() {
-  [[ -e $parser/.done ]] && return
-  rm -rf "$parser"
-  fetch "$INTEROP_WORK/venv/bin/pip" -q install --no-deps --target "$parser" prometheus_client==0.26.0
-  touch "$parser/.done"
-}
-
-need_python
-alone install_parser
-export PYTHONPATH=$PYTHONPATH:$parser
+need_metrics_parser
 if [[ " $* " == *" --r"* ]]; then
   need_kafka_broker
   export EXPORTER=$INTEROP_WORK/metrics/jmx_prometheus_javaagent-1.0.1.jar
