@@ -1,4 +1,5 @@
 """Clients that use a cluster while its nodes are replaced, and check what they have seen."""
+import random
 import threading
 import time
 from collections.abc import Callable, Mapping
@@ -6,7 +7,10 @@ from typing import Self
 
 from confluent_kafka import Consumer, KafkaException, Producer, ShareConsumer, TopicPartition
 
+import wire
 from acknowledged import PAUSE, Records
+from connection import Connection
+from messages.streams_groups import StreamsGroupHeartbeat
 from topic_values import topic_values
 from wait import PATIENCE, wait_for
 
@@ -190,3 +194,55 @@ class ShareGroup(Client):
         """Returns when the group has got all these records, by partition, or has failed."""
         wanted = {(partition, number) for partition, numbers in enumerate(acknowledged) for number in numbers}
         wait_for("the share group has read everything", lambda: bool(self.errors) or wanted <= self.seen)
+
+
+class StreamsGroup(Client):
+    """The only member of a streams group, without a login. It must keep its epoch and its tasks."""
+
+    NAME = "readers-streams"
+    ROLES = ("active_tasks", "standby_tasks", "warmup_tasks")
+    # Errors of a coordinator that is not ready.
+    NOT_READY = (14, 15, 16)
+
+    def __init__(self, bootstrap: str, partitions: int) -> None:
+        super().__init__()
+        self.servers, self.chance = bootstrap.split(","), random.Random(1)
+        self.all_tasks = [{"subtopology_id": "0", "partitions": list(range(partitions))}]
+        self.epoch, self.has_tasks, self.heartbeats = 0, False, 0
+
+    def heartbeat(self) -> dict | None:
+        """None while the coordinator changes."""
+        request: dict = {"group_id": self.NAME, "member_id": "member", "member_epoch": self.epoch,
+                         **{role: [] for role in self.ROLES}, "active_tasks": self.all_tasks if self.has_tasks else [],
+                         **dict.fromkeys(("client_tags", "task_offsets", "task_end_offsets"))}
+        if not self.epoch:
+            request |= {"rebalance_timeout_ms": 60_000, "process_id": "process", "topology": {
+                "epoch": 0, "subtopologies": [{"subtopology_id": "0", "source_topics": [Records.TOPIC]}]}}
+        try:
+            with Connection(self.chance.choice(self.servers), timeout=5) as connection:
+                found = connection.ask("FindCoordinator", key_type=0, coordinator_keys=[self.NAME]).coordinators[0]
+            if found.error_code:
+                return None
+            coordinator = wire.Connection(found.host, found.port)
+            try:
+                answer = coordinator.ask(StreamsGroupHeartbeat, 1, request)
+            finally:
+                if coordinator.socket:
+                    coordinator.socket.close()
+        except (OSError, wire.Closed):
+            return None
+        return None if answer["error_code"] in self.NOT_READY else answer
+
+    def step(self) -> None:
+        time.sleep(0.3)
+        if answer := self.heartbeat():
+            assert answer["error_code"] == 0, answer
+            assert not self.has_tasks or (answer["member_epoch"], answer["active_tasks"]) == (self.epoch, None), answer
+            self.epoch, self.heartbeats = answer["member_epoch"], self.heartbeats + 1
+            self.has_tasks |= answer["active_tasks"] == self.all_tasks
+
+    def wait_for_heartbeat(self) -> None:
+        """Returns when the member has its tasks and the present coordinator has answered it, or it has failed."""
+        before = self.heartbeats + 1
+        wait_for("the streams group has its tasks", lambda: bool(self.errors) or (self.has_tasks and self.heartbeats > before))
+        assert not self.errors, self.errors

@@ -9,9 +9,9 @@
 
 A variant is named after its nodes (three `combined` ones, or three brokers and three `separate` controllers), its quorum
 (`static` or `dynamic` voters), and how a node ends (`stopped` or `killed` with SIGKILL). In each of them an idempotent and
-a transactional producer write, a group of each protocol and a share group read, and topics are created and configured. At the end nothing
-that was acknowledged is lost, repeated or out of order, and no group has read again what it had committed, and no feature
-has another level.
+a transactional producer write, a group of each protocol and a share group read, and topics are created and configured. At the
+end nothing that was acknowledged is lost, repeated or out of order, no group has read again what it had committed, and no
+feature has another level. Without security, a member of a streams group keeps its epoch and its tasks.
 """
 import argparse
 import contextlib
@@ -26,7 +26,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from acknowledged import Changes, Records, check
 from administration import GROUP, allow, alter
-from clients import Group, ShareGroup, Transactions
+from clients import Group, ShareGroup, StreamsGroup, Transactions
 from connection import Connection
 from controllers import FIRST_CONTROLLER, Quorum
 from nodes import KAFKA, KLAMM, OLDER_KAFKA, Program
@@ -144,12 +144,17 @@ def migrate(variant: str, is_secure: bool, version: str) -> None:
             groups: list[Group | ShareGroup] = [old, new]
             if not version:
                 groups.append(stack.enter_context(ShareGroup(bootstrap, reader)))
+            streams = [] if version or is_secure else [stack.enter_context(StreamsGroup(bootstrap, PARTITIONS))]
             with Records(bootstrap, PARTITIONS, writer) as records:
                 levels = feature_levels(quorum)
                 for program in (KLAMM, OLDER_KAFKA if version else KAFKA):
+                    for member in streams:
+                        member.wait_for_heartbeat()
                     switch(quorum, program, end == "killed")
                     changes.wait_for(5)
                     assert feature_levels(quorum) == levels, (levels, feature_levels(quorum))
+            for member in streams:
+                member.wait_for_heartbeat()
             for group in groups:
                 group.wait_until_read(records.acknowledged)
         assert not any(group.errors for group in groups), [group.errors for group in groups]
