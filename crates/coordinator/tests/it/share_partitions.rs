@@ -98,6 +98,7 @@ impl World {
 
     fn step(&mut self) {
         let member = self.below(3) as usize;
+        self.partition.follow_clock(self.now);
         match self.below(200) {
             0..20 => self.produce(),
             20..70 => drop(self.fetch(member)),
@@ -117,7 +118,8 @@ impl World {
                 self.forget_backoffs();
             }
             196 => {
-                self.now.wall_ms += self.below(20_000) - 10_000;
+                // Steps of up to a second do not affect an index.
+                self.now.wall_ms += (1_001 + self.below(9_000)) * (2 * self.below(2) - 1);
                 self.partition.follow_clock(self.now);
             }
             197 => {
@@ -199,7 +201,8 @@ impl World {
             "deliveries of {offset}"
         );
         assert!(count <= LIMIT, "{offset} is delivered {count} times");
-        if let Some(queue) = self.config.queue {
+        // A control record is delivered again if a plain group has acquired it. It has no time and no key.
+        if let Some(queue) = self.config.queue.filter(|_| !record.is_control) {
             assert!(
                 record.due_ms.max(record.backoff.0) <= self.now.wall_ms,
                 "{offset} is early: {record:?}, {:?}",

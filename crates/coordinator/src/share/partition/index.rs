@@ -100,6 +100,8 @@ pub(super) struct Index {
     successors: SortedMap<(u64, i64), (i64, bool)>,
     /// Hashes of the successors that are in flight, by offset. They were acquired before the index was built.
     early: SortedMap<i64, u64>,
+    /// Due times of the records in flight that are not due, by offset. They were acquired with other settings or another clock.
+    not_due: SortedMap<i64, u64>,
     /// Offsets without a record for consumers, as first offset by last offset. They are stored only together with a
     /// finished neighbour, so that they add no range.
     skipped: SortedMap<i64, i64>,
@@ -181,7 +183,11 @@ impl Index {
     }
 
     /// Adds records that were read ahead and are in flight.
-    pub fn add_in_flight(&mut self, records: Scanned) {
+    pub fn add_in_flight(&mut self, records: Scanned, now_ms: i64) {
+        if records.due_ms > now_ms {
+            self.not_due
+                .extend((records.first..=records.last).map(|offset| (offset, records.due_ms.unsigned_abs())));
+        }
         self.records += records.last - records.first + 1;
         if let Some(key) = records.key.filter(|key| !self.claim(*key, records.first)) {
             self.successors.insert((key, records.first), (records.due_ms, true));
@@ -191,6 +197,11 @@ impl Index {
 
     /// Records in flight are available again. Those that are not read yet are added then.
     pub fn put_back(&mut self, mut first: i64, last: i64, is_retry: bool, due_ms: i64) {
+        for (offset, own_ms) in take_range(&mut self.not_due, first, last) {
+            self.put_back(first, offset - 1, is_retry, due_ms);
+            self.put_back(offset, offset, is_retry, due_ms.max(own_ms.cast_signed()));
+            first = offset + 1;
+        }
         let last = last.min(self.end - 1);
         for (offset, key) in take_range(&mut self.early, first, last) {
             self.successors.entry((key, offset)).and_modify(|(due, _)| *due = due_ms.max(*due));
@@ -203,6 +214,7 @@ impl Index {
     /// Records in flight are finished: the next record of each key may be delivered.
     pub fn finish(&mut self, first: i64, last: i64) {
         self.records -= (last.min(self.end - 1) - first + 1).max(0);
+        take_range(&mut self.not_due, first, last);
         for (offset, key) in take_range(&mut self.early, first, last) {
             self.successors.remove(&(key, offset));
         }

@@ -185,7 +185,7 @@ impl SharePartition {
             let Some(index) = &mut self.index else { return };
             match piece.kind {
                 PieceKind::Finished => {}
-                PieceKind::InFlight => index.add_in_flight(part),
+                PieceKind::InFlight => index.add_in_flight(part, now.wall_ms),
                 PieceKind::Available { count: 0 } => index.add(part, false),
                 // The end of a back-off is not stored, so it begins again at a new leader.
                 PieceKind::Available { count } => {
@@ -209,7 +209,7 @@ impl SharePartition {
             match piece.kind {
                 PieceKind::Finished => {}
                 PieceKind::InFlight => {
-                    index.add_in_flight(Scanned { first, last: piece.last, due_ms: 0, key: None })
+                    index.add_in_flight(Scanned { first, last: piece.last, due_ms: 0, key: None }, 0)
                 }
                 PieceKind::Available { count: 0 } if !has_neighbour => index.add_skipped(first, piece.last),
                 PieceKind::Available { count } => {
