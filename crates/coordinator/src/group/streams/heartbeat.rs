@@ -21,7 +21,7 @@ use super::request::sorted_offsets;
 use super::response::StreamsHeartbeat;
 use super::sender::{self, Sender};
 use super::status::{StatusCode, shortened};
-use super::tasks::{Tasks, owns_others};
+use super::tasks::{Tasks, owns_any};
 use super::topics::Layout;
 use super::topology::Topology;
 use super::{description, response, target};
@@ -248,8 +248,7 @@ impl<'a> Heartbeat<'a> {
         status.extend(shutdown_by.map(|member_id| response::shutdown(member_id)));
         status.extend(response::missing_tags(&member, config).filter(|_| self.caller.version >= 1));
         // A client reports its tasks after a lost response. Kafka does not send them again, so a new one would stay idle.
-        let sends_tasks =
-            request.member_epoch == 0 || has_other_tasks || owns_others(request, &member.current.assigned);
+        let sends_tasks = request.member_epoch == 0 || has_other_tasks || has_missed_tasks(request, before);
         let mut response = response::of(&request.member_id, &member, config, sends_tasks);
         response.status = Some(status);
         // A new group has nowhere to keep the epoch before its records are applied.
@@ -271,6 +270,18 @@ impl<'a> Heartbeat<'a> {
         let notes = Notes { compared, offsets, asks_for_shutdown, endpoint_epoch, description_due };
         (StreamsHeartbeat { response, to_create }, changes, notes)
     }
+}
+
+/// Whether the tasks that a member reports show that it has missed the response to its last step.
+fn has_missed_tasks(request: &StreamsGroupHeartbeatRequest, member: &StreamsMember) -> bool {
+    let (current, lists) =
+        (&member.current, [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks]);
+    let count: usize = lists.into_iter().flatten().flatten().map(|list| list.partitions.len()).sum();
+    // A member that must give up tasks may report fewer than it keeps.
+    let may_have_missed =
+        request.member_epoch == current.previous_epoch && current.state != MemberState::Unrevoked;
+    owns_any(request, &|task| !current.assigned.has(task))
+        .is_some_and(|has_more| has_more || (may_have_missed && count < current.assigned.0.len()))
 }
 
 /// A member can only report tasks that the topology has.

@@ -103,14 +103,6 @@ impl Tasks {
     }
 }
 
-/// Whether a member reports its tasks, and they are not the `assigned` ones.
-pub fn owns_others(request: &StreamsGroupHeartbeatRequest, assigned: &Tasks) -> bool {
-    let lists = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks];
-    let count: usize = lists.into_iter().flatten().flatten().map(|list| list.partitions.len()).sum();
-    owns_any(request, &|task| !assigned.has(task))
-        .is_some_and(|has_more| has_more || count < assigned.0.len())
-}
-
 /// Whether one of the tasks that a member reports passes a test; `None` if its heartbeat reports nothing.
 pub fn owns_any(request: &StreamsGroupHeartbeatRequest, test: &dyn Fn(&Task) -> bool) -> Option<bool> {
     let lists = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks];
