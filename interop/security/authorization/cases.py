@@ -91,6 +91,7 @@ OF_TOPICS = [(TOPIC_CONFIG, name, "retention.ms", "5") for name in NAMES]
 OF_GROUPS = [(GROUP_CONFIG, name, "consumer.heartbeat.interval.ms", "6000") for name in TOPICS]
 OF_CLUSTER = [(BROKER_CONFIG, "", "message.max.bytes", "5000"), (METRICS_CONFIG, "own", "interval.ms", "5000")]
 MEMBER = {"group_id": "own", "member_id": "unknown"}
+SHARE_MEMBER = "bWVtYmVyLW9mLXNoYXJlcw"
 PRODUCER = {"transactional_id": "own-absent", "producer_id": UNKNOWN}
 WITH_OPERATIONS = {"include_topic_authorized_operations": True, "include_cluster_authorized_operations": True}
 OF_OTHER_CLUSTER = {"cluster_id": "other"}
@@ -151,6 +152,48 @@ GROUPS = [
          only=range(2, 100)),
     Case("OffsetDelete", "Delete Group, Read Topic", {"group_id": "own-reads-own", "topics": topics(partitions=[{}])}),
     Case("DeleteGroups", "Delete Group", {"groups_names": ["own-reads-own", *NAMES[2:]]}),
+]
+
+
+def share_session(world: World, epoch: int, acknowledgements: list[Message]) -> Message:
+    """Kafka fails on unknown topic ids, so there are none."""
+    return {"group_id": "own-shares", "member_id": SHARE_MEMBER, "share_session_epoch": epoch, "topics": [
+        {"topic_id": world.ids[name], "partitions": [{"acknowledgement_batches": acknowledgements}]} for name in TOPICS]}
+
+
+def share_acknowledge(world: World, _: int) -> Message:
+    assert world.admin.call("ShareFetch", **share_session(world, 0, []))["error_code"] == 0
+    return share_session(world, 1, [{"first_offset": 5, "last_offset": 5, "acknowledge_types": [1]}])
+
+
+def streams_heartbeat(topic: str) -> Message:
+    """The group is of another kind, so the member is refused after the check of its rights."""
+    return MEMBER | {"group_id": "own-reads-own", "rebalance_timeout_ms": 1, "process_id": "a", "active_tasks": [],
+                     "standby_tasks": [], "warmup_tasks": [],
+                     "topology": {"subtopologies": [{"subtopology_id": "0", "source_topics": ["own", topic]}]}}
+
+
+SHARES_AND_STREAMS = [
+    *(Case(f"ShareGroupHeartbeat, {topic} topic", "Read Group, Describe Topic", {
+        "group_id": "own-shares", "member_id": SHARE_MEMBER, "member_epoch": UNKNOWN, "subscribed_topic_names": ["own", topic]})
+      for topic in ("own-absent", "other")),
+    *(Case(api, "Describe Group, Describe Topic", {"group_ids": [*groups, *NAMES[1:]], "include_authorized_operations": True})
+      for api, groups in (("ShareGroupDescribe", ["own-shares"]), ("StreamsGroupDescribe", ["own-streams-own", "own-streams-other"]))),
+    Case("ShareFetch", "Read Group, Read Topic", lambda world, _: share_session(world, 0, [])),
+    Case("ShareAcknowledge", "Read Group, Read Topic", share_acknowledge),
+    Case("DescribeShareGroupOffsets", "Describe Group, Describe Topic", {"groups": [
+        {"group_id": group, "topics": asked} for group, asked in (
+            ("own-shares", topics("topic_name", partitions=[0])), ("own-shares-too", None), ("other-absent", None))]}),
+    Case("AlterShareGroupOffsets", "Read Group, Read Topic",
+         {"group_id": "own-shares", "topics": topics("topic_name", partitions=[{}])}),
+    Case("DeleteShareGroupOffsets", "Delete Group, Read Topic", {"group_id": "own-shares-none", "topics": topics("topic_name")}),
+    *(Case(api, "ClusterAction Cluster", lambda world, _: {"group_id": "own", "topics": [
+        {"topic_id": world.ids["own-absent"], "partitions": [{}]}]})
+      for api in ("InitializeShareGroupState", "ReadShareGroupState", "WriteShareGroupState", "DeleteShareGroupState",
+                  "ReadShareGroupStateSummary")),
+    *(Case(f"StreamsGroupHeartbeat, {topic} topic", "Read Group, Describe Topic", streams_heartbeat(topic))
+      for topic in ("own-absent", "other")),
+    Case("StreamsGroupTopologyDescriptionUpdate", "Read Group", MEMBER | {"group_id": "own-streams-own", "topology_description": {}}),
 ]
 
 TRANSACTIONS = [
@@ -234,6 +277,6 @@ TOKENS = [
     Case("CreateDelegationToken, without a login", "", {"max_lifetime_ms": -1}, ON_BOTH),
 ]
 
-CASES = [*PARTITIONS, *GROUPS, *TRANSACTIONS, *ADMINISTRATION, *OF_NODES, *CHANGES, *TOKENS]
+CASES = [*PARTITIONS, *GROUPS, *SHARES_AND_STREAMS, *TRANSACTIONS, *ADMINISTRATION, *OF_NODES, *CHANGES, *TOKENS]
 # APIs that every client may use.
 WITHOUT_RIGHTS = ("ApiVersions", "SaslHandshake", "SaslAuthenticate")

@@ -5,6 +5,6 @@ DELIBERATE = {
         "a broker that is no replica gets UNKNOWN_LEADER_EPOCH; from Kafka only if it sends an epoch, as all brokers do",
     r"DescribeUserScramCredentials .* \.results: Kafka \[\{\"user\": \"\", \"error_code\": 31, .*, here \[\]$":
         "besides the error of the request, Kafka sends one for each user, without the user's name",
-    r"CreateAcls, too many \.errors: Kafka (7, here 44|\"\", here \"Unable to perform excessively large batch operation\.\")$":
-        "in the recording, Kafka's broker timed out; its controller refuses the request with POLICY_VIOLATION",
+    r"StreamsGroupTopologyDescriptionUpdate .* \.error_code: Kafka 35, here 25$":
+        "Kafka needs a plug-in for descriptions of topologies",
 }

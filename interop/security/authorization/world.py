@@ -2,6 +2,7 @@
 
 Each set of rights belongs to one loopback address, so one principal is enough. Rights are given on the prefix `own`; resources
 that begin with `other` exist as well, and those that end with `absent` do not."""
+import base64
 import contextlib
 import dataclasses
 import pathlib
@@ -11,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from batches import batch
-from nodes import AUTHORIZER, FEW_PARTITIONS, Cluster, Program
+from nodes import AUTHORIZER, FEW_PARTITIONS, SHARE_GROUPS, Cluster, Program
 from schemas import APIS
 from secured import PLAIN, jaas, password
 from wait import wait_for
@@ -34,6 +35,8 @@ SETTINGS = (
     AUTHORIZER[0], "allow.everyone.if.no.acl.found=true", *FEW_PARTITIONS, "offsets.topic.num.partitions=1",
     "log.retention.ms=-1", "transaction.state.log.num.partitions=1", f"transaction.max.timeout.ms={HOUR_MS}",
     f"group.consumer.session.timeout.ms={HOUR_MS}", f"group.consumer.max.session.timeout.ms={HOUR_MS}",
+    f"group.streams.session.timeout.ms={HOUR_MS}", f"group.streams.max.session.timeout.ms={HOUR_MS}",
+    "group.streams.initial.rebalance.delay.ms=0", *SHARE_GROUPS, "share.coordinator.state.topic.num.partitions=1",
     *(f"{name}.timeout.ms={PATIENCE_S * 1000}" for name in ("request", "broker.session", "initial.broker.registration")),
     f"offsets.commit.timeout.ms={PATIENCE_S * 1000}", "delegation.token.secret.key=key", "sasl.enabled.mechanisms=PLAIN",
     "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
@@ -135,7 +138,7 @@ class World:
             self.ids[name] = made["topic_id"]
 
     def fill(self) -> None:
-        """Each topic has a record; each group and transaction uses both topics, and each consumer group one."""
+        """Each topic has a record; each group and transaction uses both topics, and each consumer or streams group one."""
         for name in TOPICS:
             self.create_topic(name)
             topic = {"name": name, "partition_data": [{"index": 0, "records": batch([1000])}]}
@@ -147,6 +150,8 @@ class World:
             self.commit(name)
             self.begin_transaction(name)
             self.join(f"own-reads-{name}", name)
+            self.join_streams(f"own-streams-{name}", name)
+        self.create_share_groups()
 
     def commit(self, group: str) -> None:
         topics = [{"name": name, "partitions": [{"committed_offset": 1, "committed_metadata": ""}]} for name in TOPICS]
@@ -165,6 +170,21 @@ class World:
         self.admin.until(lambda answer: answer["assignment"] and answer["assignment"]["topic_partitions"],
                          "ConsumerGroupHeartbeat", group_id=group, member_id="member", rebalance_timeout_ms=HOUR_MS,
                          subscribed_topic_names=[topic], topic_partitions=[])
+
+    def join_streams(self, group: str, topic: str) -> None:
+        self.admin.until(lambda answer: answer["active_tasks"], "StreamsGroupHeartbeat", group_id=group, member_id="member",
+                         rebalance_timeout_ms=HOUR_MS, process_id="a", active_tasks=[], standby_tasks=[], warmup_tasks=[],
+                         topology={"subtopologies": [{"subtopology_id": "0", "source_topics": [topic]}]})
+
+    def create_share_groups(self) -> None:
+        """They have no members. Two have state in both topics, and one in none."""
+        key = "own:" + base64.urlsafe_b64encode(self.ids["own"].bytes).decode().rstrip("=") + ":0"
+        self.admin.until(lambda answer: answer["coordinators"][0]["error_code"] == 0, "FindCoordinator", key_type=2,
+                         coordinator_keys=[key])
+        for group, names in (("own-shares", TOPICS), ("own-shares-too", TOPICS), ("own-shares-none", ())):
+            self.admin.until(lambda answer: not any(topic["partitions"][0]["error_code"] for topic in answer["responses"])
+                             and answer["error_code"] == 0, "AlterShareGroupOffsets", group_id=group,
+                             topics=[{"topic_name": name, "partitions": [{}]} for name in names])
 
     def create_tokens(self) -> None:
         admin = Client(self.ports["SASL"], ADMIN, "admin")
