@@ -11,6 +11,7 @@ from collections.abc import Callable
 import backlog
 import handover
 import kills
+import outage
 import queues
 import responses
 import speed
@@ -20,6 +21,7 @@ PARTS: dict[str, Callable[[pathlib.Path, argparse.Namespace], None]] = {
     "directory": lambda home, options: handover.directory(home, options.seed),
     "mixed": lambda home, options: handover.mixed(home, options.seed),
     "kills": lambda home, options: kills.run(home, options.seed, options.kills),
+    "outage": lambda home, _: outage.run(home),
     "queues": lambda home, options: queues.run(home, options.seed),
     "speed": lambda home, _: speed.run(home),
     "backlog": lambda home, options: backlog.run(home, options.seed),

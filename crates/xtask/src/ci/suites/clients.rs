@@ -70,7 +70,7 @@ pub const STEPS: &[Step] = &[
         name: "shares",
         meaning: "share groups behave as on Kafka, and lose nothing when nodes are killed",
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Go, Need::Klamm],
-        seconds: 120,
+        seconds: 140,
         covers: &[
             "crates/coordinator/src/share",
             "crates/coordinator/src/group/share",
