@@ -7,7 +7,7 @@ use klamm_wire_derive::Message;
 #[kafka(request = 90, versions = "0-1", flexible = "0+", listeners = "broker")]
 pub struct DescribeShareGroupOffsetsRequest {
     pub groups: Vec<DescribeShareGroupOffsetsRequestGroup>,
-    /// Asks Klamm's brokers for `counts`; Kafka's skip the field. 1: the broker asks the leaders of the partitions. 2: it
+    /// Asks Klamm's brokers for the counts of partitions; Kafka's skip the field. 1: the broker asks the leaders of the partitions. 2: it
     /// only returns the counts of the partitions that it leads.
     #[kafka(tag = 19276, tagged = "0+")]
     pub klamm_counts: i8,
@@ -61,7 +61,7 @@ pub struct DescribeShareGroupOffsetsResponsePartition {
     pub error_message: Option<String>,
     /// One entry if the request has `klamm_counts`, and the leader is a broker of Klamm that has loaded the share partition.
     #[kafka(tag = 19276, tagged = "0+")]
-    pub counts: Vec<ShareRecordCounts>,
+    pub klamm_counts: Vec<ShareRecordCounts>,
 }
 
 /// Records of a share partition as its leader knows them. Totals begin when the leader loads the share partition.

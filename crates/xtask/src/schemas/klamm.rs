@@ -39,7 +39,7 @@ fn definition(schema: &MessageSchema) -> Definition {
         flexible: schema.flexible,
         listeners,
         latest_version_unstable: schema.latest_version_unstable,
-        fields: schema.body.fields.iter().filter(|it| it.tag < Some(OWN_TAG)).map(field).collect(),
+        fields: fields(schema.body.fields),
     }
 }
 
@@ -48,6 +48,11 @@ fn word(listener: Listener) -> &'static str {
         Listener::Broker => "broker",
         Listener::Controller => "controller",
     }
+}
+
+/// Without those that only Klamm has.
+fn fields(all: &[FieldSchema]) -> Vec<Field> {
+    all.iter().filter(|it| it.tag < Some(OWN_TAG)).map(field).collect()
 }
 
 fn field(schema: &FieldSchema) -> Field {
@@ -74,7 +79,7 @@ fn field(schema: &FieldSchema) -> Field {
 fn inner_fields(ty: &Type) -> Vec<Field> {
     match ty {
         Type::Array(element) => inner_fields(element),
-        Type::Struct(schema) => schema.fields.iter().map(field).collect(),
+        Type::Struct(schema) => fields(schema.fields),
         _ => Vec::new(),
     }
 }

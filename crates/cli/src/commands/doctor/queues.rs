@@ -104,7 +104,7 @@ async fn coordinated(
         let partitions = found.into_iter().flatten();
         groups.insert(
             id,
-            partitions.map(|(id, state)| (id, state.ok().and_then(|mut it| it.counts.pop()))).collect(),
+            partitions.map(|(id, state)| (id, state.ok().and_then(|mut it| it.klamm_counts.pop()))).collect(),
         );
     }
     Ok((groups, unknown))

@@ -186,7 +186,7 @@ impl Describing<'_> {
         let states = persister::ask(&self.replicas.coordinators, &self.group_id, reads.collect()).await;
         for (id, _, partition) in each(topics) {
             partition
-                .counts
+                .klamm_counts
                 .retain(|counts| summary(&id).is_none_or(|it| it.state_epoch == counts.state_epoch));
             if let Some(Ok(state)) = states.get(&id) {
                 partition.start_offset = state.first_unfinished();
@@ -204,7 +204,7 @@ impl Describing<'_> {
                 group_id: self.group_id.clone(),
             };
             partition
-                .counts
+                .klamm_counts
                 .extend(shares.get(&key).and_then(|share| shares.metrics_of(&share)).map(counts_of));
             if let (ALL_COUNTS, Leader::Elsewhere(peer)) = (self.counts, persister::leader_of(common, id)) {
                 let asked = AskedTopic { topic_name: name.to_owned(), partitions: vec![id.partition] };
@@ -221,12 +221,12 @@ impl Describing<'_> {
             for mut group in call.await.map(|response| response.groups).unwrap_or_default() {
                 found.extend(
                     each(&mut group.topics)
-                        .map(|(id, _, partition)| (id, std::mem::take(&mut partition.counts))),
+                        .map(|(id, _, partition)| (id, std::mem::take(&mut partition.klamm_counts))),
                 );
             }
         }
         for (id, _, partition) in each(topics) {
-            found.remove(&id).into_iter().for_each(|counts| partition.counts = counts);
+            found.remove(&id).into_iter().for_each(|counts| partition.klamm_counts = counts);
         }
     }
 }

@@ -43,7 +43,7 @@ fn a_refused_acknowledgement_changes_nothing() {
     ] {
         assert_eq!(shares.acknowledge(&mut a, malformed), ErrorCode::InvalidRequest, "{malformed:?}");
     }
-    assert_eq!(shares.offsets().map(|it| (it.lag, it.counts[0].locked)), Some((4, 4)));
+    assert_eq!(shares.offsets().map(|it| (it.lag, it.klamm_counts[0].locked)), Some((4, 4)));
     let response = shares.fetch_with(&mut a, |request| request.share_session_epoch += 1);
     assert_eq!(response.error_code, ErrorCode::InvalidShareSessionEpoch.code());
 }
@@ -118,7 +118,7 @@ fn deleted_records_are_skipped() {
         delete_records(&mut shares.sim, &mut shares.admin, "t", 0, 3);
         pass(&mut shares.sim, 1_000);
         assert_eq!(shares.fetch(&mut a), [(3, 5, 1)]);
-        assert_eq!(shares.offsets().map(|it| it.counts[0].expired), Some(3 * configs.len() as i64));
+        assert_eq!(shares.offsets().map(|it| it.klamm_counts[0].expired), Some(3 * configs.len() as i64));
     }
 }
 
@@ -369,7 +369,7 @@ fn a_dead_letter_waits_for_its_topic_and_is_counted_after_the_last_consumer_has_
     assert!(shares.log().contains("INVALID_REPLICATION_FACTOR"), "{}", shares.log());
     assert_eq!(letters_of_new_topic(&mut shares), [["v", "1", "Offset rejected by client."]]);
     pass(&mut shares.sim, 100_000);
-    assert_eq!(shares.offsets().map(|it| (it.lag, it.counts[0].dead)), Some((0, 1)));
+    assert_eq!(shares.offsets().map(|it| (it.lag, it.klamm_counts[0].dead)), Some((0, 1)));
 }
 
 #[test]
@@ -401,14 +401,17 @@ fn with_counts_the_start_is_the_first_unfinished_offset_and_a_reset_ends_the_cou
     let mut a = shares.consumer("a");
     shares.fetch(&mut a);
     shares.acknowledge(&mut a, &[(0, 2, ACCEPT), (3, 3, REJECT), (4, 4, RELEASE), (5, 5, ACCEPT)]);
-    assert_eq!(shares.offsets().map(|it| (it.start_offset, it.lag, it.counts[0].dead)), Some((4, 5, 1)));
+    assert_eq!(
+        shares.offsets().map(|it| (it.start_offset, it.lag, it.klamm_counts[0].dead)),
+        Some((4, 5, 1))
+    );
     assert_eq!(shares.acknowledge(&mut a, &[(6, 6, ACCEPT)]), ErrorCode::None, "the leader is not fenced");
     shares.disconnect(a);
     [0, -1]
         .into_iter()
         .for_each(|epoch| assert_eq!(super::members::beat(&mut shares, "a", epoch).error_code, 0));
     assert_eq!(shares.reset(10), 0);
-    assert_eq!(shares.offsets().map(|it| (it.start_offset, it.counts)), Some((10, Vec::new())));
+    assert_eq!(shares.offsets().map(|it| (it.start_offset, it.klamm_counts)), Some((10, Vec::new())));
 }
 
 #[test]

@@ -36,7 +36,7 @@ fn records_wait_for_their_header_also_after_a_restart() {
     let mut a = shares.consumer("a");
     assert_eq!(next(&mut shares, &mut a), (vec![(2, 3, 1)], 0));
     assert_eq!(next(&mut shares, &mut a), (vec![(1, 1, 1)], 2_000));
-    let counts = shares.offsets().unwrap().counts.remove(0);
+    let counts = shares.offsets().unwrap().klamm_counts.remove(0);
     assert_eq!((counts.waiting, counts.locked, counts.invalid_headers), (1, 3, 1));
     shares.acknowledge(&mut a, &[(1, 3, ACCEPT)]);
     shares.restart();
@@ -130,7 +130,7 @@ fn at_the_look_ahead_later_records_are_late_and_the_limit_is_named() {
     }
     let mut a = shares.consumer("a");
     assert_eq!((shares.fetch(&mut a), shares.fetch(&mut a)), (vec![(0, 0, 1)], vec![]));
-    let counts = shares.offsets().unwrap().counts.remove(0);
+    let counts = shares.offsets().unwrap().klamm_counts.remove(0);
     assert_eq!((&*counts.blocked_by, counts.blocked_offset), ("klamm.share.lookahead.records", 0));
     shares.acknowledge(&mut a, &[(0, 0, ACCEPT)]);
     assert_eq!(shares.fetch(&mut a), [(1, 2, 1)]);
@@ -157,7 +157,7 @@ fn records_that_compaction_has_removed_are_skipped() {
             shares.acknowledge(&mut a, &[(offset, offset, ACCEPT)]);
         }
         assert_eq!(
-            shares.offsets().map(|it| (it.lag, it.counts[0].expired)),
+            shares.offsets().map(|it| (it.lag, it.klamm_counts[0].expired)),
             Some((0, configs.len() as i64))
         );
     }

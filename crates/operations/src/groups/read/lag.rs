@@ -78,7 +78,7 @@ fn position(partition: i32, offset: Option<i64>, range: Option<&OffsetRange>) ->
 
 /// Only the broker knows which records after the start offset are finished. It also moves the start offset into the log.
 fn shared(position: GroupPartition, state: &SharePartition) -> GroupPartition {
-    let counts = state.counts.first();
+    let counts = state.klamm_counts.first();
     // Until the next fetch, the broker's lag includes deleted records.
     let lag =
         position.offset.filter(|_| state.lag >= 0).map(|_| state.lag.min(position.lag.unwrap_or(i64::MAX)));
