@@ -8,6 +8,7 @@ pub mod calendar;
 pub mod codec;
 mod error_code;
 pub mod lock;
+mod murmur;
 pub mod owned;
 pub mod rng;
 pub mod sorted;
@@ -18,6 +19,7 @@ mod uuid;
 
 pub use address_queue::AddressQueue;
 pub use error_code::ErrorCode;
+pub use murmur::murmur2;
 pub use sorted::{CollectByInserting, SortedMap, SortedSet};
 pub use time::{Mono, Now, WallMs};
 pub use topic_partition::{TopicIdPartition, TopicPartition};

@@ -20,6 +20,7 @@ mod observing;
 mod quorum;
 mod reconfigure;
 mod registry;
+pub mod remote;
 mod rules;
 pub mod security;
 mod share_groups;

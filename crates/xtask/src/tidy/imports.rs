@@ -40,9 +40,12 @@ const CRATES: &[Entry] = &[
     ),
     pure("coordinator", &["base", "java", "wire-derive", "wire", "config"]),
     pure("log", &["base", "java", "records"]),
+    // The controller's crate has the records of `__remote_log_metadata`, and `log` the formats of indexes.
+    pure("remote", &["base", "java", "records", "config", "metadata", "log"]),
     pure(
         "node",
         &[
+            "remote",
             "base",
             "java",
             "wire",
@@ -168,7 +171,7 @@ const CRATES: &[Entry] = &[
     with_io("klamm", &["assembly", "server", "tool-base", "tools", "cli"]),
     with_io(
         "sim",
-        &["base", "wire", "records", "config", "raft", "replica", "metadata", "coordinator", "log", "node"],
+        &["base", "wire", "records", "config", "raft", "replica", "metadata", "coordinator", "log", "remote", "node"],
     ),
     with_io("testing", &[]),
     // The minimal broker validates batches, and the clients build them.

@@ -1,0 +1,79 @@
+//! Requests to an object store, as values. The crate `store` carries them out, and so does the simulator.
+
+use std::ops::Range;
+use std::{fmt, io};
+
+use bytes::Bytes;
+use klamm_log::FileSlice;
+
+/// A request to the store. Keys are complete: the store adds no prefix.
+pub enum StoreRequest {
+    /// Creates or replaces an object, atomically and durably.
+    Put { key: String, content: Box<dyn Content> },
+    /// Reads an object, or a range that is not empty. The result is shorter than the range if the object is.
+    Get { key: String, range: Option<Range<u64>> },
+    /// Deletes an object; a missing one is no fault. With `aborts_uploads`, also what unfinished uploads have left.
+    Delete { key: String, aborts_uploads: bool },
+}
+
+/// The bytes of a `Get`; empty for other requests.
+pub type StoreResponse = Result<Bytes, StoreFault>;
+
+impl StoreRequest {
+    pub fn key(&self) -> &str {
+        let (StoreRequest::Put { key, .. } | StoreRequest::Get { key, .. } | StoreRequest::Delete { key, .. }) = self;
+        key
+    }
+}
+
+/// The bytes of an upload, which may be too many for the memory.
+pub trait Content: Send {
+    /// The next `len` bytes, or fewer at the end. May block on a disk and compress.
+    ///
+    /// # Errors
+    /// The upload must be given up.
+    fn next_part(&mut self, len: usize) -> io::Result<Bytes>;
+
+    /// The whole content, if it is an unchanged part of a file, which the kernel can copy.
+    fn as_file(&self) -> Option<FileSlice> {
+        None
+    }
+}
+
+impl Content for Bytes {
+    fn next_part(&mut self, len: usize) -> io::Result<Bytes> {
+        Ok(self.split_to(len.min(self.len())))
+    }
+}
+
+/// Why a request has failed, after all retries. A failed `Put` or `Delete` may have taken effect, or still do so.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoreFault {
+    pub kind: StoreFaultKind,
+    /// The bucket and the object, such as `s3://archive/orders/1.log`, or a path.
+    pub location: String,
+    /// What has happened and what to do about it, without secrets.
+    pub cause: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StoreFaultKind {
+    /// The bucket exists, and the object does not.
+    NotFound,
+    /// The store is slow, overloaded or unreachable.
+    Unavailable,
+    /// Credentials, rights or settings are wrong.
+    Refused,
+    /// The object does not have the expected content.
+    Damaged,
+    /// [`Content::next_part`] has failed.
+    Content,
+}
+
+impl fmt::Display for StoreFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.location, self.cause)
+    }
+}
+
+impl std::error::Error for StoreFault {}
