@@ -3,10 +3,11 @@
 //! In the order of the checks: one value ([`ConfigFault`]), listeners and voters ([`ListenerFault`],
 //! [`QuorumFault`]), combinations of settings ([`Rule`], [`Conflict`]), changes at run time
 //! ([`DynamicFault`]), settings of groups and subscriptions ([`GroupFault`], [`ClientMetricsFault`]), settings of
-//! security ([`SecurityFault`]).
+//! security ([`SecurityFault`]) and of tiered storage ([`RemoteFault`]).
 
 mod dynamic;
 mod listener;
+mod remote;
 mod resource;
 mod rule;
 mod security;
@@ -17,6 +18,7 @@ use std::fmt;
 
 pub use dynamic::{DynamicFault, Reconfiguration};
 pub use listener::{ListWhy, ListenerFault, ListenerRule, QuorumFault};
+pub use remote::{RemoteFault, RetentionFault};
 pub use resource::{ClientMetricsFault, GroupFault};
 pub use rule::{Conflict, Relation, Rule};
 pub use security::SecurityFault;
@@ -66,6 +68,7 @@ pub enum ConfigFault {
     Group(GroupFault),
     ClientMetrics(ClientMetricsFault),
     Security(SecurityFault),
+    Remote(RemoteFault),
     /// Kafka accepts the value; Klamm refuses it.
     Refused {
         name: &'static str,
@@ -130,6 +133,7 @@ impl fmt::Display for ConfigFault {
             ConfigFault::Group(fault) => fault.fmt(f),
             ConfigFault::ClientMetrics(fault) => fault.fmt(f),
             ConfigFault::Security(fault) => fault.fmt(f),
+            ConfigFault::Remote(fault) => fault.fmt(f),
             ConfigFault::Refused { name, refusal } => write!(f, "{name} is refused: {}", refusal.reason),
             ConfigFault::ZooKeeper(replacement) => replacement.fmt(f),
         }
@@ -168,6 +172,7 @@ impl ConfigFault {
         match self {
             ConfigFault::Refused { refusal, .. } => Some(refusal.advice),
             ConfigFault::Security(fault) => fault.advice,
+            ConfigFault::Remote(fault) => fault.advice(),
             ConfigFault::ListElementEmpty { .. } => Some("remove the extra comma"),
             ConfigFault::Invalid { value, .. } if value.starts_with(['"', '\'']) => {
                 Some("values in a properties file have no quotation marks: remove them")
@@ -235,6 +240,18 @@ impl From<GroupFault> for ConfigFault {
 impl From<ClientMetricsFault> for ConfigFault {
     fn from(fault: ClientMetricsFault) -> ConfigFault {
         ConfigFault::ClientMetrics(fault)
+    }
+}
+
+impl From<RemoteFault> for ConfigFault {
+    fn from(fault: RemoteFault) -> ConfigFault {
+        ConfigFault::Remote(fault)
+    }
+}
+
+impl From<RetentionFault> for ConfigFault {
+    fn from(fault: RetentionFault) -> ConfigFault {
+        ConfigFault::Conflict(Conflict::Retention(fault))
     }
 }
 

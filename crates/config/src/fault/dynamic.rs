@@ -1,5 +1,6 @@
 //! Changes of settings that a running broker refuses. Kafka: `DynamicBrokerConfig`.
 
+use super::remote::RetentionFault;
 use std::fmt;
 
 /// Why a change of dynamic settings is refused. `names` are printed as Java prints a set.
@@ -51,23 +52,7 @@ pub enum Reconfiguration {
     Protocol {
         listener: String,
     },
-    LocalUnlimited {
-        local: &'static str,
-        whole: &'static str,
-        most: i64,
-    },
-    LocalMore {
-        local: &'static str,
-        whole: &'static str,
-        value: i64,
-        most: i64,
-    },
-    CopyLag {
-        lag: &'static str,
-        local: &'static str,
-        value: i64,
-        most: i64,
-    },
+    Retention(RetentionFault),
 }
 
 impl fmt::Display for DynamicFault {
@@ -124,21 +109,7 @@ impl fmt::Display for Reconfiguration {
                 f,
                 "Security protocol cannot be updated for existing listener ListenerName({listener})"
             ),
-            Reconfiguration::LocalUnlimited { local, whole, most } => write!(
-                f,
-                "Invalid value -1 for configuration {local}: Value must not be -1 as {whole} value is set as \
-                 {most}."
-            ),
-            Reconfiguration::LocalMore { local, whole, value, most } => write!(
-                f,
-                "Invalid value {value} for configuration {local}: Value must not be more than {whole} property \
-                 value: {most}"
-            ),
-            Reconfiguration::CopyLag { lag, local, value, most } => write!(
-                f,
-                "Invalid value {value} for configuration {lag}: Value must not exceed {local} (effective value: \
-                 {most})"
-            ),
+            Reconfiguration::Retention(fault) => fault.fmt(f),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Settings that are valid alone and conflict with others. Kafka: `KafkaConfig.validateValues`,
 //! `LogConfig.validate`.
 
+use super::remote::RetentionFault;
 use crate::replica_selector::ReplicaSelector;
 use klamm_java::text::scala_set;
 use std::fmt;
@@ -27,6 +28,7 @@ pub enum Rule {
     AutoJoinIsForControllers,
     RackTagTwice,
     RemoteStorageTurnedOff,
+    RemoteStorageCompacted,
 }
 
 impl Rule {
@@ -40,6 +42,7 @@ impl Rule {
                 | Rule::TieredStorageDisabled
                 | Rule::RackTagTwice
                 | Rule::RemoteStorageTurnedOff
+                | Rule::RemoteStorageCompacted
                 | Rule::MetadataDirEmpty
         )
     }
@@ -113,6 +116,10 @@ impl fmt::Display for Rule {
                  and delete all remote data, please set \
                  `remote.storage.enable=false,remote.log.delete.on.disable=true`."
             }
+            Rule::RemoteStorageCompacted => {
+                "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty \
+                 list."
+            }
             Rule::AutoJoinIsForControllers => {
                 "controller.quorum.auto.join.enable is only supported when process.roles contains the \
                  'controller' role."
@@ -174,6 +181,7 @@ pub enum Conflict {
     ReplicaSelector {
         class: String,
     },
+    Retention(RetentionFault),
 }
 
 impl Conflict {
@@ -247,6 +255,7 @@ impl fmt::Display for Conflict {
             Conflict::OneShareAssignor { found } => {
                 write!(f, "group.share.assignors must contain exactly one assignor, but found {found}")
             }
+            Conflict::Retention(fault) => fault.fmt(f),
             Conflict::UnknownCodec { id } => write!(f, "Unknown compression type id: {id}"),
             Conflict::ReplicaSelector { class } => write!(
                 f,

@@ -5,6 +5,7 @@ use klamm_base::sorting::sort;
 use super::{Layers, Settings, names_without_effect, rules, unknown_names, with_overrides};
 use crate::fault::ConfigFault;
 use crate::properties::Properties;
+use crate::settings::remote::Selection;
 use crate::settings::values::Values;
 use crate::zookeeper::Replacement;
 
@@ -27,7 +28,7 @@ impl SettingsFindings {
         let file = with_overrides(properties, overrides);
         let (values, mut refused) = Values::read(file.clone(), &Properties::new());
         let unknown = unknown_names(&file);
-        let without_effect = names_without_effect(&file, &values);
+        let without_effect = names_without_effect(&file, &values, &Selection::of(&file, &values).used);
         if let Some(replacement) = Replacement::of(&file) {
             refused.retain(|fault| !matches!(fault, ConfigFault::Missing { .. }));
             refused.insert(0, ConfigFault::ZooKeeper(Box::new(replacement)));
@@ -42,6 +43,7 @@ impl SettingsFindings {
                         refused.extend(rules::kafkas_rules(&settings, &settings.values));
                     }
                     refused.extend(rules::refused_listeners(&settings));
+                    refused.extend(rules::refused_remote(&settings));
                 }
                 Err(fault) if is_valid => refused.push(fault),
                 Err(_) => {}
@@ -57,8 +59,8 @@ impl Settings {
     /// See [`Settings::with_dynamic`].
     pub fn findings_of_dynamic(&self, cluster_default: &Properties, own: &Properties) -> SettingsFindings {
         let (settings, refused) = self.with_dynamic(cluster_default, own);
-        let mut without_effect = names_without_effect(cluster_default, &settings.values);
-        without_effect.extend(names_without_effect(own, &settings.values));
+        let mut without_effect = names_without_effect(cluster_default, &settings.values, &[]);
+        without_effect.extend(names_without_effect(own, &settings.values, &[]));
         sort(&mut without_effect);
         without_effect.dedup();
         SettingsFindings { refused, unknown: Vec::new(), without_effect }

@@ -1,6 +1,7 @@
 //! Settings of new internal topics. Kafka: `GroupCoordinatorConfig`, `TransactionLogConfig`,
 //! `ShareCoordinatorConfig`.
 
+use super::remote::MetadataTopic;
 use super::values::Values;
 
 /// Settings of one internal topic when it is created.
@@ -21,10 +22,12 @@ pub struct InternalTopicSettings {
     pub consumer_offsets: InternalTopic,
     pub transaction_state: InternalTopic,
     pub share_group_state: InternalTopic,
+    /// The catalogue of tiered storage. Clients see it as an ordinary topic, as with Kafka.
+    pub remote_log_metadata: InternalTopic,
 }
 
 impl InternalTopicSettings {
-    pub(super) fn from_values(values: &Values) -> InternalTopicSettings {
+    pub(super) fn from_values(values: &Values, remote: &MetadataTopic) -> InternalTopicSettings {
         let text = |name: &str| values.int(name).to_string();
         let topic =
             |name, num_partitions, replication_factor, configs: &[(&'static str, String)]| InternalTopic {
@@ -69,13 +72,31 @@ impl InternalTopicSettings {
                     ("segment.bytes", text("share.coordinator.state.topic.segment.bytes")),
                 ],
             ),
+            remote_log_metadata: remote_log_metadata(remote),
         }
     }
 
     /// The settings of a topic by its name; `None` for topics of clients.
     pub fn by_name(&self, name: &str) -> Option<&InternalTopic> {
-        [&self.consumer_offsets, &self.transaction_state, &self.share_group_state]
+        [&self.consumer_offsets, &self.transaction_state, &self.share_group_state, &self.remote_log_metadata]
             .into_iter()
             .find(|topic| topic.name == name)
+    }
+}
+
+/// Kafka leaves out `retention.bytes`, so that a broker's `log.retention.bytes` can delete the records of live segments.
+fn remote_log_metadata(topic: &MetadataTopic) -> InternalTopic {
+    InternalTopic {
+        name: "__remote_log_metadata",
+        num_partitions: topic.num_partitions,
+        replication_factor: topic.replication_factor,
+        replication_factor_setting: topic.replication_factor_setting,
+        configs: vec![
+            ("cleanup.policy", "delete".to_owned()),
+            ("min.insync.replicas", topic.min_isr.to_string()),
+            ("remote.storage.enable", "false".to_owned()),
+            ("retention.bytes", "-1".to_owned()),
+            ("retention.ms", topic.retention_ms.to_string()),
+        ],
     }
 }

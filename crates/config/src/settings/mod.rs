@@ -10,7 +10,6 @@ mod consumer_groups;
 mod describe;
 mod dynamic;
 mod findings;
-mod group_rules;
 mod groups;
 mod internal_topics;
 mod layers;
@@ -39,6 +38,7 @@ use crate::properties::Properties;
 use crate::table;
 use crate::value::Value;
 use layers::Layers;
+use remote::{RemoteSettings, Selection};
 use security::SecuritySettings;
 use std::path::Path;
 use std::sync::Arc;
@@ -90,6 +90,7 @@ pub struct Settings {
     pub sockets: SocketSettings,
     pub fetch: FetchSettings,
     pub replication: ReplicationSettings,
+    pub remote: RemoteSettings,
     pub balance: BalanceSettings,
     pub limits: LimitSettings,
     pub observing: ObservingSettings,
@@ -201,6 +202,8 @@ impl Settings {
         let values = Arc::new(values);
         let quorum = QuorumSettings::from_values(&values)?;
         let log = LogSettings::from_values(&values);
+        let selection = Selection::of(&layers.file, &values);
+        let remote = RemoteSettings::from_values(&values, &selection);
         Ok(Settings {
             identity: IdentitySettings::from_values(&values),
             listeners: ListenerSettings::from_values(&values, &quorum)?,
@@ -210,7 +213,7 @@ impl Settings {
             elections: ElectionSettings::from_values(&values),
             log,
             topics: TopicSettings::from_values(&values),
-            internal_topics: InternalTopicSettings::from_values(&values),
+            internal_topics: InternalTopicSettings::from_values(&values, &selection.metadata_topic),
             groups: GroupSettings::from_values(&values),
             transactions: TransactionSettings::from_values(&values),
             sockets: SocketSettings::from_values(&values),
@@ -222,9 +225,10 @@ impl Settings {
             registry: RegistrySettings::of_broker(values.originals())?,
             console: ConsoleSettings::from_values(&values)?,
             security: SecuritySettings::from_values(&values)?,
-            topic_defaults: TopicConfig::from_values(&TopicValues::of_broker(&values)),
+            topic_defaults: TopicConfig::from_values(&TopicValues::of_broker(&values), remote.is_enabled),
+            remote,
             unknown: unknown_names(&layers.file),
-            without_effect: names_without_effect(&layers.file, &values),
+            without_effect: names_without_effect(&layers.file, &values, &selection.used),
             layers,
             values,
         })
@@ -261,7 +265,7 @@ impl Settings {
             layers.cluster.remove(name);
         }
         let mut originals = layers.merged();
-        group_rules::clamp(&mut originals);
+        groups::rules::clamp(&mut originals);
         // A directory that has left `log.dirs` must not cost the broker its other dynamic settings.
         if let Some(cordoned) = originals.get_mut("cordoned.log.dirs") {
             let is_known = |dir: &String| {
@@ -289,7 +293,7 @@ impl Settings {
         if overrides.is_empty() {
             return self.topic_defaults.clone();
         }
-        TopicConfig::from_values(&self.topic_values(overrides))
+        TopicConfig::from_values(&self.topic_values(overrides), self.remote.is_enabled)
     }
 
     /// `min.insync.replicas` of a topic with the configs `overrides`. Parses no other config, because requests ask for
@@ -305,7 +309,7 @@ impl Settings {
     /// Checks the configs of a CreateTopics or AlterConfigs request as the controller does
     /// (Kafka: `LogConfig.validate`). The fault's text is the message of the INVALID_CONFIG error.
     pub fn check_topic_configs(&self, overrides: &Properties) -> Result<(), ConfigFault> {
-        topic::check_topic_configs(overrides, self.topic_values(&Properties::new()))
+        topic::check_topic_configs(overrides, self.topic_values(&Properties::new()), self.remote.is_enabled)
     }
 
     /// Checks the configs `proposed` of a topic that has the configs `existing` (Kafka: `LogConfig.validate` with existing
@@ -315,10 +319,9 @@ impl Settings {
         existing: &Properties,
         proposed: &Properties,
     ) -> Result<(), ConfigFault> {
-        let mut checked = proposed.clone();
-        // Brokers of Kafka may serve a tiered topic under this controller.
-        checked.retain(|name, value| name != "remote.storage.enable" || existing.get(name) != Some(value));
-        self.check_topic_configs(&checked)?;
+        // Brokers may serve a tiered topic under a controller without tiered storage.
+        let may_be_tiered = self.remote.is_enabled || topic::is_true(existing, "remote.storage.enable");
+        topic::check_topic_configs(proposed, self.topic_values(&Properties::new()), may_be_tiered)?;
         topic::check_remote_storage_kept(existing, proposed)
     }
 
@@ -343,12 +346,13 @@ fn with_overrides(properties: &Properties, overrides: &[(String, String)]) -> Pr
             file.insert(missing.to_string(), id);
         }
     }
+    remote::enable_by_url(&mut file);
     file
 }
 
-/// Names that Kafka reads without listing them in its table: settings of single listeners, plug-ins and its authorizer.
+/// Names that Kafka reads without listing them in its table: settings of single listeners, config providers and its authorizer.
 fn is_known_beside_the_table(name: &str) -> bool {
-    const PREFIXES: [&str; 4] = ["listener.name.", "rsm.config.", "rlmm.config.", "config.providers."];
+    const PREFIXES: [&str; 2] = ["listener.name.", "config.providers."];
     const NAMES: [&str; 2] = ["super.users", "allow.everyone.if.no.acl.found"];
     PREFIXES.iter().any(|prefix| name.starts_with(prefix)) || NAMES.contains(&name)
 }
@@ -357,13 +361,16 @@ fn unknown_names(file: &Properties) -> Vec<String> {
     let known = |name: &str| {
         table::broker().contains_key(name)
             || is_known_beside_the_table(name)
+            || remote::is_option(name, file)
             || validation::of_client(name).is_some()
     };
     file.keys().filter(|name| !known(name)).cloned().collect()
 }
 
-fn names_without_effect(file: &Properties, values: &Values) -> Vec<String> {
+/// `used` are the options of tiered storage that have an effect.
+fn names_without_effect(file: &Properties, values: &Values, used: &[String]) -> Vec<String> {
     let without_effect = |name: &str| match table::broker().get(name) {
+        _ if remote::is_option(name, values.originals()) => !used.iter().any(|used| used == name),
         Some(row) => row.status == Status::NoEffectYet && *values.get(name) != Value::default_of(row),
         None if name.starts_with("config.providers.") => false,
         None if sockets::is_limit_of_a_listener(name) || security::authorization::is_read(name, values) => {

@@ -4,11 +4,12 @@
 
 use super::Settings;
 use super::listeners::{Endpoint, ListenerSettings};
+use super::remote::retention::{BROKER_SIZE, BROKER_TIME, Retention, TOPIC_SIZE, TOPIC_TIME};
+use super::topic::TopicValues;
 use super::values::Values;
 use crate::definition::Dynamic;
-use crate::fault::{ConfigFault, DynamicFault, Reconfiguration};
+use crate::fault::{ConfigFault, DynamicFault, Reconfiguration, RetentionFault};
 use crate::table;
-use crate::value::Value;
 use klamm_base::SortedSet;
 use klamm_java::text::{java_set, scala_set};
 
@@ -61,7 +62,7 @@ fn check_parts(now: &Values, then: &Values) -> Check {
         check_threads(now, then, pool)?;
     }
     if is_topic_default_changed(now, then) {
-        check_remote_retention(then)?;
+        check_remote_retention(then).map_err(Reconfiguration::Retention)?;
     }
     for pool in REMOTE_THREAD_POOLS {
         check_threads(now, then, pool)?;
@@ -152,32 +153,10 @@ fn check_reporters(now: &Values, then: &Values) -> Check {
     Err(Reconfiguration::Reporters { changed: scala_set(&changed) })
 }
 
-/// Kafka: `DynamicLogConfig.validateReconfiguration`; -2 of the local limits means the topic's own.
-fn check_remote_retention(then: &Values) -> Check {
-    let retention_ms = match super::topic::retention_ms(then) {
-        Value::Number(ms) => ms,
-        other => panic!("a retention time is no number but {other:?}"),
-    };
-    let of_time = ("log.local.retention.ms", "log.retention.ms", "log.remote.copy.lag.ms", retention_ms);
-    let retention_bytes = then.long("log.retention.bytes");
-    let of_size =
-        ("log.local.retention.bytes", "log.retention.bytes", "log.remote.copy.lag.bytes", retention_bytes);
-    for (local, whole, _, most) in [of_time, of_size] {
-        let limited = if local == of_time.0 { most != -1 } else { most > -1 };
-        let value = then.long(local);
-        if limited && value == -1 {
-            return Err(Reconfiguration::LocalUnlimited { local, whole, most });
-        }
-        if limited && value > most {
-            return Err(Reconfiguration::LocalMore { local, whole, value, most });
-        }
-    }
-    for (local, _, lag, whole) in [of_time, of_size] {
-        let most = if then.long(local) == -2 { whole } else { then.long(local) };
-        let value = then.long(lag);
-        if value > 0 && most >= 0 && value > most {
-            return Err(Reconfiguration::CopyLag { lag, local, value, most });
-        }
-    }
-    Ok(())
+/// Kafka: `DynamicLogConfig.validateReconfiguration`.
+fn check_remote_retention(then: &Values) -> Result<(), RetentionFault> {
+    let values = TopicValues::of_broker(then);
+    let time = Retention { names: BROKER_TIME, ..values.retention(TOPIC_TIME) };
+    let size = Retention { names: BROKER_SIZE, ..values.retention(TOPIC_SIZE) };
+    time.check_local().and(size.check_local()).and(time.check_lag()).and(size.check_lag())
 }

@@ -3,10 +3,13 @@
 use crate::ConfigFault;
 use crate::addresses::is_host_char;
 use crate::definition::{Definition, Status};
-use crate::fault::{Conflict, ListenerFault, ListenerRule, Rule};
+use crate::fault::{Conflict, ListenerFault, ListenerRule, RemoteFault, Rule};
 use crate::replica_selector::ReplicaSelector;
 use crate::settings::Settings;
 use crate::settings::listeners::{Endpoint, pairs};
+use crate::settings::remote::retention::{TOPIC_SIZE, TOPIC_TIME};
+use crate::settings::remote::{Backend, Selection};
+use crate::settings::topic::TopicValues;
 use crate::settings::values::Values;
 use crate::table;
 use crate::value::Value;
@@ -28,7 +31,7 @@ pub(super) fn kafkas_rules(settings: &Settings, values: &Values) -> Vec<ConfigFa
     let protocols = values.list("group.coordinator.rebalance.protocols");
     let broker_id = values.int("broker.id");
     let checks = [
-        super::group_rules::check(values),
+        super::groups::rules::check(values),
         check_early_start(settings, values),
         require(protocols.iter().any(|protocol| protocol == "classic"), Rule::ClassicProtocol),
         require(settings.identity.node_id == broker_id, Rule::NodeIdIsBrokerId),
@@ -165,7 +168,8 @@ fn check_connections(values: &Values) -> Check {
 
 /// Refuses settings that Kafka supports and this broker does not.
 pub(super) fn check_served(settings: &Settings, values: &Values) -> Check {
-    let refused = refused_listeners(settings).into_iter().chain(refused_values(values));
+    let refused =
+        refused_listeners(settings).into_iter().chain(refused_remote(settings)).chain(refused_values(values));
     refused.into_iter().next().map_or(Ok(()), Err)
 }
 
@@ -179,6 +183,27 @@ pub(super) fn refused_listeners(settings: &Settings) -> Vec<ConfigFault> {
             .err(),
     );
     faults.extend(settings.console.check(settings.identity.is_broker, &settings.security.tls).err());
+    faults
+}
+
+/// Settings of tiered storage that cannot be honoured. Kafka finds these when a broker starts, so tools accept them.
+pub(super) fn refused_remote(settings: &Settings) -> Vec<ConfigFault> {
+    let selection = Selection::of(&settings.layers.file, &settings.values);
+    let mut faults = Vec::from_iter(selection.faults.into_iter().map(ConfigFault::from));
+    if settings.remote.is_enabled && settings.identity.is_broker {
+        // Kafka: `LogConfig.validateBrokerLogConfigValues`, which has the names of topic configs in its messages.
+        let defaults = TopicValues::of_broker(&settings.values);
+        let checks = [TOPIC_SIZE, TOPIC_TIME].map(|names| defaults.retention(names).check_local());
+        faults.extend(checks.into_iter().filter_map(Result::err).map(ConfigFault::from));
+    }
+    // The next start would refuse its folders, which are not partitions.
+    if let Some(Backend::Directory(store)) = selection.store.map(|store| store.backend) {
+        let mut dirs = settings.log.dirs.iter().chain([&settings.metadata.log_dir]);
+        let is_plain = store.iter().all(|part| part != "..");
+        if let Some(log_dir) = dirs.find(|dir| is_plain && store.starts_with(dir)).cloned() {
+            faults.push(RemoteFault::InLogDirectory { store, log_dir }.into());
+        }
+    }
     faults
 }
 

@@ -193,7 +193,8 @@ fn a_node_refuses_what_only_kafka_supports_and_a_tool_accepts_it() {
         ),
         (
             ("remote.log.storage.system.enable", "true"),
-            "remote.log.storage.system.enable is refused: tiered storage is not supported",
+            "remote.log.storage.system.enable needs a store, and neither klamm.remote.storage.url nor \
+             remote.log.storage.manager.class.name is set",
         ),
     ];
     for ((name, value), message) in cases {

@@ -5,6 +5,7 @@ use klamm_base::SortedMap;
 use crate::definition::Definition;
 use crate::fault::{ConfigFault, Conflict, Rule};
 use crate::properties::Properties;
+use crate::settings::remote::retention::{Retention, RetentionNames, TOPIC_SIZE, TOPIC_TIME};
 use crate::settings::values::Values;
 use crate::table;
 use crate::value::Value;
@@ -110,6 +111,41 @@ pub struct CompressionLevels {
     pub zstd: i32,
 }
 
+/// What tiered storage does with a topic. Negative limits mean no limit. Kafka never tiers its internal topics, which the
+/// caller must exclude by name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TopicTiering {
+    /// The topic and the broker enable tiered storage, and the topic is not compacted.
+    pub is_enabled: bool,
+    /// Closed segments are copied. Otherwise those in the store are only read and expired.
+    pub copies: bool,
+    /// The remote segments are deleted when the topic is no longer tiered.
+    pub deletes_on_disable: bool,
+    pub local_retention_ms: i64,
+    pub local_retention_bytes: i64,
+    /// A segment is copied when it has this age, or `copy_lag_bytes` after it; at once if either is 0.
+    pub copy_lag_ms: i64,
+    pub copy_lag_bytes: i64,
+}
+
+impl TopicTiering {
+    fn from_values(values: &TopicValues, has_tiered_storage: bool) -> TopicTiering {
+        let is_enabled = has_tiered_storage
+            && values.boolean("remote.storage.enable")
+            && !values.has("cleanup.policy", "compact");
+        let (time, size) = (values.retention(TOPIC_TIME), values.retention(TOPIC_SIZE));
+        TopicTiering {
+            is_enabled,
+            copies: is_enabled && !values.boolean("remote.log.copy.disable"),
+            deletes_on_disable: has_tiered_storage && values.boolean("remote.log.delete.on.disable"),
+            local_retention_ms: time.local_in_effect(),
+            local_retention_bytes: size.local_in_effect(),
+            copy_lag_ms: time.lag_in_effect(),
+            copy_lag_bytes: size.lag_in_effect(),
+        }
+    }
+}
+
 /// A topic's configs, with the broker's where it sets none. Sizes in bytes, times in milliseconds, -1 = no limit.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TopicConfig {
@@ -148,6 +184,7 @@ pub struct TopicConfig {
     pub segment_index_bytes: i32,
     pub segment_jitter_ms: i64,
     pub segment_ms: i64,
+    pub tiering: TopicTiering,
     pub unclean_leader_election_enable: bool,
 }
 
@@ -174,6 +211,11 @@ impl TopicValues {
 
     pub fn get(&self, name: &str) -> Option<&Value> {
         self.0.get(name)
+    }
+
+    pub fn retention(&self, names: RetentionNames) -> Retention {
+        let [whole, local, lag] = names.map(|name| self.long(name));
+        Retention { names, whole, local, lag }
     }
 
     fn of(&self, name: &str) -> &Value {
@@ -217,7 +259,7 @@ fn broker_value(definition: &Definition, broker: &Values) -> Value {
 }
 
 impl TopicConfig {
-    pub(crate) fn from_values(values: &TopicValues) -> TopicConfig {
+    pub(crate) fn from_values(values: &TopicValues, has_tiered_storage: bool) -> TopicConfig {
         let internal = values.get("internal.segment.bytes").filter(|value| **value != Value::Null);
         let segment_bytes = if internal.is_some() { "internal.segment.bytes" } else { "segment.bytes" };
         TopicConfig {
@@ -255,6 +297,7 @@ impl TopicConfig {
             segment_index_bytes: values.int("segment.index.bytes"),
             segment_jitter_ms: values.long("segment.jitter.ms"),
             segment_ms: values.long("segment.ms"),
+            tiering: TopicTiering::from_values(values, has_tiered_storage),
             unclean_leader_election_enable: values.boolean("unclean.leader.election.enable"),
         }
     }
@@ -306,9 +349,8 @@ fn timestamp_type(value: &Value) -> TimestampType {
     }
 }
 
-/// The broker's retention time, converted to milliseconds.
-pub(crate) fn retention_ms(broker: &Values) -> Value {
-    broker_value(table::topic()["retention.ms"], broker)
+pub(crate) fn is_true(properties: &Properties, name: &str) -> bool {
+    properties.get(name).is_some_and(|text| text.trim().eq_ignore_ascii_case("true"))
 }
 
 /// Refuses to disable remote storage without a decision to delete its data. Kafka:
@@ -317,9 +359,6 @@ pub(crate) fn check_remote_storage_kept(
     existing: &Properties,
     proposed: &Properties,
 ) -> Result<(), ConfigFault> {
-    let is_true = |properties: &Properties, name: &str| {
-        properties.get(name).is_some_and(|text| text.trim().eq_ignore_ascii_case("true"))
-    };
     let turned_off =
         is_true(existing, "remote.storage.enable") && !is_true(proposed, "remote.storage.enable");
     match turned_off && !is_true(proposed, "remote.log.delete.on.disable") {
@@ -329,7 +368,11 @@ pub(crate) fn check_remote_storage_kept(
 }
 
 /// Checks the names, then the values, then their combination. Kafka: `LogConfig.validate`.
-pub(crate) fn check_topic_configs(overrides: &Properties, broker: TopicValues) -> Result<(), ConfigFault> {
+pub(crate) fn check_topic_configs(
+    overrides: &Properties,
+    broker: TopicValues,
+    has_tiered_storage: bool,
+) -> Result<(), ConfigFault> {
     let topic = table::topic();
     if let Some(name) = overrides.keys().find(|name| !topic.contains_key(name.as_str())) {
         return Err(ConfigFault::UnknownName { resource: "topic", name: name.clone() });
@@ -342,8 +385,22 @@ pub(crate) fn check_topic_configs(overrides: &Properties, broker: TopicValues) -
     if min_ms > max_ms {
         return Err(Conflict::CompactionLags { min_ms, max_ms }.into());
     }
-    if values.boolean("remote.storage.enable") {
-        return Err(Rule::TieredStorageDisabled.into());
+    match values.boolean("remote.storage.enable") {
+        true if has_tiered_storage => check_tiered(&values),
+        true => Err(Rule::TieredStorageDisabled.into()),
+        false => Ok(()),
+    }
+}
+
+/// The rules for a tiered topic, in Kafka's order.
+fn check_tiered(values: &TopicValues) -> Result<(), ConfigFault> {
+    if values.has("cleanup.policy", "compact") {
+        return Err(Rule::RemoteStorageCompacted.into());
+    }
+    let (size, time) = (values.retention(TOPIC_SIZE), values.retention(TOPIC_TIME));
+    size.check_local().and(time.check_local()).and(size.check_lag()).and(time.check_lag())?;
+    if values.boolean("remote.log.copy.disable") {
+        size.check_without_copies().and(time.check_without_copies())?;
     }
     Ok(())
 }

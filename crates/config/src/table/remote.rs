@@ -5,29 +5,41 @@ use crate::definition::{Bounds, Definition, Kind, boolean, double, int, long, nu
 pub(super) const ROWS: &[Definition] = &[
     boolean("follower.fetch.last.tiered.offset.enable", false)
         .cluster()
-        .doc("Whether a new follower starts at the last offset in remote storage."),
-    long("log.local.retention.bytes", -2).at_least(-2).cluster().doc(
+        .works("Whether an empty follower copies only the records that are not in remote storage."),
+    long("klamm.remote.backup.interval.ms", 60_000)
+        .at_least(0)
+        .works("Interval at which settings, ACLs and group offsets are saved in remote storage; 0 means never."),
+    long("klamm.remote.cache.bytes", 268_435_456)
+        .at_least(16 << 20)
+        .cluster()
+        .works("Maximum memory for data that was read from remote storage."),
+    null("klamm.remote.storage.endpoint", Kind::String)
+        .works("URL of the service that has the bucket of remote storage, if it is not Amazon S3."),
+    null("klamm.remote.storage.region", Kind::String).works("Region of the bucket of remote storage."),
+    null("klamm.remote.storage.url", Kind::String)
+        .works("Enables tiered storage in this store: `s3://BUCKET[/PREFIX]`, `file:///PATH` or an absolute path."),
+    long("log.local.retention.bytes", -2).at_least(-2).cluster().works(
         "Size of a partition on the local disk, if the rest is in remote storage; -2 means log.retention.bytes.",
     ),
-    long("log.local.retention.ms", -2).at_least(-2).cluster().doc(
+    long("log.local.retention.ms", -2).at_least(-2).cluster().works(
         "Age at which segments are deleted locally but kept in remote storage; -2 means log.retention.ms.",
     ),
     long("log.remote.copy.lag.bytes", -1)
         .at_least(-1)
         .cluster()
-        .doc("Number of bytes that must follow a segment before it is copied to remote storage."),
+        .works("Number of bytes after a segment at which it is copied earlier; 0 means at once, -1 the local retention."),
     long("log.remote.copy.lag.ms", 0)
         .at_least(-1)
         .cluster()
-        .doc("Age at which a closed segment is copied to remote storage."),
+        .works("Age at which a closed segment is copied to remote storage; 0 means at once, -1 the local retention."),
     int("remote.fetch.max.wait.ms", 500)
         .at_least(1)
         .cluster()
-        .doc("Maximum time that a fetch waits for remote storage."),
+        .works("Maximum time that a fetch waits for remote storage."),
     long("remote.list.offsets.request.timeout.ms", 30_000)
         .at_least(1)
         .cluster()
-        .doc("Maximum time that ListOffsets waits for remote storage."),
+        .works("Maximum time that ListOffsets waits for remote storage."),
     long("remote.log.index.file.cache.total.size.bytes", 1_073_741_824)
         .at_least(1)
         .cluster()
@@ -35,11 +47,11 @@ pub(super) const ROWS: &[Definition] = &[
     int("remote.log.manager.copier.thread.pool.size", 10)
         .at_least(1)
         .cluster()
-        .doc("Number of threads that copy segments to remote storage."),
+        .works("Maximum number of partitions that copy segments to remote storage at the same time."),
     long("remote.log.manager.copy.max.bytes.per.second", i64::MAX)
         .at_least(1)
         .cluster()
-        .doc("Maximum number of bytes per second that are copied to remote storage."),
+        .works("Maximum number of bytes per second that are copied to remote storage."),
     int("remote.log.manager.copy.quota.window.num", 11).at_least(1).doc("Number of samples for the rate of copying to remote storage."),
     int("remote.log.manager.copy.quota.window.size.seconds", 1)
         .at_least(1)
@@ -47,11 +59,11 @@ pub(super) const ROWS: &[Definition] = &[
     int("remote.log.manager.expiration.thread.pool.size", 10)
         .at_least(1)
         .cluster()
-        .doc("Number of threads that delete expired remote segments."),
+        .works("Maximum number of partitions that delete remote segments at the same time."),
     long("remote.log.manager.fetch.max.bytes.per.second", i64::MAX)
         .at_least(1)
         .cluster()
-        .doc("Maximum number of bytes per second that are read from remote storage."),
+        .works("Maximum number of bytes per second that are read from remote storage."),
     int("remote.log.manager.fetch.quota.window.num", 11)
         .at_least(1)
         .doc("Number of samples for the rate of reading from remote storage."),
@@ -61,13 +73,13 @@ pub(super) const ROWS: &[Definition] = &[
     int("remote.log.manager.follower.thread.pool.size", 2)
         .at_least(1)
         .cluster()
-        .doc("Number of threads for followers of partitions in remote storage."),
+        .works("Maximum number of followers that load their state from remote storage at the same time."),
     long("remote.log.manager.task.interval.ms", 30_000)
         .at_least(1)
-        .doc("Interval at which the tasks for remote storage run."),
+        .works("Interval of the check for segments to copy to remote storage and to delete there."),
     int("remote.log.manager.thread.pool.size", 2)
         .at_least(1)
-        .doc("Number of threads for remote storage if the settings of the single pools are unset."),
+        .works("Replaces remote.log.manager.follower.thread.pool.size if that is not set."),
     int("remote.log.metadata.custom.metadata.max.bytes", 128)
         .at_least(0)
         .doc("Maximum size of the custom metadata that a storage plug-in keeps with a segment."),
@@ -76,32 +88,34 @@ pub(super) const ROWS: &[Definition] = &[
         "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager",
     )
     .bounds(Bounds::NonEmptyText)
-    .doc("Java class that stores the metadata of remote segments."),
+    .partly(
+        "only the default, which is built in",
+        "Class that stores the metadata of remote segments.",
+    ),
     null("remote.log.metadata.manager.class.path", Kind::String).doc("Class path of the remote log metadata manager."),
     string("remote.log.metadata.manager.impl.prefix", "rlmm.config.")
         .bounds(Bounds::NonEmptyText)
-        .doc("Prefix of the properties of the remote log metadata manager."),
+        .works("Prefix of the properties of the topic __remote_log_metadata."),
     null("remote.log.metadata.manager.listener.name", Kind::String)
         .bounds(Bounds::NonEmptyText)
-        .doc("Listener over which the remote log metadata manager connects to brokers."),
+        .doc("Listener for the metadata of remote segments; Klamm always uses the inter-broker listener."),
     int("remote.log.reader.max.pending.tasks", 100)
         .at_least(1)
-        .doc("Maximum number of waiting reads of remote storage; more are refused."),
-    int("remote.log.reader.threads", 10).at_least(1).cluster().doc("Number of threads that read from remote storage."),
+        .works("With remote.log.reader.threads, the maximum number of reads of remote storage at the same time."),
+    int("remote.log.reader.threads", 10).at_least(1).cluster().works("With remote.log.reader.max.pending.tasks, the maximum number of reads of remote storage at the same time."),
     null("remote.log.storage.manager.class.name", Kind::String)
         .bounds(Bounds::NonEmptyText)
-        .doc("Java class that implements remote storage."),
+        .partly(
+            "only Aiven's plug-in, with S3 or a directory and without encryption or Iceberg, and `LocalTieredStorage`",
+            "Class of the plug-in whose settings and layout of objects are used; its code is built in.",
+        ),
     null("remote.log.storage.manager.class.path", Kind::String)
         .doc("Class path of the remote storage manager."),
     string("remote.log.storage.manager.impl.prefix", "rsm.config.")
         .bounds(Bounds::NonEmptyText)
-        .doc("Prefix of the properties of the remote storage manager."),
+        .works("Prefix of the properties of the store."),
     boolean("remote.log.storage.system.enable", false)
-        .refused(
-            "tiered storage is not supported",
-            "keep Kafka on brokers with replicas of tiered topics; on other nodes, remove the line",
-        )
-        .doc("Whether tiered storage is enabled."),
+        .works("Whether topics may be tiered; klamm.remote.storage.url enables it too."),
     // Internal: described only when set.
     long("remote.log.index.file.cache.ttl.ms", 900_000)
         .at_least(-1)
@@ -110,11 +124,11 @@ pub(super) const ROWS: &[Definition] = &[
     long("remote.log.manager.task.retry.backoff.max.ms", 30_000)
         .at_least(1)
         .internal()
-        .doc("Maximum time before a failed task for remote storage is retried."),
+        .works("Maximum time before a failed task for remote storage is retried."),
     long("remote.log.manager.task.retry.backoff.ms", 500)
         .at_least(1)
         .internal()
-        .doc("Time before a failed task for remote storage is retried for the first time."),
+        .works("Time before a failed task for remote storage is retried for the first time."),
     double("remote.log.manager.task.retry.jitter", 0.2)
         .bounds(Bounds::Range { min: 0.0, max: 0.5 })
         .internal()

@@ -124,26 +124,26 @@ pub(super) const ROWS: &[Definition] = &[
     list("follower.replication.throttled.replicas", "")
         .bounds(Bounds::ThrottledReplicas)
         .works("Replicas that are throttled on the follower: `partition:broker` entries, or `*` for all."),
-    boolean("remote.storage.enable", false).doc("Whether closed segments are copied to remote storage."),
+    boolean("remote.storage.enable", false).works("Whether closed segments are copied to remote storage; not for compacted topics."),
     long("local.retention.ms", -2)
         .at_least(-2)
         .from(&[as_is("log.local.retention.ms")])
-        .doc("Age at which segments are deleted locally but kept in remote storage; -2 means retention.ms."),
-    long("local.retention.bytes", -2).at_least(-2).from(&[as_is("log.local.retention.bytes")]).doc(
+        .works("Age at which segments are deleted locally but kept in remote storage; -2 means retention.ms."),
+    long("local.retention.bytes", -2).at_least(-2).from(&[as_is("log.local.retention.bytes")]).works(
         "Size of a partition on the local disk, if the rest is in remote storage; -2 means retention.bytes.",
     ),
     boolean("remote.log.copy.disable", false)
-        .doc("Whether remote storage is only read and nothing is copied to it."),
+        .works("Whether remote storage is only read and nothing is copied to it."),
     long("remote.copy.lag.ms", 0)
         .at_least(-1)
         .from(&[as_is("log.remote.copy.lag.ms")])
-        .doc("Age at which a closed segment is copied to remote storage."),
+        .works("Age at which a closed segment is copied to remote storage; 0 means at once, -1 the local retention."),
     long("remote.copy.lag.bytes", -1)
         .at_least(-1)
         .from(&[as_is("log.remote.copy.lag.bytes")])
-        .doc("Number of bytes that must follow a segment before it is copied to remote storage."),
+        .works("Number of bytes after a segment at which it is copied earlier; 0 means at once, -1 the local retention."),
     boolean("remote.log.delete.on.disable", false)
-        .doc("Whether disabling remote storage deletes the segments in it."),
+        .works("Whether remote storage may be disabled, which deletes the segments in it."),
     boolean("errors.deadletterqueue.group.enable", false)
         .works("Whether this topic can be the dead-letter queue of share groups."),
     null("internal.segment.bytes", Kind::Int)

@@ -1,5 +1,6 @@
 //! Settings of the group coordinator. Kafka: `GroupCoordinatorConfig`.
 
+pub(super) mod rules;
 mod streams;
 
 use std::sync::Arc;

@@ -43,6 +43,8 @@ const LIMITS: [(&str, u64); 25] = [
     ("queued.max.request.bytes", 2),
     ("socket.request.max.bytes", 0),
 ];
+/// Like those, on a broker with tiered storage.
+const REMOTE_CACHE: (&str, u64) = ("klamm.remote.cache.bytes", 1);
 /// The limits that a batch of `message.max.bytes` must pass.
 const OF_ONE_BATCH: [&str; 3] =
     ["klamm.max.decompressed.batch.bytes", "klamm.max.rewritten.batch.bytes", "socket.request.max.bytes"];
@@ -54,17 +56,24 @@ impl Settings {
         let Some(memory) = self.limits.memory.or(available) else { return self.clone() };
         let batch = 2 * self.values.long("message.max.bytes");
         let mut defaults = vec![(MEMORY, i64::try_from(memory.max(LEAST_BYTES)).unwrap_or(i64::MAX))];
-        for (name, _) in LIMITS {
+        for (name, _) in self.memory_limits() {
             let row = table::broker()[name];
             let Default::Number(default) = row.default else { continue };
             let least = if let Bounds::Range { min, .. } = row.bounds { min as i64 } else { 1 };
             let share = default.unsigned_abs() * memory.clamp(LEAST_BYTES, FULL_BYTES) / FULL_BYTES;
+            // The shares of all limits with the cache would leave too little for the idle node.
+            let is_reduced = name == REMOTE_CACHE.0 && memory < FULL_BYTES;
+            let share = if is_reduced { share.saturating_sub(IDLE_BYTES) } else { share };
             defaults.push((
                 name,
                 (share as i64).max(least).max(if OF_ONE_BATCH.contains(&name) { batch } else { 0 }),
             ));
         }
         self.with_lower_defaults(&defaults)
+    }
+
+    fn memory_limits(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        LIMITS.into_iter().chain((self.remote.is_enabled && self.identity.is_broker).then_some(REMOTE_CACHE))
     }
 
     /// Whether a limit has a default that little memory has lowered.
@@ -82,11 +91,11 @@ impl Settings {
         }
         let value = |name| self.values.long(name).unsigned_abs();
         let large = value("socket.request.max.bytes").saturating_sub(value("queued.max.request.bytes"));
-        let pools = LIMITS.into_iter().map(|(name, bytes)| value(name).saturating_mul(bytes));
+        let pools = self.memory_limits().map(|(name, bytes)| value(name).saturating_mul(bytes));
         let sum = pools.fold(IDLE_BYTES.saturating_add(large), u64::saturating_add) >> 20;
         let size = memory >> 20;
         if sum > size {
-            let set = LIMITS.into_iter().map(|(name, _)| name).chain(["message.max.bytes"]);
+            let set = self.memory_limits().map(|(name, _)| name).chain(["message.max.bytes"]);
             let set = Vec::from_iter(set.filter(|name| self.values.is_set(name))).join(", ");
             let remedy = if set.is_empty() { String::new() } else { format!(", or lower {set}") };
             return Some((

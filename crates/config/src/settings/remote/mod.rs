@@ -1,7 +1,23 @@
 //! Tiered storage. Kafka: `RemoteLogManagerConfig`, `TopicBasedRemoteLogMetadataManagerConfig`.
+//!
+//! - `selection`: which store a file selects; `url`: the short way; `aiven` and `s3`: the options of Aiven's plug-in
+//! - `options`: properties below a prefix; `metadata_topic`: those of `__remote_log_metadata`
+//! - `retention`: the order of copy lag, local retention and retention
 
+mod aiven;
+mod metadata_topic;
+mod options;
+pub(super) mod retention;
+mod s3;
+mod selection;
 mod store;
+mod url;
 
+use super::values::Values;
+
+pub(super) use metadata_topic::MetadataTopic;
+pub(super) use selection::{Selection, enable_by_url, is_option};
+pub use selection::{store_of_properties, store_of_url};
 pub use store::{Backend, ChunkCompression, CredentialSource, LayoutSettings, S3Settings, StoreSettings};
 
 /// The settings of a node for tiered storage.
@@ -9,7 +25,7 @@ pub use store::{Backend, ChunkCompression, CredentialSource, LayoutSettings, S3S
 pub struct RemoteSettings {
     /// Whether topics may be tiered.
     pub is_enabled: bool,
-    /// Set on brokers with tiered storage.
+    /// Set on brokers with tiered storage. For a tool, it is also `None` if a broker would refuse its settings.
     pub store: Option<StoreSettings>,
     pub task_interval_ms: i64,
     /// Pause after the first failure of a partition's work. It doubles up to `retry_backoff_max_ms`.
@@ -31,4 +47,32 @@ pub struct RemoteSettings {
     pub cache_bytes: usize,
     /// Interval at which settings, ACLs and group offsets are saved in the store; 0: never.
     pub backup_interval_ms: i64,
+}
+
+impl RemoteSettings {
+    pub(super) fn from_values(values: &Values, selection: &Selection) -> RemoteSettings {
+        const FOLLOWER_POOL: &str = "remote.log.manager.follower.thread.pool.size";
+        let count = |name| usize::try_from(values.long(name)).unwrap_or(usize::MAX);
+        let follower_pool =
+            if values.is_set(FOLLOWER_POOL) { FOLLOWER_POOL } else { "remote.log.manager.thread.pool.size" };
+        let copy_quota = values.long("remote.log.manager.copy.max.bytes.per.second");
+        RemoteSettings {
+            is_enabled: values.boolean(selection::SWITCH),
+            store: selection.store.clone(),
+            task_interval_ms: values.long("remote.log.manager.task.interval.ms"),
+            retry_backoff_ms: values.long("remote.log.manager.task.retry.backoff.ms"),
+            retry_backoff_max_ms: values.long("remote.log.manager.task.retry.backoff.max.ms"),
+            copies_max: count("remote.log.manager.copier.thread.pool.size"),
+            deletions_max: count("remote.log.manager.expiration.thread.pool.size"),
+            bootstraps_max: count(follower_pool),
+            reads_max: count("remote.log.reader.threads") + count("remote.log.reader.max.pending.tasks"),
+            copy_bytes_per_second: copy_quota.min(selection.upload_bytes_per_second.unwrap_or(i64::MAX)),
+            fetch_bytes_per_second: values.long("remote.log.manager.fetch.max.bytes.per.second"),
+            fetch_max_wait_ms: values.long("remote.fetch.max.wait.ms"),
+            list_offsets_timeout_ms: values.long("remote.list.offsets.request.timeout.ms"),
+            follower_starts_at_remote_end: values.boolean("follower.fetch.last.tiered.offset.enable"),
+            cache_bytes: count("klamm.remote.cache.bytes"),
+            backup_interval_ms: values.long("klamm.remote.backup.interval.ms"),
+        }
+    }
 }

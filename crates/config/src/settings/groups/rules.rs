@@ -3,11 +3,11 @@
 
 use klamm_base::{SortedMap, SortedSet};
 
-use super::Settings;
-use super::share_groups::QueueConfig;
-use super::values::Values;
 use crate::fault::{ConfigFault, Conflict, GroupFault, Relation, Rule};
 use crate::properties::Properties;
+use crate::settings::Settings;
+use crate::settings::share_groups::QueueConfig;
+use crate::settings::values::Values;
 use crate::table;
 use crate::value::Value;
 
@@ -63,7 +63,7 @@ const OF_STREAMS: [(&str, Relation, &str); 3] = [
 ];
 
 /// Checks the broker's group settings as Kafka does at its start.
-pub(super) fn check(values: &Values) -> Result<(), ConfigFault> {
+pub(in crate::settings) fn check(values: &Values) -> Result<(), ConfigFault> {
     check_codec(values, "offsets.topic.compression.codec")?;
     for kind in &KINDS {
         check_between(values, kind, "heartbeat.interval.ms")?;
@@ -129,7 +129,7 @@ fn has_duplicates(text: Option<&String>) -> bool {
 
 /// Limits the dynamic assignment intervals to the broker's bounds. Kafka:
 /// `GroupCoordinatorConfig.clampDynamicConfigs`.
-pub(super) fn clamp(originals: &mut Properties) {
+pub(in crate::settings) fn clamp(originals: &mut Properties) {
     let number = |originals: &Properties, name: &str| {
         let row = table::broker()[name];
         let text = originals.get(name).cloned().or_else(|| row.default_text());

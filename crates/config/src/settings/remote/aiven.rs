@@ -1,0 +1,180 @@
+//! The options of Aiven's plug-in, also where they add to `klamm.remote.storage.url`.
+
+use std::path::Path;
+
+use super::options::{METADATA_PREFIX, Options, setting};
+use super::s3::{self, BUCKET, S3_REGION};
+use super::store::{Backend, ChunkCompression, LayoutSettings, StoreSettings};
+use super::url::{ENDPOINT, Place, REGION, URL, is_name};
+use crate::fault::RemoteFault;
+use crate::nearest::nearest;
+
+pub(super) const CLASS: &str = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
+const S3_CLASS: &str = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";
+const DIRECTORY_CLASS: &str = "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage";
+
+const BACKEND: &str = "storage.backend.class";
+const ROOT: &str = "storage.root";
+const KEY_PREFIX: &str = "key.prefix";
+const CHUNK_SIZE: &str = "chunk.size";
+const COMPRESSION: &str = "compression.enabled";
+const HEURISTIC: &str = "compression.heuristic.enabled";
+const ENCRYPTION: &str = "encryption.enabled";
+const FORMAT: &str = "segment.format";
+const UPLOAD_RATE: &str = "upload.rate.limit.bytes.per.second";
+
+/// The options besides those for S3. The last three have no effect.
+const NAMES: [&str; 12] = [
+    BACKEND,
+    ROOT,
+    KEY_PREFIX,
+    CHUNK_SIZE,
+    COMPRESSION,
+    HEURISTIC,
+    ENCRYPTION,
+    FORMAT,
+    UPLOAD_RATE,
+    "custom.metadata.fields.include",
+    "key.prefix.mask",
+    "storage.overwrite.enabled",
+];
+
+/// Beginnings of options without effect: those of caches and metrics, and those that only refused features read.
+const WITHOUT_EFFECT: [&str; 10] = [
+    "encryption.key.",
+    "fetch.chunk.cache.",
+    "fetch.indexes.cache.",
+    "fetch.manifest.cache.",
+    "iceberg.",
+    "metrics.",
+    "storage.azure.",
+    "storage.gcs.",
+    "storage.proxy.",
+    "structure.provider.",
+];
+
+/// The size that the plug-in recommends.
+const CHUNK_BYTES: i64 = 4 << 20;
+pub(super) const KEEP_KAFKA: &str = "keep Kafka on these brokers; if no topic is tiered yet, remove the line";
+
+/// The store at `place`, or at the place that the options name.
+pub(super) fn read(options: &mut Options<'_>, place: Option<Place<'_>>) -> Option<StoreSettings> {
+    let layout = layout(options, place);
+    let backend = match place {
+        Some(place) => Some(backend_at(options, place)),
+        None => backend(options),
+    };
+    if options.boolean(ENCRYPTION) == Some(true) {
+        options.refuse(ENCRYPTION, "Klamm neither writes nor reads encrypted segments", KEEP_KAFKA);
+    }
+    if options.one_of(FORMAT, &["kafka", "iceberg"]) == Some("iceberg") {
+        options.refuse(FORMAT, "Klamm neither writes nor reads Iceberg tables", KEEP_KAFKA);
+    }
+    refuse_unknown(options);
+    Some(StoreSettings { layout, backend: backend? })
+}
+
+/// The plug-in's own limit for uploads, in bytes per second.
+pub(super) fn upload_rate(options: &mut Options<'_>) -> Option<i64> {
+    options.number(UPLOAD_RATE, 1 << 20, 1_000_000_000)
+}
+
+fn layout(options: &mut Options<'_>, place: Option<Place<'_>>) -> LayoutSettings {
+    if place.is_none() {
+        options.require(CHUNK_SIZE);
+    }
+    let chunk_bytes = options.number(CHUNK_SIZE, 1, i64::from(i32::MAX / 2)).unwrap_or(CHUNK_BYTES) as u32;
+    let given = options.any_text(KEY_PREFIX);
+    let key_prefix = match place {
+        Some(Place::Bucket { prefix, .. }) if !prefix.is_empty() => format!("{prefix}/"),
+        _ => given.unwrap_or_default().to_owned(),
+    };
+    if given.is_some_and(|given| given != key_prefix) {
+        options.contradict(KEY_PREFIX, URL);
+    }
+    let compression = match [COMPRESSION, HEURISTIC].map(|name| options.boolean(name) == Some(true)) {
+        [true, true] => ChunkCompression::Uncompressed,
+        [true, false] => ChunkCompression::Always,
+        [false, false] => ChunkCompression::Never,
+        [false, true] => {
+            options.need(HEURISTIC, &format!("{COMPRESSION}=true"));
+            ChunkCompression::Never
+        }
+    };
+    LayoutSettings::Aiven { key_prefix, chunk_bytes, compression }
+}
+
+/// The backend that the options name.
+fn backend(options: &mut Options<'_>) -> Option<Backend> {
+    options.require(BACKEND);
+    match options.text(BACKEND)? {
+        S3_CLASS => {
+            options.require(BUCKET);
+            if setting(options.file, REGION).is_none() {
+                options.require(S3_REGION);
+            }
+            let bucket = options.any_text(BUCKET).and_then(|name| {
+                options.valid(BUCKET, Some(name).filter(|name| is_name(name)), "the name of a bucket")
+            });
+            Some(Backend::S3(Box::new(s3::read(options, bucket.unwrap_or_default()))))
+        }
+        DIRECTORY_CLASS => {
+            options.require(ROOT);
+            options.text(ROOT).map(|root| Backend::Directory(root.into()))
+        }
+        class => {
+            let reason = match class.rsplit('.').next() {
+                Some("GcsStorage") => "Google Cloud Storage is not supported",
+                Some("AzureBlobStorage") => "Azure Blob Storage is not supported",
+                _ => "it is a Java class that Klamm does not have",
+            };
+            let advice = "keep Kafka on these brokers; if no topic is tiered yet, use the plug-in's S3Storage or \
+                          FileSystemStorage";
+            options.refuse(BACKEND, reason, advice);
+            None
+        }
+    }
+}
+
+/// The backend of the URL. Options may repeat the place, but not name another one.
+fn backend_at(options: &mut Options<'_>, place: Place<'_>) -> Backend {
+    let (class, bucket, root) = match place {
+        Place::Bucket { name, .. } => (S3_CLASS, Some(name), None),
+        Place::Directory(path) => (DIRECTORY_CLASS, None, Some(path)),
+    };
+    for (name, expected) in [(BACKEND, Some(class)), (BUCKET, bucket), (ROOT, root)] {
+        // As paths, so that a slash at the end makes no difference.
+        if options.any_text(name).is_some_and(|text| Some(Path::new(text)) != expected.map(Path::new)) {
+            options.contradict(name, URL);
+        }
+    }
+    match place {
+        Place::Bucket { name, .. } => Backend::S3(Box::new(s3::read(options, name))),
+        Place::Directory(path) => {
+            for name in [ENDPOINT, REGION].into_iter().filter(|name| setting(options.file, name).is_some()) {
+                options
+                    .faults
+                    .push(RemoteFault::Contradiction { name: name.to_owned(), other: URL.to_owned() });
+            }
+            Backend::Directory(path.into())
+        }
+    }
+}
+
+fn refuse_unknown(options: &mut Options<'_>) {
+    let known = || NAMES.into_iter().chain(s3::NAMES);
+    // The two prefixes may overlap.
+    let of_metadata =
+        format!("{}remote.log.metadata.", setting(options.file, METADATA_PREFIX).unwrap_or_default());
+    for name in options.unused() {
+        let full_name = options.full_name(name);
+        let is_harmless = known().any(|known| known == name)
+            || WITHOUT_EFFECT.iter().any(|start| name.starts_with(start))
+            || full_name.starts_with(&of_metadata);
+        if !is_harmless {
+            let meant = nearest(name, known()).map(|meant| options.full_name(meant));
+            options.used.push(full_name.clone());
+            options.faults.push(RemoteFault::Unknown { name: full_name, meant });
+        }
+    }
+}

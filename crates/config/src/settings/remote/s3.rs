@@ -1,0 +1,144 @@
+//! The options of a bucket and its credentials. Aiven's plug-in: `S3StorageConfig`.
+
+use super::options::{Options, setting};
+use super::store::{CredentialSource, S3Settings};
+use super::url::{ENDPOINT, REGION, is_endpoint, is_name};
+use crate::fault::RemoteFault;
+
+pub(super) const BUCKET: &str = "storage.s3.bucket.name";
+pub(super) const S3_REGION: &str = "storage.s3.region";
+const S3_ENDPOINT: &str = "storage.s3.endpoint.url";
+const PATH_STYLE: &str = "storage.s3.path.style.access.enabled";
+const PART_SIZE: &str = "storage.s3.multipart.upload.part.size";
+const STORAGE_CLASS: &str = "storage.s3.storage.class";
+const CALL_TIMEOUT: &str = "storage.s3.api.call.timeout";
+const ATTEMPT_TIMEOUT: &str = "storage.s3.api.call.attempt.timeout";
+const CERTIFICATE_CHECK: &str = "storage.aws.certificate.check.enabled";
+const KEY_ID: &str = "storage.aws.access.key.id";
+const SECRET_KEY: &str = "storage.aws.secret.access.key";
+const SESSION_TOKEN: &str = "storage.aws.session.token";
+const CREDENTIALS_FILE: &str = "storage.aws.credentials.file";
+const PROVIDER: &str = "storage.aws.credentials.provider.class";
+
+/// All options of the plug-in for S3. The last two select checksums of Amazon's SDK, and have no effect.
+pub(super) const NAMES: [&str; 16] = [
+    BUCKET,
+    S3_REGION,
+    S3_ENDPOINT,
+    PATH_STYLE,
+    PART_SIZE,
+    STORAGE_CLASS,
+    CALL_TIMEOUT,
+    ATTEMPT_TIMEOUT,
+    CERTIFICATE_CHECK,
+    KEY_ID,
+    SECRET_KEY,
+    SESSION_TOKEN,
+    CREDENTIALS_FILE,
+    PROVIDER,
+    "storage.aws.checksum.check.enabled",
+    "storage.s3.legacy.md5.plugin.enabled",
+];
+
+const STORAGE_CLASSES: [&str; 13] = [
+    "STANDARD",
+    "REDUCED_REDUNDANCY",
+    "STANDARD_IA",
+    "ONEZONE_IA",
+    "INTELLIGENT_TIERING",
+    "GLACIER",
+    "DEEP_ARCHIVE",
+    "OUTPOSTS",
+    "GLACIER_IR",
+    "SNOW",
+    "EXPRESS_ONEZONE",
+    "FSX_OPENZFS",
+    "FSX_ONTAP",
+];
+
+/// The settings of the bucket with this name.
+pub(super) fn read(options: &mut Options<'_>, bucket: &str) -> S3Settings {
+    if options.boolean(CERTIFICATE_CHECK) == Some(false) {
+        let advice =
+            "remove the line, and add the authority of the service to the certificates of the system";
+        options.refuse(CERTIFICATE_CHECK, "Klamm always checks the certificate of a store", advice);
+    }
+    for name in options.unused().into_iter().filter(|name| name.starts_with("storage.proxy.")) {
+        let advice = "remove the line; the plug-in does not use its proxy for S3 either";
+        options.refuse(name, "Klamm connects to the store directly", advice);
+    }
+    let url = "http://HOST[:PORT] or https://HOST[:PORT], without a login or parameters";
+    S3Settings {
+        bucket: bucket.to_owned(),
+        region: either(options, [REGION, S3_REGION], is_name, "the name of a region, such as eu-west-1"),
+        endpoint: either(options, [ENDPOINT, S3_ENDPOINT], is_endpoint, url),
+        is_path_style: options.boolean(PATH_STYLE),
+        part_bytes: options.number(PART_SIZE, 5 << 20, i64::from(i32::MAX - 8)).map(|bytes| bytes as usize),
+        storage_class: options.one_of(STORAGE_CLASS, &STORAGE_CLASSES).map(str::to_owned),
+        call_timeout_ms: options.number(CALL_TIMEOUT, 1, i64::MAX).map(i64::unsigned_abs),
+        attempt_timeout_ms: options.number(ATTEMPT_TIMEOUT, 1, i64::MAX).map(i64::unsigned_abs),
+        credentials: credentials(options),
+    }
+}
+
+/// The value of Klamm's setting or of the plug-in's option with the same meaning.
+fn either(
+    options: &mut Options<'_>,
+    [own, option]: [&str; 2],
+    is_valid: fn(&str) -> bool,
+    expected: &str,
+) -> Option<String> {
+    let (of_own, of_option) = (setting(options.file, own), options.any_text(option));
+    options.used.push(own.to_owned());
+    let text = of_own.or(of_option)?;
+    if !is_valid(text) {
+        let name = if of_own.is_some() { own.to_owned() } else { options.full_name(option) };
+        options.faults.push(RemoteFault::Invalid { name, expected: expected.to_owned() });
+    } else if of_option.is_some_and(|other| other.trim_end_matches('/') != text.trim_end_matches('/')) {
+        options.contradict(option, own);
+    }
+    Some(text.to_owned())
+}
+
+/// As in the plug-in, at most one source may be set.
+fn credentials(options: &mut Options<'_>) -> CredentialSource {
+    let sources =
+        Vec::from_iter([KEY_ID, CREDENTIALS_FILE, PROVIDER].into_iter().filter(|name| options.is_set(name)));
+    if let [first, second, ..] = sources[..] {
+        options.contradict(second, &options.full_name(first));
+    }
+    for (name, other) in [(KEY_ID, SECRET_KEY), (SECRET_KEY, KEY_ID)] {
+        if options.is_set(name) && !options.is_set(other) {
+            options.need(name, other);
+        }
+    }
+    if let (Some(id), Some(secret)) = (options.text(KEY_ID), options.text(SECRET_KEY)) {
+        return CredentialSource::Static {
+            access_key_id: id.to_owned(),
+            secret_access_key: secret.to_owned(),
+            session_token: options.text(SESSION_TOKEN).map(str::to_owned),
+        };
+    }
+    match options.text(CREDENTIALS_FILE) {
+        Some(path) => CredentialSource::PropertiesFile(path.into()),
+        None => provider(options),
+    }
+}
+
+fn provider(options: &mut Options<'_>) -> CredentialSource {
+    let Some(class) = options.text(PROVIDER) else { return CredentialSource::Chain };
+    match class.strip_prefix("software.amazon.awssdk.auth.credentials.") {
+        Some("DefaultCredentialsProvider") => CredentialSource::Chain,
+        Some("EnvironmentVariableCredentialsProvider") => CredentialSource::Environment,
+        Some("WebIdentityTokenFileCredentialsProvider") => CredentialSource::WebIdentity,
+        Some("ProfileCredentialsProvider") => CredentialSource::Profile,
+        Some("ContainerCredentialsProvider") => CredentialSource::Container,
+        Some("InstanceProfileCredentialsProvider") => CredentialSource::Instance,
+        _ => {
+            let advice = "remove the line, and provide credentials by settings, AWS_* variables, a file, a web identity \
+                          or a role";
+            options.refuse(PROVIDER, "it is a Java class that Klamm does not have", advice);
+            CredentialSource::Chain
+        }
+    }
+}
