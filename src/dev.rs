@@ -1,12 +1,13 @@
 //! `klamm dev`: one combined node on localhost that needs no file and no format step. [`cluster`] runs several;
-//! [`secure`] adds TLS, SASL and ACLs; [`files`] writes their settings; [`registry`] adds the Schema Registry, and
-//! [`console`] the web console.
+//! [`secure`] adds TLS, SASL and ACLs; [`files`] writes their settings; [`registry`] adds the Schema Registry,
+//! [`console`] the web console, and [`tiered`] tiered storage.
 
 mod cluster;
 mod console;
 mod files;
 mod registry;
 mod secure;
+mod tiered;
 
 use std::ffi::OsString;
 use std::fs::DirBuilder;
@@ -28,6 +29,7 @@ use crate::arguments::DevArguments;
 use crate::banner::{Banner, SecureBanner, Urls};
 use crate::fault::{CommandFault, StartedAs};
 use secure::Secure;
+use tiered::Tiered;
 
 /// File in the data directory with the port of the node that runs there.
 const PORT_FILE: &str = "klamm-dev.port";
@@ -45,6 +47,7 @@ pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
     logging::init(logging::Levels::all(level));
     let name = if arguments.nodes == 1 { "klamm" } else { "klamm-cluster" };
     let name = format!("{name}{}", if arguments.secure { "-secure" } else { "" });
+    let name = format!("{name}{}", if arguments.tiered { "-tiered" } else { "" });
     if !arguments.ephemeral {
         let dir = match &arguments.dir {
             Some(dir) => dir.clone(),
@@ -53,7 +56,9 @@ pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
         return run_in(arguments, &dir);
     }
     let dir = temporary_dir(if arguments.secure { 0o700 } else { 0o777 })?;
-    let done = run_in(arguments, &dir);
+    // The store is next to the data, and is deleted too.
+    let data = if arguments.tiered { dir.join("data") } else { dir.clone() };
+    let done = run_in(arguments, &data);
     let removed = std::fs::remove_dir_all(&dir);
     done?;
     removed.map_err(|source| CommandFault::File { file: dir, source })
@@ -62,9 +67,10 @@ pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
 /// Runs one node or a cluster with its data in `dir`.
 fn run_in(arguments: &DevArguments, dir: &Path) -> Result<(), CommandFault> {
     let secure = Secure::of(dir, arguments.secure)?;
+    let tiered = Tiered::of(dir, arguments)?;
     match arguments.nodes {
-        1 => serve(arguments, dir, secure.as_ref()),
-        _ => cluster::run(arguments, dir, secure.as_ref()),
+        1 => serve(arguments, dir, secure.as_ref(), tiered.as_ref()),
+        _ => cluster::run(arguments, dir, secure.as_ref(), tiered.as_ref()),
     }
 }
 
@@ -87,18 +93,23 @@ fn temporary_dir(mode: u32) -> Result<PathBuf, CommandFault> {
     }
 }
 
-fn serve(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Result<(), CommandFault> {
+fn serve(
+    arguments: &DevArguments,
+    dir: &Path,
+    secure: Option<&Secure>,
+    tiered: Option<&Tiered>,
+) -> Result<(), CommandFault> {
     let (mut tries, mut registry_port, mut console_port) =
         (0, registry::port(arguments, 0), console::port(arguments, 0));
     let may_change = |given: Option<_>, port| given.is_none() && port != Some(0);
     loop {
         tries += 1;
-        let settings = settings(arguments, dir, secure, (registry_port, console_port))?;
+        let settings = settings(arguments, dir, secure, tiered, (registry_port, console_port))?;
         format(&settings, None, secure)?;
         let faulted = settings.clone();
         let ready = |settings: &Settings| {
             write_port(dir, settings);
-            show(settings, arguments.ephemeral, secure);
+            show(settings, arguments.ephemeral, secure, tiered);
         };
         match klamm_assembly::serve(settings, ready) {
             Ok(_) => return Ok(()),
@@ -173,11 +184,13 @@ fn settings(
     arguments: &DevArguments,
     dir: &Path,
     secure: Option<&Secure>,
+    tiered: Option<&Tiered>,
     (registry_port, console_port): (Option<u16>, Option<u16>),
 ) -> Result<Settings, CommandFault> {
     let controller_port = bind("localhost", 0).map_err(CommandFault::NoFreePort)?.port;
     let mut properties = dev_properties(dir, arguments.port, controller_port);
     secure.inspect(|secure| secure.apply(&mut properties));
+    tiered.inspect(|tiered| tiered.apply(&mut properties));
     registry::apply(&mut properties, arguments, registry_port);
     let mut settings = console::settings(&properties, arguments, console_port)
         .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
@@ -187,14 +200,15 @@ fn settings(
     Ok(settings)
 }
 
-fn show(settings: &Settings, ephemeral: bool, secure: Option<&Secure>) {
+fn show(settings: &Settings, ephemeral: bool, secure: Option<&Secure>, tiered: Option<&Tiered>) {
     let Some(endpoint) = settings.listeners.advertised.first() else { return };
     let (host, port, dirs) = (&*endpoint.host, endpoint.port, &*settings.log.dirs);
     let urls = &urls([settings]);
-    let text = match secure {
+    let mut text = match secure {
         Some(secure) => announce(secure, &[format!("{host}:{port}")], urls, ephemeral),
         None => Banner { program: &program(), host, port, urls, dirs, ephemeral }.text(),
     };
+    text.extend(tiered.map(|tiered| tiered.hint(&program(), settings, secure.is_some())));
     // With JSON log lines, standard output has nothing else.
     if !logging::is_json() {
         // The node also runs when standard output is closed.

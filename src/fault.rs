@@ -88,6 +88,11 @@ pub enum CommandFault {
         dir: PathBuf,
         is_secure: bool,
     },
+    /// `klamm dev` without `--tiered` on a directory that was used with it.
+    DevTiered {
+        dir: PathBuf,
+        marker: PathBuf,
+    },
     /// A config provider has failed.
     Provider {
         origin: Origin,
@@ -148,6 +153,13 @@ impl fmt::Display for CommandFault {
                     "{dir} was created {how} --secure; {remedy} that option, or choose another directory with --dir DIR"
                 )
             }
+            CommandFault::DevTiered { dir, marker } => write!(
+                f,
+                "{} was used with --tiered; add that option, or choose another directory with --dir DIR. If no topic is \
+                 tiered, you can remove {} instead",
+                dir.display(),
+                marker.display()
+            ),
             CommandFault::DevSetting { fault } => write!(f, "{fault}; check --override"),
             CommandFault::Provider { origin, text } => write!(f, "{origin}: {text}"),
             CommandFault::Registry(line) => f.write_str(line),
@@ -264,6 +276,9 @@ fn start_way_out(fault: &StartFault, started_as: &StartedAs, settings: &Settings
             format!("set metadata.log.dir={}, or choose {directory_setting}", dir.display())
         }
         StartFault::Unidentified { .. } => "restore meta.properties from a backup".to_owned(),
+        StartFault::Tiered(_) if matches!(started_as, StartedAs::Dev) => {
+            format!("add --tiered, or choose {directory_setting}")
+        }
         StartFault::Tiered(topics) => topics.advice(),
         StartFault::NotRegistered { why, .. } => why.advice().to_owned(),
         _ => format!("check its owner and permissions, or choose {directory_setting}"),

@@ -95,6 +95,10 @@ pub struct DevArguments {
     /// clients in the data directory, whose default name then ends in -secure
     #[arg(long, verbatim_doc_comment)]
     pub secure: bool,
+    /// Use tiered storage in a directory next to the data directory, whose
+    /// default name then ends in -tiered
+    #[arg(long, verbatim_doc_comment)]
+    pub tiered: bool,
     /// Delete the data when the node stops
     #[arg(long)]
     pub ephemeral: bool,
@@ -112,6 +116,7 @@ impl Default for DevArguments {
             registry: None,
             nodes: 1,
             secure: false,
+            tiered: false,
             ephemeral: false,
             overrides: Vec::new(),
         }

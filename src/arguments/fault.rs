@@ -33,6 +33,8 @@ pub enum UsageFault {
     LogDirsAndEphemeral,
     /// `--secure` with a directory in `--override`.
     LogDirsAndSecure,
+    /// `--tiered` with a directory in `--override`.
+    LogDirsAndTiered,
     SecondFile {
         command: String,
         file: String,
@@ -77,6 +79,10 @@ impl fmt::Display for UsageFault {
             UsageFault::LogDirsAndSecure => write!(
                 f,
                 "--secure keeps its keys with the data, so use --dir instead of --override log.dirs"
+            )?,
+            UsageFault::LogDirsAndTiered => write!(
+                f,
+                "--tiered keeps its store next to the data, so use --dir instead of --override log.dirs"
             )?,
             UsageFault::SecondFile { command, file } => {
                 write!(f, "{command} takes only one properties file; unexpected argument {file}")?

@@ -105,6 +105,7 @@ fn check_dev(dev: &DevArguments) -> Result<(), UsageFault> {
     match dev.overrides.iter().any(|(name, _)| DIR_SETTINGS.contains(&name.as_str())) {
         true if dev.ephemeral => Err(UsageFault::LogDirsAndEphemeral),
         true if dev.secure => Err(UsageFault::LogDirsAndSecure),
+        true if dev.tiered => Err(UsageFault::LogDirsAndTiered),
         _ => Ok(()),
     }
 }

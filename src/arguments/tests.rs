@@ -36,6 +36,7 @@ fn options_may_be_joined_with_their_values() {
         console: None,
         nodes: 3,
         secure: false,
+        tiered: false,
         ephemeral: false,
         overrides: vec![("a.b".into(), "c=d".into()), ("e".into(), "".into())],
     };
@@ -85,6 +86,10 @@ fn invalid_command_lines_are_explained() {
         (
             "klamm dev --ephemeral --override log.dirs=/data",
             "--ephemeral deletes the data at the end, so it cannot be used with --override log.dirs",
+        ),
+        (
+            "klamm dev --tiered --override log.dirs=/data",
+            "--tiered keeps its store next to the data, so use --dir instead of --override log.dirs",
         ),
         ("klamm dev --ephemeral=yes", "--ephemeral takes no value"),
         ("klamm dev -port 1", "dev has no option -port; did you mean --port?"),

@@ -6,6 +6,7 @@
 //! | `2` | the data of node 2 |
 //! | `2.properties` | its settings, written at each start |
 //! | `2.log` | its log since the start |
+//! | `remote` | the store of `--tiered` |
 //! | `.lock` | locked while the cluster runs |
 //!
 //! A node stops when its standard input ends. The nodes run in other process groups, so that Ctrl-C reaches only this
@@ -37,6 +38,7 @@ use crate::dev::console;
 use crate::dev::files::{at, properties_text, write_private};
 use crate::dev::registry;
 use crate::dev::secure::Secure;
+use crate::dev::tiered::Tiered;
 use crate::fault::{CommandFault, StartedAs};
 use crate::names::SERVER_START;
 
@@ -68,12 +70,17 @@ struct Node {
 }
 
 /// Runs the cluster until a signal stops it.
-pub fn run(arguments: &DevArguments, dir: &Path, secure: Option<&Secure>) -> Result<(), CommandFault> {
+pub fn run(
+    arguments: &DevArguments,
+    dir: &Path,
+    secure: Option<&Secure>,
+    tiered: Option<&Tiered>,
+) -> Result<(), CommandFault> {
     let signals = forward_signals().map_err(CommandFault::System)?;
     let _lock = lock(arguments, dir)?;
     let mut nodes = Vec::new();
-    let done = start(arguments, dir, secure, &mut nodes)
-        .and_then(|_reserved| supervise(arguments, dir, secure, &mut nodes, &signals));
+    let done = start(arguments, dir, secure, tiered, &mut nodes)
+        .and_then(|_reserved| supervise(arguments, dir, secure, tiered, &mut nodes, &signals));
     let stopped = stop(&mut nodes, &signals);
     done.and(stopped)
 }
@@ -118,6 +125,7 @@ fn start(
     arguments: &DevArguments,
     dir: &Path,
     secure: Option<&Secure>,
+    tiered: Option<&Tiered>,
     nodes: &mut Vec<Node>,
 ) -> Result<Vec<Bound>, CommandFault> {
     let controllers = controllers(arguments.nodes, fs::read(properties_file(dir, 1)).ok().as_deref());
@@ -125,6 +133,7 @@ fn start(
     let mut cluster = None;
     for (id, (port, registry_port, console_port)) in (1..).zip(ports) {
         let mut properties = properties(arguments, dir, (id, port), &controllers, secure);
+        tiered.inspect(|tiered| tiered.apply(&mut properties));
         registry::apply(&mut properties, arguments, registry_port);
         let settings = console::settings(&properties, arguments, console_port)
             .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
@@ -244,6 +253,7 @@ fn supervise(
     arguments: &DevArguments,
     dir: &Path,
     secure: Option<&Secure>,
+    tiered: Option<&Tiered>,
     nodes: &mut [Node],
     signals: &Receiver<()>,
 ) -> Result<(), CommandFault> {
@@ -259,7 +269,8 @@ fn supervise(
             return Ok(());
         }
     }
-    let text = banner(arguments.ephemeral, dir, secure, nodes);
+    let mut text = banner(arguments.ephemeral, dir, secure, nodes);
+    text.extend(tiered.map(|tiered| tiered.hint(&dev::program(), &nodes[0].settings, secure.is_some())));
     // The nodes also run when standard output is closed.
     let _ = std::io::stdout().write_all(text.as_bytes());
     while signals.recv_timeout(CHECK_INTERVAL).is_err() {

@@ -71,7 +71,9 @@ fn described(cluster_id: &str, image: &MetadataImage) -> String {
 }
 
 fn examine_metadata(settings: &Settings, image: &MetadataImage, report: &mut Report) {
-    if let Some(found) = klamm_metadata::tiered_topics(image, settings.identity.node_id) {
+    if !settings.remote.is_enabled
+        && let Some(found) = klamm_metadata::tiered_topics(image, settings.identity.node_id)
+    {
         report.add(Section::Refused, &found, Some(&found.advice()));
     }
     if image.provenance.last_contained_offset >= 0 {
