@@ -6,7 +6,7 @@
 //! * [`message`] – requests and responses; `status` – their codes
 //! * `host`, `origin` – protect listeners from the pages of other sites
 //! * `lazy_listener` – waits for the first connection
-//! * [`client`] – a client for small documents, also over TLS
+//! * [`client`] – a client, also over TLS and with persistent connections
 //!
 //! Not supported by the server: HTTP/2, compression.
 

@@ -1,10 +1,14 @@
-//! An HTTP/1.1 client for small documents, such as schemas, and keys and tokens of OAuth. Each request has its own
-//! connection and is limited in time and size. Redirects are not followed. The proxy is that of Java's options.
+//! An HTTP/1.1 client for small documents, such as schemas, and keys and tokens of OAuth. Each request is limited in
+//! time and size, and has its own connection unless it is sent through a [`Pool`]. Redirects are not followed. The proxy
+//! is that of Java's options.
 //!
+//! - `pool`: persistent connections; `exchange`: one request on such a connection, with a body of any size
 //! - `url`: where a request goes; `response`: reads the response; `fault`: why there is none
 //! - `tls`: credentials that download revocation lists
 
+mod exchange;
 mod fault;
+mod pool;
 mod response;
 #[cfg(test)]
 mod tests;
@@ -22,6 +26,7 @@ use tokio::time::timeout;
 
 use crate::head::Method;
 pub use fault::FetchFault;
+pub use pool::{Pool, Sending};
 pub use response::Fetched;
 pub use tls::{connector, credentials};
 pub use url::Url;
@@ -154,6 +159,10 @@ impl Fetch {
     }
 
     fn encode(&self) -> Vec<u8> {
+        [self.encode_head(false).as_bytes(), self.body.as_deref().unwrap_or_default()].concat()
+    }
+
+    fn encode_head(&self, keeps_alive: bool) -> String {
         let method = self.method.name();
         let (target, host) = (self.url.target(), self.url.authority());
         let origin = if self.proxy.is_some() && !self.url.is_https() {
@@ -162,12 +171,15 @@ impl Fetch {
             String::new()
         };
         let mut head = format!("{method} {origin}{target} HTTP/1.1\r\nHost: {host}\r\n");
-        head += "User-Agent: klamm\r\nConnection: close\r\n";
+        head += "User-Agent: klamm\r\n";
+        if !keeps_alive {
+            head += "Connection: close\r\n";
+        }
         let length = self.body.as_ref().map(|body| ("Content-Length", body.len().to_string()));
         for (name, value) in self.fields.iter().chain(&length) {
             // A line feed would begin another field.
             head.extend([name, ": ", &value.replace(char::is_control, " "), "\r\n"]);
         }
-        [head.as_bytes(), b"\r\n", self.body.as_deref().unwrap_or_default()].concat()
+        head + "\r\n"
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::{Buf, BufMut, Bytes, BytesMut};
 use httparse::Status;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
@@ -52,30 +52,62 @@ struct Input<R> {
 }
 
 pub async fn read(stream: impl AsyncRead + Unpin, bytes_max: usize) -> Result<Fetched, FetchFault> {
+    Ok(Input { stream, buffer: BytesMut::new() }.response(bytes_max).await?.0)
+}
+
+/// Also returns whether the connection can carry another request.
+pub async fn read_persistent(
+    stream: impl AsyncRead + Unpin,
+    bytes_max: usize,
+) -> Result<(Fetched, bool), FetchFault> {
     let mut input = Input { stream, buffer: BytesMut::new() };
-    let mut fetched = input.parse(head).await?;
-    // Others precede the final response.
-    while fetched.status < 200 {
-        fetched = input.parse(head).await?;
-    }
-    let body = match framing(&fetched)? {
-        Framing::Length(length) if length > bytes_max => return Err(FetchFault::TooLarge { bytes_max }),
-        Framing::Length(length) => input.take(length).await?,
-        Framing::Chunks => input.chunks(bytes_max).await?,
-        Framing::Close => input.rest(bytes_max).await?,
+    let (fetched, keeps_alive) = input.response(bytes_max).await?;
+    let has_ended = match framing(&fetched)? {
+        Framing::Length(_) => true,
+        Framing::Chunks => keeps_alive && input.parse(trailer).await.is_ok(),
+        Framing::Close => false,
     };
-    Ok(Fetched { body: body.freeze(), ..fetched })
+    Ok((fetched, keeps_alive && has_ended && input.buffer.is_empty()))
 }
 
 /// Reads only the head of a response.
 pub async fn read_status(stream: impl AsyncRead + Unpin) -> Result<u16, FetchFault> {
-    Ok(Input { stream, buffer: BytesMut::new() }.parse(head).await?.status)
+    Ok(Input { stream, buffer: BytesMut::new() }.parse(head).await?.0.status)
 }
 
 /// A value and the number of its bytes; `None` while bytes are missing.
 type Parsed<T> = Result<Option<(usize, T)>, FetchFault>;
 
 impl<R: AsyncRead + Unpin> Input<R> {
+    /// The final response, and whether its head allows another request.
+    async fn response(&mut self, bytes_max: usize) -> Result<(Fetched, bool), FetchFault> {
+        let (mut fetched, mut keeps_alive) = self.parse(head).await?;
+        // Others precede the final response.
+        while fetched.status < 200 {
+            (fetched, keeps_alive) = self.parse(head).await?;
+        }
+        let body = match framing(&fetched)? {
+            Framing::Length(length) if length > bytes_max => return Err(FetchFault::TooLarge { bytes_max }),
+            Framing::Length(length) => self.sized(length).await?,
+            Framing::Chunks => self.chunks(bytes_max).await?,
+            Framing::Close => self.rest(bytes_max).await?,
+        };
+        Ok((Fetched { body: body.freeze(), ..fetched }, keeps_alive))
+    }
+
+    /// Reads a body into one allocation of exactly its size.
+    async fn sized(&mut self, length: usize) -> Result<BytesMut, FetchFault> {
+        let mut body = BytesMut::with_capacity(length);
+        body.extend_from_slice(&self.buffer.split_to(length.min(self.buffer.len())));
+        while body.len() < length {
+            let missing = length - body.len();
+            if self.stream.read_buf(&mut (&mut body).limit(missing)).await? == 0 {
+                return Err(FetchFault::Incomplete);
+            }
+        }
+        Ok(body)
+    }
+
     /// False at the end of the connection.
     async fn fill(&mut self) -> Result<bool, FetchFault> {
         self.buffer.reserve(READ_BYTES);
@@ -130,8 +162,8 @@ impl<R: AsyncRead + Unpin> Input<R> {
     }
 }
 
-/// The response without its body.
-fn head(bytes: &[u8]) -> Parsed<Fetched> {
+/// The response without its body, and whether the server keeps the connection open.
+fn head(bytes: &[u8]) -> Parsed<(Fetched, bool)> {
     let mut fields = [httparse::EMPTY_HEADER; FIELDS_MAX];
     let mut response = httparse::Response::new(&mut fields);
     let Status::Complete(length) = response.parse(bytes).map_err(|_| FetchFault::Malformed("head"))? else {
@@ -142,7 +174,18 @@ fn head(bytes: &[u8]) -> Parsed<Fetched> {
         (field.name.to_ascii_lowercase(), String::from_utf8_lossy(field.value).trim().to_owned())
     });
     let fetched = Fetched { status, fields: fields.collect(), body: Bytes::new() };
-    Ok(Some((length, fetched)))
+    let mut options = fetched.field("connection").unwrap_or_default().split(',');
+    let closes = options.any(|option| option.trim().eq_ignore_ascii_case("close"));
+    Ok(Some((length, (fetched, response.version == Some(1) && !closes))))
+}
+
+/// The fields and the empty line after the last chunk.
+fn trailer(bytes: &[u8]) -> Parsed<()> {
+    let mut fields = [httparse::EMPTY_HEADER; FIELDS_MAX];
+    match httparse::parse_headers(bytes, &mut fields).map_err(|_| FetchFault::Malformed("trailer"))? {
+        Status::Complete((length, _)) => Ok(Some((length, ()))),
+        Status::Partial => Ok(None),
+    }
 }
 
 fn framing(head: &Fetched) -> Result<Framing, FetchFault> {

@@ -59,11 +59,13 @@ impl Url {
         self.port
     }
 
-    pub(super) fn authority(&self) -> &str {
+    /// Host and port as they were written, which is the value of the field `Host`.
+    pub fn authority(&self) -> &str {
         &self.authority
     }
 
-    pub(super) fn target(&self) -> &str {
+    /// Path and query.
+    pub fn target(&self) -> &str {
         &self.target
     }
 }
