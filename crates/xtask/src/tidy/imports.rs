@@ -41,7 +41,7 @@ const CRATES: &[Entry] = &[
     pure("coordinator", &["base", "java", "wire-derive", "wire", "config"]),
     pure("log", &["base", "java", "records"]),
     // The controller's crate has the records of `__remote_log_metadata`, and `log` the formats of indexes.
-    pure("remote", &["base", "java", "records", "config", "metadata", "log"]),
+    pure("remote", &["base", "records", "config", "metadata", "log"]),
     pure(
         "node",
         &[
@@ -65,6 +65,8 @@ const CRATES: &[Entry] = &[
     with_io("gssapi", &["base", "config", "security"]),
     with_io("transport", &["base", "java", "config"]),
     with_io("http", &["config", "transport"]),
+    // It carries out the requests of `remote`. The content of an upload may be a slice of a file of `log`.
+    with_io("store", &["base", "config", "log", "remote", "transport", "http"]),
     with_io(
         "client-core",
         &["base", "wire", "records", "config", "security", "gssapi", "java", "transport", "http", "schema"],
@@ -127,6 +129,7 @@ const CRATES: &[Entry] = &[
             "client-core",
             "transport",
             "http",
+            "store",
             "server",
             "registry",
             "console",

@@ -1,0 +1,151 @@
+//! A profile in the files of Amazon's tools, `~/.aws/config` and `~/.aws/credentials`.
+
+use std::io::ErrorKind;
+use std::path::PathBuf;
+
+use klamm_base::SortedMap;
+
+use super::files;
+use super::keys::Keys;
+use crate::environment::Environment;
+use crate::fault::Failure;
+
+/// Properties that make Amazon's tools get credentials in a way that is not supported.
+const UNSUPPORTED: [&str; 7] = [
+    "role_arn",
+    "sso_session",
+    "sso_start_url",
+    "sso_account_id",
+    "sso_role_name",
+    "login_session",
+    "credential_process",
+];
+
+/// Where a profile is.
+#[derive(Clone)]
+pub struct ProfileFiles {
+    pub name: String,
+    /// Values of later files replace those of earlier ones.
+    files: Vec<ProfileFile>,
+}
+
+#[derive(Clone)]
+struct ProfileFile {
+    path: PathBuf,
+    /// Whether its sections are called `[profile NAME]`.
+    is_config: bool,
+    /// Whether a variable names it.
+    is_named: bool,
+}
+
+pub struct Profile {
+    pub files: ProfileFiles,
+    /// `None` if no file has its section.
+    values: Option<SortedMap<String, String>>,
+}
+
+impl ProfileFiles {
+    pub fn of(environment: &Environment) -> ProfileFiles {
+        let file = |variable: &str, usual: &str, is_config: bool| {
+            let in_home = |path: &str| environment.home.as_ref().map(|home| home.join(path));
+            let named = environment.variable(variable);
+            let path = match named {
+                Some(path) => path.strip_prefix("~/").and_then(in_home).unwrap_or_else(|| path.into()),
+                None => in_home(usual)?,
+            };
+            Some(ProfileFile { path, is_config, is_named: named.is_some() })
+        };
+        let config = file("AWS_CONFIG_FILE", ".aws/config", true);
+        let credentials = file("AWS_SHARED_CREDENTIALS_FILE", ".aws/credentials", false);
+        ProfileFiles {
+            name: environment.variable("AWS_PROFILE").unwrap_or("default").to_owned(),
+            files: config.into_iter().chain(credentials).collect(),
+        }
+    }
+
+    /// Blocks.
+    pub fn read(&self) -> Result<Profile, Failure> {
+        let mut profile = Profile { files: self.clone(), values: None };
+        for file in &self.files {
+            match files::read(&file.path) {
+                Ok(bytes) => profile.add(&String::from_utf8_lossy(&bytes), file.is_config),
+                Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {}
+                // A service often has the home directory of the user who has started it.
+                Err(error) if error.kind() == ErrorKind::PermissionDenied && !file.is_named => {}
+                Err(error) => return Err(files::unreadable(&file.path, &error)),
+            }
+        }
+        Ok(profile)
+    }
+}
+
+impl Profile {
+    pub fn exists(&self) -> bool {
+        self.values.is_some()
+    }
+
+    pub fn value(&self, name: &str) -> Option<&str> {
+        self.values.as_ref()?.get(name).map(String::as_str).filter(|value| !value.is_empty())
+    }
+
+    /// Whether the profile says where credentials come from.
+    pub fn names_credentials(&self) -> bool {
+        let mut names = ["aws_access_key_id", "aws_secret_access_key"].into_iter().chain(UNSUPPORTED);
+        names.any(|name| self.value(name).is_some())
+    }
+
+    pub fn keys(&self) -> Result<Keys, Failure> {
+        let wrong = |cause: &str| {
+            let paths: Vec<_> = self.files.files.iter().map(|file| file.path.display().to_string()).collect();
+            Failure::refused(format!("the profile {} {cause} (files: {})", self.files.name, paths.join(", ")))
+        };
+        if let Some(name) = UNSUPPORTED.into_iter().find(|name| self.value(name).is_some()) {
+            return Err(wrong(&format!(
+                "has {name}, which is not supported; use an access key, a web identity, or the role of the \
+                 container or instance"
+            )));
+        }
+        let [id, secret, token] =
+            ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"].map(|name| self.value(name));
+        Keys::new(id, secret, token).ok_or_else(|| match self.values {
+            Some(_) => wrong("lacks aws_access_key_id or aws_secret_access_key"),
+            None => wrong("is in no readable file"),
+        })
+    }
+
+    /// Adds the values of this profile's sections in a file.
+    fn add(&mut self, text: &str, is_config: bool) {
+        // Lines that are indented more than a property belong to it, as those after `s3 =`.
+        let (mut is_own, mut property_indent) = (false, usize::MAX);
+        for line in text.trim_start_matches('\u{feff}').lines() {
+            let (indent, line) = (line.len() - line.trim_start().len(), without_comment(line).trim());
+            if let Some(header) = line.strip_prefix('[') {
+                is_own = self.is_own_section(header.split(']').next().unwrap_or_default(), is_config);
+                property_indent = usize::MAX;
+                if is_own {
+                    self.values.get_or_insert_with(SortedMap::new);
+                }
+            } else if let (Some((name, value)), Some(values)) = (line.split_once('='), &mut self.values)
+                && is_own
+                && indent <= property_indent
+            {
+                property_indent = if value.trim().is_empty() { indent } else { usize::MAX };
+                values.insert(name.trim().to_ascii_lowercase(), value.trim().to_owned());
+            }
+        }
+    }
+
+    fn is_own_section(&self, header: &str, is_config: bool) -> bool {
+        match header.split_whitespace().collect::<Vec<_>>()[..] {
+            ["profile", name] if is_config => name == self.files.name,
+            [name] if !is_config || name == "default" => name == self.files.name,
+            _ => false,
+        }
+    }
+}
+
+/// A comment begins with `#` or `;` at the beginning of the line or after white space.
+fn without_comment(line: &str) -> &str {
+    let mut marks = line.match_indices(['#', ';']).map(|(at, _)| &line[..at]);
+    marks.find(|before| before.is_empty() || before.ends_with(char::is_whitespace)).unwrap_or(line)
+}

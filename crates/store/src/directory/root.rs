@@ -1,0 +1,130 @@
+//! The store's directory. While it is missing, its disk is taken to be unmounted, and nothing is known about any object.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+use tracing::info;
+
+use crate::LOGGER;
+use crate::fault::Failure;
+
+/// The names of unfinished uploads begin with this.
+pub const UPLOAD_PREFIX: &str = ".klamm-upload-";
+
+pub struct Root {
+    pub path: PathBuf,
+    /// Whether a file system has been seen mounted at `path`. Unmounting it leaves an empty directory.
+    was_mount_point: AtomicBool,
+}
+
+impl Root {
+    pub fn new(path: PathBuf) -> Root {
+        Root { path, was_mount_point: AtomicBool::new(false) }
+    }
+
+    /// The file of a key, which is always below the root.
+    pub fn path_of(&self, key: &str) -> Result<PathBuf, Failure> {
+        let is_name = |name: &str| !matches!(name, "" | "." | "..") && !name.starts_with(UPLOAD_PREFIX);
+        match key.split('/').all(is_name) && !key.contains('\0') {
+            true => Ok(self.path.join(key)),
+            false => Err(Failure::refused(
+                "the key is not a relative path of plain names; check the key prefix for `//`, `.`, `..` and a leading `/`",
+            )),
+        }
+    }
+
+    /// The directories from that of `file` up to the root, without the root.
+    pub fn folders_above<'a>(&self, file: &'a Path) -> Vec<&'a Path> {
+        file.ancestors().skip(1).take_while(|folder| *folder != self.path).collect()
+    }
+
+    pub fn create(&self) -> Result<(), Failure> {
+        let create = || {
+            let path = std::path::absolute(&self.path)?;
+            let missing = path.ancestors().take_while(|folder| !folder.exists()).count();
+            if missing > 0 {
+                fs::create_dir_all(&path)?;
+                path.ancestors().take(missing + 1).try_for_each(sync_folder)?;
+                info!(target: LOGGER, "created the directory {} for remote segments", path.display());
+            }
+            Ok(())
+        };
+        create().map_err(|error| failure("create the directory", &error))?;
+        self.check()
+    }
+
+    /// Fails unless the root is there.
+    pub fn check(&self) -> Result<(), Failure> {
+        let gone = |state: &str| {
+            let root = self.path.display();
+            Failure::unavailable(format!("the store's directory {root} {state}; mount its file system"))
+        };
+        // The dot makes this fail for a file.
+        let own = match fs::metadata(self.path.join(".")) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Err(gone("is missing")),
+            own => own.map_err(|error| failure("open the store's directory", &error))?,
+        };
+        match fs::metadata(self.path.join("..")).map(|parent| parent.dev() != own.dev()) {
+            Ok(true) => self.was_mount_point.store(true, Relaxed),
+            Ok(false) if self.was_mount_point.load(Relaxed) => return Err(gone("has been unmounted")),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Fails if `file` may only seem to be missing, because the root or the target of a link is.
+    pub fn confirm_missing(&self, file: &Path) -> Result<(), Failure> {
+        self.check()?;
+        let mut paths = self.folders_above(file).into_iter().chain([file]);
+        match paths.find(|path| path.is_symlink() && !path.exists()) {
+            Some(link) => Err(Failure::unavailable(format!(
+                "the target of the link {} is missing; mount its file system",
+                link.display()
+            ))),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Whether the error says that a path does not exist.
+pub fn is_missing(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
+}
+
+pub fn sync_folder(folder: &Path) -> io::Result<()> {
+    File::open(folder)?.sync_all()
+}
+
+/// `action` completes "cannot".
+pub fn failure(action: &str, error: &io::Error) -> Failure {
+    let cause = format!("cannot {action}: {error}");
+    match error.kind() {
+        ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => {
+            Failure::refused(cause).and("let the broker's user read and write the store's directory")
+        }
+        ErrorKind::NotADirectory | ErrorKind::IsADirectory | ErrorKind::InvalidFilename => {
+            Failure::refused(cause).and("check the store's directory and the key prefix")
+        }
+        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
+            Failure::unavailable(cause).and("enlarge the store's file system, or shorten the retention")
+        }
+        _ => Failure::unavailable(cause).and("check the store's disk or mount"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_directory_that_a_mount_leaves_behind_is_not_the_store() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let root = Root::new(folder.path().to_owned());
+        assert!(root.check().is_ok());
+        root.was_mount_point.store(true, Relaxed);
+        assert!(root.check().is_err_and(|failure| failure.cause.contains("has been unmounted")));
+    }
+}

@@ -1,0 +1,155 @@
+//! The URL and the region of a bucket.
+
+use std::net::IpAddr;
+
+use klamm_config::settings::remote::S3Settings;
+use klamm_http::client::{FetchFault, Url};
+
+use crate::credentials::Profile;
+use crate::environment::Environment;
+use crate::fault::SetupFault;
+use crate::text::encode_path;
+
+/// The region if none is configured. Most other services than Amazon's expect it.
+const DEFAULT_REGION: &str = "us-east-1";
+
+pub struct Address {
+    bucket: String,
+    pub region: String,
+    /// The bucket's URL, without a slash at the end.
+    pub base: String,
+}
+
+impl Address {
+    pub fn new(
+        settings: &S3Settings,
+        environment: &Environment,
+        profile: &Profile,
+    ) -> Result<Address, SetupFault> {
+        let (bucket, region) = (settings.bucket.clone(), region(settings, environment, profile)?);
+        if !is_name(&bucket, "-._") || bucket.starts_with('.') {
+            let cause =
+                "it must consist of letters, digits, `-`, `.` and `_`, without s3:// and without a path";
+            return Err(SetupFault::invalid("the bucket's name", cause));
+        }
+        let named = environment.endpoint("AWS_ENDPOINT_URL_S3", profile.value("endpoint_url"));
+        let named = settings.endpoint.as_deref().or(named);
+        let endpoint = match named {
+            Some(url) => url.to_owned(),
+            None => environment.default_url(
+                environment.s3_service.as_deref(),
+                &region,
+                "name the endpoint of S3",
+            )?,
+        };
+        let url = Url::parse(&endpoint).map_err(|fault| SetupFault::invalid("the endpoint of S3", fault))?;
+        if url.target().contains('?') {
+            return Err(SetupFault::invalid("the endpoint of S3", "it has a query"));
+        }
+        let wants_path = settings.is_path_style.unwrap_or(named.is_some() || bucket.contains('.'));
+        let endpoint = url.to_string().trim_end_matches('/').to_owned();
+        let base = match wants_path || !can_be_in_host(&bucket, &url) {
+            true => format!("{endpoint}/{bucket}"),
+            false => endpoint.replacen("://", &format!("://{bucket}."), 1),
+        };
+        Ok(Address { bucket, region, base })
+    }
+
+    pub fn location(&self, key: &str) -> String {
+        format!("s3://{}/{key}", self.bucket)
+    }
+
+    /// The URL of an object, or with an empty key that of the bucket. `query` is encoded.
+    pub fn url(&self, key: &str, query: &str) -> Result<Url, FetchFault> {
+        let slash = if key.is_empty() { "" } else { "/" };
+        let mark = if query.is_empty() { "" } else { "?" };
+        Url::parse(&[&self.base, slash, &encode_path(key), mark, query].concat())
+    }
+}
+
+fn region(settings: &S3Settings, environment: &Environment, profile: &Profile) -> Result<String, SetupFault> {
+    let of_variables = environment.variable("AWS_REGION").or(environment.variable("AWS_DEFAULT_REGION"));
+    match settings.region.as_deref().or(of_variables).or(profile.value("region")).unwrap_or(DEFAULT_REGION) {
+        region if is_name(region, "-_") => Ok(region.to_owned()),
+        region => Err(SetupFault::invalid("the region", format!("{region:?} is not a name like eu-west-1"))),
+    }
+}
+
+fn is_name(text: &str, punctuation: &str) -> bool {
+    !text.is_empty() && text.chars().all(|char| char.is_ascii_alphanumeric() || punctuation.contains(char))
+}
+
+/// Otherwise Amazon's SDKs use the path, whatever their setting is. A wildcard in a certificate covers no dots.
+fn can_be_in_host(bucket: &str, endpoint: &Url) -> bool {
+    let is_allowed =
+        |char| matches!(char, 'a'..='z' | '0'..='9' | '-') || char == '.' && !endpoint.is_https();
+    bucket.chars().all(is_allowed) && endpoint.host().parse::<IpAddr>().is_err()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::credentials::ProfileFiles;
+    use crate::tests::environment;
+
+    /// No request is sent to it.
+    fn address(settings: S3Settings, variables: &[(&str, &str)]) -> Result<Address, SetupFault> {
+        let s3_service = Some("https://s3.{region}.{domain}.invalid".to_owned());
+        let environment = Environment { s3_service, ..environment(variables) };
+        Address::new(&settings, &environment, &ProfileFiles::of(&environment).read().expect("no files"))
+    }
+
+    fn settings(bucket: &str, endpoint: Option<&str>, is_path_style: Option<bool>) -> S3Settings {
+        let (bucket, endpoint) = (bucket.to_owned(), endpoint.map(str::to_owned));
+        S3Settings { bucket, endpoint, is_path_style, ..S3Settings::default() }
+    }
+
+    #[test]
+    fn the_bucket_is_in_the_host_or_in_the_path() {
+        for (bucket, endpoint, is_path_style, base) in [
+            ("b", None, None, "https://b.s3.us-east-1.amazonaws.com.invalid"),
+            ("b", None, Some(true), "https://s3.us-east-1.amazonaws.com.invalid/b"),
+            ("a.b", None, None, "https://s3.us-east-1.amazonaws.com.invalid/a.b"),
+            ("a.b", None, Some(false), "https://s3.us-east-1.amazonaws.com.invalid/a.b"),
+            ("Old_b", None, None, "https://s3.us-east-1.amazonaws.com.invalid/Old_b"),
+            ("b", Some("http://m.invalid:9000/"), None, "http://m.invalid:9000/b"),
+            ("b", Some("http://m.invalid/s3"), Some(false), "http://b.m.invalid/s3"),
+            ("b", Some("http://[::1]:9000"), Some(false), "http://[::1]:9000/b"),
+        ] {
+            assert_eq!(address(settings(bucket, endpoint, is_path_style), &[]).expect(base).base, base);
+        }
+        let address = address(settings("b", None, None), &[]).expect("valid");
+        assert_eq!(address.url("", "uploads=").expect("valid").target(), "/?uploads=");
+        assert_eq!(address.url("a b/é+#?", "").expect("valid").target(), "/a%20b/%C3%A9%2B%23%3F");
+    }
+
+    #[test]
+    fn settings_come_before_variables() {
+        let base = |settings, variables: &[_]| address(settings, variables).expect("valid").base;
+        let (plain, regions) =
+            (settings("b", None, None), [("AWS_DEFAULT_REGION", "d"), ("AWS_REGION", "cn-1")]);
+        assert_eq!(base(plain.clone(), &regions[..1]), "https://b.s3.d.amazonaws.com.invalid");
+        assert_eq!(base(plain.clone(), &regions), "https://b.s3.cn-1.amazonaws.com.cn.invalid");
+        let own = S3Settings { region: Some("own".to_owned()), ..plain.clone() };
+        assert_eq!(base(own, &regions), "https://b.s3.own.amazonaws.com.invalid");
+        let urls = [("AWS_ENDPOINT_URL", "http://all.invalid"), ("AWS_ENDPOINT_URL_S3", "http://s3.invalid")];
+        assert_eq!(base(plain.clone(), &urls[..1]), "http://all.invalid/b");
+        assert_eq!(base(plain, &urls), "http://s3.invalid/b");
+        assert_eq!(base(settings("b", Some("http://own.invalid"), None), &urls), "http://own.invalid/b");
+    }
+
+    #[test]
+    fn invalid_values_are_named() {
+        for (settings, variable, named) in [
+            (settings("s3://b", None, None), ("", ""), "the bucket's name"),
+            (settings("..", None, None), ("", ""), "the bucket's name"),
+            (settings("b", Some("minio:9000"), None), ("", ""), "does not begin with http://"),
+            (settings("b", Some("http://m.invalid?a"), None), ("", ""), "it has a query"),
+            (settings("b", None, None), ("AWS_REGION", "a.b/"), "the region"),
+            (settings("b", None, None), ("AWS_USE_FIPS_ENDPOINT", "True"), "AWS_USE_FIPS_ENDPOINT"),
+        ] {
+            let fault = address(settings, &[variable]).err().expect(named).to_string();
+            assert!(fault.contains(named), "{fault}");
+        }
+    }
+}

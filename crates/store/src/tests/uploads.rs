@@ -1,0 +1,136 @@
+//! Uploads to a scripted S3, and their faults.
+
+use super::mock::{Mock, Seen, Step, error, lost, ok, response, status};
+use super::*;
+use StoreFaultKind::{Refused, Unavailable};
+
+const ABORT: &str = "DELETE /bucket/k?uploadId=u%2B1";
+
+async fn start(script: &[Step]) -> (Store, Mock) {
+    let mock = Mock::start(script).await;
+    let settings = S3Settings { storage_class: Some("STANDARD_IA".to_owned()), ..settings(&mock.url) };
+    (open(settings, environment(&[])), mock)
+}
+
+fn created() -> Step {
+    ok("<InitiateMultipartUploadResult><UploadId>u+1</UploadId></InitiateMultipartUploadResult>")
+}
+
+fn completed() -> Step {
+    ok("<?xml version=\"1.0\"?>\n  <CompleteMultipartUploadResult></CompleteMultipartUploadResult>")
+}
+
+fn unfinished(uploads: &[(&str, &str)], more: &str) -> Step {
+    let upload =
+        |(key, id): &(&str, &str)| format!("<Upload><Key>{key}</Key><UploadId>{id}</UploadId></Upload>");
+    let uploads: String = uploads.iter().map(upload).collect();
+    ok(&format!("<ListMultipartUploadsResult>{more}{uploads}</ListMultipartUploadsResult>"))
+}
+
+/// Uploads two parts; `rest` follows their responses.
+async fn put_two_parts(rest: &[Step]) -> (StoreResponse, Vec<String>) {
+    let (store, mock) = start(&[&[created(), ok(""), ok("")], rest].concat()).await;
+    (put(&store, "k", pattern(PART + 1)).await, mock.lines())
+}
+
+/// The first byte of an object with the metadata of the first request.
+fn own_object(seen: &[Seen]) -> String {
+    let mark = seen[0].head.field("x-amz-meta-klamm-upload");
+    response(
+        206,
+        &format!("Content-Range: bytes 0-0/{}\r\nx-amz-meta-klamm-upload: {mark}\r\n", PART + 1),
+        "a",
+    )
+}
+
+#[tokio::test]
+async fn a_content_that_fits_a_part_is_one_request_with_checksums() {
+    let (store, mock) = start(&[error(400, "BadDigest"), ok("")]).await;
+    put(&store, "k", Bytes::from("123456789")).await.expect("repeated");
+    // The check values of both algorithms.
+    assert_eq!(mock.field("x-amz-checksum-crc32c"), "4waSgw==");
+    assert!(mock.field("x-amz-content-sha256").starts_with("15e2b0d3c33891eb"));
+    assert_eq!(mock.field("x-amz-storage-class"), "STANDARD_IA");
+    for len in [0, PART] {
+        put(&store, "k", pattern(len)).await.expect("uploaded");
+        assert_eq!(mock.field("content-length"), len.to_string());
+    }
+    assert_eq!(mock.lines(), ["PUT /bucket/k"; 4]);
+}
+
+#[tokio::test]
+async fn a_larger_content_is_sent_in_parts() {
+    for len in [2 * PART + 1, 3 * PART] {
+        let (store, mock) = start(&[created(), ok(""), status(503), ok(""), ok(""), completed()]).await;
+        put(&store, "k", pattern(len)).await.expect("uploaded");
+        let part = |number| format!("PUT /bucket/k?partNumber={number}&uploadId=u%2B1");
+        let (create, complete) = ("POST /bucket/k?uploads=".into(), "POST /bucket/k?uploadId=u%2B1".into());
+        assert_eq!(mock.lines(), [create, part(1), part(2), part(2), part(3), complete]);
+        let seen = mock.seen();
+        assert!([1, 3, 4].map(|index| &seen[index].body[..]).concat() == pattern(len));
+        let fields = ["x-amz-checksum-algorithm", "x-amz-storage-class"].map(|name| seen[0].head.field(name));
+        assert_eq!(fields, ["CRC32C", "STANDARD_IA"]);
+        let checksum = seen[4].head.field("x-amz-checksum-crc32c");
+        let last = format!("<ChecksumCRC32C>{checksum}</ChecksumCRC32C><ETag>\"tag\"</ETag><PartNumber>3<");
+        assert!(String::from_utf8_lossy(&seen[5].body).contains(&last));
+    }
+}
+
+#[tokio::test]
+async fn status_200_alone_does_not_complete_an_upload() {
+    let (response, lines) = put_two_parts(&[error(200, "InternalError"), ok("  "), completed()]).await;
+    assert_eq!((response, lines.len()), (Ok(Bytes::new()), 6));
+    let (response, lines) = put_two_parts(&[error(200, "InvalidPart"), status(204)]).await;
+    assert_fault(response, Refused, "InvalidPart");
+    assert_eq!(lines[4..], [ABORT]);
+}
+
+#[tokio::test]
+async fn a_vanished_upload_counts_only_if_it_has_created_the_object() {
+    let gone = error(404, "NoSuchUpload");
+    let (done, lines) = put_two_parts(&[lost(), gone.clone(), Step::Compute(own_object)]).await;
+    assert_eq!((done, &lines[5..]), (Ok(Bytes::new()), &["GET /bucket/k".to_owned()][..]));
+    let older = Step::Send(response(206, &format!("Content-Range: bytes 0-0/{}\r\n", PART + 1), "a"));
+    for object in [older, error(404, "NoSuchKey")] {
+        let (failed, _) = put_two_parts(&[gone.clone(), object, gone.clone()]).await;
+        assert_fault(failed, Unavailable, "has been aborted meanwhile");
+    }
+}
+
+#[tokio::test]
+async fn a_failed_upload_is_aborted() {
+    let (store, mock) = start(&[created(), error(403, "AccessDenied")]).await;
+    assert_fault(put(&store, "k", pattern(PART + 1)).await, Refused, "UploadPart has failed with status 403");
+    assert_eq!(mock.lines()[2..], [ABORT]);
+    mock.follow(&[created(), ok("")]);
+    assert_fault(put(&store, "k", Failing(pattern(2 * PART))).await, StoreFaultKind::Content, "bad sector");
+    assert_eq!(mock.lines()[3..], [ABORT]);
+}
+
+#[tokio::test]
+async fn the_upload_of_a_lost_response_is_aborted() {
+    let script =
+        [lost(), created(), ok(""), ok(""), completed(), unfinished(&[("k", "lost")], ""), status(204)];
+    let (store, mock) = start(&script).await;
+    put(&store, "k", pattern(PART + 1)).await.expect("uploaded");
+    assert_eq!(mock.lines()[6..], ["DELETE /bucket/k?uploadId=lost"]);
+}
+
+#[tokio::test]
+async fn a_deletion_aborts_the_uploads_of_exactly_its_key() {
+    let more = "<IsTruncated>true</IsTruncated><NextKeyMarker>k</NextKeyMarker><NextUploadIdMarker>1</NextUploadIdMarker>";
+    let pages = [unfinished(&[("k", "1")], more), unfinished(&[("k", "2"), ("k2", "3")], "")];
+    let (store, mock) = start(&[&pages[..], &[error(404, "NoSuchUpload"), status(204)]].concat()).await;
+    delete(&store, "k", true).await.expect("deleted");
+    let expected = [
+        "GET /bucket?encoding-type=url&prefix=k&uploads=",
+        "GET /bucket?encoding-type=url&key-marker=k&prefix=k&upload-id-marker=1&uploads=",
+        "DELETE /bucket/k?uploadId=1",
+        "DELETE /bucket/k?uploadId=2",
+        "DELETE /bucket/k",
+    ];
+    assert_eq!(mock.lines(), expected);
+    mock.follow(&[error(403, "AccessDenied"), status(204)]);
+    delete(&store, "k", true).await.expect("the right to list uploads is optional");
+    assert_eq!(mock.lines(), [expected[0], expected[4]]);
+}
