@@ -29,6 +29,31 @@ pub struct LogConfig {
     pub producer_id_expiration_ms: i64,
     /// Maximum number of producers in the log's state.
     pub producers_max: usize,
+    /// `remote.storage.enable`: the log may start before its first segment.
+    pub is_tiered: bool,
+    /// Set while segments are copied to remote storage. It replaces `retention_ms`, `retention_bytes` and `delete`.
+    pub local_retention: Option<Retention>,
+}
+
+/// Limits of age and size; negative values set none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Retention {
+    pub ms: i64,
+    pub bytes: i64,
+}
+
+impl Retention {
+    pub const UNLIMITED: Retention = Retention { ms: -1, bytes: -1 };
+}
+
+impl LogConfig {
+    /// The limits of the whole log, wherever its segments are.
+    pub fn retention(&self) -> Retention {
+        match self.delete {
+            true => Retention { ms: self.retention_ms, bytes: self.retention_bytes },
+            false => Retention::UNLIMITED,
+        }
+    }
 }
 
 impl Default for LogConfig {
@@ -49,6 +74,8 @@ impl Default for LogConfig {
             flush_messages: u64::MAX,
             producer_id_expiration_ms: DAY_MS,
             producers_max: 5_000,
+            is_tiered: false,
+            local_retention: None,
         }
     }
 }

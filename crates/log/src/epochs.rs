@@ -68,6 +68,20 @@ impl EpochCache {
         changed
     }
 
+    /// Adds those of the ascending entries that begin before the first known one and do not have a later epoch.
+    pub fn prepend(&mut self, earlier: &[EpochEntry]) -> bool {
+        let first = self.earliest();
+        let precedes = |it: &&EpochEntry| {
+            first.is_none_or(|first| it.start_offset < first.start_offset && it.epoch <= first.epoch)
+        };
+        let mut entries: Vec<EpochEntry> = earlier.iter().filter(precedes).copied().collect();
+        let is_changed = !entries.is_empty();
+        entries.append(&mut self.entries);
+        entries.dedup_by_key(|entry| entry.epoch);
+        self.entries = entries;
+        is_changed
+    }
+
     pub fn clear(&mut self) {
         self.entries.clear();
     }

@@ -33,7 +33,7 @@ impl LogOffset {
 pub struct LogEnds {
     /// First offset that clients may read (moved by DeleteRecords and retention).
     pub log_start: i64,
-    /// First offset that is on this disk; equals `log_start` without tiered storage.
+    /// First offset that can be read from this disk. Those from `log_start` to it are in remote storage.
     pub local_log_start: i64,
     /// End of the last batch that has offsets; it may not be written yet.
     pub assigned: LogOffset,

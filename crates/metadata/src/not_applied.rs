@@ -71,7 +71,7 @@ pub fn is_tiered_on(image: &MetadataImage, topic: &str, broker: i32) -> bool {
             .is_some_and(|it| it.partitions().any(|(_, it)| it.replicas.contains(&broker)))
 }
 
-/// The tiered topics of a broker, which must not open their logs: it would take the first local offset for the log start, and
+/// The tiered topics of a broker, which must not open their logs without a store: it would take the first local offset for the log start, and
 /// Kafka would then delete all remote segments.
 pub fn tiered_topics(image: &MetadataImage, broker: i32) -> Option<NotApplied> {
     let topics = image.configs.iter().filter(|(it, _)| it.resource_type == ConfigResourceType::Topic);
@@ -138,7 +138,7 @@ impl fmt::Display for NotApplied {
             NotApplied::TieredTopics(topics) => {
                 write!(
                     f,
-                    "tiered storage is not supported, and this broker has replicas of {topics} (remote.storage.enable=true)"
+                    "tiered storage is not enabled on this broker, but it has replicas of {topics} (remote.storage.enable=true)"
                 )
             }
             NotApplied::AboveLimit { count, what, max, setting } => {
@@ -164,7 +164,7 @@ impl NotApplied {
                 "set delegation.token.secret.key as on the nodes that issued them"
             }
             NotApplied::TieredTopics(_) => {
-                "run Kafka on this node, or reassign these replicas to brokers of Kafka: Klamm does not start with them"
+                "configure the store as on the other brokers, or reassign these replicas: the broker does not start with them"
             }
             NotApplied::AboveLimit { setting, .. } => return format!("raise {setting}"),
         }

@@ -15,6 +15,7 @@
 //! Modules, highest first:
 //! * [`node`] – the node: requests, time, disk work, stop
 //! * `lifecycle` – start, registration, new metadata, periodic disk work
+//! * `tiering` – copies segments to remote storage, and deletes them there
 //! * [`api`] – the table of APIs, the pipeline, and one file for each API
 //! * `broker` – the owners of state, side by side
 //! * `coordinators`, `replication`, `partitions` – groups and transactions; followers and ISRs; logs
@@ -31,6 +32,7 @@ mod metadata;
 mod node;
 mod partitions;
 mod replication;
+mod tiering;
 mod waiting;
 
 pub use broker::authorizer::{Authorizer, Operation, Resource, ResourceType};
@@ -46,6 +48,7 @@ pub use host::peers::{
     Channel, FetcherId, Outgoing, Peer, PeerFault, PeerResponse, Peers, Recipient, Traffic,
 };
 pub use host::request::{Connection, ListenerRole, Principal};
+pub use host::store::{StoreCall, StoreQueue, StoreResponder};
 pub use host::workers::{OneWorker, Workers};
 pub use klamm_metadata::{PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
 pub use lifecycle::registration::Phase;
@@ -56,7 +59,9 @@ pub use node::{
     RegistrationState, ReplicaSync, RuntimeMetrics, ScrubCounts, Services, SessionMetrics, Standing,
     StopRisk, TopicMetrics, TransactionsMetrics,
 };
+pub use partitions::remote::RemoteCounts;
 pub use partitions::shares::{ShareMetrics, SharesMetrics};
+pub use partitions::tiered::RemoteMetrics;
 pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};
 pub use replication::isr_changes::IsrCounts;
 pub use waiting::schema_lookups::{SchemaLookup, SchemaLookups};

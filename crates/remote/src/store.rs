@@ -21,7 +21,9 @@ pub type StoreResponse = Result<Bytes, StoreFault>;
 
 impl StoreRequest {
     pub fn key(&self) -> &str {
-        let (StoreRequest::Put { key, .. } | StoreRequest::Get { key, .. } | StoreRequest::Delete { key, .. }) = self;
+        let (StoreRequest::Put { key, .. }
+        | StoreRequest::Get { key, .. }
+        | StoreRequest::Delete { key, .. }) = self;
         key
     }
 }

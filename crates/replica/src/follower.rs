@@ -6,6 +6,8 @@
 //! Fetching         records                                 Fetching         appends them
 //! Fetching         a diverging epoch                       Fetching         is truncated to the common part
 //! Fetching         OFFSET_OUT_OF_RANGE                     LatestOffset     -
+//! Fetching         the records are in remote storage       Bootstrapping    -
+//! Bootstrapping    the caller has read the store           Fetching         is emptied, begins at the end of a segment
 //! LatestOffset     the leader ends before this replica     Fetching         is truncated to the leader's end
 //! LatestOffset     it does not                             EarliestOffset   -
 //! EarliestOffset   the leader begins behind this replica   Fetching         is emptied, begins where the leader does
@@ -80,6 +82,8 @@ pub enum LeaderResponse {
     },
     /// The follower's last epoch ends elsewhere on the leader (KIP-595).
     Diverging { epoch: i32, end_offset: i64 },
+    /// OFFSET_MOVED_TO_TIERED_STORAGE, for a replica that can read the store.
+    MovedToRemote,
     /// The response to `LatestOffset` and `EarliestOffset`.
     Offset(i64),
     /// The leader's error. Also used for a lost connection, and for records that cannot be appended.
@@ -109,6 +113,7 @@ enum Phase {
     Fetching,
     LatestOffset,
     EarliestOffset,
+    Bootstrapping,
     Fenced,
 }
 
@@ -174,7 +179,7 @@ impl Follower {
             }),
             Phase::LatestOffset => Some(Step::LatestOffset { current_leader_epoch }),
             Phase::EarliestOffset => Some(Step::EarliestOffset { current_leader_epoch }),
-            Phase::Fenced => None,
+            Phase::Bootstrapping | Phase::Fenced => None,
         }
     }
 
@@ -226,6 +231,10 @@ impl Follower {
                 self.phase = Phase::LatestOffset;
                 FollowerAction::Nothing
             }
+            (Phase::Fetching, LeaderResponse::MovedToRemote) => {
+                self.phase = Phase::Bootstrapping;
+                FollowerAction::Nothing
+            }
             (Phase::LatestOffset, LeaderResponse::Offset(latest)) if latest < log.log_end() => {
                 self.phase = Phase::Fetching;
                 FollowerAction::TruncateTo(latest)
@@ -267,6 +276,17 @@ impl Follower {
     /// Nothing is asked until the next leader epoch.
     pub fn has_stopped(&self) -> bool {
         self.phase == Phase::Fenced
+    }
+
+    /// Nothing is asked until the log has the state of a remote segment.
+    pub fn is_bootstrapping(&self) -> bool {
+        self.phase == Phase::Bootstrapping
+    }
+
+    pub(crate) fn set_bootstrapping(&mut self, is_bootstrapping: bool) {
+        if matches!(self.phase, Phase::Fetching | Phase::Bootstrapping) {
+            self.phase = if is_bootstrapping { Phase::Bootstrapping } else { Phase::Fetching };
+        }
     }
 
     pub(crate) fn stop(&mut self) {

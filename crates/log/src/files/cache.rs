@@ -10,6 +10,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
+use bytes::Bytes;
 use klamm_base::owned::Mutex;
 
 use crate::disk::{Disk, DiskFile, OpenMode};
@@ -44,6 +45,11 @@ pub trait FileSource: Send + Sync {
 
     /// Reading the file has failed while a response was sent, which then has no room for an error.
     fn read_failed(&self) {}
+
+    /// These bytes without a copy, if the source is in memory.
+    fn in_memory(&self, _position: u64, _len: u32) -> Option<Vec<Bytes>> {
+        None
+    }
 }
 
 /// A file that is already open.

@@ -35,6 +35,8 @@ pub struct LogFiles {
     failed_sync: FirstFault,
     /// The log is deleted, and its directory is or will be renamed: pending writes are dropped.
     removed: AtomicBool,
+    /// Number of deletions of old segments whose files still have their names.
+    pub(crate) pending_deletions: AtomicU64,
 }
 
 impl LogFiles {
@@ -47,6 +49,7 @@ impl LogFiles {
             fault: FirstFault::default(),
             failed_sync: FirstFault::default(),
             removed: AtomicBool::new(false),
+            pending_deletions: AtomicU64::new(0),
         }
     }
 

@@ -3,6 +3,7 @@
 //! * [`cache`] – the limit of open descriptors; [`segment_count`] – the limit of segments
 //! * [`log_files`] – directory and state of one log; `first_fault` – the fault that has taken it offline
 //! * `file_system` – one sync for all files of a log directory
+//! * [`memory`] – records in memory in place of a file
 //! * `aside` – copies of records that leave a log
 
 mod aside;
@@ -10,4 +11,5 @@ pub mod cache;
 pub(crate) mod file_system;
 pub(crate) mod first_fault;
 pub mod log_files;
+pub mod memory;
 pub mod segment_count;

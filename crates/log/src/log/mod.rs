@@ -6,6 +6,7 @@
 //! * `syncs` – decides how each append is synced.
 //! * `producer_load` – loads the producer state. `repeats` – finds batches that producers send again after a load.
 //! * [`retention`] – deletes old segments.
+//! * [`export`] – reads a closed segment for remote storage.
 //! * [`truncation`] – removes records from the end.
 //! * [`exchange`] – replaces segments, for compaction.
 //! * [`close`] – closes a log, or gives it up when its partition is deleted. `summary` – its state for the next start.
@@ -13,12 +14,13 @@
 pub mod append;
 pub mod close;
 mod exchange;
+pub mod export;
 pub(crate) mod producer_load;
 mod repeats;
 pub mod retention;
 mod summary;
 mod syncs;
-mod truncation;
+pub mod truncation;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -116,7 +118,7 @@ impl Log {
             LogOffset { offset: parts.end, segment_base_offset: last.base_offset(), position: last.size() };
         let ends = LogEnds {
             log_start: parts.log_start,
-            local_log_start: parts.log_start,
+            local_log_start: parts.log_start.max(segments[0].base_offset()),
             assigned: end,
             written: end,
             durable: parts.durable,
@@ -220,6 +222,12 @@ impl Log {
         self.epochs.entries()
     }
 
+    /// Adds the epochs of records that are only in remote storage. Those that do not precede the known ones are ignored.
+    pub fn prepend_epochs(&mut self, earlier: &[EpochEntry]) {
+        self.epochs_changed |= self.epochs.prepend(earlier);
+        self.epochs.truncate_from_start(self.ends.log_start);
+    }
+
     /// The response to OffsetForLeaderEpoch: the largest known epoch not above `epoch`, and where it ends; (-1, -1) when
     /// unknown (Kafka: `LeaderEpochFileCache.endOffsetFor`).
     pub fn end_offset_for_epoch(&self, epoch: i32) -> (i32, i64) {
@@ -316,7 +324,7 @@ impl Log {
 
     /// A snapshot for reading, which needs no lock.
     pub fn view(&self) -> LogView {
-        LogView::new(self.segments.clone(), self.ends.log_start, self.ends.written)
+        LogView::new(self.segments.clone(), self.ends.local_log_start, self.ends.written)
     }
 
     /// Asks the writer to make everything assigned so far durable. `None` when it already is.

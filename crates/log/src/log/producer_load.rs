@@ -1,12 +1,13 @@
 //! The producer state at an offset: the newest usable snapshot, and the batches behind it (Kafka:
 //! `UnifiedLog.rebuildProducerState`). For a log being loaded, and for one whose end was taken back.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use klamm_records::{BatchView, NO_PRODUCER_ID};
 
 use crate::fault::{LogFault, Malformed};
-use crate::files::log_files::{read_counted_file, write_file};
+use crate::files::log_files::{LogFiles, read_counted_file, write_file};
 use crate::format::file_name::{FileKind, FileName};
 use crate::format::producer_snapshot::{self, ProducerSnapshotEntry};
 use crate::format::transaction_index::AbortedTxn;
@@ -51,7 +52,7 @@ impl ProducerLoad<'_> {
         while let Some(offset) = self.producers.snapshots().last().copied() {
             let snapshot = match at_end.filter(|_| offset == end) {
                 Some(bytes) => producer_snapshot::decode(bytes),
-                None => self.read_snapshot(offset)?,
+                None => read_snapshot(self.log_queue.home(), offset)?,
             };
             match snapshot {
                 Ok(entries) => {
@@ -103,16 +104,6 @@ impl ProducerLoad<'_> {
         self.log_queue.snapshots_are_stale(&stray);
     }
 
-    fn read_snapshot(&self, offset: i64) -> Result<Result<Vec<ProducerSnapshotEntry>, Malformed>, LogFault> {
-        let path =
-            self.log_queue.home().dir().join(FileName::new(offset, FileKind::ProducerSnapshot).to_string());
-        match read_counted_file(&**self.log_queue.home().disk(), &path, producer_snapshot::BYTES_MAX) {
-            Ok(bytes) => Ok(producer_snapshot::decode(&bytes.unwrap_or_default())),
-            Err(LogFault::Malformed { why, .. }) => Ok(Err(why)),
-            Err(fault) => Err(fault),
-        }
-    }
-
     /// Takes note of all batches from one offset to another. Segments in between get the snapshot that they lack.
     fn replay_producers(&mut self, from: i64, end: i64) -> Result<(), LogFault> {
         let below = self.segments.partition_point(|segment| segment.base_offset() <= from);
@@ -125,25 +116,48 @@ impl ProducerLoad<'_> {
             if segment.base_offset() >= end {
                 break;
             }
-            let Some(start) = segment.find(from, segment.size())? else { continue };
-            segment.walk(start.position, segment.size(), |head| {
-                if head.base_offset >= end {
-                    return Ok(false);
-                }
-                // The header shows whether there is a producer; most batches have none.
-                if head.magic == 2 && head.producer_id != NO_PRODUCER_ID {
-                    let bytes = segment.read_batch(head)?;
-                    let view = BatchView::parse(&bytes)
-                        .map_err(|why| LogFault::corrupt(segment.path(FileKind::Log), head.position, why))?;
-                    // Its transaction index knows about aborts already.
-                    take_batch(self.producers, &view);
-                    self.producers.keep(self.producers_max);
-                }
-                Ok(true)
-            })?;
+            take_segment(self.producers, &segment, from..end, self.producers_max)?;
         }
         Ok(())
     }
+}
+
+/// The entries of a snapshot file, or why it is missing or damaged.
+pub(crate) fn read_snapshot(
+    home: &LogFiles,
+    offset: i64,
+) -> Result<Result<Vec<ProducerSnapshotEntry>, Malformed>, LogFault> {
+    let path = home.dir().join(FileName::new(offset, FileKind::ProducerSnapshot).to_string());
+    match read_counted_file(&**home.disk(), &path, producer_snapshot::BYTES_MAX) {
+        Ok(bytes) => Ok(producer_snapshot::decode(&bytes.unwrap_or_default())),
+        Err(LogFault::Malformed { why, .. }) => Ok(Err(why)),
+        Err(fault) => Err(fault),
+    }
+}
+
+/// Takes note of the batches of a segment within `offsets`.
+pub(crate) fn take_segment(
+    producers: &mut ProducerState,
+    segment: &Segment,
+    offsets: Range<i64>,
+    producers_max: usize,
+) -> Result<(), LogFault> {
+    let Some(start) = segment.find(offsets.start, segment.size())? else { return Ok(()) };
+    segment.walk(start.position, segment.size(), |head| {
+        if head.base_offset >= offsets.end {
+            return Ok(false);
+        }
+        // The header shows whether there is a producer; most batches have none.
+        if head.magic == 2 && head.producer_id != NO_PRODUCER_ID {
+            let bytes = segment.read_batch(head)?;
+            let view = BatchView::parse(&bytes)
+                .map_err(|why| LogFault::corrupt(segment.path(FileKind::Log), head.position, why))?;
+            // Its transaction index knows about aborts already.
+            take_batch(producers, &view);
+            producers.keep(producers_max);
+        }
+        Ok(true)
+    })
 }
 
 /// Takes note of one batch; returns what it aborts.

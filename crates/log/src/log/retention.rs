@@ -8,6 +8,9 @@
 //! 4. [`DeletedSegments::rename`] renames the files, and [`DeletedSegments::remove`] removes them later.
 //!
 //! A crash after any of them leaves segments below the log start at most, which the next round deletes.
+//!
+//! [`Log::delete_local_below`] leaves the log start, so no checkpoint tells recovery which segments are deleted. Their files
+//! therefore go in order, each durably before the next: a crash must not leave a hole.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -29,6 +32,8 @@ pub struct DeletedSegments {
     /// The first segment that remains.
     pub(super) first: Arc<Segment>,
     pub(super) is_renamed: AtomicBool,
+    /// The log files must be renamed one after the other.
+    pub(super) is_ordered: bool,
     /// Number of segments whose files are deleted.
     pub(super) removed: AtomicUsize,
 }
@@ -47,7 +52,7 @@ impl Log {
             self.ends.written
         );
         self.ends.log_start = offset;
-        self.ends.local_log_start = offset;
+        self.ends.local_log_start = self.ends.local_log_start.max(offset);
         self.epochs_changed |= self.epochs.truncate_from_start(offset);
         self.producers.on_log_start(offset);
         self.update_first_unstable();
@@ -58,21 +63,46 @@ impl Log {
     /// When that is all of them, a new one is begun: submit the op to the writer before the lock is released. `None`
     /// when no segment ends there.
     pub fn delete_below(&mut self, offset: i64, now_ms: i64) -> Option<(DeletedSegments, Option<WriteOp>)> {
-        let offset = offset.min(self.ends.written.offset);
-        let takes_active = offset >= self.ends.assigned.offset && self.active.size > 0;
-        let roll = takes_active.then(|| {
-            let mut roll = self.roll_at(offset, now_ms);
-            // No batch has the state of the producers any more, so this roll always needs a snapshot.
+        let deleted = self.take_below(offset, now_ms)?;
+        self.advance_log_start(self.segments[0].base_offset());
+        Some(deleted)
+    }
+
+    /// Like [`Log::delete_below`] for closed segments that are in remote storage: only the local log start moves. Does
+    /// nothing until the files of earlier deletions are renamed.
+    pub fn delete_local_below(&mut self, offset: i64, now_ms: i64) -> Option<DeletedSegments> {
+        if self.log_queue.home().pending_deletions.load(Ordering::Acquire) > 0 {
+            return None;
+        }
+        let (deleted, _no_roll) =
+            self.take_below(offset.min(self.split_segments().0.base_offset()), now_ms)?;
+        self.ends.local_log_start = self.ends.local_log_start.max(self.segments[0].base_offset());
+        Some(DeletedSegments { is_ordered: true, ..deleted })
+    }
+
+    /// Closes the active segment if it ends at `end`, so that it can be copied to remote storage. Submit the op to the
+    /// writer before the lock is released.
+    pub fn roll(&mut self, end: i64, now_ms: i64) -> Option<WriteOp> {
+        let is_due =
+            self.active.size > 0 && self.ends.assigned.offset == end && self.ends.written.offset == end;
+        is_due.then(|| {
+            let mut roll = self.roll_at(end, now_ms);
+            // Soon no batch has the state of the producers any more, so this roll always needs a snapshot.
             roll.snapshot = roll.snapshot.or_else(|| self.producers.take_snapshot());
             WriteOp { log_queue: self.log_queue.clone(), kind: OpKind::Roll(Box::new(roll)) }
-        });
+        })
+    }
+
+    fn take_below(&mut self, offset: i64, now_ms: i64) -> Option<(DeletedSegments, Option<WriteOp>)> {
+        let offset = offset.min(self.ends.written.offset);
+        let roll = self.roll(offset, now_ms);
         let ends_below = self.segments.windows(2).take_while(|pair| pair[1].base_offset() <= offset).count();
         if ends_below == 0 {
             return None;
         }
         let removed: Vec<Arc<Segment>> = Arc::make_mut(&mut self.segments).drain(..ends_below).collect();
         let new_start = self.segments[0].base_offset();
-        self.advance_log_start(new_start);
+        self.log_queue.home().pending_deletions.fetch_add(1, Ordering::AcqRel);
         removed.iter().for_each(|segment| segment.outdate());
         self.log_queue.forget(&removed, Some(new_start));
         let snapshots = self.producers.drop_snapshots(|snapshot| snapshot < new_start);
@@ -100,11 +130,16 @@ impl DeletedSegments {
         }
         self.log_queue.sync_file_names()?;
         for segment in &self.segments {
+            if self.is_ordered {
+                segment.rename_log_deleted(UNNUMBERED)?;
+            }
             segment.rename_deleted(UNNUMBERED)?;
         }
         rename_snapshots(home, &self.snapshots)?;
         home.sync_dir()?;
-        self.is_renamed.store(true, Ordering::Release);
+        if !self.is_renamed.swap(true, Ordering::AcqRel) {
+            home.pending_deletions.fetch_sub(1, Ordering::AcqRel);
+        }
         Ok(())
     }
 

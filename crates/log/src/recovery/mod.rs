@@ -148,6 +148,10 @@ pub(crate) fn load(
     };
     let first_timestamp = loading.last_first_timestamp()?;
     let first_base = loading.segments.first().map_or(end, |segment| segment.base_offset());
+    let log_start = match loading.open.config.is_tiered {
+        true => loading.open.log_start,
+        false => loading.open.log_start.max(first_base),
+    };
     let log = Log::assemble(Parts {
         topic_partition: identity.topic_partition,
         topic_id: identity.topic_id,
@@ -155,7 +159,7 @@ pub(crate) fn load(
         log_queue: loading.log_queue,
         segments: loading.segments,
         first_timestamp,
-        log_start: loading.open.log_start.max(first_base),
+        log_start,
         end,
         durable,
         recovery_point,

@@ -267,18 +267,27 @@ impl Segment {
         Ok(set.map_err(|source| DiskFault::new(DiskOp::Write, path, source))?)
     }
 
+    /// Durably renames only the log file to `.deleted`. After a crash, recovery removes the other files.
+    pub fn rename_log_deleted(&self, number: u64) -> Result<(), DiskFault> {
+        self.rename_file_deleted(FileKind::Log, number)?;
+        self.home.sync_dir()
+    }
+
+    fn rename_file_deleted(&self, kind: FileKind, number: u64) -> Result<(), DiskFault> {
+        let from = self.home.dir().join(FileName::new(self.base_offset, kind).to_string());
+        match self.home.disk().rename(&from, &self.home.dir().join(self.deleted_name(kind, number))) {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                Err(DiskFault::new(DiskOp::Rename, from, error))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Renames all files of the segment to `.deleted`; readers can still read them. `number` distinguishes segments with the
     /// same base offset that wait for their removal, since compaction can replace a segment several times.
     pub fn rename_deleted(&self, number: u64) -> Result<(), DiskFault> {
         for kind in [FileKind::Log, FileKind::OffsetIndex, FileKind::TimeIndex, FileKind::TransactionIndex] {
-            let from = self.home.dir().join(FileName::new(self.base_offset, kind).to_string());
-            let to = self.home.dir().join(self.deleted_name(kind, number));
-            match self.home.disk().rename(&from, &to) {
-                Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                    return Err(DiskFault::new(DiskOp::Rename, from, error));
-                }
-                _ => {}
-            }
+            self.rename_file_deleted(kind, number)?;
         }
         self.deleted.store(number, Ordering::Release);
         Ok(())

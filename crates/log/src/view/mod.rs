@@ -53,6 +53,7 @@ impl LogView {
         &self.segments
     }
 
+    /// The local log start: a view has no records of remote storage.
     pub fn log_start(&self) -> i64 {
         self.log_start
     }

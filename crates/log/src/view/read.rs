@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
+
 use super::{LogView, ReadError};
 use crate::disk::{DiskFile, OpenMode, no_wait};
 use crate::fault::DiskFault;
 use crate::files::cache::FileSource;
+use crate::files::memory::MemoryFile;
 use crate::format::transaction_index::AbortedTxn;
 use crate::offset::LogOffset;
 use crate::segment::Segment;
@@ -20,6 +23,24 @@ pub struct FileSlice {
 }
 
 impl FileSlice {
+    /// Bytes that are in memory, fewer than 4 GiB.
+    pub fn of_memory(pieces: Vec<Bytes>) -> FileSlice {
+        let len = pieces.iter().map(|piece| piece.len() as u32).sum();
+        FileSlice { source: Arc::new(MemoryFile(pieces.into())), position: 0, len }
+    }
+
+    /// Copies all bytes. Blocks on the disk.
+    ///
+    /// # Errors
+    /// The file cannot be read, or is shorter.
+    pub fn to_vec(&self) -> std::io::Result<Vec<u8>> {
+        let mut bytes = vec![0; self.len as usize];
+        if self.len > 0 {
+            self.source.open().map_err(std::io::Error::other)?.read_exact_at(&mut bytes, self.position)?;
+        }
+        Ok(bytes)
+    }
+
     /// Waits until the bytes are in memory, so that sending them does not wait for the disk. The sender reports errors.
     pub fn load(&self) {
         self.source.open().iter().for_each(|file| file.load(self.position, self.len));
@@ -161,12 +182,7 @@ impl LogView {
         let first = self.segment_index(from).unwrap_or(0);
         // A read stays in one segment.
         let upper = self.segments.get(first + 1).map_or(upper, |next| upper.min(next.base_offset()));
-        for segment in &self.segments[first..] {
-            let collected = segment.with_aborted(|aborted| collect(aborted, from, upper, &mut found));
-            if self.explained(collected.map_err(ReadError::Fault))? {
-                break;
-            }
-        }
+        self.collect_aborted(from, upper, &mut found)?;
         if let Some(slice) = read.slice.as_ref().filter(|_| !found.is_empty()) {
             let segment = &self.segments[first];
             let end = slice.position as u32 + slice.len;
@@ -176,6 +192,26 @@ impl LogView {
         }
         found.sort_unstable_by_key(|transaction| transaction.first_offset);
         Ok(found)
+    }
+
+    /// Adds the aborted transactions that begin below `upper` and whose marker is at or after `from`, which may be before
+    /// the first segment.
+    ///
+    /// # Errors
+    /// [`ReadError`]
+    pub fn collect_aborted(
+        &self,
+        from: i64,
+        upper: i64,
+        found: &mut Vec<AbortedTransaction>,
+    ) -> Result<(), ReadError> {
+        for segment in &self.segments[self.segment_index(from).unwrap_or(0)..] {
+            let collected = segment.with_aborted(|aborted| collect(aborted, from, upper, found));
+            if self.explained(collected.map_err(ReadError::Fault))? {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Limits `upper` to the written end, and looks up its position if it is only an offset.

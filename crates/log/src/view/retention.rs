@@ -1,8 +1,25 @@
 //! Which segments may be deleted (Kafka: `UnifiedLog.deleteOldSegments`).
 
 use super::{LogView, ReadError};
-use crate::config::LogConfig;
+use crate::config::{LogConfig, Retention};
 use crate::segment::Segment;
+
+/// The offsets of a closed segment; `end` is not part of it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SegmentRange {
+    pub start: i64,
+    pub end: i64,
+    pub size: u32,
+}
+
+/// What local retention demands.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LocalExpiry {
+    /// The argument for [`Log::delete_local_below`](crate::Log::delete_local_below).
+    pub point: Option<i64>,
+    /// The active segment has expired: the argument for [`Log::roll`](crate::Log::roll).
+    pub roll_at: Option<i64>,
+}
 
 impl LogView {
     /// The offset below which segments can be deleted, by log start, `retention.bytes` and `retention.ms`: the argument for
@@ -13,7 +30,7 @@ impl LogView {
         now_ms: i64,
         high_watermark: i64,
     ) -> Result<Option<i64>, ReadError> {
-        self.explained(self.deletable_end(config, now_ms, high_watermark))
+        self.explained(self.deletable_end(config.retention(), now_ms, high_watermark))
     }
 
     /// The largest timestamp of the segment that holds `offset`; `None` if it has no records.
@@ -26,17 +43,48 @@ impl LogView {
         self.explained(segment.map(|segment| Ok(segment.largest_timestamp()?)).transpose())
     }
 
+    /// The same for a log whose segments are copied to remote storage, which has the records below `copied_end`.
+    ///
+    /// # Errors
+    /// [`ReadError`]
+    pub fn local_expiry(
+        &self,
+        retention: Retention,
+        now_ms: i64,
+        (high_watermark, copied_end): (i64, i64),
+    ) -> Result<LocalExpiry, ReadError> {
+        let expired = self.explained(self.deletable_end(retention, now_ms, high_watermark))?.unwrap_or(0);
+        let limit = expired.min(copied_end.max(self.log_start));
+        let point = self.closed_segments().map(|it| it.end).take_while(|end| *end <= limit).last();
+        let active = self.segments.last().map_or(0, |active| active.base_offset());
+        // While copies are behind, more segments would not free the disk sooner.
+        let roll_at = (expired > active && limit >= active).then_some(expired);
+        Ok(LocalExpiry { point, roll_at })
+    }
+
+    /// All segments but the active one.
+    pub fn closed_segments(&self) -> impl Iterator<Item = SegmentRange> {
+        self.segments.windows(2).map(|pair| SegmentRange {
+            start: pair[0].base_offset(),
+            end: pair[1].base_offset(),
+            size: pair[0].size(),
+        })
+    }
+
+    /// Number of written bytes in the segments that begin at or after `offset`.
+    pub fn bytes_from(&self, offset: i64) -> u64 {
+        let later = self.segments.iter().filter(|segment| segment.base_offset() >= offset);
+        later.map(|segment| u64::from(segment.size())).sum()
+    }
+
     fn deletable_end(
         &self,
-        config: &LogConfig,
+        retention: Retention,
         now_ms: i64,
         high_watermark: i64,
     ) -> Result<Option<i64>, ReadError> {
-        let total: u64 = self.segments.iter().map(|segment| u64::from(segment.size())).sum();
-        let mut excess = match u64::try_from(config.retention_bytes) {
-            Ok(retained) if config.delete => total.saturating_sub(retained),
-            _ => 0,
-        };
+        let mut excess =
+            u64::try_from(retention.bytes).map_or(0, |kept| self.bytes_from(0).saturating_sub(kept));
         let mut point = None;
         for (index, segment) in self.segments.iter().enumerate() {
             let next = self.segments.get(index + 1);
@@ -47,7 +95,7 @@ impl LogView {
             let size = u64::from(segment.size());
             let below_start = next.is_some() && end <= self.log_start;
             let too_much = excess > 0 && excess >= size;
-            let goes = below_start || too_much || self.is_too_old(segment, config, now_ms)?;
+            let goes = below_start || too_much || is_too_old(segment, retention.ms, now_ms)?;
             if !goes {
                 break;
             }
@@ -56,11 +104,8 @@ impl LogView {
         }
         Ok(point)
     }
+}
 
-    fn is_too_old(&self, segment: &Segment, config: &LogConfig, now_ms: i64) -> Result<bool, ReadError> {
-        if !config.delete || config.retention_ms < 0 {
-            return Ok(false);
-        }
-        Ok(now_ms.saturating_sub(segment.largest_timestamp()?) > config.retention_ms)
-    }
+fn is_too_old(segment: &Segment, retention_ms: i64, now_ms: i64) -> Result<bool, ReadError> {
+    Ok(retention_ms >= 0 && now_ms.saturating_sub(segment.largest_timestamp()?) > retention_ms)
 }

@@ -4,6 +4,7 @@
 //! * `dispatch` – from the header to the handler; `usage`, `mutations` – what a request uses of its client's quotas
 //! * `forward` – forwards clients' requests to the active controller on another node
 //! * `auto_topic_creation` – creates the missing topics that a request names
+//! * `own_requests` – those that this broker makes like a client
 //! * `token_requests` – what the requests about delegation tokens have in common
 //! * `cost` – what requests cost, and which thread answers them
 //! * [`connection`] – the start of a connection: ApiVersions, SaslHandshake, SaslAuthenticate
@@ -30,6 +31,7 @@ mod dispatch;
 mod forward;
 pub mod group;
 mod mutations;
+pub(crate) mod own_requests;
 pub mod partition;
 pub mod pipeline;
 pub mod security;

@@ -18,6 +18,7 @@ use crate::host::loggers::Loggers;
 use crate::host::peers::Peers;
 use crate::host::random::SharedRng;
 use crate::host::request::{Connection, RequestContext};
+use crate::host::store::StoreQueue;
 use crate::metadata::controller_channel::ControllerChannel;
 use crate::metadata::image::ImageCell;
 use crate::partitions::internal_topics;
@@ -64,9 +65,11 @@ pub struct Access {
 pub struct Host {
     /// Sends requests to other nodes.
     pub peers: Arc<Peers>,
+    /// Sends requests to the object store.
+    pub store: Arc<StoreQueue>,
     pub timers: Arc<Timers>,
     pub tasks: Arc<Tasks>,
-    pub clock: Box<dyn WallClock>,
+    pub clock: Arc<dyn WallClock>,
     pub rng: SharedRng,
     pub events: Arc<EventLog>,
     pub loggers: Arc<Loggers>,
@@ -93,6 +96,12 @@ impl Common {
     /// The present time, for work that has waited.
     pub fn now(&self) -> Now {
         Now { mono: self.host.clock.mono(), wall_ms: self.host.clock.wall_ms() }
+    }
+
+    /// Whether the image has all metadata that was committed a moment ago.
+    pub fn has_current_image(&self) -> bool {
+        let end_offset = self.image.get().provenance.last_contained_offset + 1;
+        self.controller_channel.confirms(end_offset, self.host.clock.mono())
     }
 
     pub async fn sleep(&self, ms: i64) {

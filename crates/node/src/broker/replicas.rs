@@ -12,9 +12,11 @@ use super::common::Common;
 use super::coordinators::Coordinators;
 use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::metadata::image::ImageView;
+use crate::partitions::Truncation;
 use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
+use crate::partitions::remote::{RemoteLog, RemoteStorage};
 use crate::partitions::shares::Shares;
 use crate::partitions::{BatchLimits, Directory, Partition, Partitions, PlannedReplicas};
 use crate::replication::doubt::Doubt;
@@ -22,8 +24,10 @@ use crate::replication::fetchers::Fetchers;
 use crate::replication::follower_waits::FollowerWaits;
 use crate::replication::isr_changes::IsrChanges;
 use crate::replication::requests::Replica;
+use crate::waiting::gather::Gather;
 use crate::waiting::gather::Wakes;
 use crate::waiting::idle_partitions::IdleChanges;
+use klamm_base::{SortedMap, TopicIdPartition};
 
 /// Owns the replicas of this broker, both leaders and followers.
 pub struct ReplicaManager {
@@ -53,6 +57,12 @@ pub struct ReplicaManager {
     pub idle_changes: Arc<IdleChanges>,
     pub batch_limits: BatchLimits,
     pub shares: Shares,
+    /// Set with tiered storage.
+    pub remote: Option<Arc<RemoteStorage>>,
+    /// The partitions that have a task of `tiering`.
+    pub remote_logs: Mutex<SortedMap<TopicIdPartition, Arc<RemoteLog>>>,
+    /// Replicas that the storage thread has to continue after a remote segment, each with the task that waits for that.
+    pub remote_starts: Mutex<Vec<(Truncation, Arc<Gather>)>>,
 }
 
 impl ReplicaManager {

@@ -2,7 +2,7 @@
 //!
 //! * [`request`], [`outcome`], [`fault`], [`events`] – requests, responses, faults, log lines
 //! * [`sasl_state`] – the authentication of a connection
-//! * [`peers`] – requests to other nodes, which the host sends
+//! * [`peers`] – requests to other nodes, which the host sends; [`store`] – those to the object store
 //! * [`clock`], [`random`], [`workers`] – wall clock, randomness, threads of the host
 //! * [`loggers`] – levels of log lines
 
@@ -15,4 +15,5 @@ pub mod peers;
 pub mod random;
 pub mod request;
 pub mod sasl_state;
+pub mod store;
 pub mod workers;

@@ -48,6 +48,10 @@ pub enum Channel {
     ShareState(u32),
     /// Produce of dead letters.
     DeadLetters,
+    /// Produce to `__remote_log_metadata`, which waits for its replicas.
+    RemoteEvents,
+    /// Reads of that topic, and the questions of a follower that begins after remote segments.
+    RemoteCatalogue,
     /// AlterPartition, for which appends of producers may wait.
     IsrChanges,
     /// ListOffsets for metrics, so that nothing else waits for them.
@@ -96,6 +100,8 @@ impl Channel {
             | Channel::Markers
             | Channel::ShareState(_)
             | Channel::DeadLetters
+            | Channel::RemoteEvents
+            | Channel::RemoteCatalogue
             | Channel::IsrChanges
             | Channel::Metrics => Traffic::Control,
         }

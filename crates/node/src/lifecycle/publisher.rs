@@ -15,6 +15,7 @@ use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::internal_topics::{following_durability, sets_durability};
 use crate::partitions::log_config;
+use crate::tiering;
 use crate::waiting::gather::Wakes;
 
 /// Applies committed images to this broker.
@@ -98,6 +99,7 @@ impl Publisher {
             .fetch_sessions
             .lock()
             .set_max_slots(settings.fetch.session_cache_slots.max(0) as usize);
+        broker.replicas.remote.iter().for_each(|storage| storage.configure(&settings.remote));
         *broker.common.settings.write() = Arc::new(settings);
     }
 }
@@ -125,18 +127,23 @@ fn apply_configs(
         let config = configs.of(&partition.topic);
         let log_config = log_config(&config, &settings);
         partition.set_config(config, log_config, wakes);
+        tiering::attach(&broker.replicas, &partition);
+        partition.wake_tiering(wakes);
         // With a lower min.insync.replicas, more records may be committed.
         broker.replicas.high_watermark_moved(&partition, now, wakes);
     }
 }
 
-/// Kafka's controller may enable tiered storage at any time. The logs that are open stay complete, but the next start fails.
+/// The controller may enable tiered storage for a topic although this broker has no store. The logs that are open stay
+/// complete, but the next start fails.
 fn warn_about_tiering(broker: &Broker, step: &Published) {
     let node_id = broker.common.node_id;
     let placed = step.changes.topics.keys().filter_map(|id| Some(&*step.image.topics.by_id(*id)?.name));
     let mut names = placed.chain(step.changes.configs.iter().map(|it| &*it.name));
-    if names
-        .any(|name| is_tiered_on(&step.image, name, node_id) && !is_tiered_on(&step.before, name, node_id))
+    if broker.replicas.remote.is_none()
+        && names.any(|name| {
+            is_tiered_on(&step.image, name, node_id) && !is_tiered_on(&step.before, name, node_id)
+        })
         && let Some(topics) = tiered_topics(&step.image, node_id)
     {
         broker.common.log(MetadataEvent::NotApplied(topics));

@@ -18,6 +18,7 @@ use crate::lifecycle::topic_configs::TopicConfigs;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::directory::{checkpoints, placement};
 use crate::partitions::{Directory, Partition, acknowledge, log_config};
+use crate::tiering;
 use crate::waiting::gather::Wakes;
 
 /// A directory that failed while a partition was created or deleted in it.
@@ -147,6 +148,7 @@ impl<'a> ImageApplier<'a> {
         if partition.directory.is_offline() {
             return;
         }
+        tiering::attach(&self.broker.replicas, &partition);
         if registration.leader == node_id {
             let term = LeaderTerm {
                 leader_epoch: registration.leader_epoch,
@@ -170,6 +172,7 @@ impl<'a> ImageApplier<'a> {
             partition.follow(term, wakes);
             self.broker.replicas.fetchers.follow(&partition, term.leader, &self.broker.common.settings());
         }
+        partition.wake_tiering(wakes);
         self.note_place(&partition, registration);
     }
 
@@ -344,6 +347,7 @@ impl<'a> ImageApplier<'a> {
     fn remove(&mut self, topic_id: Uuid, is_removed: impl Fn(i32) -> bool, wakes: &mut Wakes) {
         for partition in self.broker.replicas.partitions.remove(topic_id, is_removed) {
             self.broker.replicas.fetchers.forget(partition.id);
+            partition.wake_tiering(wakes);
             let unique = random_uuid(&mut self.broker.common.host.rng.clone());
             let directory = partition.directory.clone();
             match partition.give_up(DirKind::Delete, unique, wakes) {

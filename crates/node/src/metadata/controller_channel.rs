@@ -73,6 +73,14 @@ impl ControllerChannel {
         self.controller.is_active() || self.metadata_fetcher.lock().leader().is_some()
     }
 
+    /// Whether an image that ends at `end_offset` has all metadata that was committed a moment ago.
+    pub fn confirms(&self, end_offset: i64, now: Mono) -> bool {
+        self.controller.is_active() || {
+            let fetcher = self.metadata_fetcher.lock();
+            !fetcher.is_outdated(now) && fetcher.has_committed(end_offset)
+        }
+    }
+
     /// Address of the active controller on another node. `None` while it is unknown, and on the active controller.
     pub fn address(&self) -> Option<Peer> {
         if self.controller.is_active() { None } else { self.metadata_fetcher.lock().leader().cloned() }

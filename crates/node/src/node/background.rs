@@ -66,6 +66,7 @@ fn has_storage_work(node: &Node) -> bool {
         || node.broker.replicas.balancer.has_work()
         || node.broker.metadata.controller.has_balance_work()
         || jobs::has_claimed_starts(&node.broker)
+        || (node.broker.replicas.remote.is_some() && !node.broker.replicas.remote_starts.lock().is_empty())
         || node.housekeeping.lock().has_job(Worker::Storage)
 }
 
@@ -116,8 +117,20 @@ fn storage_turn(node: &Node, now: Now) -> bool {
     let mut ready = node.directories.iter().filter(|directory| !directory.is_slow(now.mono));
     ready.any(|directory| checkpoint_turn(node, directory) | node.flush_turn(directory, now))
         | node.moves_turn(now)
+        | remote_starts_turn(node, now)
         | balance_turn(node, now)
         | node.job_turn(Worker::Storage, now)
+}
+
+/// Continues replicas after remote segments; false when none waits for that.
+fn remote_starts_turn(node: &Node, now: Now) -> bool {
+    let starts = std::mem::take(&mut *node.broker.replicas.remote_starts.lock());
+    let (truncations, waiting): (Vec<_>, Vec<_>) = starts.into_iter().unzip();
+    let mut wakes = Wakes::default();
+    node.truncate(truncations, now, &mut wakes);
+    waiting.iter().for_each(|task| task.arrived(1, &mut wakes));
+    wakes.wake_all();
+    !waiting.is_empty()
 }
 
 /// Does the part of the controller and that of the broker in balancing; false when neither is due.

@@ -201,6 +201,7 @@ impl Drop for Node {
     /// Drops pending writes. They refer to their partitions, and these keep the directory locked.
     fn drop(&mut self) {
         self.broker.common.host.tasks.close();
+        drop(self.broker.common.host.store.take());
         for directory in &self.directories {
             let path = directory.path().into();
             directory.writer.fail(LogFault::Offline { path });

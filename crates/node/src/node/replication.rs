@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_base::{Now, SortedMap};
+use klamm_base::{ErrorCode, Now, SortedMap};
 use klamm_log::{AppendOrigin, Checkpoint};
 use klamm_metadata::LogState;
 use klamm_replica::LeaderResponse;
@@ -39,7 +39,9 @@ impl Node {
                 let throttles = &broker.replicas.fetchers.throttles;
                 throttles.copied(&partition, broker.common.node_id, records.len(), settings, now.mono);
             }
-            if let FromLeader::Response(LeaderResponse::Failed(error)) = answer {
+            if let FromLeader::Response(LeaderResponse::Failed(error)) = answer
+                && (error != ErrorCode::OffsetMovedToTieredStorage || !partition.config().tiering.is_enabled)
+            {
                 broker
                     .common
                     .host
@@ -57,7 +59,7 @@ impl Node {
         self.broker.replicas.fetch_turn(now);
     }
 
-    fn truncate(&self, truncations: Vec<Truncation>, now: Now, wakes: &mut Wakes) {
+    pub(super) fn truncate(&self, truncations: Vec<Truncation>, now: Now, wakes: &mut Wakes) {
         let mut by_directory: SortedMap<_, (Arc<Directory>, Vec<Truncation>)> = SortedMap::new();
         for truncation in truncations {
             let directory = truncation.partition.directory.clone();

@@ -15,6 +15,7 @@ use crate::broker::authorizer::{Operation, Resource};
 use crate::broker::end_offsets::PartitionName;
 use crate::broker::telemetry::TelemetryMetrics;
 use crate::host::request::Connection;
+use crate::host::store::StoreQueue;
 use crate::partitions::TopicCounts;
 use crate::waiting::schema_lookups::SchemaLookups;
 
@@ -27,6 +28,11 @@ impl<'a> Services<'a> {
     /// What the node asks a Schema Registry, for topics with validation.
     pub fn schema_lookups(self) -> &'a Arc<SchemaLookups> {
         &self.0.broker.common.host.schema_lookups
+    }
+
+    /// The node's requests to the object store.
+    pub fn store(self) -> &'a Arc<StoreQueue> {
+        &self.0.broker.common.host.store
     }
 
     /// Sets what wakes the thread for `Background::Cluster`. Only the first call has an effect.

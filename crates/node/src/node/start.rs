@@ -50,6 +50,7 @@ use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::deletion_queue::DeletionQueue;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
+use crate::partitions::remote::RemoteStorage;
 use crate::partitions::shares::Shares;
 use crate::partitions::{BatchLimits, Partitions, PlannedReplicas, internal_topics};
 use crate::replication::doubt::Doubt;
@@ -213,8 +214,9 @@ impl Node {
     }
 
     fn open_partitions(&self, now: Now) {
-        if let Some(topics) =
-            klamm_metadata::tiered_topics(&self.broker.common.image.get(), self.broker.common.node_id)
+        if self.broker.replicas.remote.is_none()
+            && let Some(topics) =
+                klamm_metadata::tiered_topics(&self.broker.common.image.get(), self.broker.common.node_id)
         {
             self.restore_markers(&mut Wakes::default());
             *self.start_fault.lock() = Some(StartFault::Tiered(topics));
@@ -253,6 +255,7 @@ impl Node {
         let pending_actions = self.broker.metadata.loader.between_steps(publish);
         self.deal_with(pending_actions, now, &mut wakes);
         self.resume_moves(now, &mut wakes);
+        crate::tiering::start(&self.broker.replicas);
         wakes.wake_all();
         self.lifecycle.lock().started();
     }
@@ -321,7 +324,11 @@ fn replica_manager(
     common: Arc<Common>,
     coordinators: Arc<Coordinators>,
 ) -> ReplicaManager {
+    let Host { store, tasks, clock, events, .. } = &common.host;
     ReplicaManager {
+        remote: RemoteStorage::new(&settings.remote, (store, tasks), (clock, events)),
+        remote_logs: Mutex::default(),
+        remote_starts: Mutex::default(),
         common,
         coordinators,
         partitions: Partitions::new(settings.limits.producer_ids),
@@ -353,7 +360,8 @@ fn host(peers: Arc<Peers>, clock: Box<dyn WallClock>, rng: SharedRng, events: Ar
         peers,
         timers: Timers::new(),
         tasks: Arc::default(),
-        clock,
+        store: Arc::default(),
+        clock: clock.into(),
         rng,
         events,
         loggers: Arc::default(),

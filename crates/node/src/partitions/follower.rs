@@ -10,11 +10,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::{ErrorCode, Mono, Now};
-use klamm_log::{AppendContext, AppendError, AppendOrigin, Appended, DeletedSegments, Log, LogFault};
+use klamm_log::{
+    AppendContext, AppendError, AppendOrigin, Appended, DeletedSegments, Log, LogBeginning, LogFault,
+};
 use klamm_records::{AnyBatch, BatchFault, BatchHeader};
 use klamm_replica::{Acknowledge, FetchedOffsets, FollowerAction, LeaderResponse, LocalLog, Role, Step};
 
 use super::partition::{Counters, Repair, State, acknowledged_end, tell};
+use super::remote::RemoteLog;
 use super::{Claim, LogOwner, Partition};
 use crate::host::events::StorageEvent;
 use crate::waiting::gather::Wakes;
@@ -68,6 +71,8 @@ enum Cut {
     End(i64),
     /// Everything goes. The log begins here, with these batches.
     All { start: i64, batches: Vec<Batch> },
+    /// Everything goes. The log continues after a remote segment.
+    Remote(LogBeginning),
 }
 
 type Batch = (BatchHeader, Bytes);
@@ -158,6 +163,13 @@ impl Partition {
             }
             false => (response, backoff_ms),
         };
+        let response = match response {
+            LeaderResponse::Failed(ErrorCode::OffsetMovedToTieredStorage) if state.log.config().is_tiered => {
+                self.wake_tiering(wakes);
+                LeaderResponse::MovedToRemote
+            }
+            response => response,
+        };
         let action = state.replica.leader_answered(step, response, &Local(&state.log), now.mono, backoff_ms);
         let mut appended = Ok(());
         let cut = match action {
@@ -179,10 +191,25 @@ impl Partition {
         self.follow_log_start(state);
         state.tell_readers(wakes);
         appended?;
-        Ok(cut.zip(state.follower_epoch()).map(|(cut, leader_epoch)| {
-            state.recovery_bound = Some(recovery_bound(&state.log, &cut));
-            Truncation { partition: self.clone(), leader_epoch, cut }
-        }))
+        Ok(cut.and_then(|cut| self.truncation(state, cut)))
+    }
+
+    /// Prepares a bootstrapping follower or a held leader of this epoch to continue after a remote segment.
+    pub fn begin_after_remote(
+        self: &Arc<Self>,
+        beginning: LogBeginning,
+        leader_epoch: i32,
+    ) -> Option<Truncation> {
+        let mut state = self.lock();
+        let is_due = state.restart_epoch() == Some(leader_epoch)
+            && state.log.ends().assigned.offset < beginning.offset;
+        is_due.then(|| self.truncation(&mut state, Cut::Remote(beginning))).flatten()
+    }
+
+    fn truncation(self: &Arc<Self>, state: &mut State, cut: Cut) -> Option<Truncation> {
+        let leader_epoch = state.restart_epoch()?;
+        state.recovery_bound = Some(recovery_bound(&state.log, &cut));
+        Some(Truncation { partition: self.clone(), leader_epoch, cut })
     }
 
     fn take_space(&self, batches: &[Batch]) -> bool {
@@ -240,13 +267,12 @@ impl Truncation {
         let mut guard = partition.lock();
         let state = &mut *guard;
         state.recovery_bound = None;
-        if state.check_log().is_err() || state.follower_epoch() != Some(leader_epoch) || state.keeps_segments
-        {
+        if state.check_log().is_err() || state.restart_epoch() != Some(leader_epoch) || state.keeps_segments {
             return Ok(Truncated::default());
         }
         let (high_watermark, end) = (state.replica.high_watermark().offset, state.log.ends().assigned.offset);
         let committed = if has_crashed { end } else { high_watermark };
-        let mut warning = None;
+        let (mut warning, is_remote) = (None, matches!(cut, Cut::Remote(_)));
         let (deleted, batches) = match cut {
             Cut::End(offset) if offset < committed && state.log.ends().log_start < end => {
                 let (deleted, are_kept) = state.log.truncate_keeping(offset, now.wall_ms)?;
@@ -261,11 +287,24 @@ impl Truncation {
             }
             Cut::End(offset) => (state.log.truncate_to(offset, now.wall_ms)?, Vec::new()),
             Cut::All { start, batches } => {
-                (Some(state.log.truncate_fully_and_start_at(start, None, now.wall_ms)?), batches)
+                (Some(state.log.truncate_fully(&LogBeginning::at(start), now.wall_ms)?), batches)
             }
+            Cut::Remote(beginning) => (Some(state.log.truncate_fully(&beginning, now.wall_ms)?), Vec::new()),
         };
         let (log_start, end) = (state.log.ends().log_start, acknowledged_end(&state.log, state.acknowledge));
-        state.replica.truncated(log_start, end, |released| tell(released, wakes));
+        match is_remote {
+            true => state.replica.bootstrapped(log_start, end, |released| tell(released, wakes)),
+            false => state.replica.truncated(log_start, end, |released| tell(released, wakes)),
+        }
+        (state.tiering.copied_end, state.tiering.remote_end) = (0, 0);
+        state.lead_if_held(partition.local_id, now.mono, wakes);
+        let starts_at_remote_end =
+            |log: &Arc<RemoteLog>| log.storage.settings().follower_starts_at_remote_end;
+        let is_empty = state.log.config().is_tiered && log_start == end.offset && batches.is_empty();
+        if is_empty && partition.remote.get().is_some_and(starts_at_remote_end) {
+            state.replica.set_bootstrapping(true);
+            partition.wake_tiering(wakes);
+        }
         state.claimed_start = state.claimed_start.min(log_start);
         let refused =
             partition.append_copied(state, batches.into_iter(), AppendOrigin::Replication, now).err();
@@ -290,22 +329,15 @@ impl State {
             _ => LeaderResponse::Failed(ErrorCode::OperationNotAttempted),
         }
     }
-
-    fn follower_epoch(&self) -> Option<i32> {
-        match self.replica.role() {
-            Role::Follower(follower) => Some(follower.term().leader_epoch),
-            Role::NoRole | Role::Leader(_) | Role::Offline => None,
-        }
-    }
 }
 
 /// The recovery point after the cut is at least this: the first offset of the segment that is cut.
 fn recovery_bound(log: &Log, cut: &Cut) -> i64 {
     match cut {
-        Cut::All { start, .. } => *start,
+        Cut::All { start, .. } | Cut::Remote(LogBeginning { offset: start, .. }) => *start,
         Cut::End(offset) => {
             let bases = log.segment_base_offsets().take_while(|base| base <= offset);
-            bases.last().unwrap_or(*offset)
+            bases.last().unwrap_or(log.ends().log_start.min(*offset))
         }
     }
 }

@@ -1,9 +1,11 @@
 //! Topics that the cluster keeps for itself (Kafka: `Topic.isInternal`).
 
 use klamm_config::topic::Durability;
+use klamm_config::topic::TopicTiering;
 use klamm_config::{Properties, Settings, TopicConfig};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::ConfigResourceType;
+use klamm_remote::METADATA_TOPIC;
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
 
 /// Clients are shown them as internal, and may not write them.
@@ -24,6 +26,14 @@ pub fn topic_config(settings: &Settings, image: &MetadataImage, topic: &str) -> 
     };
     if following_durability(settings).contains(&topic) && has_durable_topic() {
         config.durability = Durability::Commit;
+    }
+    if topic == METADATA_TOPIC {
+        // Local segments are deleted because of its records.
+        config.durability = Durability::Commit;
+    }
+    if topic == METADATA_TOPIC || is_internal(topic) {
+        config.tiering =
+            TopicTiering { is_enabled: false, copies: false, deletes_on_disable: false, ..config.tiering };
     }
     config
 }

@@ -1,7 +1,7 @@
 //! The settings of a topic in the form that the log needs.
 
 use klamm_config::{Settings, TopicConfig};
-use klamm_log::LogConfig;
+use klamm_log::{LogConfig, Retention};
 
 /// What a reader walks through at most behind the last entry that the index has: with small batches, a thousand.
 const INDEX_INTERVAL_BYTES_MAX: i32 = 64 * 1024;
@@ -22,6 +22,11 @@ pub fn log_config(topic: &TopicConfig, settings: &Settings) -> LogConfig {
         file_delete_delay_ms: topic.file_delete_delay_ms,
         flush_messages: topic.flush_messages.max(1) as u64,
         producer_id_expiration_ms: settings.log.producer_id_expiration_ms.into(),
+        is_tiered: topic.tiering.is_enabled,
+        local_retention: topic.tiering.copies.then_some(Retention {
+            ms: topic.tiering.local_retention_ms,
+            bytes: topic.tiering.local_retention_bytes,
+        }),
         producers_max: settings.limits.producer_ids_per_partition,
     }
 }

@@ -9,6 +9,7 @@
 //! * [`maintenance`] – retention, compaction and flushing
 //! * [`internal_topics`] – topics that the cluster keeps for itself; `log_config` – settings of a topic for its log
 //! * [`shares`] – what share groups have acquired of the partitions that this broker leads, and their sessions
+//! * [`remote`] – the store, its cache and its catalogues; [`tiered`] – a partition with remote segments
 //! * `metrics` – the state and the counters of a partition
 
 pub mod directory;
@@ -21,10 +22,12 @@ pub mod log_states;
 pub mod maintenance;
 mod metrics;
 pub mod partition;
+pub mod remote;
 pub mod shares;
 pub mod table;
 #[cfg(test)]
 pub mod test_partition;
+pub mod tiered;
 
 pub use directory::planned::PlannedReplicas;
 pub use directory::{Claim, Directory, LogOwner};

@@ -14,6 +14,7 @@ use klamm_replica::{
 };
 
 use super::directory::Directory;
+use crate::partitions::remote::RemoteLog;
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::idle_partitions::Watch;
 
@@ -50,6 +51,8 @@ pub struct Partition {
     /// The partition in another log directory that has taken over its log and its waiting appends.
     pub successor: OnceLock<Arc<Partition>>,
     pub counters: Counters,
+    /// Set once the topic is tiered.
+    pub remote: OnceLock<Arc<RemoteLog>>,
 }
 
 /// The state under the partition's lock.
@@ -75,6 +78,18 @@ pub(super) struct State {
     pub watch: Option<Box<Watch>>,
     pub repair: Repair,
     pub space: LackOfSpace,
+    pub tiering: Tiering,
+}
+
+/// What a replica knows about its remote segments; see `tiered`.
+#[derive(Default)]
+pub(super) struct Tiering {
+    /// The store has the local records below it.
+    pub copied_end: i64,
+    /// The end of the newest records that were copied; 0 without any.
+    pub remote_end: i64,
+    /// The term of a leader that does not serve clients yet.
+    pub held: Option<Box<LeaderTerm>>,
 }
 
 /// What lack of space has done to a replica.
@@ -139,6 +154,8 @@ impl Partition {
     ) -> Partition {
         let acknowledge = acknowledge(&config);
         let end = acknowledged_end(&log, acknowledge);
+        // Only committed records are copied to remote storage.
+        let high_watermark = high_watermark.max(log.ends().local_log_start);
         let replica =
             PartitionState::new(high_watermark, log.ends().log_start, end, config.min_insync_replicas);
         Partition {
@@ -154,6 +171,7 @@ impl Partition {
             has_future_warning: AtomicBool::new(false),
             successor: OnceLock::new(),
             counters: Counters::default(),
+            remote: OnceLock::new(),
         }
     }
 
@@ -180,20 +198,19 @@ impl Partition {
         if state.deleted {
             return false;
         }
-        let epoch = term.leader_epoch;
-        let log_end = metadata(state.log.ends().assigned);
-        let new_epoch =
-            state.replica.lead(self.local_id, term, log_end, now, |released| tell(released, wakes));
-        if new_epoch {
-            state.log.begin_leader_epoch(epoch);
+        state.tiering.held = None;
+        if self.remote.get().is_none() || !state.must_hold(&term) {
+            return state.lead(self.local_id, term, now, wakes);
         }
-        state.tell_readers(wakes);
-        new_epoch
+        state.replica.resign(ErrorCode::NotLeaderOrFollower, |released| tell(released, wakes));
+        state.tiering.held = Some(Box::new(term));
+        false
     }
 
     /// Another broker leads the partition from now on, or none.
     pub fn follow(&self, term: FollowerTerm, wakes: &mut Wakes) {
         let mut state = self.lock();
+        state.tiering.held = None;
         state.replica.follow(term, |released| tell(released, wakes));
         state.check_watch(wakes);
     }
@@ -286,6 +303,15 @@ impl Partition {
     ) {
         *self.config.write() = config.clone();
         let mut state = self.lock();
+        if !log_config.is_tiered {
+            // The remote segments are given up (KIP-950).
+            (state.tiering.copied_end, state.tiering.remote_end) = (0, 0);
+            let ends = state.log.ends();
+            if ends.log_start < ends.local_log_start {
+                state.claimed_start = state.claimed_start.max(ends.local_log_start);
+                self.directory.claim_start();
+            }
+        }
         state.log.update_config(log_config);
         let before = std::mem::replace(&mut state.acknowledge, acknowledge(&config));
         if before != state.acknowledge {
@@ -361,7 +387,19 @@ impl State {
             watch: None,
             repair: Repair::None,
             space: LackOfSpace::default(),
+            tiering: Tiering::default(),
         }
+    }
+
+    /// Returns whether a leader epoch begins.
+    pub(super) fn lead(&mut self, local_id: i32, term: LeaderTerm, now: Mono, wakes: &mut Wakes) -> bool {
+        let (epoch, log_end) = (term.leader_epoch, metadata(self.log.ends().assigned));
+        let new_epoch = self.replica.lead(local_id, term, log_end, now, |released| tell(released, wakes));
+        if new_epoch {
+            self.log.begin_leader_epoch(epoch);
+        }
+        self.tell_readers(wakes);
+        new_epoch
     }
 
     /// Whether the log can be used, whichever broker leads.

@@ -87,6 +87,11 @@ impl Fetcher {
         self.is_in_flight
     }
 
+    /// The next step of a partition may have changed.
+    pub fn changed(&mut self, id: TopicIdPartition) {
+        self.changed.insert(id);
+    }
+
     /// Takes note that a partition has paused, and of the request in flight.
     pub fn begin_draining(&mut self, id: TopicIdPartition) {
         self.changed.insert(id);

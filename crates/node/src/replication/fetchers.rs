@@ -114,6 +114,11 @@ impl Fetchers {
         self.table.lock().fetchers.values_mut().for_each(Fetcher::all_changed);
     }
 
+    /// The next step of a partition may have changed. [`Fetchers::send`] is due afterwards.
+    pub fn changed(&self, id: TopicIdPartition) {
+        self.table.lock().with_leader_of(id).for_each(|fetcher| fetcher.changed(id));
+    }
+
     /// A partition has paused. [`Fetchers::is_drained`] tells when the requests that may contain it have ended.
     pub fn begin_draining(&self, id: TopicIdPartition) {
         self.table.lock().with_leader_of(id).for_each(|fetcher| fetcher.begin_draining(id));

@@ -17,7 +17,7 @@ use crate::partitions::{FromLeader, Partition};
 
 /// Timestamps of ListOffsets.
 const LATEST: i64 = -1;
-const EARLIEST_LOCAL: i64 = -4;
+const EARLIEST: i64 = -2;
 
 /// The broker that fetches.
 #[derive(Clone, Copy, Debug)]
@@ -119,7 +119,7 @@ pub fn list_offsets(replica: Replica, steps: &[(Arc<Partition>, Step)]) -> ListO
     let topics = steps.iter().filter_map(|(partition, step)| {
         let (timestamp, current_leader_epoch) = match *step {
             Step::LatestOffset { current_leader_epoch } => (LATEST, current_leader_epoch),
-            Step::EarliestOffset { current_leader_epoch } => (EARLIEST_LOCAL, current_leader_epoch),
+            Step::EarliestOffset { current_leader_epoch } => (EARLIEST, current_leader_epoch),
             Step::Fetch { .. } => return None,
         };
         let index = partition.id.partition;

@@ -1,6 +1,6 @@
 //! What requests wait for: each other, deadlines, long computations, and memory.
 //!
-//! * [`gather`] – responses that need several results
+//! * [`gather`] – responses that need several results; [`signal`] – repeated events, and limits on concurrent work
 //! * [`timers`] – deadlines of requests; [`scheduled`] – state with a deadline
 //! * [`slow_work`] – parts of requests that would block a network thread for too long
 //! * [`schema_lookups`] – answers of the Schema Registry
@@ -13,6 +13,7 @@ pub mod idle_partitions;
 pub mod request_memory;
 pub mod scheduled;
 pub mod schema_lookups;
+pub mod signal;
 pub mod slow_work;
 pub mod tasks;
 pub mod timers;

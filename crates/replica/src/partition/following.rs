@@ -73,6 +73,25 @@ impl<T> PartitionState<T> {
         self.fetches.disturb(|token, news| released(Released::Fetch(token, news)));
     }
 
+    /// Pauses or continues the fetches of a follower; see [`Follower::is_bootstrapping`].
+    pub fn set_bootstrapping(&mut self, is_bootstrapping: bool) {
+        if let Role::Follower(follower) = &mut self.role {
+            follower.set_bootstrapping(is_bootstrapping);
+        }
+    }
+
+    /// Like [`PartitionState::truncated`], for a log that continues after records in remote storage. These are committed.
+    pub fn bootstrapped(
+        &mut self,
+        log_start: i64,
+        end: LogOffsetMetadata,
+        released: impl FnMut(Released<'_, T>),
+    ) {
+        self.high_watermark = end;
+        self.truncated(log_start, end, released);
+        self.set_bootstrapping(false);
+    }
+
     /// Records of the leader do not fit to the log: nothing more is asked in this leader epoch.
     pub fn stop_following(&mut self) {
         if let Role::Follower(follower) = &mut self.role {

@@ -74,7 +74,10 @@ impl Outgoing {
         let mut taken = 0;
         for gap in reply.gaps {
             self.push_piece(Piece::Bytes(bytes.split_to(gap.at - taken)));
-            self.push_piece(Piece::File(gap.slice));
+            match gap.slice.source.in_memory(gap.slice.position, gap.slice.len) {
+                Some(pieces) => pieces.into_iter().for_each(|bytes| self.push_piece(Piece::Bytes(bytes))),
+                None => self.push_piece(Piece::File(gap.slice)),
+            }
             taken = gap.at;
         }
         self.push_piece(Piece::Bytes(bytes));

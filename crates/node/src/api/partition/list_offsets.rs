@@ -12,6 +12,7 @@
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, SortedMap};
+use klamm_base::{Mono, TopicPartition};
 use klamm_records::Scratch;
 use klamm_replica::ReadBound;
 use klamm_wire::list_offsets::{
@@ -23,7 +24,10 @@ use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
 use crate::host::request::RequestContext;
-use crate::partitions::{FoundOffset, ListOffset, OffsetSpec};
+use crate::partitions::remote::REMOTE_POLL_MS;
+use crate::partitions::{FoundOffset, ListOffset, OffsetSpec, Partition};
+use crate::waiting::gather::Gather;
+use crate::waiting::tasks::join_all;
 
 pub const API: Api = Api {
     key: ApiKey::ListOffsets,
@@ -50,20 +54,85 @@ pub async fn handle(
     let denied: Vec<_> = request.topics.extract_if(.., |topic| !may_describe(topic)).collect();
     let mut topics = match bound(&request) {
         Ok(bound) if searches(version, &request) => {
-            let their_replicas = replicas.clone();
-            let search = move |_: &mut Scratch| find_all(&their_replicas, version, bound, &request);
-            replicas
-                .common
-                .host
-                .slow_work
-                .run((API.key, version), context.connection.client_address, search)
-                .await
+            Box::pin(search_all(replicas, context, bound, request)).await
         }
-        Ok(bound) => find_all(replicas, version, bound, &request),
+        Ok(bound) => find_all(replicas, version, bound, &request, &mut Vec::new()),
         Err(error) => refuse(&request.topics, error),
     };
     topics.extend(refuse(&denied, ErrorCode::TopicAuthorizationFailed));
     ListOffsetsResponse { topics, ..ListOffsetsResponse::default() }
+}
+
+/// A search that waits for remote storage.
+struct RemoteSearch {
+    partition: Arc<Partition>,
+    ask: ListOffset,
+    searched_end: i64,
+}
+
+async fn search_all(
+    replicas: &Arc<ReplicaManager>,
+    context: &RequestContext,
+    bound: ReadBound,
+    request: ListOffsetsRequest,
+) -> Vec<ListOffsetsTopicResponse> {
+    let (version, common, their_replicas) = (context.api_version, &replicas.common, replicas.clone());
+    let timeout_ms = match request.timeout_ms {
+        1.. => request.timeout_ms.into(),
+        _ => common.settings().remote.list_offsets_timeout_ms,
+    };
+    let search = move |_: &mut Scratch| {
+        let mut remote = Vec::new();
+        (find_all(&their_replicas, version, bound, &request, &mut remote), remote)
+    };
+    let (mut topics, remote) =
+        common.host.slow_work.run((API.key, version), context.connection.client_address, search).await;
+    let deadline = context.now.mono.plus_ms(timeout_ms);
+    let ended = remote.into_iter().map(|search| {
+        Box::pin(async move { (search.partition.name(), search.finish(replicas, context, deadline).await) })
+    });
+    let mut found: SortedMap<_, _> = SortedMap::new();
+    found.extend(join_all(ended.collect()).await);
+    for topic in topics.iter_mut().filter(|_| !found.is_empty()) {
+        let name: Arc<str> = topic.name.as_str().into();
+        for response in &mut topic.partitions {
+            if let Some(found) = found.get(&TopicPartition::new(name.clone(), response.partition_index)) {
+                *response = response_of(version, response.partition_index, *found);
+            }
+        }
+    }
+    topics
+}
+
+impl RemoteSearch {
+    /// Continues on a thread of the log directory whenever a part has been loaded.
+    async fn finish(
+        mut self,
+        replicas: &ReplicaManager,
+        context: &RequestContext,
+        deadline: Mono,
+    ) -> Result<FoundOffset, ErrorCode> {
+        let host = &replicas.common.host;
+        while host.clock.mono() < deadline {
+            let (gather, partition) = (Gather::new(1), self.partition.clone());
+            partition.remote.get().into_iter().for_each(|remote| _ = remote.loaded.register(&gather));
+            let attempt =
+                move |_: &mut Scratch| (self.partition.list_offset(&self.ask, &mut self.searched_end), self);
+            let found;
+            (found, self) = partition
+                .directory
+                .reads
+                .run((API.key, context.api_version), context.connection.client_address, attempt)
+                .await;
+            if found != Err(ErrorCode::OffsetMovedToTieredStorage) {
+                return found;
+            }
+            let _poll =
+                host.timers.arm(deadline.min(host.clock.mono().plus_ms(REMOTE_POLL_MS)), gather.clone());
+            gather.wait().await;
+        }
+        Err(ErrorCode::RequestTimedOut)
+    }
 }
 
 /// Whether the partition may have to read and decompress batches of clients.
@@ -74,17 +143,19 @@ fn searches(version: i16, request: &ListOffsetsRequest) -> bool {
     })
 }
 
+/// Adds the searches that are not complete to `remote`.
 fn find_all(
     replicas: &ReplicaManager,
     version: i16,
     bound: ReadBound,
     request: &ListOffsetsRequest,
+    remote: &mut Vec<RemoteSearch>,
 ) -> Vec<ListOffsetsTopicResponse> {
     answer_all(request, |topic, asked| {
         response_of(
             version,
             asked.partition_index,
-            find(replicas, version, (bound, request.replica_id == DEBUGGING), topic, asked),
+            find(replicas, version, (bound, request.replica_id == DEBUGGING), topic, asked, remote),
         )
     })
 }
@@ -104,7 +175,7 @@ fn bound(request: &ListOffsetsRequest) -> Result<ReadBound, ErrorCode> {
 /// more often is answered in one place, one without partitions not at all.
 fn answer_all(
     request: &ListOffsetsRequest,
-    answer: impl Fn(&str, &ListOffsetsPartition) -> ListOffsetsPartitionResponse,
+    mut answer: impl FnMut(&str, &ListOffsetsPartition) -> ListOffsetsPartitionResponse,
 ) -> Vec<ListOffsetsTopicResponse> {
     let all =
         || request.topics.iter().flat_map(|topic| topic.partitions.iter().map(|asked| (&*topic.name, asked)));
@@ -146,18 +217,20 @@ fn find(
     (bound, is_for_debugging): (ReadBound, bool),
     topic: &str,
     asked: &ListOffsetsPartition,
+    remote: &mut Vec<RemoteSearch>,
 ) -> Result<FoundOffset, ErrorCode> {
     let spec = spec(version, asked.timestamp).ok_or(ErrorCode::UnsupportedVersion)?;
     let index = asked.partition_index;
     let Some(partition) = replicas.partitions.by_name(topic, index) else {
         return Err(replicas.common.image.get().error_of_missing(None, topic, index));
     };
-    partition.list_offset(&ListOffset {
-        spec,
-        current_leader_epoch: asked.current_leader_epoch,
-        bound,
-        is_for_debugging,
-    })
+    let ask = ListOffset { spec, current_leader_epoch: asked.current_leader_epoch, bound, is_for_debugging };
+    let mut searched_end = 0;
+    let found = partition.list_offset(&ask, &mut searched_end);
+    if found == Err(ErrorCode::OffsetMovedToTieredStorage) {
+        remote.push(RemoteSearch { partition, ask, searched_end });
+    }
+    found
 }
 
 /// Meaning of a timestamp; `None` in versions without it.

@@ -22,7 +22,8 @@ use klamm_wire::describe_share_group_offsets::{
 use klamm_wire::{ApiKey, DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse};
 
 use super::check_group;
-use super::persister::{self, Leader};
+use super::persister;
+use crate::api::own_requests::{Leader, leader_of};
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource, ResourceType};
@@ -206,7 +207,7 @@ impl Describing<'_> {
             partition
                 .klamm_counts
                 .extend(shares.get(&key).and_then(|share| shares.metrics_of(&share)).map(counts_of));
-            if let (ALL_COUNTS, Leader::Elsewhere(peer)) = (self.counts, persister::leader_of(common, id)) {
+            if let (ALL_COUNTS, Leader::Elsewhere(peer)) = (self.counts, leader_of(common, id)) {
                 let asked = AskedTopic { topic_name: name.to_owned(), partitions: vec![id.partition] };
                 elsewhere.entry(peer).or_default().push(asked);
             }

@@ -5,16 +5,16 @@ use std::sync::Arc;
 use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::shard::contract::{StateRefusal, StateRequest, StateResponse};
-use klamm_wire::create_topics::CreatableTopic;
 use klamm_wire::{
-    CreateTopicsRequest, DeleteShareGroupStateRequest, InitializeShareGroupStateRequest,
-    ReadShareGroupStateRequest, ReadShareGroupStateSummaryRequest, WriteShareGroupStateRequest,
+    DeleteShareGroupStateRequest, InitializeShareGroupStateRequest, ReadShareGroupStateRequest,
+    ReadShareGroupStateSummaryRequest, WriteShareGroupStateRequest,
 };
 
 use super::state::{Requests, Responses, StateApi};
+use crate::api::own_requests::{Leader, create_topic, leader_of};
 use crate::broker::{Common, Coordinators};
 use crate::coordinators::SHARE_STATE_TOPIC;
-use crate::host::peers::{Channel, Peer, PeerFault, REQUEST_TIMEOUT_MS};
+use crate::host::peers::{Channel, Peer, PeerFault};
 use crate::partitions::internal_topics::creatable;
 use crate::waiting::tasks::Boxed;
 
@@ -27,28 +27,6 @@ const FIRST_PAUSE_MS: i64 = 5;
 const PAUSE_MAX_MS: i64 = 250;
 /// Number of connections to each other broker. Kafka handles only one request of a connection at a time.
 const LANES: u32 = 4;
-
-/// The broker that leads a partition.
-pub enum Leader {
-    Here,
-    Elsewhere(Peer),
-    Missing,
-}
-
-pub fn leader_of(common: &Common, id: TopicIdPartition) -> Leader {
-    let leader = common.image.get().current_leader(
-        id.topic_id,
-        id.partition,
-        &common.settings().listeners.inter_broker,
-    );
-    match leader.endpoint {
-        _ if leader.leader_id == common.node_id => Leader::Here,
-        Some((host, port, _)) => {
-            u16::try_from(port).map_or(Leader::Missing, |port| Leader::Elsewhere(Peer { host, port }))
-        }
-        None => Leader::Missing,
-    }
-}
 
 /// Sends requests of one kind, and repeats those that may succeed later. Returns a response for each partition.
 pub async fn ask(
@@ -88,27 +66,6 @@ pub async fn ask_one(
     requests.insert(TopicIdPartition { topic_id: key.topic_id, partition: key.partition }, request);
     let response = ask(coordinators, &key.group_id, requests).await.pop_first();
     response.map_or(Err(ErrorCode::CoordinatorNotAvailable.into()), |(_, response)| response)
-}
-
-/// Creates a topic in the name of this broker. An existing one is no error.
-///
-/// # Errors
-/// The controller's, or COORDINATOR_NOT_AVAILABLE if it does not respond.
-pub async fn create_topic(common: &Common, topic: CreatableTopic) -> Result<(), StateRefusal> {
-    let request = CreateTopicsRequest {
-        topics: vec![topic],
-        timeout_ms: REQUEST_TIMEOUT_MS as i32,
-        ..Default::default()
-    };
-    let response = common.controller_channel.call(Channel::Forwarding, request, common.now()).await;
-    let result = response
-        .ok()
-        .and_then(|mut response| response.topics.pop())
-        .ok_or(ErrorCode::CoordinatorNotAvailable)?;
-    match ErrorCode::from_code(result.error_code) {
-        ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
-        error => Err(StateRefusal { error, message: result.error_message }),
-    }
 }
 
 /// Whether an error may be gone in the next attempt. A coordinator may not know a new topic yet.

@@ -1,13 +1,15 @@
 //! Log lines for operators about events that no response reports. The node collects them, the server writes each to its
 //! log once.
 //!
-//! One file for each owner: [`storage`], [`disks`], [`metadata`], [`coordinators`], `shares`, [`requests`], [`authorizer`].
+//! One file for each owner: [`storage`], [`disks`], [`metadata`], [`coordinators`], `shares`, `remote`,
+//! [`requests`], [`authorizer`].
 
 pub mod authorizer;
 pub mod coordinators;
 pub mod disks;
 pub mod line;
 mod metadata;
+mod remote;
 pub mod requests;
 mod shares;
 pub mod storage;
@@ -27,6 +29,7 @@ pub use coordinators::CoordinatorEvent;
 pub use disks::DiskEvent;
 pub use line::Severity;
 pub use metadata::MetadataEvent;
+pub use remote::{RemoteEvent, RemoteFault, RemoteWork};
 pub use requests::RequestEvent;
 pub use shares::ShareEvent;
 pub use storage::StorageEvent;
@@ -44,6 +47,7 @@ pub enum LogEvent {
     Metadata(MetadataEvent),
     Coordinator(CoordinatorEvent),
     Share(ShareEvent),
+    Remote(RemoteEvent),
     Request(RequestEvent),
     Authorizer(AuthorizerEvent),
 }
@@ -56,6 +60,7 @@ macro_rules! each {
             LogEvent::Metadata($event) => $value,
             LogEvent::Coordinator($event) => $value,
             LogEvent::Share($event) => $value,
+            LogEvent::Remote($event) => $value,
             LogEvent::Request($event) => $value,
             LogEvent::Authorizer($event) => $value,
         }
@@ -118,6 +123,12 @@ impl From<CoordinatorEvent> for LogEvent {
 impl From<ShareEvent> for LogEvent {
     fn from(event: ShareEvent) -> LogEvent {
         LogEvent::Share(event)
+    }
+}
+
+impl From<RemoteEvent> for LogEvent {
+    fn from(event: RemoteEvent) -> LogEvent {
+        LogEvent::Remote(event)
     }
 }
 

@@ -8,8 +8,8 @@ use klamm_config::Settings;
 use klamm_log::directory::metadata_dir::read_bootstrap_checkpoint;
 use klamm_log::format::file_name::{FileKind, FileName};
 use klamm_log::{
-    DiskFault, DiskOp, FileSlice, Log, LogConfig, LogFault, LogView, MetadataDir, OpenLog, PartitionDir,
-    ReadError, SnapshotId, Truncation,
+    DiskFault, DiskOp, FileSlice, Log, LogBeginning, LogConfig, LogFault, LogView, MetadataDir, OpenLog,
+    PartitionDir, ReadError, SnapshotId, Truncation,
 };
 use klamm_metadata::ImageHistory;
 use klamm_metadata::bootstrap::BootstrapMetadata;
@@ -215,7 +215,7 @@ fn open_log(load: &Load<'_>, newest: OffsetAndEpoch) -> Result<(Log, Option<Trun
     };
     let (mut log, recovery) = log_dir.open_promised_log(&dir, open, promised)?;
     if is_replaced(end_of(&log).unwrap_or_default(), newest) {
-        log.truncate_fully_and_start_at(snapshot_end, None, load.now.wall_ms)?.remove()?;
+        log.truncate_fully(&LogBeginning::at(snapshot_end), load.now.wall_ms)?.remove()?;
     }
     Ok((log, recovery.truncated))
 }

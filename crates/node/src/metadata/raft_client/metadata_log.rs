@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use klamm_base::TopicPartition;
 use klamm_log::{
-    AppendContext, AppendError, AppendOrigin, Appended, DeletedSegments, Log, LogFault, LogView, MetadataDir,
-    Progress,
+    AppendContext, AppendError, AppendOrigin, Appended, DeletedSegments, Log, LogBeginning, LogFault,
+    LogView, MetadataDir, Progress,
 };
 use klamm_metadata::batch::{self, Stamp};
 use klamm_metadata::{MetadataRecord, VersionedRecord};
@@ -151,7 +151,7 @@ impl MetadataLog {
 
     /// Deletes all records; the empty log starts at `offset`.
     pub fn restart_at(&mut self, offset: i64, now_ms: i64) -> Result<(), LogFault> {
-        self.log.truncate_fully_and_start_at(offset, None, now_ms)?.remove()
+        self.log.truncate_fully(&LogBeginning::at(offset), now_ms)?.remove()
     }
 
     /// Writes and syncs epoch, leader and vote.

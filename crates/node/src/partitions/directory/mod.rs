@@ -52,7 +52,7 @@ pub struct Directory {
     /// Partitions in which a read has failed since the last check.
     pub failed_reads: Mutex<SortedMap<TopicIdPartition, LogFault>>,
     /// Reads of fetches that have to wait for this disk.
-    pub reads: SlowWorkQueue,
+    pub reads: Arc<SlowWorkQueue>,
     /// The checkpoints may name deleted partitions, because they could not be written.
     pub has_old_names: AtomicBool,
     /// The checkpoint of topic ids may lack partitions.
@@ -83,7 +83,7 @@ impl Directory {
             syncs: StallDetector::default(),
             waiting_bytes_max: AtomicU64::new(u64::MAX),
             failed_reads: Mutex::default(),
-            reads: SlowWorkQueue::default(),
+            reads: Arc::default(),
             has_old_names: AtomicBool::new(false),
             has_new_logs: AtomicBool::new(false),
             logs: AtomicUsize::new(0),

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_log::{
-    AppendContext, AppendOrigin, Appended, DiskFault, DiskOp, Log, LogFault, OpenLog, ReadError, Writer,
+    AppendContext, AppendOrigin, Appended, DiskFault, DiskOp, Log, LogBeginning, LogFault, OpenLog,
+    ReadError, Writer,
 };
 
 use klamm_replica::{Acks, AppendWaiters};
@@ -88,10 +89,12 @@ impl Copy {
     /// The directory that has failed.
     pub fn step(&mut self, now: Now) -> Result<Copied, (Arc<Directory>, LogFault)> {
         let of_target = |fault: LogFault| (self.target.clone(), fault);
-        let (end, log_start) = (self.log.ends().assigned.offset, self.source.log_start());
-        if end < log_start {
+        let end = self.log.ends().assigned.offset;
+        if end < self.source.log_ends().local_log_start {
             // Retention was faster, or this is the first step.
-            let old = self.log.truncate_fully_and_start_at(log_start, None, now.wall_ms);
+            let beginning = self.source.lock().log.beginning();
+            let beginning = beginning.map_err(|fault| (self.source.directory.clone(), fault))?;
+            let old = self.log.truncate_fully(&beginning, now.wall_ms);
             old.and_then(|old| old.remove()).map_err(of_target)?;
             return Ok(Copied::Bytes(0));
         }
@@ -118,7 +121,7 @@ impl Copy {
         let Some(batches) = batches_of(records) else { return Ok(Copied::Refused) };
         if let Some((first, _)) = batches.first().filter(|(first, _)| first.base_offset < end) {
             // The log start lies inside this batch.
-            let old = self.log.truncate_fully_and_start_at(first.base_offset, None, now.wall_ms);
+            let old = self.log.truncate_fully(&LogBeginning::at(first.base_offset), now.wall_ms);
             old.and_then(|old| old.remove()).map_err(of_target)?;
         }
         for (header, batch) in batches {

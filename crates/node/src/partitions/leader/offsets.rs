@@ -3,10 +3,17 @@
 
 use klamm_base::ErrorCode;
 use klamm_log::{LogView, ReadError, TimestampOffset};
+use klamm_records::Scratch;
+use klamm_remote::History;
+use klamm_remote::reader::{ReadLimits, first_at_or_after};
 use klamm_replica::ReadBound;
 
 use super::read::fault_code;
 use crate::partitions::Partition;
+use crate::partitions::partition::State;
+
+/// Maximum bytes of remote batches that are searched at a time.
+const SEARCH_BYTES: u32 = 256 << 10;
 
 /// What ListOffsets may ask for (Kafka: `ListOffsetsRequest`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,10 +62,11 @@ impl Partition {
     ///
     /// # Errors
     /// Fencing, role and storage errors, and `OFFSET_NOT_AVAILABLE` to consumers while the high watermark has not
-    /// reached the leader's first offset.
-    pub fn list_offset(&self, ask: &ListOffset) -> Result<FoundOffset, ErrorCode> {
+    /// reached the leader's first offset. A search by timestamp may have the errors of
+    /// [`RemoteLog::read`](crate::partitions::remote::RemoteLog::read), and then continues at `searched_end`.
+    pub fn list_offset(&self, ask: &ListOffset, searched_end: &mut i64) -> Result<FoundOffset, ErrorCode> {
         loop {
-            let (view, upper, settled, known) = {
+            let (view, upper, settled, known, history) = {
                 let state = self.lock();
                 if state.deleted {
                     return Err(ErrorCode::UnknownTopicOrPartition);
@@ -83,14 +91,24 @@ impl Partition {
                     OffsetSpec::EarliestLocal => {
                         Some((log_ends.local_log_start, epoch_of(log_ends.local_log_start)))
                     }
-                    // Nothing is tiered.
-                    OffsetSpec::LatestTiered | OffsetSpec::EarliestPendingUpload => Some((-1, -1)),
+                    OffsetSpec::LatestTiered | OffsetSpec::EarliestPendingUpload => {
+                        let offset = tiered_offset(&state, ask.spec);
+                        Some((offset, epoch_of(offset)))
+                    }
                     OffsetSpec::MaxTimestamp | OffsetSpec::Timestamp(_) => None,
                 };
-                (state.log.view(), upper, settled, known)
+                *searched_end = log_ends.log_start.max(*searched_end);
+                let history = (known.is_none() && state.is_remote(*searched_end)).then(|| state.history());
+                (state.log.view(), upper, settled, known, history)
             };
             if let Some((offset, leader_epoch)) = known {
                 return Ok(FoundOffset { timestamp: -1, offset, leader_epoch });
+            }
+            if let (Some(history), OffsetSpec::Timestamp(timestamp)) = (history, ask.spec)
+                && let Some(found) =
+                    self.search_remote((&history, view.log_start()), timestamp, searched_end)?
+            {
+                return bounded(Some(found), upper, settled);
             }
             match search(&view, ask.spec) {
                 Err(ReadError::Outdated) => {}
@@ -99,6 +117,30 @@ impl Partition {
                 Ok(found) => return bounded(found, upper, settled),
             }
         }
+    }
+
+    /// The first record from `offset` on with such a timestamp, if it is below the local log start. Moves `offset` over
+    /// the records that are older.
+    fn search_remote(
+        &self,
+        (history, local_start): (&History, i64),
+        timestamp: i64,
+        offset: &mut i64,
+    ) -> Result<Option<TimestampOffset>, ErrorCode> {
+        let (remote, mut scratch) =
+            (self.remote.get().ok_or(ErrorCode::ReplicaNotAvailable)?, Scratch::default());
+        let limits = ReadLimits { upper: i64::MAX, max_bytes: SEARCH_BYTES, min_one_batch: true };
+        while *offset < local_start {
+            let batches = remote.read((history, local_start), &self.directory.reads, |reader| {
+                *offset = reader.skip_older(*offset, timestamp)?;
+                reader.batches(*offset, limits)
+            })?;
+            match first_at_or_after(&batches.pieces, (*offset, timestamp), &mut scratch) {
+                Ok(None) => *offset = batches.offsets.end.max(*offset + 1),
+                found => return found.map_err(|_| ErrorCode::CorruptMessage),
+            }
+        }
+        Ok(None)
     }
 
     /// Answers OffsetForLeaderEpoch: the largest epoch not above `epoch` and where it ends, (-1, -1) if unknown.
@@ -116,6 +158,17 @@ impl Partition {
         }
         state.replica.leader(current_leader_epoch)?;
         Ok(state.log.end_offset_for_epoch(epoch))
+    }
+}
+
+/// The answer to -5 or -6; -1 if there is none, or the catalogue is not known yet.
+fn tiered_offset(state: &State, spec: OffsetSpec) -> i64 {
+    let (ends, remote_end) = (state.log.ends(), state.tiering.remote_end);
+    match spec {
+        _ if !state.log.config().is_tiered => -1,
+        OffsetSpec::LatestTiered => remote_end - 1,
+        _ if remote_end == 0 && ends.log_start < ends.local_log_start => -1,
+        _ => remote_end.max(ends.log_start),
     }
 }
 

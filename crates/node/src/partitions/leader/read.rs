@@ -6,6 +6,8 @@ use klamm_base::ErrorCode;
 use klamm_log::{
     AbortedTransaction, FileSlice, LogFault, LogOffset, LogRead, LogView, ReadError, without_waiting,
 };
+use klamm_remote::History;
+use klamm_remote::reader::{Batches, ReadLimits};
 use klamm_replica::{FetchWaiter, FollowerFetch, LogOffsetMetadata, NewBytes, ReadBound};
 
 use crate::partitions::partition::{Counters, State, log_offset, metadata};
@@ -90,6 +92,15 @@ impl PartitionRead {
     }
 }
 
+/// What remote storage has for a read.
+#[derive(Default)]
+struct RemoteRead {
+    batches: Batches,
+    aborted: Vec<AbortedTransaction>,
+    /// Markers in local segments from this offset on may abort further transactions.
+    local_markers_from: Option<i64>,
+}
+
 /// What is learnt under the lock.
 struct Look {
     view: LogView,
@@ -100,6 +111,8 @@ struct Look {
     log_start_offset: i64,
     log_end: i64,
     diverging_epoch: Option<(i32, i64)>,
+    /// Set if the offset is only in remote storage.
+    history: Option<History>,
 }
 
 impl Partition {
@@ -108,11 +121,12 @@ impl Partition {
     ///
     /// # Errors
     /// Fencing, role and storage errors of [`klamm_replica::PartitionState::leader`], `OFFSET_OUT_OF_RANGE`, and
-    /// `CORRUPT_MESSAGE` where no batch is.
+    /// `CORRUPT_MESSAGE` where no batch is. For an offset in remote storage, other replicas get
+    /// `OFFSET_MOVED_TO_TIERED_STORAGE`, and consumers the errors of [`RemoteLog::read`](crate::partitions::remote::RemoteLog::read).
     pub fn read(&self, read: &Read, before: Option<&PartitionRead>) -> Result<PartitionRead, ErrorCode> {
         loop {
-            let found =
-                read_view(read, self.look(read).inspect_err(|_| self.count_fetch())?, place(read, before));
+            let look = self.look(read).inspect_err(|_| self.count_fetch())?;
+            let found = self.read_anywhere(read, look, place(read, before));
             if let Some(found) = self.outcome(found) {
                 return found;
             }
@@ -126,7 +140,9 @@ impl Partition {
         before: Option<&PartitionRead>,
     ) -> Option<Result<PartitionRead, ErrorCode>> {
         match self.look(read) {
-            Ok(look) => self.outcome(without_waiting(|| read_view(read, look, place(read, before)))?),
+            Ok(look) => {
+                self.outcome(without_waiting(|| self.read_anywhere(read, look, place(read, before)))?)
+            }
             Err(error) => {
                 self.count_fetch();
                 Some(Err(error))
@@ -134,8 +150,77 @@ impl Partition {
         }
     }
 
+    /// The response to a consumer whose records are on their way from remote storage.
+    ///
+    /// # Errors
+    /// Fencing, role and storage errors.
+    pub fn read_nothing(&self, read: &Read) -> Result<PartitionRead, ErrorCode> {
+        Ok(PartitionRead::without_records(read, &self.look(&Read { last_fetched_epoch: -1, ..*read })?))
+    }
+
+    /// The inner error is that of remote storage.
+    fn read_anywhere(
+        &self,
+        read: &Read,
+        look: Look,
+        place: Option<LogOffsetMetadata>,
+    ) -> Result<Result<PartitionRead, ErrorCode>, ReadError> {
+        let Some(history) = &look.history else { return read_view(read, look, place).map(Ok) };
+        let found = match self.read_remote(read, history, (look.view.log_start(), look.upper.offset)) {
+            Ok(found) => found,
+            Err(error) => return Ok(Err(error)),
+        };
+        let RemoteRead { batches, mut aborted, local_markers_from } = found;
+        if batches.pieces.is_empty() && batches.offsets.end >= look.view.log_start() {
+            return read_view(&Read { fetch_offset: batches.offsets.end, ..*read }, look, None).map(Ok);
+        }
+        if let Some(from) = local_markers_from {
+            look.view.collect_aborted(from, batches.offsets.end, &mut aborted)?;
+        }
+        aborted.sort_unstable_by_key(|transaction| transaction.first_offset);
+        Ok(Ok(PartitionRead {
+            slice: Some(FileSlice::of_memory(batches.pieces)).filter(|slice| slice.len > 0),
+            aborted: (read.bound == ReadBound::LastStableOffset).then_some(aborted),
+            ..PartitionRead::without_records(read, &look)
+        }))
+    }
+
+    fn read_remote(
+        &self,
+        read: &Read,
+        history: &History,
+        (local_start, upper): (i64, i64),
+    ) -> Result<RemoteRead, ErrorCode> {
+        if read.bound == ReadBound::LogEnd {
+            return Err(ErrorCode::OffsetMovedToTieredStorage);
+        }
+        let remote = self.remote.get().ok_or(ErrorCode::ReplicaNotAvailable)?;
+        let Read { max_bytes, min_one_batch, .. } = *read;
+        if max_bytes == 0 && !min_one_batch {
+            return Ok(RemoteRead::default());
+        }
+        if remote.is_throttled() {
+            return Err(ErrorCode::OffsetMovedToTieredStorage);
+        }
+        let found = remote.read((history, local_start), &self.directory.reads, |reader| {
+            let batches =
+                reader.batches(read.fetch_offset, ReadLimits { upper, max_bytes, min_one_batch })?;
+            let mut found = RemoteRead { batches, ..RemoteRead::default() };
+            if read.bound == ReadBound::LastStableOffset && found.batches.has_transactions {
+                found.local_markers_from =
+                    reader.aborted(found.batches.offsets.clone(), &mut found.aborted)?;
+            }
+            Ok(found)
+        })?;
+        remote.count_fetched(found.batches.pieces.iter().map(|piece| piece.len() as u32).sum());
+        Ok(found)
+    }
+
     /// `None` if the segment went away between the look and the read.
-    fn outcome(&self, found: Result<PartitionRead, ReadError>) -> Option<Result<PartitionRead, ErrorCode>> {
+    fn outcome(
+        &self,
+        found: Result<Result<PartitionRead, ErrorCode>, ReadError>,
+    ) -> Option<Result<PartitionRead, ErrorCode>> {
         let outcome = match found {
             Err(ReadError::Outdated) => return None,
             Err(ReadError::OutOfRange { .. }) => Err(ErrorCode::OffsetOutOfRange),
@@ -147,7 +232,11 @@ impl Partition {
                 }
                 Err(code)
             }
-            Ok(found) => Ok(found),
+            // The caller reads again, so this attempt is not counted.
+            Ok(Err(ErrorCode::OffsetMovedToTieredStorage)) => {
+                return Some(Err(ErrorCode::OffsetMovedToTieredStorage));
+            }
+            Ok(found) => found,
         };
         self.count_fetch();
         Some(outcome)
@@ -172,9 +261,7 @@ impl Partition {
             leader.and_then(|leader| leader.nearest_follower(read.fetch_offset, is_near))
         };
         let Some(preferred) = preferred else { return Ok(None) };
-        let found =
-            PartitionRead::without_records(read, &self.look(&Read { last_fetched_epoch: -1, ..*read })?);
-        Ok(Some(PartitionRead { preferred_replica: Some(preferred), ..found }))
+        Ok(Some(PartitionRead { preferred_replica: Some(preferred), ..self.read_nothing(read)? }))
     }
 
     /// Leaves a waiter after a read that found too little; the slot goes back with [`Partition::forget_fetch`].
@@ -228,7 +315,10 @@ impl Partition {
             ReadBound::HighWatermark => high_watermark,
             ReadBound::LastStableOffset => ends.last_stable,
         };
+        let diverging_epoch = diverging_epoch(&state, read)?;
         Ok(Look {
+            history: (diverging_epoch.is_none() && state.is_remote(read.fetch_offset))
+                .then(|| state.history()),
             view: state.log.view(),
             upper: log_offset(upper),
             leader_epoch,
@@ -236,7 +326,7 @@ impl Partition {
             last_stable_offset: ends.last_stable.offset,
             log_start_offset: state.log.ends().log_start,
             log_end: ends.log_end.offset,
-            diverging_epoch: diverging_epoch(&state, read)?,
+            diverging_epoch,
         })
     }
 }

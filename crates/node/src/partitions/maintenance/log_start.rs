@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, Now};
 use klamm_config::TopicConfig;
-use klamm_log::{Checkpoint, DeletedSegments, LogFault, ReadError};
+use klamm_log::{Checkpoint, DeletedSegments, LocalExpiry, LogFault, ReadError};
 
 use crate::host::events::EventLog;
 use crate::partitions::directory::checkpoints;
@@ -99,7 +99,10 @@ impl Partition {
     fn retention_point(&self, now: Now, events: &EventLog) -> Option<i64> {
         let (view, config, high_watermark) = {
             let state = self.lock();
-            if state.keeps_segments || state.check_log().is_err() {
+            if state.keeps_segments
+                || state.check_log().is_err()
+                || state.log.config().local_retention.is_some()
+            {
                 return None;
             }
             (state.log.view(), state.log.config().clone(), state.replica.high_watermark().offset)
@@ -120,6 +123,26 @@ impl Partition {
             // The log was given up, or the age of its segments is unreadable: they stay until the next check.
             Ok(None) | Err(ReadError::Outdated | ReadError::OutOfRange { .. } | ReadError::Fault(_)) => None,
         }
+    }
+
+    /// Applies local retention to a log whose segments are copied to remote storage. The log start stays.
+    fn expire_locally(self: &Arc<Self>, now: Now) -> Option<DeletedSegments> {
+        let (view, retention, ends, truncations) = {
+            let state = self.lock();
+            let ends = (state.replica.high_watermark().offset, state.tiering.copied_end);
+            (state.log.view(), state.log.config().local_retention?, ends, state.log.truncations())
+        };
+        // If the age of the segments is unreadable, they stay until the next check.
+        let LocalExpiry { point, roll_at } = view.local_expiry(retention, now.wall_ms, ends).ok()?;
+        let mut state = self.lock();
+        if state.check_log().is_err() || state.keeps_segments || state.log.truncations() != truncations {
+            return None;
+        }
+        if let Some(roll) = roll_at.and_then(|end| state.log.roll(end, now.wall_ms)) {
+            self.directory.writer.submit(roll, LogOwner::Partition(self.clone()));
+        }
+        let point = point?.min(state.tiering.copied_end.max(state.log.ends().local_log_start));
+        state.log.delete_local_below(point, now.wall_ms)
     }
 
     /// Removes all segments below `point` from the log; the caller removes their files. The checkpoint has `point`
@@ -189,6 +212,11 @@ pub fn retain(
     let here = in_directory(partitions, directory);
     for partition in here.filter(|partition| is_due(&partition.config())) {
         points.extend(partition.retention_point(now, events).map(|point| (partition, point)));
+        if let Some(deleted) = partition.expire_locally(now)
+            && let Err(fault) = rename(partition, deleted, &mut waste)
+        {
+            return (waste, Err(fault));
+        }
     }
     if points.is_empty() {
         return (waste, Ok(()));
@@ -198,13 +226,21 @@ pub fn retain(
     }
     for (partition, point) in points {
         let Some(deleted) = partition.delete_below(point, now, wakes) else { continue };
-        let renamed = deleted.rename();
-        waste.push((partition.config().file_delete_delay_ms, deleted));
-        if renamed.is_err() {
-            return (waste, renamed);
+        if let Err(fault) = rename(partition, deleted, &mut waste) {
+            return (waste, Err(fault));
         }
     }
     (waste, Ok(()))
+}
+
+fn rename(
+    partition: &Partition,
+    deleted: DeletedSegments,
+    waste: &mut Vec<(i64, DeletedSegments)>,
+) -> Result<(), LogFault> {
+    let renamed = deleted.rename();
+    waste.push((partition.config().file_delete_delay_ms, deleted));
+    renamed
 }
 
 #[cfg(test)]

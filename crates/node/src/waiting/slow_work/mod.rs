@@ -10,7 +10,7 @@
 mod produce_order;
 mod thread_budget;
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
@@ -104,6 +104,11 @@ impl SlowWorkQueue {
         slot.done.wait().await;
         let result = slot.result.lock().take();
         result.unwrap_or_else(|| resume_unwind(Box::new("slow work has panicked")))
+    }
+
+    /// Like [`SlowWorkQueue::run`], for a read that no client has asked for.
+    pub async fn run_own<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
+        self.run((ApiKey::Fetch, 0), Ipv4Addr::UNSPECIFIED.into(), |_| work()).await
     }
 
     /// Whether work is queued. It takes one atomic read.

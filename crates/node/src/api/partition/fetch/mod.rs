@@ -18,12 +18,13 @@
 //!
 //! * [`asked`] – what the request names; [`response`] – what each partition answers; [`quota`] – throttled consumers
 //! * [`idle`] – partitions that are not read for followers; [`sender`] – consumer or broker
-//! * [`reading`] – reads the partitions
+//! * [`reading`] – reads the partitions; [`remote`] – waits for records in remote storage
 
 mod asked;
 mod idle;
 mod quota;
 mod reading;
+mod remote;
 mod response;
 mod sender;
 
@@ -262,6 +263,10 @@ impl<'a> Fetch<'a> {
         if let Some(skipping) = &skipping {
             self.skip_idle(&first, skipping);
         }
+        if !first.remote.is_empty() {
+            let last = Box::pin(self.wait_for_store(first)).await;
+            return (self.into_responses(last), 0);
+        }
         let is_enough = self.max_wait_ms <= 0 || first.bytes >= self.min_bytes || first.urgent;
         let is_empty = self.parts.iter().all(|part| matches!(part.target, Target::Unknown(_)));
         if is_enough || (is_empty && skipping.is_none()) {
@@ -284,7 +289,10 @@ impl<'a> Fetch<'a> {
         let deadline = self.replicas.common.host.timers.arm(at, gather.clone());
         gather.wait().await;
         drop((deadline, places));
-        let second = self.read(Some(&first)).await;
+        let mut second = self.read(Some(&first)).await;
+        if !second.remote.is_empty() {
+            second = Box::pin(self.wait_for_store(second)).await;
+        }
         (self.into_responses(second), 0)
     }
 

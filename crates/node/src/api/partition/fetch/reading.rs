@@ -23,6 +23,10 @@ pub(super) struct Reading {
     /// Parts without records until then, because their follower is throttled.
     pub throttled: Vec<usize>,
     pub throttled_until: Option<Mono>,
+    /// Parts of a consumer whose records are on their way from remote storage, or have failed to come.
+    pub remote: Vec<usize>,
+    /// Number of loads from remote storage that had ended before.
+    pub loads_ended: u64,
 }
 
 impl Fetch<'_> {
@@ -39,6 +43,8 @@ impl Fetch<'_> {
             urgent: false,
             throttled: Vec::new(),
             throttled_until,
+            remote: Vec::new(),
+            loads_ended: self.replicas.remote.as_ref().map_or(0, |storage| storage.loads_ended()),
         };
         reading.found.reserve_exact(self.parts.len());
         reading.reads.reserve_exact(self.parts.len());
@@ -77,6 +83,7 @@ impl Fetch<'_> {
                     reading.bytes += u64::from(found.size_in_bytes());
                     reading.urgent |= found.diverging_epoch.is_some() || found.preferred_replica.is_some();
                 }
+                Err(error) if self.waits_for_store(*error, target, &read) => reading.remote.push(at),
                 // An unknown partition does not end the waiting (Kafka: `erroneous`).
                 Err(_) => reading.urgent |= !matches!(target, Target::Unknown(_)),
             }

@@ -3,28 +3,22 @@
 //! A write that may succeed later is repeated without a limit, and its records stay unfinished meanwhile. If the settings
 //! allow no write, the records are archived as in Kafka, and the log names them.
 
-use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::codec::Records;
 use klamm_base::{ErrorCode, SortedMap, TopicIdPartition};
 use klamm_coordinator::share::partition::DeadRange;
 use klamm_records::{BatchBuilder, BatchHeader, BatchOptions, Header, Limits, Scratch};
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
-use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
-use klamm_wire::{ApiKey, ProduceRequest};
 
 use super::scan::each_record;
 use super::spans::SpanRead;
 use super::storage::resolve_doubt;
-use super::{log_failure, on_reader, partition_of};
-use crate::api::partition::produce::{self, Produced};
-use crate::api::share::persister::{Leader, create_topic, leader_of};
+use super::{REMOTE_RETRY_MS, log_failure, on_reader, partition_of};
+use crate::api::own_requests::{self, create_topic};
 use crate::broker::{Common, ReplicaManager};
 use crate::host::events::ShareEvent;
-use crate::host::peers::{Channel, REQUEST_TIMEOUT_MS};
-use crate::host::request::{Connection, ListenerRole, Principal, RequestContext};
+use crate::host::peers::Channel;
 use crate::partitions::Partition;
 use crate::partitions::shares::LedShare;
 
@@ -79,6 +73,10 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
         let cause = refusal.filter(|(offset, _)| *offset == first).map(|(_, error)| error);
         let written = match write(&replicas, &share, &dead, cause).await {
             Ok(count) => Ok(count),
+            Err(Failure::Temporary(ErrorCode::OffsetMovedToTieredStorage)) => {
+                replicas.common.sleep(REMOTE_RETRY_MS).await;
+                continue;
+            }
             Err(Failure::Temporary(error)) => {
                 log_failure(&replicas, &share, "write dead letters", error.into());
                 replicas.common.sleep(RETRY_MS).await;
@@ -144,7 +142,7 @@ async fn write(
     let partition = partition_of(replicas, share)?;
     let Batch { bytes, count, without_record } =
         on_reader(&partition, move |partition, scratch| letters.build(partition, scratch)).await?;
-    send(replicas, name, id, bytes).await?;
+    own_requests::produce(replicas, (name, id), bytes, Channel::DeadLetters).await?;
     let refused = refusal
         .filter(|_| config.copies_dead_records)
         .map(|error| format!("is refused with {}", error.name()));
@@ -203,60 +201,6 @@ async fn target(common: &Common, name: &str, partition: i32) -> Result<TopicIdPa
         }
     };
     Err(Failure::Permanent(format!("the dead-letter topic {name} {why}")))
-}
-
-/// Produces a batch with acks=all.
-async fn send(
-    replicas: &ReplicaManager,
-    name: &str,
-    id: TopicIdPartition,
-    batch: Bytes,
-) -> Result<(), ErrorCode> {
-    let partition_data = vec![PartitionProduceData { index: id.partition, records: Records::Bytes(batch) }];
-    let topic_data = vec![TopicProduceData { name: name.to_owned(), topic_id: id.topic_id, partition_data }];
-    let request = ProduceRequest {
-        acks: -1,
-        timeout_ms: REQUEST_TIMEOUT_MS as i32 / 2,
-        topic_data,
-        ..Default::default()
-    };
-    let response = match leader_of(&replicas.common, id) {
-        Leader::Missing => return Err(ErrorCode::LeaderNotAvailable),
-        Leader::Elsewhere(peer) => replicas
-            .common
-            .host
-            .peers
-            .call((peer, Channel::DeadLetters), REQUEST_TIMEOUT_MS, request)
-            .await
-            .ok(),
-        Leader::Here => {
-            match Box::pin(produce::handle(replicas, &own_context(&replicas.common), request)).await {
-                Produced::Response(response) => Some(response),
-                Produced::NoReply | Produced::Failed(_) => None,
-            }
-        }
-    };
-    let result = response.and_then(|mut response| response.responses.pop()?.partition_responses.pop());
-    match result.map_or(ErrorCode::NetworkException, |result| ErrorCode::from_code(result.error_code)) {
-        ErrorCode::None => Ok(()),
-        error => Err(error),
-    }
-}
-
-fn own_context(common: &Common) -> RequestContext {
-    let listener = common.settings().listeners.inter_broker.as_str().into();
-    let mut connection =
-        Connection::new(Principal::anonymous(), listener, ListenerRole::Broker, Ipv4Addr::LOCALHOST.into());
-    connection.is_own = true;
-    let (api_key, api_version) = (ApiKey::Produce, *produce::API.versions.end());
-    RequestContext {
-        connection: Arc::new(connection),
-        api_key,
-        api_version,
-        correlation_id: 0,
-        client_id: None,
-        now: common.now(),
-    }
 }
 
 /// Dead records, one in each range.

@@ -9,7 +9,7 @@ use klamm_coordinator::share::partition::{Acquired, Demand, LogBatch, ReadPlan, 
 use super::member::Member;
 use super::reading::{self, Delivery, Found, Payload};
 use super::spans::SpanRead;
-use super::{partition_of, storage};
+use super::{REMOTE_RETRY_MS, partition_of, storage};
 use crate::partitions::Partition;
 use crate::partitions::shares::LedShare;
 use crate::waiting::gather::Gather;
@@ -40,6 +40,8 @@ pub struct Fetched {
     pub id: TopicIdPartition,
     pub delivery: Result<Delivery, ErrorCode>,
     share: Option<Arc<LedShare>>,
+    /// Its next records are on their way from remote storage.
+    is_remote: bool,
 }
 
 impl Fetched {
@@ -84,6 +86,7 @@ impl Fetch<'_> {
             id,
             delivery: self.member.check(id).map(|_| Delivery::default()),
             share: None,
+            is_remote: false,
         });
         let mut parts: Vec<Fetched> = checked.filter(|part| is_wanted || part.delivery.is_err()).collect();
         let (common, shares) = (&self.member.replicas.common, &self.member.replicas.shares);
@@ -109,6 +112,13 @@ impl Fetch<'_> {
                 || parts.iter().all(|it| it.delivery.is_err())
             {
                 break;
+            }
+            if parts.iter_mut().fold(false, |any, part| any | std::mem::take(&mut part.is_remote)) {
+                common.sleep(REMOTE_RETRY_MS).await;
+                if shares.sessions.lock().id(&self.member.key) != session {
+                    break;
+                }
+                continue;
             }
             if !has_min_bytes {
                 waiting.renew();
@@ -216,7 +226,13 @@ impl Fetch<'_> {
                 SpanRead { min_one_batch: bytes == 0, ..read_of(config, (0, 0), self.max_bytes - bytes) };
             let acquiring =
                 Acquiring { fetch: self, share, partition: &partition, config, demand: &demand, read };
-            part.delivery = acquiring.run().await;
+            part.delivery = match acquiring.run().await {
+                Err(ErrorCode::OffsetMovedToTieredStorage) => {
+                    part.is_remote = true;
+                    Ok(Delivery::default())
+                }
+                delivery => delivery,
+            };
             demand.max_records -=
                 part.delivery.iter().flat_map(|it| &it.acquired).map(Acquired::size).sum::<i64>();
             bytes += part.size_in_bytes() as i64;

@@ -27,6 +27,9 @@ use crate::host::events::ShareEvent;
 use crate::partitions::Partition;
 use crate::partitions::shares::LedShare;
 
+/// Pause while records are on their way from remote storage.
+const REMOTE_RETRY_MS: i64 = 10;
+
 /// The partition of a share partition, while the leadership lasts.
 fn partition_of(replicas: &ReplicaManager, share: &LedShare) -> Result<Arc<Partition>, ErrorCode> {
     let partition = replicas.partitions.by_id(share.key.topic_id, share.key.partition);

@@ -7,7 +7,7 @@ use klamm_coordinator::share::partition::{DELIVER_AT, ScanRequest, Scanned, due_
 use klamm_records::{AnyBatch, BatchView, Limits, Record, Scratch};
 
 use super::spans::{Span, SpanRead};
-use super::{log_failure, on_reader, partition_of};
+use super::{REMOTE_RETRY_MS, log_failure, on_reader, partition_of};
 use crate::broker::ReplicaManager;
 use crate::partitions::Partition;
 use crate::partitions::shares::LedShare;
@@ -37,9 +37,13 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) {
             request
         };
         let Some(request) = request else { return };
-        if let Err(error) = step(&replicas, &share, request).await {
-            log_failure(&replicas, &share, "read ahead", error.into());
-            common.sleep(RETRY_MS).await;
+        match step(&replicas, &share, request).await {
+            Ok(()) => {}
+            Err(ErrorCode::OffsetMovedToTieredStorage) => common.sleep(REMOTE_RETRY_MS).await,
+            Err(error) => {
+                log_failure(&replicas, &share, "read ahead", error.into());
+                common.sleep(RETRY_MS).await;
+            }
         }
     }
 }

@@ -8,9 +8,9 @@ use klamm_coordinator::share::partition::SharePartition;
 use klamm_coordinator::share::shard::contract::{ShareState, StateRefusal, StateRequest};
 use klamm_replica::ReadBound;
 
-use super::{log_failure, on_reader, partition_of};
+use super::{REMOTE_RETRY_MS, log_failure, on_reader, partition_of};
 use crate::api::share::persister::ask_one;
-use crate::broker::ReplicaManager;
+use crate::broker::{Common, ReplicaManager};
 use crate::partitions::shares::{Led, LedShare, Phase};
 use crate::partitions::{ListOffset, OffsetSpec, Partition};
 use crate::waiting::gather::{Gather, Wakes};
@@ -65,7 +65,7 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LedShare>) -> Result<(
     if state.start < 0 {
         // Stored before the first delivery. Kafka chooses again if the leader changes before an acknowledgement, and
         // so skips records.
-        let start = first_offset(&partition, &config, replicas.common.host.clock.wall_ms()).await?;
+        let start = first_offset(&replicas.common, &partition, &config).await?;
         state = ShareState { leader_epoch, start, finished: 0, ranges: Vec::new(), ..state };
         ask_one(&replicas.coordinators, &share.key, StateRequest::Write(state.clone())).await?;
     }
@@ -108,9 +108,9 @@ pub async fn compare_epoch(replicas: Arc<ReplicaManager>, share: Arc<LedShare>) 
 
 /// The offset that `share.auto.offset.reset` selects.
 async fn first_offset(
+    common: &Common,
     partition: &Arc<Partition>,
     config: &ShareGroupConfig,
-    now_ms: i64,
 ) -> Result<i64, ErrorCode> {
     let find = |partition: &Partition, spec| {
         let ask = ListOffset {
@@ -119,16 +119,24 @@ async fn first_offset(
             bound: ReadBound::HighWatermark,
             is_for_debugging: false,
         };
-        partition.list_offset(&ask).map(|found| found.offset)
+        partition.list_offset(&ask, &mut 0).map(|found| found.offset)
     };
     let latest = find(partition, OffsetSpec::Latest)?;
     match config.offset_reset {
         OffsetReset::Latest => Ok(latest),
         OffsetReset::Earliest => find(partition, OffsetSpec::Earliest),
         OffsetReset::ByDuration(ms) => {
-            let spec = OffsetSpec::Timestamp(now_ms.saturating_sub(ms).max(0));
-            let found = on_reader(partition, move |partition, _| find(partition, spec)).await?;
-            Ok(if found < 0 { latest } else { found })
+            let spec = OffsetSpec::Timestamp(common.host.clock.wall_ms().saturating_sub(ms).max(0));
+            let deadline = common.host.clock.mono().plus_ms(common.settings().remote.list_offsets_timeout_ms);
+            loop {
+                match on_reader(partition, move |partition, _| find(partition, spec)).await {
+                    Err(ErrorCode::OffsetMovedToTieredStorage) if common.host.clock.mono() < deadline => {
+                        common.sleep(REMOTE_RETRY_MS).await
+                    }
+                    Err(ErrorCode::OffsetMovedToTieredStorage) => return Err(ErrorCode::KafkaStorageError),
+                    found => return found.map(|found| if found < 0 { latest } else { found }),
+                }
+            }
         }
     }
 }

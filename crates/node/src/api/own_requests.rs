@@ -1,0 +1,113 @@
+//! Requests that this broker makes like a client, to itself or to another broker.
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use klamm_base::codec::Records;
+use klamm_base::{ErrorCode, TopicIdPartition};
+use klamm_coordinator::share::shard::contract::StateRefusal;
+use klamm_wire::create_topics::CreatableTopic;
+use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
+use klamm_wire::{ApiKey, CreateTopicsRequest, ProduceRequest};
+
+use super::partition::produce::{self, Produced};
+use crate::broker::{Common, ReplicaManager};
+use crate::host::peers::{Channel, Peer, REQUEST_TIMEOUT_MS};
+use crate::host::request::{Connection, ListenerRole, Principal, RequestContext};
+
+/// The broker that leads a partition.
+pub enum Leader {
+    Here,
+    Elsewhere(Peer),
+    Missing,
+}
+
+pub fn leader_of(common: &Common, id: TopicIdPartition) -> Leader {
+    let leader = common.image.get().current_leader(
+        id.topic_id,
+        id.partition,
+        &common.settings().listeners.inter_broker,
+    );
+    match leader.endpoint {
+        _ if leader.leader_id == common.node_id => Leader::Here,
+        Some((host, port, _)) => {
+            u16::try_from(port).map_or(Leader::Missing, |port| Leader::Elsewhere(Peer { host, port }))
+        }
+        None => Leader::Missing,
+    }
+}
+
+/// Creates a topic in the name of this broker. An existing one is no error.
+///
+/// # Errors
+/// The controller's, or COORDINATOR_NOT_AVAILABLE if it does not respond.
+pub async fn create_topic(common: &Common, topic: CreatableTopic) -> Result<(), StateRefusal> {
+    let request = CreateTopicsRequest {
+        topics: vec![topic],
+        timeout_ms: REQUEST_TIMEOUT_MS as i32,
+        ..Default::default()
+    };
+    let response = common.controller_channel.call(Channel::Forwarding, request, common.now()).await;
+    let result = response
+        .ok()
+        .and_then(|mut response| response.topics.pop())
+        .ok_or(ErrorCode::CoordinatorNotAvailable)?;
+    match ErrorCode::from_code(result.error_code) {
+        ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
+        error => Err(StateRefusal { error, message: result.error_message }),
+    }
+}
+
+/// Produces a batch with acks=all.
+///
+/// # Errors
+/// The partition's, or NETWORK_EXCEPTION without a response.
+pub async fn produce(
+    replicas: &ReplicaManager,
+    (name, id): (&str, TopicIdPartition),
+    batch: Bytes,
+    channel: Channel,
+) -> Result<(), ErrorCode> {
+    let partition_data = vec![PartitionProduceData { index: id.partition, records: Records::Bytes(batch) }];
+    let topic_data = vec![TopicProduceData { name: name.to_owned(), topic_id: id.topic_id, partition_data }];
+    let request = ProduceRequest {
+        acks: -1,
+        timeout_ms: REQUEST_TIMEOUT_MS as i32 / 2,
+        topic_data,
+        ..Default::default()
+    };
+    let response = match leader_of(&replicas.common, id) {
+        Leader::Missing => return Err(ErrorCode::LeaderNotAvailable),
+        Leader::Elsewhere(peer) => {
+            replicas.common.host.peers.call((peer, channel), REQUEST_TIMEOUT_MS, request).await.ok()
+        }
+        Leader::Here => {
+            match Box::pin(produce::handle(replicas, &own_context(&replicas.common), request)).await {
+                Produced::Response(response) => Some(response),
+                Produced::NoReply | Produced::Failed(_) => None,
+            }
+        }
+    };
+    let result = response.and_then(|mut response| response.responses.pop()?.partition_responses.pop());
+    match result.map_or(ErrorCode::NetworkException, |result| ErrorCode::from_code(result.error_code)) {
+        ErrorCode::None => Ok(()),
+        error => Err(error),
+    }
+}
+
+fn own_context(common: &Common) -> RequestContext {
+    let listener = common.settings().listeners.inter_broker.as_str().into();
+    let mut connection =
+        Connection::new(Principal::anonymous(), listener, ListenerRole::Broker, Ipv4Addr::LOCALHOST.into());
+    connection.is_own = true;
+    let (api_key, api_version) = (ApiKey::Produce, *produce::API.versions.end());
+    RequestContext {
+        connection: Arc::new(connection),
+        api_key,
+        api_version,
+        correlation_id: 0,
+        client_id: None,
+        now: common.now(),
+    }
+}

@@ -1,0 +1,71 @@
+//! A consumer waits for records from remote storage, up to `remote.fetch.max.wait.ms`.
+//!
+//! It gets a response as soon as any partition has records. Loads that have not ended continue, and a later fetch finds them
+//! in the cache. Failures are reported only at the deadline, because consumers repeat a fetch at once.
+
+use klamm_base::ErrorCode;
+use klamm_replica::ReadBound;
+
+use super::reading::Reading;
+use super::{Fetch, Target, WAITING_BYTES};
+use crate::partitions::Read;
+use crate::partitions::remote::REMOTE_POLL_MS;
+use crate::waiting::gather::Gather;
+
+impl Fetch<'_> {
+    /// Whether an error is about remote storage, so that the next attempt may succeed.
+    pub(super) fn waits_for_store(&self, error: ErrorCode, target: &Target, read: &Read) -> bool {
+        use ErrorCode as E;
+        match (error, target) {
+            _ if self.bound == ReadBound::LogEnd => false,
+            (E::OffsetMovedToTieredStorage, _) => true,
+            (
+                E::ReplicaNotAvailable | E::KafkaStorageError | E::UnknownServerError,
+                Target::Here(partition),
+            ) => partition.is_remote(read.fetch_offset),
+            _ => false,
+        }
+    }
+
+    /// Reads again until there are records. Partitions that still wait have none, and no error.
+    pub(super) async fn wait_for_store(&self, mut reading: Reading) -> Reading {
+        let Some(storage) = self.replicas.remote.as_ref().filter(|_| !reading.remote.is_empty()) else {
+            return reading;
+        };
+        let (common, host) = (&self.replicas.common, &self.replicas.common.host);
+        let deadline = self.context.now.mono.plus_ms(storage.settings().fetch_max_wait_ms);
+        let memory = common.request_memory_of(&self.context.connection);
+        let held = memory.reserve_for_waiting_fetch(self.parts.len() * WAITING_BYTES);
+        while held.is_some()
+            && reading.bytes == 0
+            && !reading.urgent
+            && !reading.remote.is_empty()
+            && host.clock.mono() < deadline
+        {
+            let gather = Gather::new(1);
+            for at in &reading.remote {
+                if let Target::Here(partition) = &self.parts[*at].target {
+                    partition.remote.get().into_iter().for_each(|remote| _ = remote.loaded.register(&gather));
+                }
+            }
+            let _places = self.wait_for_bytes(&reading, &gather, None);
+            if gather.is_over() || storage.loads_ended() != reading.loads_ended {
+                // Only a timer lets the other connections of this thread run.
+                common.sleep(0).await;
+            } else {
+                let _poll =
+                    host.timers.arm(deadline.min(host.clock.mono().plus_ms(REMOTE_POLL_MS)), gather.clone());
+                gather.wait().await;
+            }
+            reading = self.read(Some(&reading)).await;
+        }
+        for at in std::mem::take(&mut reading.remote) {
+            if let (Err(ErrorCode::OffsetMovedToTieredStorage), Target::Here(partition)) =
+                (&reading.found[at], &self.parts[at].target)
+            {
+                reading.found[at] = partition.read_nothing(&reading.reads[at]);
+            }
+        }
+        reading
+    }
+}

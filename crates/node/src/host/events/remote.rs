@@ -1,0 +1,246 @@
+//! Events of tiered storage.
+
+use std::fmt;
+use std::ops::Range;
+
+use klamm_base::ErrorCode;
+use klamm_log::LogFault;
+use klamm_remote::event::EventFault;
+use klamm_remote::{METADATA_TOPIC, RemotePartition, StoreFault, StoreFaultKind};
+
+use super::line::Severity;
+
+/// An event of tiered storage that the host logs.
+#[derive(Clone, Debug)]
+pub enum RemoteEvent {
+    Failed {
+        partition: RemotePartition,
+        work: RemoteWork,
+        fault: RemoteFault,
+    },
+    /// Further failures are not logged for a minute.
+    TooManyFailures,
+    /// The work of a partition succeeds after a failure that was logged.
+    Recovered {
+        partition: RemotePartition,
+    },
+    Copied {
+        partition: RemotePartition,
+        offsets: Range<i64>,
+        bytes: u32,
+    },
+    Deleted {
+        partition: RemotePartition,
+        segments: usize,
+        bytes: u64,
+    },
+    /// Offsets of the log are neither in the store nor on the leader's disk.
+    Gap {
+        partition: RemotePartition,
+        offsets: Range<i64>,
+    },
+    /// An empty replica begins after these offsets.
+    Bootstrapped {
+        partition: RemotePartition,
+        offsets: Range<i64>,
+        is_leader: bool,
+    },
+    UnreadableEvent {
+        metadata_partition: i32,
+        offset: i64,
+        fault: EventFault,
+    },
+    /// A partition of the metadata topic lacks these offsets, which were not read or were read before.
+    LostEvents {
+        metadata_partition: i32,
+        offsets: Range<i64>,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RemoteWork {
+    Copy,
+    Delete,
+    Read,
+    Bootstrap,
+    LoadCatalogue,
+}
+
+/// Why work on remote segments has failed.
+#[derive(Clone, Debug)]
+pub enum RemoteFault {
+    Store(StoreFault),
+    Log(LogFault),
+    /// The metadata topic cannot be read or written.
+    Metadata(ErrorCode),
+    /// The controller has refused the metadata topic.
+    NoMetadataTopic(String),
+    /// The leader of the partition has not answered a follower.
+    Leader(ErrorCode),
+    /// No suitable segment has this offset.
+    NoSegment(i64),
+    /// The segment at this offset is older than leader epochs.
+    NoEpoch(i64),
+    TooLarge {
+        offset: i64,
+        bytes: usize,
+    },
+    /// The role of the replica has changed, or this broker cannot know whether it has.
+    Outdated,
+}
+
+impl RemoteFault {
+    /// Whether it is part of every start and change of a leader, so that only repetitions are worth a line.
+    pub fn is_usual(&self) -> bool {
+        match self {
+            RemoteFault::Metadata(error) | RemoteFault::Leader(error) => error.is_retriable(),
+            RemoteFault::NoMetadataTopic(_) | RemoteFault::NoSegment(_) | RemoteFault::Outdated => true,
+            RemoteFault::Store(_)
+            | RemoteFault::Log(_)
+            | RemoteFault::NoEpoch(_)
+            | RemoteFault::TooLarge { .. } => false,
+        }
+    }
+}
+
+impl From<StoreFault> for RemoteFault {
+    fn from(fault: StoreFault) -> RemoteFault {
+        RemoteFault::Store(fault)
+    }
+}
+
+impl RemoteEvent {
+    pub fn severity(&self) -> Severity {
+        use RemoteEvent as E;
+        match self {
+            E::Failed { fault: RemoteFault::Store(fault), .. }
+                if fault.kind != StoreFaultKind::Unavailable =>
+            {
+                Severity::Error
+            }
+            E::Gap { .. } | E::UnreadableEvent { .. } | E::LostEvents { .. } => Severity::Error,
+            E::Failed { .. } | E::TooManyFailures | E::Bootstrapped { is_leader: true, .. } => Severity::Warn,
+            E::Recovered { .. } | E::Copied { .. } | E::Deleted { .. } | E::Bootstrapped { .. } => {
+                Severity::Info
+            }
+        }
+    }
+
+    /// Kafka's logger for the same event.
+    pub fn logger(&self) -> &'static str {
+        "org.apache.kafka.server.log.remote.storage.RemoteLogManager"
+    }
+}
+
+impl fmt::Display for RemoteEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = |offsets: &Range<i64>| format!("offsets {} to {}", offsets.start, offsets.end - 1);
+        match self {
+            RemoteEvent::Failed { partition, work, fault } => {
+                let (action, effect) = work.words();
+                write!(f, "cannot {action} {partition}, so {effect}: {fault}")
+            }
+            RemoteEvent::TooManyFailures => {
+                f.write_str("further failures of remote storage are not logged for a minute")
+            }
+            RemoteEvent::Recovered { partition } => write!(f, "remote storage works again for {partition}"),
+            RemoteEvent::Copied { partition, offsets, bytes } => {
+                write!(f, "copied {} of {partition} to remote storage ({bytes} bytes)", text(offsets))
+            }
+            RemoteEvent::Deleted { partition, segments, bytes } => {
+                write!(f, "deleted {segments} remote segments of {partition} ({bytes} bytes)")
+            }
+            RemoteEvent::Gap { partition, offsets } => write!(
+                f,
+                "{} of {partition} are not on this disk, and {METADATA_TOPIC} names no segment with them, so consumers wait \
+                 there; to give up all records before offset {}, run kafka-delete-records",
+                text(offsets),
+                offsets.end
+            ),
+            RemoteEvent::Bootstrapped { partition, offsets, is_leader: false } => {
+                write!(
+                    f,
+                    "the replica of {partition} begins after {}, which are in remote storage",
+                    text(offsets)
+                )
+            }
+            RemoteEvent::Bootstrapped { partition, offsets, is_leader: true } => write!(
+                f,
+                "the leader of {partition} has no records, so it continues after {} in remote storage; later records are lost, \
+                 and `klamm transaction list` shows transactions that were left open",
+                text(offsets)
+            ),
+            RemoteEvent::UnreadableEvent { metadata_partition, offset, fault } => {
+                write!(
+                    f,
+                    "ignored the record at offset {offset} of {METADATA_TOPIC}-{metadata_partition}: {fault}"
+                )
+            }
+            RemoteEvent::LostEvents { metadata_partition, offsets } => write!(
+                f,
+                "{METADATA_TOPIC}-{metadata_partition} has lost {}, so remote segments may be unknown; it needs unlimited \
+                 retention and no unclean elections",
+                text(offsets)
+            ),
+        }
+    }
+}
+
+impl RemoteWork {
+    /// What fails, and the effect of that.
+    fn words(self) -> (&'static str, &'static str) {
+        match self {
+            RemoteWork::Copy => ("copy a segment of", "it stays on the disk"),
+            RemoteWork::Delete => ("delete remote segments of", "they stay in the store for now"),
+            RemoteWork::Read => ("read remote records of", "consumers wait for them"),
+            RemoteWork::Bootstrap => ("begin after the remote segments of", "this replica stays behind"),
+            RemoteWork::LoadCatalogue => ("list the remote segments of", "none is copied or deleted"),
+        }
+    }
+}
+
+impl fmt::Display for RemoteFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            RemoteFault::Store(fault) if fault.kind == StoreFaultKind::NotFound => write!(
+                f,
+                "{fault}; check the settings of the store and its lifecycle rules, then restore the object, or give up its \
+                 records with kafka-delete-records"
+            ),
+            RemoteFault::Store(fault) => fault.fmt(f),
+            RemoteFault::Log(fault) => fault.fmt(f),
+            RemoteFault::Metadata(ErrorCode::TopicAuthorizationFailed) => {
+                write!(
+                    f,
+                    "the brokers' principal needs the rights Read, Write and Describe for {METADATA_TOPIC}"
+                )
+            }
+            RemoteFault::Metadata(error) => {
+                write!(f, "{METADATA_TOPIC} responds with {}; check its replicas", error.name())
+            }
+            RemoteFault::NoMetadataTopic(why) => write!(
+                f,
+                "{METADATA_TOPIC} cannot be created (rlmm.config.remote.log.metadata.topic.replication.factor): {why}"
+            ),
+            RemoteFault::Leader(error) => write!(f, "its leader responds with {}", error.name()),
+            RemoteFault::NoSegment(offset) => {
+                write!(f, "{METADATA_TOPIC} names no usable segment with offset {offset}")
+            }
+            RemoteFault::NoEpoch(offset) => {
+                write!(
+                    f,
+                    "the segment at offset {offset} has no leader epoch; delete its records with kafka-delete-records"
+                )
+            }
+            RemoteFault::TooLarge { offset, bytes } => {
+                write!(
+                    f,
+                    "the batch at offset {offset} has {bytes} bytes; set klamm.remote.cache.bytes to four times that"
+                )
+            }
+            RemoteFault::Outdated => {
+                f.write_str("this broker's metadata is not current; check its connection to the controller")
+            }
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! The catalogue of one partition of `__remote_log_metadata`, as far as this broker has read it.
+
+use klamm_base::owned::Mutex;
+use klamm_base::{ErrorCode, TopicIdPartition};
+use klamm_remote::Catalogue;
+
+use crate::waiting::signal::Permits;
+
+pub struct Feed {
+    pub id: TopicIdPartition,
+    pub state: Mutex<FeedState>,
+    /// Held by the task that reads the partition.
+    pub reading: Permits,
+}
+
+#[derive(Default)]
+pub struct FeedState {
+    pub catalogue: Catalogue,
+    /// Offset of the next record.
+    pub position: i64,
+    /// It has been read to its end at least once.
+    pub is_loaded: bool,
+    /// Number of times that reading has begun.
+    pub begun: u64,
+    /// The number of the last reading that has ended, and its result.
+    pub ended: Option<(u64, Result<(), ErrorCode>)>,
+}

@@ -1,0 +1,174 @@
+//! The remote part of one partition. It outlasts moves of the partition between log directories.
+
+use std::sync::Arc;
+
+use klamm_base::owned::Mutex;
+use klamm_base::{ErrorCode, Mono};
+use klamm_remote::cache::PartKey;
+use klamm_remote::objects::load::Load;
+use klamm_remote::reader::{ReadFault, Reader};
+use klamm_remote::{History, RemotePartition, RemoteSegments, StoreFaultKind};
+
+use super::feed::Feed;
+use super::storage::RemoteStorage;
+use crate::host::events::{RemoteEvent, RemoteFault, RemoteWork};
+use crate::waiting::gather::Wakes;
+use crate::waiting::signal::Signal;
+use crate::waiting::slow_work::SlowWorkQueue;
+use crate::waiting::tasks::Boxed;
+
+/// Minimum time between two readings of the catalogue that consumers cause.
+const LOOKUP_PAUSE_MS: i64 = 1_000;
+
+/// What readers and the task of a partition share.
+pub struct RemoteLog {
+    pub storage: Arc<RemoteStorage>,
+    pub partition: RemotePartition,
+    /// The catalogue that has this partition; set by its task.
+    pub feed: Mutex<Option<Arc<Feed>>>,
+    /// Raised when its task has something to do.
+    pub changed: Signal,
+    /// Raised when a part of a segment, or the catalogue, has been loaded.
+    pub loaded: Signal,
+    pub counts: Mutex<RemoteCounts>,
+    next_lookup: Mutex<Mono>,
+}
+
+/// Counters of a partition since the start, and what its leader has found in the last round.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RemoteCounts {
+    pub copy_requests: u64,
+    pub copy_errors: u64,
+    pub copy_bytes: u64,
+    /// Requests to the store, and bytes for consumers.
+    pub fetch_requests: u64,
+    pub fetch_errors: u64,
+    pub fetch_bytes: u64,
+    pub delete_requests: u64,
+    pub delete_errors: u64,
+    pub bootstrap_requests: u64,
+    pub bootstrap_errors: u64,
+    /// Segments in the catalogue, and the bytes of those whose upload has ended.
+    pub segments: u64,
+    pub bytes: u64,
+    /// Those of them that should be deleted.
+    pub delete_lag_segments: u64,
+    pub delete_lag_bytes: u64,
+}
+
+impl RemoteLog {
+    pub fn new(storage: Arc<RemoteStorage>, partition: RemotePartition) -> Arc<RemoteLog> {
+        let (feed, changed, loaded, counts, next_lookup) = Default::default();
+        Arc::new(RemoteLog { storage, partition, feed, changed, loaded, counts, next_lookup })
+    }
+
+    /// The segments of the partition; `None` until the catalogue is loaded.
+    pub fn segments(&self) -> Option<Arc<RemoteSegments>> {
+        let feed = self.feed.lock().clone()?;
+        let state = feed.state.lock();
+        let none = || Arc::new(RemoteSegments::new(self.partition.clone()));
+        state.is_loaded.then(|| state.catalogue.of(self.partition.id).cloned().unwrap_or_else(none))
+    }
+
+    /// Runs one attempt to read, and begins the loads that it needs. `decompressing` takes the work of checking them.
+    ///
+    /// # Errors
+    /// OFFSET_MOVED_TO_TIERED_STORAGE while a part is on its way, REPLICA_NOT_AVAILABLE while the catalogue lacks the
+    /// segment, KAFKA_STORAGE_ERROR if the store fails, UNKNOWN_SERVER_ERROR if an object is missing or damaged.
+    pub fn read<T>(
+        self: &Arc<Self>,
+        (history, local_start): (&History, i64),
+        decompressing: &Arc<SlowWorkQueue>,
+        attempt: impl FnOnce(&mut Reader<'_>) -> Result<T, ReadFault>,
+    ) -> Result<T, ErrorCode> {
+        let segments = self.segments().ok_or(ErrorCode::ReplicaNotAvailable)?;
+        let RemoteStorage { layout, cache, clock, tasks, .. } = &*self.storage;
+        let mut reader = Reader {
+            layout,
+            cache,
+            segments: &segments,
+            history,
+            local_start,
+            now: clock.mono(),
+            loads: Vec::new(),
+        };
+        let result = attempt(&mut reader);
+        for (key, load) in reader.loads {
+            tasks.spawn(self.clone().load(key, load, decompressing.clone()));
+        }
+        result.map_err(|fault| self.error_of(fault))
+    }
+
+    /// Whether the quota demands a pause before the next read.
+    pub fn is_throttled(&self) -> bool {
+        self.storage.fetch_quota.lock().wait_until(self.storage.clock.mono()).is_some()
+    }
+
+    /// Counts bytes that a consumer gets.
+    pub fn count_fetched(&self, bytes: u32) {
+        let (rate, now) = (self.storage.settings().fetch_bytes_per_second, self.storage.clock.mono());
+        self.storage.fetch_quota.lock().count(bytes.into(), rate, now);
+        self.counts.lock().fetch_bytes += u64::from(bytes);
+    }
+
+    /// Sends the request at once; the future stores the result.
+    fn load(
+        self: Arc<Self>,
+        key: PartKey,
+        load: Load,
+        decompressing: Arc<SlowWorkQueue>,
+    ) -> Boxed<'static, ()> {
+        let response = self.storage.store.call(load.request());
+        Box::pin(async move {
+            let loaded = match response.await {
+                Ok(bytes) if load.is_compressed => decompressing.run_own(move || load.decode(bytes)).await,
+                response => response.and_then(|bytes| load.decode(bytes)),
+            };
+            let (mut counts, mut wakes) = (self.counts.lock(), Wakes::default());
+            counts.fetch_requests += 1;
+            counts.fetch_errors += u64::from(loaded.is_err());
+            drop(counts);
+            self.storage.cache.lock().fill(key, loaded, self.storage.clock.mono());
+            self.storage.load_ended();
+            self.loaded.raise(&mut wakes);
+            wakes.wake_all();
+        })
+    }
+
+    fn error_of(&self, fault: ReadFault) -> ErrorCode {
+        let (error, fault) = match fault {
+            ReadFault::Pending => return ErrorCode::OffsetMovedToTieredStorage,
+            // The leader's task logs a gap if the newest catalogue has one too.
+            ReadFault::NoSegment { .. } => {
+                self.look_up_again();
+                return ErrorCode::ReplicaNotAvailable;
+            }
+            ReadFault::TooLarge { offset, bytes } => {
+                (ErrorCode::UnknownServerError, RemoteFault::TooLarge { offset, bytes })
+            }
+            ReadFault::Store(fault) => match fault.kind {
+                StoreFaultKind::NotFound | StoreFaultKind::Damaged => {
+                    (ErrorCode::UnknownServerError, fault.into())
+                }
+                _ => (ErrorCode::KafkaStorageError, fault.into()),
+            },
+        };
+        self.storage.report(RemoteEvent::Failed {
+            partition: self.partition.clone(),
+            work: RemoteWork::Read,
+            fault,
+        });
+        error
+    }
+
+    fn look_up_again(&self) {
+        let (now, mut next, mut wakes) =
+            (self.storage.clock.mono(), self.next_lookup.lock(), Wakes::default());
+        if *next <= now {
+            *next = now.plus_ms(LOOKUP_PAUSE_MS);
+            self.changed.raise(&mut wakes);
+        }
+        drop(next);
+        wakes.wake_all();
+    }
+}

@@ -1,0 +1,179 @@
+//! What a partition knows about its remote segments, and the steps of `tiering` that need its lock.
+//!
+//! A leader without any record or epoch may have lost them all, or be part of a restored cluster. It is *held*: it serves
+//! no client until the catalogue shows where the log ends, because it would otherwise assign offsets a second time.
+
+use klamm_base::Mono;
+use klamm_log::{ClosedSegment, LogConfig, LogView};
+use klamm_remote::{History, RemoteSegments};
+use klamm_replica::{LeaderTerm, Role};
+
+use super::Partition;
+use super::partition::State;
+use super::remote::RemoteCounts;
+use crate::waiting::gather::Wakes;
+
+/// A replica at one moment.
+pub struct Tiered {
+    pub role: TieredRole,
+    pub leader_epoch: i32,
+    pub history: History,
+    pub log_start: i64,
+    pub high_watermark: i64,
+    pub last_stable: i64,
+    /// The store has the local records below it.
+    pub copied_end: i64,
+    pub config: LogConfig,
+    pub view: LogView,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TieredRole {
+    /// With the epoch in which its leadership began.
+    Leader(i32),
+    HeldLeader,
+    /// A follower whose next records are only in the store.
+    Bootstrapping,
+    Other,
+}
+
+/// The remote part of a partition in numbers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RemoteMetrics {
+    pub counts: RemoteCounts,
+    pub local_start: i64,
+    /// On the leader: the closed segments that are not in the store.
+    pub copy_lag_segments: u64,
+    pub copy_lag_bytes: u64,
+}
+
+impl Partition {
+    /// `None` when the log was given up or has failed.
+    pub fn tiered(&self) -> Option<Tiered> {
+        let state = self.lock();
+        state.check_log().ok()?;
+        let (role, leader_epoch) = match (state.replica.role(), &state.tiering.held) {
+            (_, Some(term)) => (TieredRole::HeldLeader, term.leader_epoch),
+            (Role::Leader(leader), _) => (TieredRole::Leader(leader.first_epoch()), leader.leader_epoch()),
+            (Role::Follower(it), _) if it.is_bootstrapping() => {
+                (TieredRole::Bootstrapping, it.term().leader_epoch)
+            }
+            _ => (TieredRole::Other, -1),
+        };
+        Some(Tiered {
+            role,
+            leader_epoch,
+            history: state.history(),
+            log_start: state.log.ends().log_start,
+            high_watermark: state.replica.high_watermark().offset,
+            last_stable: state.visible_ends().last_stable.offset,
+            copied_end: state.tiering.copied_end.max(state.log.ends().local_log_start),
+            config: state.log.config().clone(),
+            view: state.log.view(),
+        })
+    }
+
+    /// Applies the catalogue: completes the epochs, and lets local retention delete what the store has.
+    pub fn apply_catalogue(&self, segments: &RemoteSegments) {
+        let (mut history, ends, truncations) = {
+            let state = self.lock();
+            (state.history(), state.log.ends(), state.log.truncations())
+        };
+        let missing = history.missing_epochs(segments, ends.log_start);
+        if !missing.is_empty() {
+            let mut state = self.lock();
+            if state.log.truncations() == truncations {
+                state.log.prepend_epochs(&missing);
+            }
+            history = state.history();
+        }
+        let copied_end = history.copied_end(segments, ends.local_log_start);
+        let remote_end = history.remote_end(segments, ends.log_start);
+        let mut state = self.lock();
+        if state.log.truncations() == truncations && state.log.config().is_tiered {
+            (state.tiering.copied_end, state.tiering.remote_end) = (copied_end, remote_end);
+        }
+    }
+
+    /// See [`klamm_log::Log::closed_segment`].
+    pub fn closed_segment(&self, offset: i64) -> Option<ClosedSegment> {
+        self.lock().log.closed_segment(offset)
+    }
+
+    /// Begins to raise the log start for remote retention, if this broker still leads in that epoch.
+    pub fn claim_log_start(&self, offset: i64, leader_epoch: i32) {
+        let mut state = self.lock();
+        if let Ok(high_watermark) = state.replica.leader(leader_epoch).map(|it| it.high_watermark().offset) {
+            state.claimed_start = state.claimed_start.max(offset.min(high_watermark));
+            self.directory.claim_start();
+        }
+    }
+
+    /// A held leader or a bootstrapping follower of this epoch continues with its log as it is.
+    pub fn continue_locally(&self, leader_epoch: i32, now: Mono, wakes: &mut Wakes) {
+        let mut state = self.lock();
+        if state.check_log().is_ok() && state.restart_epoch() == Some(leader_epoch) {
+            state.replica.set_bootstrapping(false);
+            state.lead_if_held(self.local_id, now, wakes);
+        }
+    }
+
+    /// Whether the log has this offset, but only in the store.
+    pub fn is_remote(&self, offset: i64) -> bool {
+        self.remote.get().is_some() && self.lock().is_remote(offset)
+    }
+
+    /// `None` if the partition was never tiered in this process.
+    pub fn remote_metrics(&self) -> Option<RemoteMetrics> {
+        let counts = *self.remote.get()?.counts.lock();
+        let state = self.lock();
+        let mut metrics =
+            RemoteMetrics { counts, local_start: state.log.ends().local_log_start, ..Default::default() };
+        if state.replica.leader(-1).is_ok() && state.log.config().local_retention.is_some() {
+            let copied_end = state.tiering.copied_end.max(metrics.local_start);
+            for segment in state.log.view().closed_segments().filter(|it| it.end > copied_end) {
+                metrics.copy_lag_segments += 1;
+                metrics.copy_lag_bytes += u64::from(segment.size);
+            }
+        }
+        Some(metrics)
+    }
+
+    /// Wakes the task of a tiered partition.
+    pub fn wake_tiering(&self, wakes: &mut Wakes) {
+        self.remote.get().into_iter().for_each(|log| log.changed.raise(wakes));
+    }
+}
+
+impl State {
+    pub(super) fn history(&self) -> History {
+        History { epochs: self.log.epochs().to_vec(), log_end: self.log.ends().assigned.offset }
+    }
+
+    pub(super) fn is_remote(&self, offset: i64) -> bool {
+        let ends = self.log.ends();
+        (ends.log_start..ends.local_log_start).contains(&offset)
+    }
+
+    /// Whether this replica must be held before it leads.
+    pub(super) fn must_hold(&self, term: &LeaderTerm) -> bool {
+        let ends = self.log.ends();
+        let is_blank = ends.log_start == ends.assigned.offset && self.log.epochs().is_empty();
+        // In the first epoch, no other replica can have had records.
+        self.log.config().is_tiered && is_blank && term.leader_epoch > 0 && self.check_log().is_ok()
+    }
+
+    pub(super) fn lead_if_held(&mut self, local_id: i32, now: Mono, wakes: &mut Wakes) {
+        if let Some(term) = self.tiering.held.take() {
+            self.lead(local_id, *term, now, wakes);
+        }
+    }
+
+    /// The leader epoch of a replica that may replace its records: a follower, or a held leader.
+    pub(super) fn restart_epoch(&self) -> Option<i32> {
+        match (self.replica.role(), &self.tiering.held) {
+            (Role::Follower(follower), _) => Some(follower.term().leader_epoch),
+            (_, held) => held.as_ref().map(|term| term.leader_epoch),
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! The work of tiered storage (Kafka: `RemoteLogManager`). Each tiered replica has one task, so its steps never overlap.
+//!
+//! ```text
+//! round: read the catalogue ─► a follower     lets local retention delete what is copied
+//!                           ├► a leader       also raises the log start, deletes remote segments, copies one
+//!                           ├► held, behind   continues after a remote segment
+//!                           └► topic gone     deletes all its remote segments
+//! ```
+//! A round follows each change of the role or the settings, and each `remote.log.manager.task.interval.ms`. What a task
+//! writes to `__remote_log_metadata` counts only when it has read it back.
+//!
+//! * `task` – the rounds of a replica; `sweep` – finds segments of deleted topics
+//! * `copy`, `delete`, `bootstrap` – the steps
+//! * `metadata_topic` – reads and writes `__remote_log_metadata`
+
+mod bootstrap;
+mod context;
+mod copy;
+mod delete;
+mod metadata_topic;
+mod sweep;
+mod task;
+
+use std::sync::Arc;
+
+use klamm_remote::RemotePartition;
+
+use crate::broker::ReplicaManager;
+use crate::partitions::Partition;
+
+/// Starts the work that belongs to no replica.
+pub fn start(replicas: &Arc<ReplicaManager>) {
+    if let Some(storage) = &replicas.remote {
+        replicas.common.host.tasks.spawn(Box::pin(sweep::run(replicas.clone(), storage.clone())));
+    }
+}
+
+/// Gives a partition its task if it is tiered or may have remote segments left. Call it before the partition gets a role.
+pub fn attach(replicas: &Arc<ReplicaManager>, partition: &Partition) {
+    let Some(storage) = replicas.remote.as_ref().filter(|_| partition.remote.get().is_none()) else { return };
+    let tiering = partition.config().tiering;
+    if tiering.is_enabled || tiering.deletes_on_disable {
+        let name = RemotePartition { topic: partition.topic.clone(), id: partition.id };
+        partition.remote.get_or_init(|| task::start(replicas, storage, name));
+    }
+}

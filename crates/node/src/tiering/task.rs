@@ -1,0 +1,211 @@
+//! The rounds of one partition.
+
+use std::sync::Arc;
+
+use klamm_base::{Mono, SortedSet, Uuid};
+use klamm_remote::RemotePartition;
+
+use super::context::{Context, Failure};
+use super::copy::{self, Attempt};
+use super::{bootstrap, delete, metadata_topic};
+use crate::broker::ReplicaManager;
+use crate::host::events::{RemoteEvent, RemoteWork};
+use crate::partitions::Partition;
+use crate::partitions::remote::{RemoteCounts, RemoteLog, RemoteStorage};
+use crate::partitions::tiered::TieredRole;
+use crate::waiting::gather::Gather;
+
+/// Time for which failures that are usual during a start or an election are not logged.
+const QUIET_MS: i64 = 15_000;
+
+/// When the next round is due.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Next {
+    AtOnce,
+    Interval,
+    /// When the role or the settings change.
+    Change,
+    /// The replica is gone.
+    End,
+}
+
+struct Task {
+    context: Context,
+    /// This broker deletes the segments if the topic is deleted.
+    is_responsible: bool,
+    attempt: Option<Attempt>,
+    /// Segments whose objects were deleted, and must be deleted once more.
+    unsettled: SortedSet<Uuid>,
+}
+
+/// The remote part of a partition; starts its task unless it has one. Without a replica on this broker, the task deletes the
+/// segments of a deleted topic.
+pub fn start(
+    replicas: &Arc<ReplicaManager>,
+    storage: &Arc<RemoteStorage>,
+    partition: RemotePartition,
+) -> Arc<RemoteLog> {
+    let mut logs = replicas.remote_logs.lock();
+    let log = logs.entry(partition.id).or_insert_with(|| {
+        let is_responsible =
+            replicas.partitions.by_id(partition.id.topic_id, partition.id.partition).is_none();
+        let context = Context { replicas: replicas.clone(), log: RemoteLog::new(storage.clone(), partition) };
+        let log = context.log.clone();
+        let task = Task { context, is_responsible, attempt: None, unsettled: SortedSet::new() };
+        replicas.common.host.tasks.spawn(Box::pin(task.run()));
+        log
+    });
+    log.clone()
+}
+
+impl Task {
+    async fn run(mut self) {
+        let (common, log) = (self.context.replicas.common.clone(), self.context.log.clone());
+        let (mut failing_since, mut failures, mut has_reported) = (None, 0u32, false);
+        loop {
+            let changes = log.changed.count();
+            let result = Box::pin(self.round()).await;
+            let (now, settings) = (common.host.clock.mono(), log.storage.settings());
+            let due = match result {
+                Ok(next) => {
+                    (failing_since, failures) = (None, 0);
+                    if std::mem::take(&mut has_reported) {
+                        log.storage.report(RemoteEvent::Recovered { partition: log.partition.clone() });
+                    }
+                    match next {
+                        Next::End if self.end() => return,
+                        Next::AtOnce | Next::End => now,
+                        Next::Interval => next_tick(now, settings.task_interval_ms),
+                        Next::Change => Mono::NEVER,
+                    }
+                }
+                Err((work, fault)) => {
+                    if failing_since.get_or_insert(now).plus_ms(QUIET_MS) <= now || !fault.is_usual() {
+                        log.storage.report(RemoteEvent::Failed {
+                            partition: log.partition.clone(),
+                            work,
+                            fault,
+                        });
+                        has_reported = true;
+                    }
+                    failures += 1;
+                    let pause_ms = settings.retry_backoff_ms.saturating_mul(1 << (failures - 1).min(20));
+                    now.plus_ms(pause_ms.min(settings.retry_backoff_max_ms).min(settings.task_interval_ms))
+                }
+            };
+            let gather = Gather::new(1);
+            let due = if log.changed.register(&gather) == changes { due } else { now };
+            // Also a timer that is due at once lets other work run.
+            let _timer = (due < Mono::NEVER).then(|| common.host.timers.arm(due, gather.clone()));
+            gather.wait().await;
+        }
+    }
+
+    fn partition(&self) -> Option<Arc<Partition>> {
+        let id = self.context.log.partition.id;
+        self.context.replicas.partitions.by_id(id.topic_id, id.partition)
+    }
+
+    /// Returns false if the broker has a replica again.
+    fn end(&self) -> bool {
+        let mut logs = self.context.replicas.remote_logs.lock();
+        self.partition().is_none() && logs.remove(&self.context.log.partition.id).is_some()
+    }
+
+    async fn round(&mut self) -> Result<Next, Failure> {
+        let Some(partition) = self.partition() else { return self.without_replica().await };
+        let Some(replica) = partition.tiered() else { return Ok(Next::Interval) };
+        let (context, tiering) = (&self.context, partition.config().tiering);
+        self.is_responsible = matches!(replica.role, TieredRole::Leader(_) | TieredRole::HeldLeader);
+        if !self.is_responsible || !tiering.is_enabled {
+            let mut counts = context.log.counts.lock();
+            *counts = RemoteCounts {
+                segments: 0,
+                bytes: 0,
+                delete_lag_segments: 0,
+                delete_lag_bytes: 0,
+                ..*counts
+            };
+        }
+        match replica.role {
+            TieredRole::HeldLeader | TieredRole::Bootstrapping => {
+                bootstrap::run(context, &partition, &replica)
+                    .await
+                    .map_err(|fault| (RemoteWork::Bootstrap, fault))?;
+                Ok(Next::AtOnce)
+            }
+            _ if tiering.is_enabled => self.while_tiered(&partition).await,
+            TieredRole::Leader(since) if tiering.deletes_on_disable => {
+                let is_off = || {
+                    let tiering = partition.config().tiering;
+                    partition.led_since() == Some(since) && tiering.deletes_on_disable && !tiering.is_enabled
+                };
+                Ok(self.delete_all(&is_off).await?.unwrap_or(Next::Change))
+            }
+            TieredRole::Leader(_) | TieredRole::Other => Ok(Next::Change),
+        }
+    }
+
+    async fn while_tiered(&mut self, partition: &Arc<Partition>) -> Result<Next, Failure> {
+        let context = &self.context;
+        let segments = context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;
+        partition.apply_catalogue(&segments);
+        copy::clean_up(context, &segments, &mut self.attempt)
+            .await
+            .map_err(|fault| (RemoteWork::Delete, fault))?;
+        // A store that refuses deletions must not stop the copies, nor the other way round.
+        let deleted = delete::expired(context, partition, segments, &mut self.unsettled).await;
+        let has_copied = copy::next(context, partition, &mut self.attempt)
+            .await
+            .map_err(|fault| (RemoteWork::Copy, fault))?;
+        match deleted {
+            _ if has_copied => Ok(Next::AtOnce),
+            Ok(has_deleted) => Ok(if has_deleted { Next::AtOnce } else { Next::Interval }),
+            Err(fault) => Err((RemoteWork::Delete, fault)),
+        }
+    }
+
+    async fn without_replica(&mut self) -> Result<Next, Failure> {
+        let (common, topic_id) =
+            (self.context.replicas.common.clone(), self.context.log.partition.id.topic_id);
+        let is_gone = || common.image.get().topics.by_id(topic_id).is_none();
+        if self.attempt.is_some() {
+            let context = &self.context;
+            let segments =
+                context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;
+            copy::clean_up(context, &segments, &mut self.attempt)
+                .await
+                .map_err(|fault| (RemoteWork::Delete, fault))?;
+        }
+        match self.is_responsible && is_gone() {
+            true => Ok(self.delete_all(&is_gone).await?.unwrap_or(Next::End)),
+            false => Ok(Next::End),
+        }
+    }
+
+    /// Deletes some of the segments, while `is_wanted`. `None` when none is left.
+    async fn delete_all(&mut self, is_wanted: &(dyn Fn() -> bool + Sync)) -> Result<Option<Next>, Failure> {
+        let context = &self.context;
+        if metadata_topic::topic(&context.replicas.common).is_none() {
+            return Ok(None);
+        }
+        let segments = context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;
+        if segments.iter().len() == 0 {
+            return Ok(None);
+        }
+        let next = delete::select(context, &mut segments.iter(), &self.unsettled);
+        drop(segments);
+        let has_deleted = delete::segments(context, next, is_wanted, &mut self.unsettled).await;
+        Ok(Some(if has_deleted.map_err(|fault| (RemoteWork::Delete, fault))? {
+            Next::AtOnce
+        } else {
+            Next::Interval
+        }))
+    }
+}
+
+/// The rounds of all partitions begin together, so that they share the readings of the catalogues.
+fn next_tick(now: Mono, interval_ms: i64) -> Mono {
+    let interval = interval_ms.max(1).unsigned_abs().saturating_mul(1_000);
+    Mono((now.0 / interval + 1).saturating_mul(interval))
+}

@@ -1,0 +1,118 @@
+//! Which remote segments belong to the log of a replica.
+//!
+//! Two logs that have the same leader epoch at an offset are equal up to that offset. So a segment is valid up to its last
+//! offset at which the replica has the same epoch. The rest was written by a leader that an unclean election has replaced.
+
+use std::ops::Range;
+
+use klamm_log::epochs::EpochEntry;
+
+use crate::catalogue::RemoteSegments;
+use crate::segment::RemoteSegment;
+
+/// The leader epochs of a replica, from its log start to its end.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct History {
+    pub epochs: Vec<EpochEntry>,
+    pub log_end: i64,
+}
+
+/// Offsets of the log that one segment has.
+#[derive(Clone, Debug)]
+pub struct Extent<'a> {
+    pub segment: &'a RemoteSegment,
+    pub offsets: Range<i64>,
+}
+
+impl History {
+    /// The end of the part of a segment that belongs to this log, whatever its state; `None` if nothing is known to.
+    pub fn valid_end(&self, segment: &RemoteSegment) -> Option<i64> {
+        segment.epoch_ranges().rev().find_map(|(epoch, theirs)| {
+            let ours = self.offsets_of(epoch)?;
+            Some(ours.end.min(theirs.end)).filter(|end| *end > ours.start.max(theirs.start))
+        })
+    }
+
+    /// Whether all of a segment belongs to this log.
+    pub fn includes(&self, segment: &RemoteSegment) -> bool {
+        self.valid_end(segment) == Some(segment.end)
+    }
+
+    /// The readable segment that has the record at `offset`, from there on.
+    pub fn extent_at<'a>(&self, segments: &'a RemoteSegments, offset: i64) -> Option<Extent<'a>> {
+        let mut candidates = segments.readable_after(offset).filter(|segment| segment.start <= offset);
+        candidates.find_map(|segment| self.extent_of(segment, offset))
+    }
+
+    /// The readable parts of the log from `offset` on, without overlaps. There may be gaps between them.
+    pub fn extents<'a>(
+        &self,
+        segments: &'a RemoteSegments,
+        mut offset: i64,
+    ) -> impl Iterator<Item = Extent<'a>> {
+        std::iter::from_fn(move || {
+            let extent = self.extent_at(segments, offset).or_else(|| {
+                let later =
+                    segments.readable_after(offset).filter_map(|segment| self.extent_of(segment, offset));
+                later.min_by_key(|extent| extent.offsets.start)
+            })?;
+            offset = extent.offsets.end;
+            Some(extent)
+        })
+    }
+
+    /// The store has all records from `offset` to the result, so their local copies may be deleted. Only whole segments
+    /// count, because a new follower needs the producer snapshot at the end of one.
+    pub fn copied_end(&self, segments: &RemoteSegments, offset: i64) -> i64 {
+        segments.readable_after(offset).fold(offset, |end, segment| {
+            if segment.start <= end && self.includes(segment) { end.max(segment.end) } else { end }
+        })
+    }
+
+    /// The end of the newest records of this log that are or were in the store; 0 without any.
+    pub fn remote_end(&self, segments: &RemoteSegments, log_start: i64) -> i64 {
+        let ends = segments.readable_after(log_start).filter_map(|segment| self.valid_end(segment));
+        ends.fold(segments.deleted_end.min(log_start), i64::max)
+    }
+
+    /// Epochs from `log_start` to the first known one, as the segments have them. A replica lacks them after its epoch
+    /// checkpoint was lost. Where segments contradict each other, the newer epoch wins.
+    pub fn missing_epochs(&self, segments: &RemoteSegments, log_start: i64) -> Vec<EpochEntry> {
+        let none = EpochEntry { epoch: i32::MAX, start_offset: self.log_end };
+        let (mut first, mut found) = (self.epochs.first().copied().unwrap_or(none), Vec::new());
+        while first.start_offset > log_start {
+            let offset = first.start_offset - 1;
+            let ranges = segments.readable_after(offset).flat_map(RemoteSegment::epoch_ranges);
+            let mut best = None;
+            for (epoch, offsets) in ranges.filter(|(epoch, it)| *epoch <= first.epoch && it.contains(&offset))
+            {
+                best = best.max(Some((epoch, -offsets.start)));
+                if epoch == first.epoch {
+                    break;
+                }
+            }
+            let Some((epoch, start)) = best else { break };
+            first = EpochEntry { epoch, start_offset: -start };
+            found.pop_if(|later: &mut EpochEntry| later.epoch == epoch);
+            found.push(first);
+        }
+        found.reverse();
+        found
+    }
+
+    fn extent_of<'a>(&self, segment: &'a RemoteSegment, offset: i64) -> Option<Extent<'a>> {
+        let offsets = offset.max(segment.start)..self.valid_end(segment)?;
+        (!offsets.is_empty()).then_some(Extent { segment, offsets })
+    }
+
+    fn offsets_of(&self, epoch: i32) -> Option<Range<i64>> {
+        let index = self.epochs.binary_search_by_key(&epoch, |entry| entry.epoch).ok()?;
+        let end = self.epochs.get(index + 1).map_or(self.log_end, |next| next.start_offset);
+        Some(self.epochs[index].start_offset..end)
+    }
+}
+
+/// The last segment of the newest history, with which a log continues whose replicas are all lost.
+pub fn newest_segment(segments: &RemoteSegments) -> Option<&RemoteSegment> {
+    segments.readable_after(0).max_by_key(|segment| (segment.last_epoch(), segment.end))
+}

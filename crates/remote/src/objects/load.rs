@@ -1,0 +1,169 @@
+//! The request that reads one part of a segment, and the checks of its response.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use klamm_config::settings::remote::LayoutSettings;
+use klamm_log::format::{
+    leader_epoch_checkpoint, offset_index, producer_snapshot, time_index, transaction_index,
+};
+use klamm_records::crc::crc32c;
+
+use super::manifest::{IndexKind, Manifest, ManifestFault};
+use super::{INDEXES, LOG, Layout, MANIFEST, chunks};
+use crate::segment::{RemotePartition, RemoteSegment};
+use crate::store::{StoreFault, StoreFaultKind, StoreRequest};
+
+/// What is read of a segment at a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Part {
+    Manifest,
+    Index(IndexKind),
+    /// A block of its batches, by number; see [`Manifest::block_bytes`].
+    Block(u32),
+}
+
+/// A part that has passed its checks.
+#[derive(Clone, Debug)]
+pub enum Loaded {
+    Manifest(Arc<Manifest>),
+    Bytes(Bytes),
+}
+
+/// A read of one part.
+#[derive(Clone, Debug)]
+pub struct Load {
+    key: String,
+    location: String,
+    range: Option<Range<u64>>,
+    part: Part,
+    /// Size of the result, if it is known.
+    pub len: Option<usize>,
+    /// Checking it takes too long for a thread that others wait for.
+    pub is_compressed: bool,
+    checksum: Option<u32>,
+    /// First offset and size of the segment.
+    segment: (i64, u32),
+}
+
+impl Layout {
+    /// The manifest of a layout that stores none.
+    pub fn implied_manifest(&self, segment: &RemoteSegment) -> Option<Arc<Manifest>> {
+        (self.settings == LayoutSettings::LocalTieredStorage)
+            .then(|| Arc::new(Manifest { size: segment.size, ..Manifest::default() }))
+    }
+
+    pub fn manifest_load(&self, partition: &RemotePartition, segment: &RemoteSegment) -> Load {
+        self.whole(self.key(partition, segment, MANIFEST), Part::Manifest, segment)
+    }
+
+    /// `None` for an index that is empty or does not exist.
+    pub fn index_load(
+        &self,
+        (partition, segment): (&RemotePartition, &RemoteSegment),
+        manifest: &Manifest,
+        kind: IndexKind,
+    ) -> Option<Load> {
+        let whole = |suffix| self.whole(self.key(partition, segment, suffix), Part::Index(kind), segment);
+        if self.settings == LayoutSettings::LocalTieredStorage {
+            return (kind != IndexKind::Transactions || !segment.has_no_aborts).then(|| whole(kind.suffix()));
+        }
+        let range = Some(manifest.indexes[kind as usize].clone()).filter(|range| !range.is_empty())?;
+        let (len, checksum) =
+            (Some((range.end - range.start) as usize), manifest.checksums.map(|all| all[kind as usize]));
+        Some(Load { range: Some(range), len, checksum, ..whole(INDEXES) })
+    }
+
+    pub fn block_load(
+        &self,
+        (partition, segment): (&RemotePartition, &RemoteSegment),
+        manifest: &Manifest,
+        number: u32,
+    ) -> Load {
+        let (original, stored) = manifest.block(number);
+        Load {
+            range: Some(stored),
+            len: Some((original.end - original.start) as usize),
+            is_compressed: manifest.chunk_ends.is_some(),
+            ..self.whole(self.key(partition, segment, LOG), Part::Block(number), segment)
+        }
+    }
+
+    fn whole(&self, key: String, part: Part, segment: &RemoteSegment) -> Load {
+        let (location, segment) = (format!("{}{key}", self.root), (segment.start, segment.size));
+        Load { key, location, range: None, part, len: None, is_compressed: false, checksum: None, segment }
+    }
+}
+
+impl Load {
+    pub fn request(&self) -> StoreRequest {
+        StoreRequest::Get { key: self.key.clone(), range: self.range.clone() }
+    }
+
+    /// Decodes the response. Batches are checked when they are read.
+    ///
+    /// # Errors
+    /// [`StoreFaultKind::Damaged`]
+    pub fn decode(&self, bytes: Bytes) -> Result<Loaded, StoreFault> {
+        if self.range.as_ref().is_some_and(|range| range.end - range.start != bytes.len() as u64) {
+            return Err(damaged(&self.location, "is shorter than it was written"));
+        }
+        match self.part {
+            Part::Manifest => self.decode_manifest(&bytes),
+            Part::Index(kind) => match self.check_index(kind, bytes) {
+                Some(bytes) => Ok(Loaded::Bytes(bytes)),
+                None => Err(damaged(&self.location, &format!("has a damaged .{} file", kind.suffix()))),
+            },
+            Part::Block(_) if !self.is_compressed => Ok(Loaded::Bytes(bytes)),
+            Part::Block(_) => match chunks::decompress(&bytes, self.len.unwrap_or(0)) {
+                Some(bytes) => Ok(Loaded::Bytes(bytes.into())),
+                None => Err(damaged(&self.location, "has a chunk that cannot be decompressed")),
+            },
+        }
+    }
+
+    fn decode_manifest(&self, bytes: &[u8]) -> Result<Loaded, StoreFault> {
+        match Manifest::parse(bytes) {
+            Ok(manifest) if manifest.size == self.segment.1 => Ok(Loaded::Manifest(Arc::new(manifest))),
+            Ok(_) | Err(ManifestFault::Malformed) => Err(damaged(&self.location, "is not the manifest of this segment")),
+            Err(ManifestFault::Encrypted) => Err(StoreFault {
+                kind: StoreFaultKind::Refused,
+                location: self.location.clone(),
+                cause: "the segment is encrypted, which Klamm does not support; let a broker of Kafka lead the partition".to_owned(),
+            }),
+        }
+    }
+
+    /// The index without the zeros that Kafka preallocates; `None` if it is damaged.
+    fn check_index(&self, kind: IndexKind, bytes: Bytes) -> Option<Bytes> {
+        if self.checksum.is_some_and(|checksum| checksum != crc32c(&bytes)) {
+            return None;
+        }
+        let is_valid = match kind {
+            IndexKind::Offset => return without_zeros(bytes, offset_index::ENTRY_BYTES),
+            IndexKind::Time => return without_zeros(bytes, time_index::ENTRY_BYTES),
+            IndexKind::Producers => producer_snapshot::decode(&bytes).is_ok(),
+            IndexKind::Epochs => leader_epoch_checkpoint::decode(&bytes).is_ok(),
+            IndexKind::Transactions => {
+                bytes.len().is_multiple_of(transaction_index::ENTRY_BYTES)
+                    && transaction_index::decode(&bytes, self.segment.0).is_ok()
+            }
+        };
+        is_valid.then_some(bytes)
+    }
+}
+
+/// The entries of an index if they ascend, which big-endian bytes do like their numbers.
+fn without_zeros(bytes: Bytes, entry_bytes: usize) -> Option<Bytes> {
+    let used =
+        bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| (last + 1).next_multiple_of(entry_bytes));
+    let entries = bytes.get(..used).filter(|_| bytes.len().is_multiple_of(entry_bytes))?;
+    entries.chunks_exact(entry_bytes).is_sorted().then(|| bytes.slice(..used))
+}
+
+/// The fault of an object with wrong content.
+pub(crate) fn damaged(location: &str, what: &str) -> StoreFault {
+    let cause = format!("the object {what}; restore it from a backup or an earlier version");
+    StoreFault { kind: StoreFaultKind::Damaged, location: location.to_owned(), cause }
+}

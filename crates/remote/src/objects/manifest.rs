@@ -1,0 +1,224 @@
+//! The `.rsm-manifest` of Aiven's plug-in, a JSON document.
+//!
+//! The plug-in fails on unknown members at the top, but ignores those in `remoteLogSegmentMetadata`. Klamm adds the
+//! CRC-32C of each index there, as `klammIndexChecksums`.
+
+use std::fmt::Write;
+use std::io;
+use std::ops::Range;
+
+use klamm_base::sorting::sort_by_key;
+use klamm_log::epochs::EpochEntry;
+use serde_json::Value;
+
+use super::chunks;
+use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
+
+/// Size of the blocks in which a segment is read. Those of a compressed one consist of whole chunks.
+pub const BLOCK_BYTES: u32 = 1 << 20;
+
+/// The files that accompany a segment, in their order in the object `.indexes`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum IndexKind {
+    Offset,
+    Time,
+    Producers,
+    Epochs,
+    Transactions,
+}
+
+impl IndexKind {
+    pub const ALL: [IndexKind; 5] =
+        [Self::Offset, Self::Time, Self::Producers, Self::Epochs, Self::Transactions];
+    /// The order in which they are written as files. The last one is never left out.
+    pub const IN_FILES: [IndexKind; 5] =
+        [Self::Offset, Self::Time, Self::Transactions, Self::Epochs, Self::Producers];
+
+    /// The suffix of its file in `LocalTieredStorage`.
+    pub fn suffix(self) -> &'static str {
+        ["index", "timeindex", "snapshot", "leader_epoch_checkpoint", "txnindex"][self as usize]
+    }
+
+    fn member(self) -> &'static str {
+        ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"][self as usize]
+    }
+}
+
+/// Where the parts of a segment are in its objects.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Manifest {
+    /// Bytes of the segment, and of each chunk but the last.
+    pub size: u32,
+    pub chunk_bytes: u32,
+    /// If the chunks are compressed: where each one ends in the object.
+    pub chunk_ends: Option<Vec<u64>>,
+    /// By [`IndexKind`]; empty for one that does not exist.
+    pub indexes: [Range<u64>; 5],
+    pub checksums: Option<[u32; 5]>,
+}
+
+/// Why a manifest cannot be used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ManifestFault {
+    Malformed,
+    Encrypted,
+}
+
+impl Manifest {
+    /// # Errors
+    /// [`ManifestFault`]
+    pub fn parse(bytes: &[u8]) -> Result<Manifest, ManifestFault> {
+        let json: Value = serde_json::from_slice(bytes).map_err(|_| ManifestFault::Malformed)?;
+        match json["encryption"].is_null() {
+            true => Manifest::from_json(&json).ok_or(ManifestFault::Malformed),
+            false => Err(ManifestFault::Encrypted),
+        }
+    }
+
+    fn from_json(json: &Value) -> Option<Manifest> {
+        let index = &json["chunkIndex"];
+        let (size, chunk_bytes) = (number(&index["originalFileSize"])?, number(&index["originalChunkSize"])?);
+        if json["version"] != "1" || chunk_bytes == 0 {
+            return None;
+        }
+        let mut manifest = Manifest { size, chunk_bytes, ..Manifest::default() };
+        if json["compression"].as_bool()? {
+            let sizes = chunks::decode_sizes(index["transformedChunks"].as_str()?)?;
+            manifest.chunk_ends =
+                Some(Some(ends_of(&sizes)).filter(|it| it.len() as u32 == size.div_ceil(chunk_bytes))?);
+        }
+        for kind in IndexKind::ALL {
+            let place = &json["segmentIndexes"][kind.member()];
+            if !place.is_null() || kind != IndexKind::Transactions {
+                let start = u64::from(number(&place["position"])?);
+                manifest.indexes[kind as usize] = start..start + u64::from(number(&place["size"])?);
+            }
+        }
+        if let Some(checksums) = json["remoteLogSegmentMetadata"]["klammIndexChecksums"].as_array() {
+            manifest.checksums =
+                Some(checksums.iter().map(number).collect::<Option<Vec<_>>>()?.try_into().ok()?);
+        }
+        Some(manifest)
+    }
+
+    /// The document, with its members in the plug-in's order.
+    pub(super) fn encode(&self, partition: &RemotePartition, segment: &RemoteSegment) -> io::Result<String> {
+        let Manifest { size, chunk_bytes, .. } = *self;
+        let sizes = format!(r#""originalChunkSize":{chunk_bytes},"originalFileSize":{size}"#);
+        let chunk_index = match &self.chunk_ends {
+            Some(ends) => {
+                let starts = [0].iter().chain(ends);
+                let frames: Vec<u32> =
+                    ends.iter().zip(starts).map(|(end, start)| (end - start) as u32).collect();
+                format!(
+                    r#""type":"variable",{sizes},"transformedChunks":"{}""#,
+                    chunks::encode_sizes(&frames)?
+                )
+            }
+            None => {
+                let last = size - size.saturating_sub(1) / chunk_bytes * chunk_bytes;
+                format!(
+                    r#""type":"fixed",{sizes},"transformedChunkSize":{chunk_bytes},"finalTransformedChunkSize":{last}"#
+                )
+            }
+        };
+        let indexes = IndexKind::ALL.map(|kind| match &self.indexes[kind as usize] {
+            place if place.is_empty() && kind == IndexKind::Transactions => {
+                format!(r#""{}":null"#, kind.member())
+            }
+            Range { start, end } => {
+                format!(r#""{}":{{"position":{start},"size":{}}}"#, kind.member(), end - start)
+            }
+        });
+        let mut metadata = describe(partition, segment);
+        if let Some(checksums) = self.checksums {
+            // Writing to a String cannot fail.
+            let _ = write!(metadata, r#","klammIndexChecksums":{}"#, Value::from(checksums.to_vec()));
+        }
+        let (indexes, is_compressed) = (indexes.join(","), self.chunk_ends.is_some());
+        Ok(format!(
+            r#"{{"version":"1","chunkIndex":{{{chunk_index}}},"segmentIndexes":{{{indexes}}},"compression":{is_compressed},"remoteLogSegmentMetadata":{{{metadata}}}}}"#
+        ))
+    }
+
+    /// Size of all blocks but the last.
+    pub fn block_bytes(&self) -> u32 {
+        match self.chunk_ends {
+            Some(_) => BLOCK_BYTES.div_ceil(self.chunk_bytes) * self.chunk_bytes,
+            None => BLOCK_BYTES,
+        }
+    }
+
+    /// The bytes of the segment that a block has, and where they are in the object.
+    pub(super) fn block(&self, number: u32) -> (Range<u64>, Range<u64>) {
+        let position =
+            |number: u32| (u64::from(number) * u64::from(self.block_bytes())).min(self.size.into());
+        let original = position(number)..position(number + 1);
+        let stored =
+            |position: u64| match (&self.chunk_ends, position.div_ceil(self.chunk_bytes.max(1).into())) {
+                (Some(ends), chunks @ 1..) => ends[chunks as usize - 1],
+                _ => position,
+            };
+        (original.clone(), stored(original.start)..stored(original.end))
+    }
+}
+
+pub(super) fn ends_of(sizes: &[u32]) -> Vec<u64> {
+    let add = |end: &mut u64, size: &u32| {
+        *end += u64::from(*size);
+        Some(*end)
+    };
+    sizes.iter().scan(0, add).collect()
+}
+
+fn number(value: &Value) -> Option<u32> {
+    value.as_u64()?.try_into().ok()
+}
+
+/// The members of `remoteLogSegmentMetadata`.
+fn describe(partition: &RemotePartition, segment: &RemoteSegment) -> String {
+    let (topic, topic_id, index) =
+        (Value::from(&*partition.topic), partition.id.topic_id, partition.id.partition);
+    let RemoteSegment { id, start, max_timestamp, broker_id, upload_ms, has_no_aborts, .. } = segment;
+    let epochs: Vec<_> =
+        segment.epochs.iter().map(|it| format!(r#""{}":{}"#, it.epoch, it.start_offset)).collect();
+    let (last, epochs) = (segment.end - 1, epochs.join(","));
+    let of =
+        format!(r#"{{"topicId":"{topic_id}","topicPartition":{{"topic":{topic},"partition":{index}}}}}"#);
+    let offsets = format!(r#""startOffset":{start},"endOffset":{last},"maxTimestampMs":{max_timestamp}"#);
+    format!(
+        r#""remoteLogSegmentId":{{"topicIdPartition":{of},"id":"{id}"}},{offsets},"brokerId":{broker_id},"eventTimestampMs":{upload_ms},"segmentLeaderEpochs":{{{epochs}}},"txnIdxEmpty":{has_no_aborts}"#
+    )
+}
+
+/// The segment that a manifest describes, as it was when its upload began; `None` if that part is malformed.
+pub fn described_segment(bytes: &[u8]) -> Option<(RemotePartition, RemoteSegment)> {
+    let json: Value = serde_json::from_slice(bytes).ok()?;
+    let metadata = &json["remoteLogSegmentMetadata"];
+    let (id, of) =
+        (&metadata["remoteLogSegmentId"]["id"], &metadata["remoteLogSegmentId"]["topicIdPartition"]);
+    let entry = |(epoch, start): (&String, &Value)| {
+        Some(EpochEntry { epoch: epoch.parse().ok()?, start_offset: start.as_i64()? })
+    };
+    let mut epochs: Box<[_]> =
+        metadata["segmentLeaderEpochs"].as_object()?.iter().map(entry).collect::<Option<_>>()?;
+    sort_by_key(&mut epochs, |entry| entry.epoch);
+    let segment = RemoteSegment {
+        id: id.as_str()?.parse().ok()?,
+        start: metadata["startOffset"].as_i64()?,
+        end: metadata["endOffset"].as_i64()?.checked_add(1)?,
+        max_timestamp: metadata["maxTimestampMs"].as_i64()?,
+        upload_ms: metadata["eventTimestampMs"].as_i64()?,
+        size: number(&json["chunkIndex"]["originalFileSize"])?,
+        broker_id: metadata["brokerId"].as_i64()?.try_into().ok()?,
+        state: SegmentState::Copying,
+        has_no_aborts: json["segmentIndexes"]["transaction"].is_null(),
+        epochs,
+        custom_metadata: None,
+    };
+    let id = klamm_base::TopicIdPartition {
+        topic_id: of["topicId"].as_str()?.parse().ok()?,
+        partition: of["topicPartition"]["partition"].as_i64()?.try_into().ok()?,
+    };
+    Some((RemotePartition { topic: of["topicPartition"]["topic"].as_str()?.into(), id }, segment))
+}

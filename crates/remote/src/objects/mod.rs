@@ -1,0 +1,91 @@
+//! Names and contents of the objects of a segment, as two plug-ins of Kafka have them.
+//!
+//! ```text
+//! Aiven               {prefix}{topic}-{topic id}/{partition}/{start}-{segment id}.{log,indexes,rsm-manifest}
+//! LocalTieredStorage  kafka-tiered-storage/{topic}-{partition}-{topic id}/{start}-{segment id}.{log,index,...}
+//! ```
+//! The start has 20 digits. The last object of an upload is the first to be deleted, so it shows that the others exist.
+//!
+//! * [`manifest`] – where the indexes and the compressed chunks are; `chunks` – compression
+//! * [`upload`] – the requests that copy a segment; [`load`] – those that read a part of it
+
+mod chunks;
+pub mod load;
+pub mod manifest;
+#[cfg(test)]
+mod tests;
+pub mod upload;
+
+use bytes::Bytes;
+use klamm_base::codec::{DecodeError, Reader};
+use klamm_config::settings::remote::{Backend, LayoutSettings, StoreSettings};
+
+use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
+use crate::store::StoreRequest;
+pub use manifest::IndexKind;
+
+/// The beginning of all keys of `LocalTieredStorage`.
+pub const LOCAL_PREFIX: &str = "kafka-tiered-storage/";
+pub const LOG: &str = "log";
+pub const INDEXES: &str = "indexes";
+pub const MANIFEST: &str = "rsm-manifest";
+
+/// The layout of a store.
+#[derive(Clone, Debug)]
+pub struct Layout {
+    pub settings: LayoutSettings,
+    /// What precedes a key in messages, such as `s3://archive/`.
+    pub root: String,
+}
+
+impl Layout {
+    pub fn new(store: &StoreSettings) -> Layout {
+        let root = match &store.backend {
+            Backend::Directory(path) => path.join("").display().to_string(),
+            Backend::S3(s3) => format!("s3://{}/", s3.bucket),
+        };
+        Layout { settings: store.layout.clone(), root }
+    }
+
+    /// The key of the object with this suffix.
+    pub fn key(&self, partition: &RemotePartition, segment: &RemoteSegment, suffix: &str) -> String {
+        let (topic, topic_id, index) = (&partition.topic, partition.id.topic_id, partition.id.partition);
+        let name = format!("{:020}-{}", segment.start, segment.id);
+        let LayoutSettings::Aiven { key_prefix, .. } = &self.settings else {
+            return format!("{LOCAL_PREFIX}{topic}-{index}-{topic_id}/{name}.{suffix}");
+        };
+        // Metadata that another plug-in has written names no objects.
+        let [prefix, path] =
+            segment.custom_metadata.as_deref().and_then(|it| stored_names(it).ok()).unwrap_or_default();
+        let path = path.unwrap_or_else(|| format!("{topic}-{topic_id}/{index}/{name}"));
+        format!("{}{path}.{suffix}", prefix.as_ref().unwrap_or(key_prefix))
+    }
+
+    /// The requests that delete a segment, in order.
+    pub fn deletions(&self, partition: &RemotePartition, segment: &RemoteSegment) -> Vec<StoreRequest> {
+        let suffixes = match self.settings {
+            LayoutSettings::Aiven { .. } => vec![MANIFEST, INDEXES, LOG],
+            LayoutSettings::LocalTieredStorage => {
+                IndexKind::IN_FILES.iter().rev().map(|kind| kind.suffix()).chain([LOG]).collect()
+            }
+        };
+        // A segment in the state `Deleting` may never have been complete.
+        let aborts_uploads = segment.state != SegmentState::Copied;
+        let request =
+            |suffix| StoreRequest::Delete { key: self.key(partition, segment, suffix), aborts_uploads };
+        suffixes.into_iter().map(request).collect()
+    }
+}
+
+/// The prefix and the path in the custom metadata of Aiven's plug-in: the tagged fields 1 and 2.
+fn stored_names(custom_metadata: &[u8]) -> Result<[Option<String>; 2], DecodeError> {
+    let (mut reader, mut names) = (Reader::new(Bytes::copy_from_slice(custom_metadata)), [None, None]);
+    for _ in 0..reader.unsigned_varint()? {
+        let (tag, len) = (reader.unsigned_varint()?, reader.unsigned_varint()?);
+        let mut field = Reader::new(reader.slice(len as usize)?);
+        if let (1 | 2, Ok(Some(len))) = (tag, field.compact_length()) {
+            names[tag as usize - 1] = Some(String::from_utf8_lossy(field.take(len)?).into_owned());
+        }
+    }
+    Ok(names)
+}

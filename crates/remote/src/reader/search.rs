@@ -1,0 +1,112 @@
+//! Aborted transactions and timestamps in remote segments.
+
+use std::ops::Range;
+
+use bytes::Bytes;
+use klamm_log::format::time_index::{self, TimeEntry};
+use klamm_log::format::transaction_index::{self, AbortedTxn};
+use klamm_log::{AbortedTransaction, TimestampOffset};
+use klamm_records::{AnyBatch, Limits, Scratch};
+
+use super::{ReadFault, Reader};
+use crate::history::Extent;
+use crate::objects::IndexKind;
+
+impl Reader<'_> {
+    /// Adds the aborted transactions that overlap `offsets`. Returns the offset from which the caller must continue with
+    /// the markers in local segments, unless no later one can matter.
+    ///
+    /// # Errors
+    /// [`ReadFault`]
+    pub fn aborted(
+        &mut self,
+        offsets: Range<i64>,
+        found: &mut Vec<AbortedTransaction>,
+    ) -> Result<Option<i64>, ReadFault> {
+        let mut offset = offsets.start;
+        while offset < self.local_start {
+            let extent =
+                self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
+            offset = extent.offsets.end;
+            if extent.segment.has_no_aborts {
+                continue;
+            }
+            let index = self.index(extent.segment, IndexKind::Transactions)?;
+            let entries = index.as_chunks::<{ transaction_index::ENTRY_BYTES }>().0;
+            let is_before =
+                |entry: &_| AbortedTxn::read(entry).is_ok_and(|it| it.last_offset < extent.offsets.start);
+            let later = entries[entries.partition_point(is_before)..]
+                .iter()
+                .filter_map(|it| AbortedTxn::read(it).ok());
+            for aborted in later.take_while(|it| it.last_offset < extent.offsets.end) {
+                let AbortedTxn { producer_id, first_offset, last_stable_offset, .. } = aborted;
+                found.extend(
+                    (first_offset < offsets.end).then_some(AbortedTransaction { producer_id, first_offset }),
+                );
+                if last_stable_offset >= offsets.end {
+                    return Ok(None);
+                }
+            }
+        }
+        Ok(Some(offset))
+    }
+
+    /// An offset from `offset` on before which all records are older than `timestamp`. It is at or after the local log
+    /// start if the store has no newer record below that.
+    ///
+    /// # Errors
+    /// [`ReadFault`]
+    pub fn skip_older(&mut self, mut offset: i64, timestamp: i64) -> Result<i64, ReadFault> {
+        while offset < self.local_start {
+            let Extent { segment, offsets } =
+                self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
+            if segment.max_timestamp >= timestamp {
+                let index = self.index(segment, IndexKind::Time)?;
+                let entries = index.as_chunks::<{ time_index::ENTRY_BYTES }>().0;
+                let older =
+                    entries[..entries.partition_point(|it| TimeEntry::read(it).timestamp < timestamp)].last();
+                let skipped = older.map_or(0, |entry| TimeEntry::read(entry).relative_offset);
+                offset = offset.max(segment.start + i64::from(skipped));
+                if offset < offsets.end {
+                    break;
+                }
+            }
+            offset = offsets.end;
+        }
+        Ok(offset)
+    }
+}
+
+/// The first record in checked batches from `offset` on whose timestamp is at least `timestamp`. Decompresses them.
+///
+/// # Errors
+/// The first offset of a batch whose records cannot be read.
+pub fn first_at_or_after(
+    pieces: &[Bytes],
+    (offset, timestamp): (i64, i64),
+    scratch: &mut Scratch,
+) -> Result<Option<TimestampOffset>, i64> {
+    let batches = pieces.iter().flat_map(|piece| klamm_records::Batches::new(piece)).map_while(Result::ok);
+    for batch in batches.filter(|batch| batch.max_timestamp() >= timestamp && batch.last_offset() >= offset) {
+        let AnyBatch::V2(view) = batch else {
+            return Ok(Some(TimestampOffset {
+                timestamp: batch.max_timestamp(),
+                offset: batch.last_offset(),
+                leader_epoch: None,
+            }));
+        };
+        let (first, leader_epoch) = (view.header().base_offset, Some(view.header().partition_leader_epoch));
+        let mut records = view.records(scratch, &Limits::default()).map_err(|_| first)?;
+        while let Some(record) = records.next_time() {
+            let record = record.map_err(|_| first)?;
+            if record.timestamp >= timestamp && record.offset >= offset {
+                return Ok(Some(TimestampOffset {
+                    timestamp: record.timestamp,
+                    offset: record.offset,
+                    leader_epoch,
+                }));
+            }
+        }
+    }
+    Ok(None)
+}
