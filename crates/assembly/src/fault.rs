@@ -8,6 +8,7 @@ use klamm_log::LogFault;
 use klamm_node::{NodeFault, StartFault};
 
 use klamm_server::listener::BindFault;
+use klamm_store::SetupFault;
 
 #[derive(Debug)]
 pub enum ServerFault {
@@ -18,6 +19,8 @@ pub enum ServerFault {
     },
     /// A setting of TLS or SASL cannot be honoured. The text names the setting, the cause and the remedy.
     Security(String),
+    /// The settings or credentials of tiered storage cannot be used.
+    Store(SetupFault),
     Start(StartFault),
     /// The system gave no thread, descriptor or timer.
     System {
@@ -58,6 +61,7 @@ impl fmt::Display for ServerFault {
         match self {
             ServerFault::Listener { name, fault } => write!(f, "listener {name}: {fault}"),
             ServerFault::Security(line) => f.write_str(line),
+            ServerFault::Store(fault) => write!(f, "tiered storage: {fault}"),
             ServerFault::Start(fault) => write!(f, "{fault}"),
             ServerFault::System { what, source } => write!(f, "operating system error ({what}): {source}"),
             ServerFault::Node(fault) => write!(f, "cannot continue: {fault}"),

@@ -41,6 +41,7 @@ use crate::http::{BoundHttp, Subject};
 use crate::registry::{Embedded, Lookups};
 use crate::security::NodeSecurity;
 use crate::signals::{StopSignals, StoppedBy};
+use crate::store::{self, StoreThread};
 use crate::thread_dump::{self, ThreadDumps};
 use controlled_shutdown::{LIFECYCLE_LOGGER, WAITING_LOG_DELAY, leave_cluster};
 pub use memory::available_memory;
@@ -90,14 +91,8 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     make_absolute(&mut settings)?;
     name_ignored_settings(&settings);
     let mut security = NodeSecurity::prepare(&settings).await?;
-    let options = NodeOptions {
-        disk: RealDisk::shared(),
-        settings: settings.clone(),
-        rng: Box::new(OsRng),
-        workers: Box::new(StartThreads),
-        clock: Box::new(clock),
-        now: clock.now(),
-    };
+    let store = store::configured(&settings)?;
+    let options = node_options(&settings, clock);
     let node_id = settings.identity.node_id;
     let (subject, mut http_tasks) = (Subject::default(), JoinSet::new());
     http_tasks.spawn_local(supervisor::write_status(subject.clone()));
@@ -112,6 +107,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         let stopped = on_own_thread("klamm-stop", move || stop_node(&node, clock, node_id))?;
         return signals.or_exit_on_signal(stopped).await.map(|()| signals.stopped_by());
     }
+    let store = store.map(|store| StoreThread::start(store, &node)).transpose().map_err(no_thread)?;
     let (work, disk_threads) = Work::start(node, clock).map_err(no_thread)?;
     let (mut serving, observed) = Serving::start(&work, &settings.sockets).map_err(no_thread)?;
     let (controller_listeners, broker_listeners): (Vec<_>, Vec<_>) =
@@ -146,6 +142,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         run_until_stopped(&mut signals, &mut serving.tasks, &work, registry, &settings).await;
         drop(console.take());
     }
+    drop(store);
     http_tasks.shutdown().await;
     let threads = serving.close().await;
     let stopped = on_own_thread("klamm-stop", move || stop(threads, &work, disk_threads, node_id))?;
@@ -153,6 +150,17 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     match started {
         Err(Some(fault)) => Err(fault),
         Ok(_) | Err(None) => stopped.map(|()| signals.stopped_by()),
+    }
+}
+
+fn node_options(settings: &Settings, clock: Clock) -> NodeOptions {
+    NodeOptions {
+        disk: RealDisk::shared(),
+        settings: settings.clone(),
+        rng: Box::new(OsRng),
+        workers: Box::new(StartThreads),
+        clock: Box::new(clock),
+        now: clock.now(),
     }
 }
 
