@@ -14,6 +14,8 @@ use tracing::{info, warn};
 use crate::fault::ServerFault;
 
 const LOGGER: &str = "kafka.log.remote.RemoteLogManager";
+/// Name of [`Environment::directory_note`] in the first log directory. Kafka ignores files there that it does not know.
+const DIRECTORY_NOTE: &str = "remote-storage-directory";
 
 /// Dropping it gives up all requests and ends the thread. Nothing waits for that, because a file system may hang.
 pub struct StoreThread {
@@ -23,7 +25,9 @@ pub struct StoreThread {
 /// The store of a broker with tiered storage. Reads credentials and certificates, but does not contact the store.
 pub fn configured(settings: &Settings) -> Result<Option<Store>, ServerFault> {
     let store = settings.remote.store.as_ref().filter(|_| settings.identity.is_broker);
-    let store = store.map(|store| Store::new(&store.backend, Environment::of_process()));
+    let directory_note = settings.log.dirs.first().map(|dir| dir.join(DIRECTORY_NOTE));
+    let store = store
+        .map(|store| Store::new(&store.backend, Environment { directory_note, ..Environment::of_process() }));
     store.transpose().map_err(ServerFault::Store)
 }
 
@@ -66,7 +70,7 @@ async fn serve(store: Arc<Store>, queue: &StoreQueue) {
     let wake = queued.clone();
     queue.connect(move || wake.notify_one());
     if let Err(fault) = store.prepare().await {
-        warn!(target: LOGGER, "{fault}; no segment is copied until the directory exists");
+        warn!(target: LOGGER, "{fault}; no segment is copied until the directory is there");
     }
     loop {
         for StoreCall { request, responder } in queue.take() {

@@ -12,6 +12,17 @@ use klamm_http::client::{Fetch, Url, connector};
 use klamm_transport::{TlsConnector, java_options};
 
 use crate::fault::SetupFault;
+use crate::text::is_name;
+
+/// Beginnings of the regions outside `amazonaws.com`, and their domains.
+const DOMAINS: [(&str, &str); 6] = [
+    ("cn-", "amazonaws.com.cn"),
+    ("eusc-", "amazonaws.eu"),
+    ("eu-isoe-", "cloud.adc-e.uk"),
+    ("us-iso-", "c2s.ic.gov"),
+    ("us-isob-", "sc2s.sgov.gov"),
+    ("us-isof-", "csp.hci.ic.gov"),
+];
 
 /// The default has no variables, no home directory and no addresses, so a store reaches only what its settings name.
 #[derive(Clone)]
@@ -28,6 +39,10 @@ pub struct Environment {
     pub container_service: Option<String>,
     /// Default URL of the instance metadata service.
     pub instance_service: Option<String>,
+    /// Its URL if `AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE` is `IPv6`.
+    pub instance_service_v6: Option<String>,
+    /// A file on a local disk in which a directory store notes that its directory exists, so that it is created only once.
+    pub directory_note: Option<PathBuf>,
     /// Names the proxies.
     pub java_options: ConnectionOptions,
     /// Time without progress after which a request is given up. All shorter limits and pauses are fractions of it.
@@ -43,6 +58,8 @@ impl Default for Environment {
             token_service: None,
             container_service: None,
             instance_service: None,
+            instance_service_v6: None,
+            directory_note: None,
             java_options: ConnectionOptions::default(),
             patience: Duration::from_secs(30),
         }
@@ -72,16 +89,15 @@ impl Environment {
             s3_service: Some("https://s3.{region}.{domain}".to_owned()),
             token_service: Some("https://sts.{region}.{domain}".to_owned()),
             container_service: Some("http://169.254.170.2".to_owned()),
+            instance_service: Some("http://169.254.169.254".to_owned()),
+            instance_service_v6: Some("http://[fd00:ec2::254]".to_owned()),
             java_options: java_options().clone(),
             ..Environment::default()
         };
         for (name, value) in text_variables(std::env::vars_os()) {
             environment.variables.insert(name, value);
         }
-        let mode = environment.variable("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE");
-        let is_ipv6 = mode.is_some_and(|mode| mode.eq_ignore_ascii_case("IPv6"));
-        let address = if is_ipv6 { "http://[fd00:ec2::254]" } else { "http://169.254.169.254" };
-        Environment { instance_service: Some(address.to_owned()), ..environment }
+        environment
     }
 
     pub(crate) fn variable(&self, name: &str) -> Option<&str> {
@@ -92,10 +108,22 @@ impl Environment {
         self.variable(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
 
-    /// The URL that the variables give a service, whose own variable is `name`; else `of_profile`.
-    pub(crate) fn endpoint<'a>(&'a self, name: &str, of_profile: Option<&'a str>) -> Option<&'a str> {
-        let found = self.variable(name).or(self.variable("AWS_ENDPOINT_URL")).or(of_profile);
+    /// The URL that the variables give a service, whose own variable is `name`.
+    pub(crate) fn endpoint(&self, name: &str) -> Option<&str> {
+        let found = self.variable(name).or(self.variable("AWS_ENDPOINT_URL"));
         found.filter(|_| !self.is_true("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"))
+    }
+
+    /// The region `first`, else that of the variables, else `last`.
+    pub(crate) fn region(&self, first: Option<&str>, last: &str) -> Result<String, SetupFault> {
+        match first.or(self.variable("AWS_REGION")).or(self.variable("AWS_DEFAULT_REGION")).unwrap_or(last) {
+            // The SDKs' name for the endpoints without a region, which are in this one.
+            "aws-global" => Ok("us-east-1".to_owned()),
+            region if is_name(region, "-_") => Ok(region.to_owned()),
+            region => {
+                Err(SetupFault::invalid("the region", format!("{region:?} is not a name like eu-west-1")))
+            }
+        }
     }
 
     /// Fills in one of the default URLs. `remedy` tells how to name another one.
@@ -111,11 +139,8 @@ impl Environment {
             }
         }
         let missing = || SetupFault::invalid("the default address", format!("there is none; {remedy}"));
-        let domain = match region.split('-').next() {
-            Some("cn") => "amazonaws.com.cn",
-            Some("eusc") => "amazonaws.eu",
-            _ => "amazonaws.com",
-        };
+        let partition = DOMAINS.into_iter().find(|(start, _)| region.starts_with(start));
+        let domain = partition.map_or("amazonaws.com", |(_, domain)| domain);
         Ok(template.ok_or_else(missing)?.replace("{region}", region).replace("{domain}", domain))
     }
 

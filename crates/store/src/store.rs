@@ -31,15 +31,16 @@ impl Store {
     /// A setting or variable is invalid, or no source of credentials is usable.
     pub fn new(backend: &Backend, environment: Environment) -> Result<Store, SetupFault> {
         Ok(Store(match backend {
-            Backend::Directory(root) => Kind::Directory(Directory::new(root.clone(), environment.patience)),
+            Backend::Directory(root) => Kind::Directory(Directory::new(root.clone(), &environment)),
             Backend::S3(settings) => Kind::S3(Box::new(Bucket::new(settings, &environment)?)),
         }))
     }
 
-    /// Creates the store's directory if it is missing, which no other call does. A bucket needs no preparation.
+    /// Creates the store's directory, which no other call does, unless [`Environment::directory_note`] says that it has
+    /// existed. A bucket needs no preparation.
     ///
     /// # Errors
-    /// The directory cannot be created. Calls work as soon as it exists.
+    /// The directory cannot be created, or is not mounted. Calls work as soon as it exists.
     pub fn prepare(&self) -> StoreFuture<'_, Result<(), StoreFault>> {
         Box::pin(async move {
             let Kind::Directory(directory) = &self.0 else { return Ok(()) };

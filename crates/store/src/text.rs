@@ -7,6 +7,11 @@ use ring::digest::{SHA256, digest};
 /// Maximum number of characters that a message quotes from a response.
 const QUOTED_CHARS_MAX: usize = 300;
 
+/// Whether the text is not empty, and has only ASCII letters, digits and these marks.
+pub fn is_name(text: &str, punctuation: &str) -> bool {
+    !text.is_empty() && text.chars().all(|char| char.is_ascii_alphanumeric() || punctuation.contains(char))
+}
+
 /// Lower case.
 pub fn hex(bytes: &[u8]) -> String {
     let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);

@@ -21,6 +21,22 @@ const UNSUPPORTED: [&str; 7] = [
     "credential_process",
 ];
 
+/// Properties that apply unless their variable is set.
+const VARIABLES: [(&str, &str); 9] = [
+    ("region", "AWS_DEFAULT_REGION"),
+    ("endpoint_url", "AWS_ENDPOINT_URL"),
+    ("ignore_configured_endpoint_urls", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"),
+    ("use_fips_endpoint", "AWS_USE_FIPS_ENDPOINT"),
+    ("use_dualstack_endpoint", "AWS_USE_DUALSTACK_ENDPOINT"),
+    ("ca_bundle", "AWS_CA_BUNDLE"),
+    ("request_checksum_calculation", "AWS_REQUEST_CHECKSUM_CALCULATION"),
+    ("ec2_metadata_service_endpoint", "AWS_EC2_METADATA_SERVICE_ENDPOINT"),
+    ("ec2_metadata_service_endpoint_mode", "AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"),
+];
+
+/// Services in a section `[services NAME]`, and the variables of their endpoints.
+const SERVICES: [(&str, &str); 2] = [("s3", "AWS_ENDPOINT_URL_S3"), ("sts", "AWS_ENDPOINT_URL_STS")];
+
 /// Where a profile is.
 #[derive(Clone)]
 pub struct ProfileFiles {
@@ -42,6 +58,8 @@ pub struct Profile {
     pub files: ProfileFiles,
     /// `None` if no file has its section.
     values: Option<SortedMap<String, String>>,
+    /// The endpoints in all sections `[services NAME]`, by `NAME SERVICE`.
+    endpoints: SortedMap<String, String>,
 }
 
 impl ProfileFiles {
@@ -65,10 +83,14 @@ impl ProfileFiles {
 
     /// Blocks.
     pub fn read(&self) -> Result<Profile, Failure> {
-        let mut profile = Profile { files: self.clone(), values: None };
+        let mut profile = Profile { files: self.clone(), values: None, endpoints: SortedMap::new() };
         for file in &self.files {
             match files::read(&file.path) {
-                Ok(bytes) => profile.add(&String::from_utf8_lossy(&bytes), file.is_config),
+                Ok(bytes) => {
+                    let text = String::from_utf8_lossy(&bytes);
+                    profile.add(&text, file.is_config);
+                    profile.add_endpoints(&text);
+                }
                 Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {}
                 // A service often has the home directory of the user who has started it.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied && !file.is_named => {}
@@ -84,8 +106,24 @@ impl Profile {
         self.values.is_some()
     }
 
-    pub fn value(&self, name: &str) -> Option<&str> {
+    fn value(&self, name: &str) -> Option<&str> {
         self.values.as_ref()?.get(name).map(String::as_str).filter(|value| !value.is_empty())
+    }
+
+    /// The environment, with the profile's properties in place of missing variables.
+    pub fn complete(&self, environment: &Environment) -> Environment {
+        // The variable for all services comes before everything in the profile.
+        let section = self.value("services").filter(|_| environment.variable("AWS_ENDPOINT_URL").is_none());
+        let endpoint = |service| self.endpoints.get(&format!("{} {service}", section?)).map(String::as_str);
+        let endpoints = SERVICES.map(|(service, variable)| (variable, endpoint(service)));
+        let properties = VARIABLES.map(|(property, variable)| (variable, self.value(property)));
+        let mut completed = environment.clone();
+        for (variable, value) in endpoints.into_iter().chain(properties) {
+            if let (None, Some(value)) = (environment.variable(variable), value) {
+                completed.variables.insert(variable.to_owned(), value.to_owned());
+            }
+        }
+        completed
     }
 
     /// Whether the profile says where credentials come from.
@@ -131,6 +169,25 @@ impl Profile {
             {
                 property_indent = if value.trim().is_empty() { indent } else { usize::MAX };
                 values.insert(name.trim().to_ascii_lowercase(), value.trim().to_owned());
+            }
+        }
+    }
+
+    /// In a section `[services NAME]`, a line such as `s3 =` precedes the properties of that service.
+    fn add_endpoints(&mut self, text: &str) {
+        let (mut section, mut service) = (None, "");
+        for line in text.trim_start_matches('\u{feff}').lines().map(|line| without_comment(line).trim()) {
+            if let Some(header) = line.strip_prefix('[') {
+                let mut words = header.split(']').next().unwrap_or_default().split_whitespace();
+                (section, service) = (words.next().filter(|kind| *kind == "services").and(words.next()), "");
+            } else if let (Some(section), Some((name, value))) = (section, line.split_once('=')) {
+                match (name.trim(), value.trim()) {
+                    (name, "") => service = name,
+                    ("endpoint_url", url) => {
+                        self.endpoints.insert(format!("{section} {service}"), url.to_owned());
+                    }
+                    _ => {}
+                }
             }
         }
     }

@@ -38,10 +38,15 @@ impl Service {
         Ok(Service { route: environment.direct_route(&url)?, url, time_max: environment.patience / 15 })
     }
 
+    /// The service in messages. The path is left out: in ECS, it is the secret that gives a task its credentials.
+    fn origin(&self) -> String {
+        format!("{}://{}", if self.url.is_https() { "https" } else { "http" }, self.url.authority())
+    }
+
     /// The body of a successful response. `secret` is a part of the request.
     async fn send(&self, mut fetch: Fetch, secret: &str) -> Result<Bytes, Failure> {
         (fetch.connect_timeout, fetch.timeout) = (self.time_max, self.time_max);
-        let url = fetch.url().to_string();
+        let url = self.origin();
         let fetched = Box::pin(fetch.send()).await.map_err(|fault| Failure::of_fetch(&url, &fault))?;
         if fetched.status == 200 {
             return Ok(fetched.body);
@@ -59,7 +64,7 @@ impl Service {
 
     fn keys(&self, keys: Option<Keys>) -> Result<Keys, Failure> {
         keys.ok_or_else(|| {
-            Failure::unavailable(format!("the response of {} has no valid credentials", self.url))
+            Failure::unavailable(format!("the response of {} has no valid credentials", self.origin()))
         })
     }
 }
@@ -86,15 +91,17 @@ pub struct WebIdentity {
 }
 
 impl WebIdentity {
+    /// `region` is that of the bucket. The process's own comes first: a private network may reach STS only there.
     pub fn new(environment: &Environment, region: &str) -> Result<WebIdentity, SetupFault> {
         const ENDPOINT: &str = "AWS_ENDPOINT_URL_STS";
         let required = |name| environment.variable(name).ok_or_else(|| missing(name));
         let (token_file, role) = (required(TOKEN_FILE)?.into(), required("AWS_ROLE_ARN")?.to_owned());
-        let url = match environment.endpoint(ENDPOINT, None) {
+        let url = match environment.endpoint(ENDPOINT) {
             Some(url) => url.to_owned(),
             None => {
-                let template = environment.token_service.as_deref();
-                environment.default_url(template, region, "name the endpoint in AWS_ENDPOINT_URL_STS")?
+                let (template, region) =
+                    (environment.token_service.as_deref(), environment.region(None, region)?);
+                environment.default_url(template, &region, "name the endpoint in AWS_ENDPOINT_URL_STS")?
             }
         };
         let url = parse(ENDPOINT, &url)?;
@@ -179,7 +186,11 @@ impl Instance {
         if environment.is_true("AWS_EC2_METADATA_DISABLED") {
             return Err(SetupFault::Credentials("AWS_EC2_METADATA_DISABLED is true".to_owned()));
         }
-        let url = environment.variable(ENDPOINT).or(environment.instance_service.as_deref());
+        let usual = match environment.variable("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE") {
+            Some(mode) if mode.eq_ignore_ascii_case("IPv6") => &environment.instance_service_v6,
+            _ => &environment.instance_service,
+        };
+        let url = environment.variable(ENDPOINT).or(usual.as_deref());
         Service::direct(parse(ENDPOINT, url.ok_or_else(|| missing(ENDPOINT))?)?, environment).map(Instance)
     }
 

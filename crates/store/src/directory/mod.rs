@@ -3,22 +3,23 @@
 //! An upload is written to a hidden file next to its target, and renamed. Kafka's `LocalTieredStorage` opens the files of
 //! a segment by name, so such a file does not disturb it.
 //!
-//! * `root` – the paths of keys, and whether the disk is there
+//! * `root` – the paths of keys, and whether the disk is there; `note` – what earlier starts have seen there
 //! * `read`, `write` – the requests; `copy` – the bytes of an upload
 
 mod copy;
+mod note;
 mod read;
 mod root;
 mod write;
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_remote::store::StoreRequest;
 
 use crate::blocking::Threads;
+use crate::environment::Environment;
 use crate::fault::Failure;
 use crate::object::Listed;
 use root::Root;
@@ -32,8 +33,9 @@ pub struct Directory {
 }
 
 impl Directory {
-    pub fn new(path: PathBuf, patience: Duration) -> Directory {
-        Directory { root: Arc::new(Root::new(path)), threads: Threads::new(THREADS_MAX, patience) }
+    pub fn new(path: PathBuf, environment: &Environment) -> Directory {
+        let root = Arc::new(Root::new(path, environment.directory_note.clone()));
+        Directory { root, threads: Threads::new(THREADS_MAX, environment.patience) }
     }
 
     pub fn location(&self, key: &str) -> String {
@@ -42,7 +44,7 @@ impl Directory {
 
     pub async fn prepare(&self) -> Result<(), Failure> {
         let root = self.root.clone();
-        self.threads.run(move |_| root.create()).await
+        self.threads.run(move |_| root.prepare()).await
     }
 
     pub async fn execute(&self, request: StoreRequest) -> Result<Bytes, Failure> {

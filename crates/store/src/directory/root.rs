@@ -6,8 +6,10 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-use tracing::info;
+use rustix::io::Errno;
+use tracing::{info, warn};
 
+use super::note::{self, Seen};
 use crate::LOGGER;
 use crate::fault::Failure;
 
@@ -18,11 +20,13 @@ pub struct Root {
     pub path: PathBuf,
     /// Whether a file system has been seen mounted at `path`. Unmounting it leaves an empty directory.
     was_mount_point: AtomicBool,
+    /// The file that tells later starts what has been seen at `path`.
+    note: Option<PathBuf>,
 }
 
 impl Root {
-    pub fn new(path: PathBuf) -> Root {
-        Root { path, was_mount_point: AtomicBool::new(false) }
+    pub fn new(path: PathBuf, note: Option<PathBuf>) -> Root {
+        Root { path, note, was_mount_point: AtomicBool::new(false) }
     }
 
     /// The file of a key, which is always below the root.
@@ -41,7 +45,33 @@ impl Root {
         file.ancestors().skip(1).take_while(|folder| *folder != self.path).collect()
     }
 
-    pub fn create(&self) -> Result<(), Failure> {
+    /// Creates the root, unless an earlier start has seen it.
+    pub fn prepare(&self) -> Result<(), Failure> {
+        let Some(file) = &self.note else { return self.create() };
+        let noted = note::read(file, &self.path)
+            .map_err(|error| Failure::unavailable(format!("cannot read {}: {error}", file.display())))?;
+        self.was_mount_point.fetch_or(noted == Some(Seen::MountPoint), Relaxed);
+        match noted {
+            Some(_) => self.check().map_err(|failure| {
+                failure.and(&format!("if that is intended, delete {} and restart", file.display()))
+            })?,
+            None => self.create()?,
+        }
+        let seen = if self.was_mount_point.load(Relaxed) { Seen::MountPoint } else { Seen::Directory };
+        if noted != Some(seen)
+            && let Err(error) =
+                note::write(file, &self.path, seen).and_then(|()| sync_folder(&file.with_file_name(".")))
+        {
+            warn!(
+                target: LOGGER,
+                "cannot write {}: {error}; the next start will not notice if {} is not mounted",
+                file.display(), self.path.display()
+            );
+        }
+        Ok(())
+    }
+
+    fn create(&self) -> Result<(), Failure> {
         let create = || {
             let path = std::path::absolute(&self.path)?;
             let missing = path.ancestors().take_while(|folder| !folder.exists()).count();
@@ -95,7 +125,15 @@ pub fn is_missing(error: &io::Error) -> bool {
 }
 
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
-    File::open(folder)?.sync_all()
+    File::open(folder)?.sync_all().or_else(unless_unsupported)
+}
+
+/// Some network file systems, such as SMB, cannot sync a directory.
+fn unless_unsupported(error: io::Error) -> io::Result<()> {
+    match Errno::from_io_error(&error) {
+        Some(Errno::INVAL | Errno::OPNOTSUPP) => Ok(()),
+        _ => Err(error),
+    }
 }
 
 /// `action` completes "cannot".
@@ -122,9 +160,26 @@ mod tests {
     #[test]
     fn the_directory_that_a_mount_leaves_behind_is_not_the_store() {
         let folder = tempfile::tempdir().expect("a folder");
-        let root = Root::new(folder.path().to_owned());
+        let root = Root::new(folder.path().to_owned(), None);
         assert!(root.check().is_ok());
         root.was_mount_point.store(true, Relaxed);
         assert!(root.check().is_err_and(|failure| failure.cause.contains("has been unmounted")));
+    }
+
+    #[test]
+    fn a_mount_point_of_an_earlier_start_must_be_mounted() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (path, file) = (folder.path().join("root"), folder.path().join("note"));
+        fs::create_dir(&path).and_then(|()| note::write(&file, &path, Seen::MountPoint)).expect("written");
+        let root = Root::new(path.join(""), Some(file));
+        for result in [root.prepare(), root.check()] {
+            assert!(result.is_err_and(|failure| failure.cause.contains("has been unmounted")));
+        }
+    }
+
+    #[test]
+    fn only_a_file_system_without_syncs_of_directories_is_excused() {
+        let errors = [Errno::INVAL, Errno::OPNOTSUPP, Errno::IO, Errno::NOSPC];
+        assert_eq!(errors.map(|error| unless_unsupported(error.into()).is_ok()), [true, true, false, false]);
     }
 }

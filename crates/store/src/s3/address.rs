@@ -5,10 +5,9 @@ use std::net::IpAddr;
 use klamm_config::settings::remote::S3Settings;
 use klamm_http::client::{FetchFault, Url};
 
-use crate::credentials::Profile;
 use crate::environment::Environment;
 use crate::fault::SetupFault;
-use crate::text::encode_path;
+use crate::text::{encode_path, is_name};
 
 /// The region if none is configured. Most other services than Amazon's expect it.
 const DEFAULT_REGION: &str = "us-east-1";
@@ -21,19 +20,15 @@ pub struct Address {
 }
 
 impl Address {
-    pub fn new(
-        settings: &S3Settings,
-        environment: &Environment,
-        profile: &Profile,
-    ) -> Result<Address, SetupFault> {
-        let (bucket, region) = (settings.bucket.clone(), region(settings, environment, profile)?);
+    pub fn new(settings: &S3Settings, environment: &Environment) -> Result<Address, SetupFault> {
+        let (bucket, region) =
+            (settings.bucket.clone(), environment.region(settings.region.as_deref(), DEFAULT_REGION)?);
         if !is_name(&bucket, "-._") || bucket.starts_with('.') {
             let cause =
                 "it must consist of letters, digits, `-`, `.` and `_`, without s3:// and without a path";
             return Err(SetupFault::invalid("the bucket's name", cause));
         }
-        let named = environment.endpoint("AWS_ENDPOINT_URL_S3", profile.value("endpoint_url"));
-        let named = settings.endpoint.as_deref().or(named);
+        let named = settings.endpoint.as_deref().or(environment.endpoint("AWS_ENDPOINT_URL_S3"));
         let endpoint = match named {
             Some(url) => url.to_owned(),
             None => environment.default_url(
@@ -47,7 +42,7 @@ impl Address {
             return Err(SetupFault::invalid("the endpoint of S3", "it has a query"));
         }
         let wants_path = settings.is_path_style.unwrap_or(named.is_some() || bucket.contains('.'));
-        let endpoint = url.to_string().trim_end_matches('/').to_owned();
+        let endpoint = without_default_port(&url);
         let base = match wants_path || !can_be_in_host(&bucket, &url) {
             true => format!("{endpoint}/{bucket}"),
             false => endpoint.replacen("://", &format!("://{bucket}."), 1),
@@ -67,16 +62,11 @@ impl Address {
     }
 }
 
-fn region(settings: &S3Settings, environment: &Environment, profile: &Profile) -> Result<String, SetupFault> {
-    let of_variables = environment.variable("AWS_REGION").or(environment.variable("AWS_DEFAULT_REGION"));
-    match settings.region.as_deref().or(of_variables).or(profile.value("region")).unwrap_or(DEFAULT_REGION) {
-        region if is_name(region, "-_") => Ok(region.to_owned()),
-        region => Err(SetupFault::invalid("the region", format!("{region:?} is not a name like eu-west-1"))),
-    }
-}
-
-fn is_name(text: &str, punctuation: &str) -> bool {
-    !text.is_empty() && text.chars().all(|char| char.is_ascii_alphanumeric() || punctuation.contains(char))
+/// Proxies drop the default port from the field `Host`, which would invalidate the signature.
+fn without_default_port(url: &Url) -> String {
+    let (scheme, port) = if url.is_https() { ("https", ":443") } else { ("http", ":80") };
+    let authority = url.authority().strip_suffix(port).unwrap_or(url.authority());
+    format!("{scheme}://{authority}{}", url.target().trim_end_matches('/'))
 }
 
 /// Otherwise Amazon's SDKs use the path, whatever their setting is. A wildcard in a certificate covers no dots.
@@ -89,14 +79,13 @@ fn can_be_in_host(bucket: &str, endpoint: &Url) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::credentials::ProfileFiles;
     use crate::tests::environment;
 
     /// No request is sent to it.
     fn address(settings: S3Settings, variables: &[(&str, &str)]) -> Result<Address, SetupFault> {
         let s3_service = Some("https://s3.{region}.{domain}.invalid".to_owned());
         let environment = Environment { s3_service, ..environment(variables) };
-        Address::new(&settings, &environment, &ProfileFiles::of(&environment).read().expect("no files"))
+        Address::new(&settings, &environment)
     }
 
     fn settings(bucket: &str, endpoint: Option<&str>, is_path_style: Option<bool>) -> S3Settings {
@@ -115,6 +104,8 @@ mod tests {
             ("b", Some("http://m.invalid:9000/"), None, "http://m.invalid:9000/b"),
             ("b", Some("http://m.invalid/s3"), Some(false), "http://b.m.invalid/s3"),
             ("b", Some("http://[::1]:9000"), Some(false), "http://[::1]:9000/b"),
+            ("b", Some("https://m.invalid:443/"), None, "https://m.invalid/b"),
+            ("b", Some("http://m.invalid:443"), None, "http://m.invalid:443/b"),
         ] {
             assert_eq!(address(settings(bucket, endpoint, is_path_style), &[]).expect(base).base, base);
         }
@@ -136,6 +127,19 @@ mod tests {
         assert_eq!(base(plain.clone(), &urls[..1]), "http://all.invalid/b");
         assert_eq!(base(plain, &urls), "http://s3.invalid/b");
         assert_eq!(base(settings("b", Some("http://own.invalid"), None), &urls), "http://own.invalid/b");
+    }
+
+    #[test]
+    fn regions_have_the_domain_of_their_partition() {
+        for (region, host) in [
+            ("us-gov-west-1", "us-gov-west-1.amazonaws.com"),
+            ("us-iso-east-1", "us-iso-east-1.c2s.ic.gov"),
+            ("us-isob-east-1", "us-isob-east-1.sc2s.sgov.gov"),
+            ("aws-global", "us-east-1.amazonaws.com"),
+        ] {
+            let address = address(settings("b", None, None), &[("AWS_REGION", region)]).expect(region);
+            assert_eq!(address.base, format!("https://b.s3.{host}.invalid"));
+        }
     }
 
     #[test]

@@ -13,7 +13,7 @@ use super::request::Request;
 use super::response::{self, Rejected, Reply};
 use super::schedule::{Attempt, Limits, Schedule};
 use super::signature::Signer;
-use crate::credentials::{Credentials, Keys, ProfileFiles};
+use crate::credentials::{Credentials, Keys, Profile};
 use crate::environment::{Environment, Route};
 use crate::fault::{Failure, SetupFault};
 use crate::text::{encode_query, sha256_hex};
@@ -38,16 +38,18 @@ enum Failed {
 type Replying<'a> = Pin<Box<dyn Future<Output = Result<Reply, Failure>> + Send + 'a>>;
 
 impl Client {
-    pub fn new(settings: &S3Settings, environment: &Environment) -> Result<Client, SetupFault> {
-        let profile = ProfileFiles::of(environment).read();
-        let profile = profile.map_err(|failure| SetupFault::invalid("the AWS profile", failure.cause))?;
-        let address = Address::new(settings, environment, &profile)?;
+    pub fn new(
+        settings: &S3Settings,
+        environment: &Environment,
+        profile: &Profile,
+    ) -> Result<Client, SetupFault> {
+        let address = Address::new(settings, environment)?;
         let url = address.url("", "").map_err(|fault| SetupFault::invalid("the endpoint of S3", fault))?;
         Ok(Client {
             route: environment.route(&url)?,
             // Amazon closes idle connections after about 20 s.
             pool: Pool::new(environment.patience / 2),
-            credentials: Credentials::new(&settings.credentials, environment, &profile, &address.region)?,
+            credentials: Credentials::new(&settings.credentials, environment, profile, &address.region)?,
             limits: Limits::new(settings, environment.patience),
             address,
         })

@@ -1,5 +1,5 @@
-//! Lists objects and unfinished uploads, page by page. Keys are requested percent-encoded, because XML cannot carry all
-//! characters.
+//! Lists objects and unfinished uploads, page by page. The keys of objects are requested percent-encoded, because XML
+//! cannot carry all characters. Those of uploads are not: Ceph would encode them without saying so.
 
 use klamm_http::Method;
 
@@ -19,7 +19,8 @@ struct Pages {
 
 pub async fn objects(client: &Client, prefix: &str) -> Result<Vec<Listed>, Failure> {
     let markers = &[("continuation-token", "NextContinuationToken")];
-    let mut pages = Pages::new("ListObjectsV2", "ListBucketResult", ("list-type", "2"), prefix, markers);
+    let query = [("list-type", "2"), ("encoding-type", "url"), ("prefix", prefix)];
+    let mut pages = Pages::new("ListObjectsV2", "ListBucketResult", &query, markers);
     let mut listed = Vec::new();
     while let Some(page) = pages.next(client).await? {
         for object in page.all("Contents") {
@@ -34,8 +35,8 @@ pub async fn objects(client: &Client, prefix: &str) -> Result<Vec<Listed>, Failu
 /// The ids of the unfinished uploads of exactly this key.
 pub async fn uploads(client: &Client, wanted: &str) -> Result<Vec<String>, Failure> {
     let markers = &[("key-marker", "NextKeyMarker"), ("upload-id-marker", "NextUploadIdMarker")];
-    let mut pages =
-        Pages::new("ListMultipartUploads", "ListMultipartUploadsResult", ("uploads", ""), wanted, markers);
+    let query = [("uploads", ""), ("prefix", wanted)];
+    let mut pages = Pages::new("ListMultipartUploads", "ListMultipartUploadsResult", &query, markers);
     let mut ids = Vec::new();
     while let Some(page) = pages.next(client).await? {
         for upload in page.all("Upload") {
@@ -51,12 +52,10 @@ impl Pages {
     fn new(
         operation: &'static str,
         root: &'static str,
-        parameter: (&'static str, &str),
-        prefix: &str,
+        query: &[(&'static str, &str)],
         markers: &'static [(&'static str, &'static str)],
     ) -> Pages {
-        let query = [parameter, ("encoding-type", "url"), ("prefix", prefix)];
-        let query = query.map(|(name, value)| (name, value.to_owned())).to_vec();
+        let query = query.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
         let request = Request::new(operation, Method::Get, "", Expected::Document(root));
         Pages { request: Request { query, is_slow: true, ..request }, markers, has_ended: false }
     }

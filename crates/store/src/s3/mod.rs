@@ -3,11 +3,13 @@
 //! * `address` – the bucket's URL and region; `signature` – Signature Version 4
 //! * `request` – one request; `client` – sends it; `schedule` – its time limits and retries
 //! * `response` – checks a success; `refusal` – explains an error
-//! * `upload` – PutObject and multipart uploads; `listing` – objects and unfinished uploads
+//! * `upload` – PutObject and multipart uploads; `part` – their bytes and checksums
+//! * `listing` – objects and unfinished uploads
 
 mod address;
 mod client;
 mod listing;
+mod part;
 mod refusal;
 mod request;
 mod response;
@@ -22,6 +24,7 @@ use klamm_config::settings::remote::S3Settings;
 use klamm_http::Method;
 use klamm_remote::store::{StoreFaultKind, StoreRequest};
 
+use crate::credentials::ProfileFiles;
 use crate::environment::Environment;
 use crate::fault::{Failure, SetupFault};
 use crate::object::Listed;
@@ -36,8 +39,11 @@ pub struct Bucket {
 
 impl Bucket {
     pub fn new(settings: &S3Settings, environment: &Environment) -> Result<Bucket, SetupFault> {
+        let profile = ProfileFiles::of(environment).read();
+        let profile = profile.map_err(|failure| SetupFault::invalid("the AWS profile", failure.cause))?;
+        let environment = &profile.complete(environment);
         Ok(Bucket {
-            client: Client::new(settings, environment)?,
+            client: Client::new(settings, environment, &profile)?,
             uploader: Uploader::new(settings, environment)?,
         })
     }

@@ -1,5 +1,5 @@
 //! Uploads an object: with one PutObject if it fits into a part, else as a multipart upload. One part is read while the
-//! previous one is sent, and each carries its CRC-32C.
+//! previous one is sent.
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -11,6 +11,7 @@ use tracing::warn;
 
 use super::client::Client;
 use super::listing;
+use super::part::{CONTENT_TYPE, Checksums, Part, Protection};
 use super::request::{Body, Expected, Request};
 use super::response::content_range;
 use crate::blocking::Threads;
@@ -24,22 +25,16 @@ const DEFAULT_PART_BYTES: usize = 8 << 20;
 const PART_BYTES_MIN: usize = 5 << 20;
 /// Maximum number of threads that read contents.
 const THREADS_MAX: usize = 32;
-const CONTENT_TYPE: &str = "application/octet-stream";
 /// Metadata of an object that tells which multipart upload has created it.
 const MARK_FIELD: &str = "x-amz-meta-klamm-upload";
 
 pub struct Uploader {
     part_bytes: usize,
     storage_class: Option<String>,
+    checksums: Checksums,
     threads: Threads,
     /// Whether the log says that unfinished uploads cannot be aborted.
     has_warned: AtomicBool,
-}
-
-struct Part {
-    body: Body,
-    /// CRC-32C, big-endian, in base64.
-    checksum: String,
 }
 
 /// The content after the parts that have been read; `None` after its end.
@@ -50,6 +45,7 @@ struct Multipart<'a> {
     client: &'a Client,
     key: &'a str,
     id: String,
+    protection: Protection,
     /// The value of [`MARK_FIELD`].
     mark: String,
     /// Whether an earlier attempt may have created another upload.
@@ -70,20 +66,27 @@ impl Uploader {
         Ok(Uploader {
             part_bytes,
             storage_class: settings.storage_class.clone(),
+            checksums: Checksums::new(environment)?,
             threads: Threads::new(THREADS_MAX, patience),
             has_warned: AtomicBool::new(false),
         })
     }
 
     pub async fn put(&self, client: &Client, key: &str, content: Box<dyn Content>) -> Result<(), Failure> {
-        let (first, rest) = self.read(client, Some(content)).await?;
-        let (second, rest) = self.read(client, rest).await?;
+        self.upload(client, key, content).await.map_err(|failure| self.checksums.learn(failure))
+    }
+
+    async fn upload(&self, client: &Client, key: &str, content: Box<dyn Content>) -> Result<(), Failure> {
+        let protection =
+            Protection { has_checksum: self.checksums.are_sent(), is_encrypted: client.is_encrypted() };
+        let (first, rest) = self.read(Some(content), protection).await?;
+        let (second, rest) = self.read(rest, protection).await?;
         if second.body.bytes.is_empty() {
             let mut request = first.into_request("PutObject", key);
             request.fields.extend(self.storage_class_field());
             return client.send(&request).await.map(drop);
         }
-        let mut upload = self.create(client, key).await?;
+        let mut upload = self.create(client, key, protection).await?;
         let result = self.send_parts(&mut upload, [first, second], rest).await;
         // The failure of the upload matters more than that of its cleaning, which the key's deletion repeats.
         if result.is_err() {
@@ -130,13 +133,13 @@ impl Uploader {
     }
 
     /// The next part, which is empty after the end.
-    async fn read(&self, client: &Client, rest: Rest) -> Result<(Part, Rest), Failure> {
-        let (len, is_encrypted) = (self.part_bytes, client.is_encrypted());
-        let Some(mut content) = rest else { return Ok((Part::new(Bytes::new(), is_encrypted), None)) };
+    async fn read(&self, rest: Rest, protection: Protection) -> Result<(Part, Rest), Failure> {
+        let len = self.part_bytes;
+        let Some(mut content) = rest else { return Ok((Part::new(Bytes::new(), protection), None)) };
         let read = self.threads.run(move |_| {
             let bytes = content.next_part(len).map_err(Failure::of_content)?;
             let rest = (bytes.len() >= len).then_some(content);
-            Ok((Part::new(bytes, is_encrypted), rest))
+            Ok((Part::new(bytes, protection), rest))
         });
         read.await.map_err(|failure| match failure.kind {
             StoreFaultKind::Content => failure,
@@ -148,18 +151,35 @@ impl Uploader {
         self.storage_class.clone().map(|class| ("x-amz-storage-class", class))
     }
 
-    async fn create<'a>(&self, client: &'a Client, key: &'a str) -> Result<Multipart<'a>, Failure> {
+    async fn create<'a>(
+        &self,
+        client: &'a Client,
+        key: &'a str,
+        protection: Protection,
+    ) -> Result<Multipart<'a>, Failure> {
         let mark = format!("{:016x}", random());
         let expected = Expected::Document("InitiateMultipartUploadResult");
         let mut request = Request::new("CreateMultipartUpload", Method::Post, key, expected);
         request.query.push(("uploads", String::new()));
-        request.fields = vec![("x-amz-checksum-algorithm", "CRC32C".to_owned()), (MARK_FIELD, mark.clone())];
+        request.fields = vec![(MARK_FIELD, mark.clone())];
+        request
+            .fields
+            .extend(protection.has_checksum.then(|| ("x-amz-checksum-algorithm", "CRC32C".to_owned())));
         request.fields.extend(self.storage_class_field());
         request.body = Some(Body::signed(CONTENT_TYPE, Bytes::new()));
         let reply = client.send(&request).await?;
         let id = reply.document.text("UploadId");
         let id = id.ok_or_else(|| Failure::unavailable("the response has no UploadId"))?.to_owned();
-        Ok(Multipart { client, key, id, mark, is_repeated: reply.is_repeated, parts: Vec::new(), size: 0 })
+        Ok(Multipart {
+            client,
+            key,
+            id,
+            protection,
+            mark,
+            is_repeated: reply.is_repeated,
+            parts: Vec::new(),
+            size: 0,
+        })
     }
 
     async fn send_parts(
@@ -168,45 +188,29 @@ impl Uploader {
         read: [Part; 2],
         mut rest: Rest,
     ) -> Result<(), Failure> {
-        let ([first, mut part], client) = (read, upload.client);
+        let ([first, mut part], protection) = (read, upload.protection);
         upload.send(first).await?;
         while !part.body.bytes.is_empty() {
             // A failed read does not cancel the part: S3 may keep a part that arrives during the abort.
-            let (sent, read) = tokio::join!(upload.send(part), self.read(client, rest));
+            let (sent, read) = tokio::join!(upload.send(part), self.read(rest, protection));
             (part, rest) = sent.and(read)?;
         }
         upload.complete().await
     }
 }
 
-impl Part {
-    /// Over TLS the signature need not cover the bytes, which saves their SHA-256.
-    fn new(bytes: Bytes, is_encrypted: bool) -> Part {
-        let checksum = klamm_base::base64::encode(&crc_fast::crc32_iscsi(&bytes).to_be_bytes());
-        let body = match is_encrypted {
-            true => Body { content_type: CONTENT_TYPE, bytes, hash: "UNSIGNED-PAYLOAD".to_owned() },
-            false => Body::signed(CONTENT_TYPE, bytes),
-        };
-        Part { body, checksum }
-    }
-
-    fn into_request<'a>(self, operation: &'static str, key: &'a str) -> Request<'a> {
-        let fields = vec![("x-amz-checksum-crc32c", self.checksum)];
-        Request { fields, body: Some(self.body), ..Request::new(operation, Method::Put, key, Expected::Tag) }
-    }
-}
-
 impl Multipart<'_> {
     async fn send(&mut self, part: Part) -> Result<(), Failure> {
-        let (number, checksum) = (self.parts.len() + 1, part.checksum.clone());
+        let element = |checksum| format!("<ChecksumCRC32C>{checksum}</ChecksumCRC32C>");
+        let (number, checksum) =
+            (self.parts.len() + 1, part.checksum.clone().map(element).unwrap_or_default());
         self.size += part.body.bytes.len() as u64;
         let mut request = part.into_request("UploadPart", self.key);
         request.query = vec![("partNumber", number.to_string()), ("uploadId", self.id.clone())];
         let reply = self.client.send(&request).await?;
         let tag = xml::escape(reply.fetched.field("etag").unwrap_or_default());
-        self.parts.push(format!(
-            "<Part><ChecksumCRC32C>{checksum}</ChecksumCRC32C><ETag>{tag}</ETag><PartNumber>{number}</PartNumber></Part>"
-        ));
+        self.parts
+            .push(format!("<Part>{checksum}<ETag>{tag}</ETag><PartNumber>{number}</PartNumber></Part>"));
         Ok(())
     }
 

@@ -296,3 +296,51 @@ fn a_service_that_is_down_makes_the_store_unavailable() {
         }
     });
 }
+
+#[tokio::test]
+async fn the_profile_stands_in_for_missing_variables() {
+    let (scene, service) =
+        (Scene::new().await, Mock::start(&[ok("session"), ok("broker"), role("EC2")]).await);
+    let (s3, instance) = (&scene.s3.url, &service.url);
+    let config = format!(
+        "[services other]\ns3 =\n  endpoint_url = {s3}/wrong\n\
+         [services own]\ns3 =\n  endpoint_url = {s3}/service\nsqs =\n  endpoint_url = {s3}/wrong\n\
+         [default]\nservices = own\nendpoint_url = {s3}/wrong\nec2_metadata_service_endpoint = {instance}\n\
+         [profile fips]\nuse_fips_endpoint = true\n"
+    );
+    let config = scene.write(".aws/config", &config);
+    let open = |variable| {
+        let backend = Backend::S3(Box::new(S3Settings { bucket: "b".to_owned(), ..S3Settings::default() }));
+        Store::new(&backend, environment(&[("AWS_CONFIG_FILE", &config), variable]))
+            .map_err(|fault| fault.to_string())
+    };
+    assert_eq!(scene.key_id(&open(("", "")).expect("complete")).await, "EC2");
+    assert_eq!(scene.s3.lines(), ["GET /service/b/k"]);
+    let of_variable = format!("{s3}/variable");
+    assert!(
+        open(("AWS_ENDPOINT_URL", &of_variable)).expect("complete").description().contains("/variable/b")
+    );
+    assert_refused(open(("AWS_PROFILE", "fips")), "AWS_USE_FIPS_ENDPOINT");
+}
+
+#[tokio::test]
+async fn the_token_service_is_that_of_the_process_and_not_that_of_the_bucket() {
+    let (scene, sts) = (Scene::new().await, Mock::start(&[status(403)]).await);
+    let token = scene.write("token", "t");
+    let variables = [("AWS_WEB_IDENTITY_TOKEN_FILE", &*token), ("AWS_ROLE_ARN", "r"), ("AWS_REGION", "near")];
+    let (region, credentials) = (Some("far".to_owned()), CredentialSource::Chain);
+    let token_service = Some(format!("{}/{{region}}", sts.url));
+    let store = open(
+        S3Settings { region, credentials, ..settings(&scene.s3.url) },
+        Environment { token_service, ..environment(&variables) },
+    );
+    assert_fault(get(&store, "k", None).await, Refused, "status 403");
+    assert_eq!(sts.lines(), ["POST /near"]);
+}
+
+#[tokio::test]
+async fn no_message_has_the_path_of_a_container() {
+    let (scene, agent) = (Scene::new().await, Mock::start(&[status(400)]).await);
+    let store = scene.chain(&[(FULL_URI, &format!("{}/v2/the-secret", agent.url))]).expect("complete");
+    assert_fault(get(&store, "k", None).await, Refused, &format!("{} has responded", agent.url));
+}

@@ -138,3 +138,24 @@ async fn removing_empty_directories_does_not_disturb_uploads() {
     tokio::join!(repeat("t/0/a"), repeat("t/0/b"), repeat("t/1/c"));
     assert_eq!(entry_count(&store, ""), 0);
 }
+
+#[tokio::test]
+async fn a_start_before_the_mount_does_not_create_another_root() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let [disk, away, note] = ["disk", "away", "note"].map(|name| folder.path().join(name));
+    let start = async |name: &str| {
+        let environment = Environment { directory_note: Some(note.clone()), ..environment(&[]) };
+        let store = Store::new(&Backend::Directory(disk.join(name)), environment).expect("valid");
+        let prepared = store.prepare().await.map(|()| Bytes::new());
+        (store, prepared)
+    };
+    put(&start("root").await.0, "a", pattern(3)).await.expect("written");
+    fs::rename(&disk, &away).expect("moved");
+    let (store, prepared) = start("root").await;
+    assert_fault(prepared, Unavailable, "note and restart");
+    assert_fault(get(&store, "a", None).await, Unavailable, "is missing");
+    assert_fault(put(&store, "b", pattern(1)).await, Unavailable, "is missing");
+    fs::rename(&away, &disk).expect("moved");
+    assert_eq!(get(&store, "a", None).await, Ok(pattern(3)));
+    start("other").await.1.expect("another directory is new");
+}

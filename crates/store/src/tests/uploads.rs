@@ -123,8 +123,8 @@ async fn a_deletion_aborts_the_uploads_of_exactly_its_key() {
     let (store, mock) = start(&[&pages[..], &[error(404, "NoSuchUpload"), status(204)]].concat()).await;
     delete(&store, "k", true).await.expect("deleted");
     let expected = [
-        "GET /bucket?encoding-type=url&prefix=k&uploads=",
-        "GET /bucket?encoding-type=url&key-marker=k&prefix=k&upload-id-marker=1&uploads=",
+        "GET /bucket?prefix=k&uploads=",
+        "GET /bucket?key-marker=k&prefix=k&upload-id-marker=1&uploads=",
         "DELETE /bucket/k?uploadId=1",
         "DELETE /bucket/k?uploadId=2",
         "DELETE /bucket/k",
@@ -133,4 +133,33 @@ async fn a_deletion_aborts_the_uploads_of_exactly_its_key() {
     mock.follow(&[error(403, "AccessDenied"), status(204)]);
     delete(&store, "k", true).await.expect("the right to list uploads is optional");
     assert_eq!(mock.lines(), [expected[0], expected[4]]);
+}
+
+/// Uploads two parts, and checks that no request mentions a checksum.
+async fn assert_no_checksums(store: &Store, mock: &Mock) {
+    mock.follow(&[created(), ok(""), ok(""), completed()]);
+    put(store, "k", pattern(PART + 1)).await.expect("uploaded");
+    let seen = mock.seen();
+    assert!(seen.iter().all(|seen| !seen.head.field("authorization").contains("checksum")));
+    assert!(String::from_utf8_lossy(&seen[3].body).contains("<Part><ETag>"));
+}
+
+#[tokio::test]
+async fn checksums_can_be_switched_off() {
+    let mock = Mock::start(&[]).await;
+    let with = |value| environment(&[("AWS_REQUEST_CHECKSUM_CALCULATION", value)]);
+    assert_no_checksums(&open(settings(&mock.url), with("WHEN_REQUIRED")), &mock).await;
+    assert!(Store::new(&Backend::S3(Box::new(settings(&mock.url))), with("never")).is_err());
+}
+
+#[tokio::test]
+async fn a_store_that_refuses_checksums_gets_no_more() {
+    for (status, code) in [(400, "InvalidArgument"), (501, "NotImplemented")] {
+        let body =
+            format!("<Error><Code>{code}</Code><Message>Header 'x-amz-checksum-crc32c'</Message></Error>");
+        let (store, mock) = start(&[error(status, code), Step::Send(response(status, "", &body))]).await;
+        assert_fault(put(&store, "k", pattern(1)).await, Refused, code);
+        assert_fault(put(&store, "k", pattern(1)).await, Unavailable, "AWS_REQUEST_CHECKSUM_CALCULATION");
+        assert_no_checksums(&store, &mock).await;
+    }
 }
