@@ -120,11 +120,11 @@ impl Subject {
         self.dir.write_checkpoint(which, [(&tp(), offset)]).unwrap();
     }
 
-    /// The values of all records from the log start on.
+    /// The values of all records from the local log start on.
     pub fn values(&self) -> Vec<String> {
         let view = self.log.view();
         let mut values = Vec::new();
-        let mut offset = self.log.ends().log_start;
+        let mut offset = self.log.ends().local_log_start;
         while offset < view.written().offset {
             let read = view.read(offset, u32::MAX >> 1, view.written(), true).unwrap();
             for batch in klamm_records::Batches::new(&bytes_of(&read)) {

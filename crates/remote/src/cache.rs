@@ -17,10 +17,12 @@ use crate::store::StoreFault;
 
 /// Time for which a failure, or a part that seems damaged, is not loaded again.
 const RETRY_MS: i64 = 1_000;
+/// Time by which loads may be ahead of the quota.
+const BURST_MS: i64 = 1_000;
 /// Time after which an unused part is dropped.
 pub const UNUSED_MS: i64 = 60_000;
 /// Memory of an entry besides its bytes.
-const ENTRY_BYTES: usize = 512;
+pub(crate) const ENTRY_BYTES: usize = 512;
 
 /// A part of the segment with this id.
 pub type PartKey = (Uuid, Part);
@@ -39,6 +41,9 @@ pub struct Cache {
     loads: usize,
     bytes_max: usize,
     loads_max: usize,
+    /// The quota in bytes per second, 0 without one, and the time until which the loads so far have used it.
+    rate: u64,
+    used_until: Mono,
 }
 
 /// Whether a reader may still need the part, and the number of its last use.
@@ -70,6 +75,13 @@ impl Cache {
     pub fn set_limits(&mut self, bytes_max: usize, loads_max: usize) {
         (self.bytes_max, self.loads_max) = (bytes_max, loads_max);
         self.evict();
+    }
+
+    /// Limits the bytes that are loaded per second. Parts in memory can always be read, so a reader of several makes progress.
+    pub fn set_rate(&mut self, bytes_per_second: i64, now: Mono) {
+        if std::mem::replace(&mut self.rate, bytes_per_second.unsigned_abs()) != self.rate {
+            self.used_until = self.used_until.min(now.plus_ms(BURST_MS));
+        }
     }
 
     pub fn bytes_max(&self) -> usize {
@@ -122,9 +134,12 @@ impl Cache {
             }
             _ => self.loads < self.loads_max / 2 && self.ahead_bytes + bytes <= self.bytes_max / 4,
         };
-        if !has_room || self.contains(key) {
+        let burst_ms = if window == 0 { BURST_MS } else { BURST_MS / 2 };
+        if !has_room || self.used_until > now.plus_ms(burst_ms) || self.contains(key) {
             return false;
         }
+        let micros = (len as u64).saturating_mul(1_000_000).checked_div(self.rate).unwrap_or(0);
+        self.used_until = Mono(self.used_until.max(now).0.saturating_add(micros));
         let entry =
             Entry { value: None, bytes, rank: (true, 0), loaded_at: now, used_at: now, window: Some(window) };
         (self.loads, self.loading_bytes) = (self.loads + 1, self.loading_bytes + bytes);
@@ -139,12 +154,7 @@ impl Cache {
         let Some(entry) = self.entries.get_mut(&key).filter(|entry| entry.value.is_none()) else { return };
         (self.loads, self.loading_bytes) = (self.loads - 1, self.loading_bytes - entry.bytes);
         (self.bytes, self.ahead_bytes) = (self.bytes - entry.bytes, self.ahead_bytes - entry.ahead_bytes());
-        entry.bytes = ENTRY_BYTES
-            + match &value {
-                Ok(Loaded::Bytes(bytes)) => bytes.len(),
-                Ok(Loaded::Manifest(manifest)) => manifest.chunk_ends.as_deref().map_or(0, size_of_val),
-                Err(_) => 0,
-            };
+        entry.bytes = ENTRY_BYTES + value.as_ref().map_or(0, Loaded::size);
         (self.bytes, self.ahead_bytes) = (self.bytes + entry.bytes, self.ahead_bytes + entry.ahead_bytes());
         (entry.value, entry.loaded_at, entry.used_at) = (Some(value), now, now);
         self.rank(key, true);
@@ -205,3 +215,6 @@ impl Entry {
         if self.window.is_some_and(|window| window > 0) { self.bytes } else { 0 }
     }
 }
+
+#[cfg(test)]
+mod tests;

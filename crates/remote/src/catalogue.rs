@@ -48,6 +48,12 @@ impl Catalogue {
         self.partitions.get(&id)
     }
 
+    /// The partitions of a topic that have or have had segments.
+    pub fn of_topic(&self, topic_id: Uuid) -> impl Iterator<Item = &Arc<RemoteSegments>> {
+        let id = |partition| TopicIdPartition { topic_id, partition };
+        self.partitions.range(id(0)..=id(i32::MAX)).map(|(_, segments)| segments)
+    }
+
     /// All partitions that have segments.
     pub fn partitions(&self) -> impl Iterator<Item = &Arc<RemoteSegments>> {
         self.partitions.values().filter(|segments| !segments.all.is_empty())
@@ -120,3 +126,6 @@ impl RemoteSegments {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -118,10 +118,7 @@ fn read_added(record: added::RemoteLogSegmentMetadataRecord) -> Option<Event> {
         epochs,
         custom_metadata: record.custom_metadata.as_deref().map(Box::from),
     };
-    let are_epochs_valid = segment.epochs.iter().all(|it| it.epoch >= 0 && it.start_offset >= 0)
-        && segment.epochs.is_sorted_by_key(|it| it.start_offset);
-    let is_valid = (0..segment.end).contains(&segment.start) && are_epochs_valid;
-    is_valid.then(|| Event::Added(partition_of(of.name, of.id, of.partition), segment))
+    segment.is_valid().then(|| Event::Added(partition_of(of.name, of.id, of.partition), segment))
 }
 
 fn read_changed(record: changed::RemoteLogSegmentMetadataUpdateRecord) -> Option<Event> {
@@ -191,3 +188,6 @@ impl fmt::Display for EventFault {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

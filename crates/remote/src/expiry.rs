@@ -29,9 +29,10 @@ pub struct Expiry<'a> {
 }
 
 impl<'a> Expiry<'a> {
-    /// The log start after retention. `uncopied_bytes` is the size of the local segments that are not in the store.
+    /// The log start after retention. `uncopied_bytes` is the size of the local segments from
+    /// [`History::copied_end`] on.
     pub fn retained_start(&self, uncopied_bytes: u64) -> i64 {
-        let total = uncopied_bytes + self.extents().map(|extent| size_of(&extent)).sum::<u64>();
+        let total = uncopied_bytes + self.copied_bytes();
         let mut excess = u64::try_from(self.retention.bytes).map_or(0, |kept| total.saturating_sub(kept));
         let mut start = self.known_start();
         for extent in self.extents() {
@@ -45,6 +46,13 @@ impl<'a> Expiry<'a> {
             start = start.max(extent.offsets.end);
         }
         start
+    }
+
+    /// Later records count as local ones, even if the store has some of them.
+    fn copied_bytes(&self) -> u64 {
+        let end = self.history.copied_end(self.segments, self.local_start);
+        let copied = self.extents().take_while(|extent| extent.offsets.start < end);
+        copied.map(|it| size_of(&Extent { offsets: it.offsets.start..it.offsets.end.min(end), ..it })).sum()
     }
 
     /// The log start, raised over records that an earlier leader has deleted or that never were in this log. It never
@@ -118,3 +126,6 @@ fn size_of(extent: &Extent<'_>) -> u64 {
     let (segment, count) = (extent.segment, extent.offsets.end - extent.offsets.start);
     (i128::from(segment.size) * i128::from(count) / i128::from(segment.end - segment.start)) as u64
 }
+
+#[cfg(test)]
+mod tests;

@@ -76,24 +76,15 @@ impl History {
     }
 
     /// Epochs from `log_start` to the first known one, as the segments have them. A replica lacks them after its epoch
-    /// checkpoint was lost. Where segments contradict each other, the newer epoch wins.
+    /// checkpoint was lost. Where segments contradict each other, one that also has the following epoch wins, and else
+    /// the newer epoch.
     pub fn missing_epochs(&self, segments: &RemoteSegments, log_start: i64) -> Vec<EpochEntry> {
         let none = EpochEntry { epoch: i32::MAX, start_offset: self.log_end };
         let (mut first, mut found) = (self.epochs.first().copied().unwrap_or(none), Vec::new());
         while first.start_offset > log_start {
-            let offset = first.start_offset - 1;
-            let ranges = segments.readable_after(offset).flat_map(RemoteSegment::epoch_ranges);
-            let mut best = None;
-            for (epoch, offsets) in ranges.filter(|(epoch, it)| *epoch <= first.epoch && it.contains(&offset))
-            {
-                best = best.max(Some((epoch, -offsets.start)));
-                if epoch == first.epoch {
-                    break;
-                }
-            }
-            let Some((epoch, start)) = best else { break };
-            first = EpochEntry { epoch, start_offset: -start };
-            found.pop_if(|later: &mut EpochEntry| later.epoch == epoch);
+            let Some(earlier) = epoch_before(segments, first) else { break };
+            first = earlier;
+            found.pop_if(|later: &mut EpochEntry| later.epoch == first.epoch);
             found.push(first);
         }
         found.reverse();
@@ -112,7 +103,26 @@ impl History {
     }
 }
 
+/// The epoch of the offset before `next`, from where one segment has it.
+fn epoch_before(segments: &RemoteSegments, next: EpochEntry) -> Option<EpochEntry> {
+    let (offset, mut newest) = (next.start_offset - 1, None::<EpochEntry>);
+    for segment in segments.readable_after(offset).filter(|segment| segment.start <= offset) {
+        let has_offset =
+            |(epoch, offsets): &(i32, Range<i64>)| *epoch <= next.epoch && offsets.contains(&offset);
+        let Some((epoch, offsets)) = segment.epoch_ranges().find(has_offset) else { continue };
+        let entry = EpochEntry { epoch, start_offset: offsets.start };
+        if segment.epoch_ranges().any(|(epoch, _)| epoch == next.epoch) {
+            return Some(entry);
+        }
+        newest = newest.filter(|other| other.epoch >= epoch).or(Some(entry));
+    }
+    newest
+}
+
 /// The last segment of the newest history, with which a log continues whose replicas are all lost.
 pub fn newest_segment(segments: &RemoteSegments) -> Option<&RemoteSegment> {
     segments.readable_after(0).max_by_key(|segment| (segment.last_epoch(), segment.end))
 }
+
+#[cfg(test)]
+mod tests;

@@ -94,6 +94,15 @@ impl RemoteSegment {
         self.epoch_ranges().next_back().map_or(-1, |(epoch, _)| epoch)
     }
 
+    /// Whether its offsets, size and epochs are possible. Everything else relies on that.
+    pub(crate) fn is_valid(&self) -> bool {
+        let ascend = |a: &EpochEntry, b: &EpochEntry| a.epoch < b.epoch && a.start_offset <= b.start_offset;
+        (0..self.end).contains(&self.start)
+            && i32::try_from(self.size).is_ok()
+            && self.epochs.first().is_none_or(|first| first.epoch >= 0 && first.start_offset >= 0)
+            && self.epochs.is_sorted_by(ascend)
+    }
+
     pub fn is_readable(&self) -> bool {
         self.state == SegmentState::Copied
     }

@@ -67,3 +67,33 @@ impl DiskFile for MemoryFile {
         None
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::FileSlice;
+
+    #[test]
+    fn every_range_has_the_bytes_of_the_pieces() {
+        let whole = FileSlice::of_memory(["ab", "", "cde", "f"].map(Bytes::from).to_vec());
+        assert_eq!((whole.len, whole.source.open().unwrap().len().unwrap()), (6, 6));
+        for (start, end) in (0..=6).flat_map(|start| (start..=6).map(move |end| (start, end))) {
+            let slice = FileSlice { position: start as u64, len: (end - start) as u32, ..whole.clone() };
+            let parts = slice.source.in_memory(slice.position, slice.len).unwrap();
+            assert!(parts.iter().all(|part| !part.is_empty()));
+            assert_eq!(parts.concat(), b"abcdef"[start..end]);
+            assert_eq!(slice.to_vec().unwrap(), b"abcdef"[start..end]);
+        }
+        assert!(FileSlice { position: 4, len: 3, ..whole }.to_vec().is_err());
+    }
+
+    #[test]
+    fn it_cannot_be_changed() {
+        let file = MemoryFile([Bytes::from("ab")].into());
+        assert!(
+            file.write_vectored_at(&[IoSlice::new(b"x")], 0).is_err()
+                && file.set_len(0).is_err()
+                && file.fd().is_none()
+        );
+    }
+}

@@ -4,6 +4,7 @@
 //! producer snapshot that is missing or damaged is built too.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use klamm_records::{AnyBatch, CompressionType, NO_TIMESTAMP};
 
@@ -11,16 +12,20 @@ use super::Log;
 use super::producer_load::{read_snapshot, take_segment};
 use super::truncation::LogBeginning;
 use crate::config::LogConfig;
+use crate::disk::OpenMode;
 use crate::epochs::EpochEntry;
-use crate::fault::LogFault;
-use crate::format::file_name::FileKind;
+use crate::fault::{DiskFault, DiskOp, LogFault};
+use crate::files::log_files::replace_file;
+use crate::format::file_name::{FileKind, FileName};
 use crate::format::offset_index::OffsetEntry;
 use crate::format::time_index::TimeEntry;
 use crate::producer::ProducerState;
 use crate::segment::Segment;
 use crate::view::read::FileSlice;
+use crate::writer::LogQueue;
 
 /// A closed segment, which can be read without the log's lock.
+#[derive(Debug)]
 pub struct ClosedSegment {
     /// The segments of the log up to this one.
     segments: Vec<Arc<Segment>>,
@@ -86,13 +91,20 @@ impl ClosedSegment {
     /// Blocks on the disk.
     ///
     /// # Errors
-    /// The disk, or a batch that was written before the last start is damaged.
+    /// The disk, a batch that was written before the last start is damaged, or a deletion has just taken the snapshot
+    /// with which the producers begin.
     pub fn export(self) -> Result<ExportedSegment, LogFault> {
-        let segment = &self.segments[self.segments.len() - 1];
+        let (first, segment) = (&self.segments[0], &self.segments[self.segments.len() - 1]);
         if !segment.is_verified(0, segment.size())
             && let (_, Some(fault)) = segment.verify(0..segment.size(), segment.size(), self.end)
         {
             return Err(fault);
+        }
+        let is_deleting = first.home().pending_deletions.load(Ordering::Acquire) > 0;
+        let (snapshot, has_base) = self.snapshot(self.end)?;
+        if !has_base && (is_deleting || first.is_outdated()) {
+            let path = first.path(FileKind::ProducerSnapshot);
+            return Err(DiskFault::new(DiskOp::Open, path, std::io::ErrorKind::NotFound.into()).into());
         }
         let Indexes { offsets, times, newest, .. } = Indexes::of(segment, self.config.index_interval_bytes)?;
         Ok(ExportedSegment {
@@ -105,27 +117,64 @@ impl ClosedSegment {
             time_index: times,
             transaction_index: segment
                 .with_aborted(|all| all.iter().flat_map(|it| it.to_bytes()).collect())?,
-            snapshot: self.snapshot()?,
+            snapshot,
             epochs: self.epochs,
         })
     }
 
-    /// The newest valid snapshot, with the batches after it.
-    fn snapshot(&self) -> Result<Vec<u8>, LogFault> {
+    /// Makes the snapshot after each segment durable before the batches go from which it could be built: after a crash,
+    /// any segment may be the first.
+    pub(super) fn keep_snapshots(&mut self, log_queue: &LogQueue) -> Result<(), LogFault> {
+        for index in 1..=self.segments.len() {
+            let end = self.segments.get(index).map_or(self.end, |next| next.base_offset());
+            // Syncs of appends wait for the lock, so it is released after each snapshot.
+            let _io = log_queue.exclusive();
+            if !log_queue.owns_files() {
+                return Ok(());
+            }
+            log_queue.snapshot_is_new(end);
+            self.keep_snapshot(end)?;
+            if let Err(place) = self.snapshots.binary_search(&end) {
+                self.snapshots.insert(place, end);
+            }
+        }
+        log_queue.names_changed();
+        Ok(())
+    }
+
+    /// Neither damaged batches nor a full disk prevent a deletion.
+    fn keep_snapshot(&self, end: i64) -> Result<(), LogFault> {
+        let home = self.segments[0].home();
+        let path = home.dir().join(FileName::new(end, FileKind::ProducerSnapshot).to_string());
+        if self.snapshots.contains(&end) && read_snapshot(home, end)?.is_ok() {
+            let file = home.disk().open(&path, OpenMode::ReadWrite);
+            let file = file.map_err(|source| DiskFault::new(DiskOp::Open, &*path, source))?;
+            return Ok(file.sync_all().map_err(|source| DiskFault::new(DiskOp::Sync, path, source))?);
+        }
+        match self.snapshot(end).and_then(|(bytes, _)| Ok(replace_file(&**home.disk(), &path, &bytes)?)) {
+            Err(fault) if fault.is_out_of_space() || matches!(fault, LogFault::Malformed { .. }) => Ok(()),
+            written => written,
+        }
+    }
+
+    /// The newest valid snapshot, with the batches from it to `end`; and whether it includes the producers before the
+    /// first segment.
+    fn snapshot(&self, end: i64) -> Result<(Vec<u8>, bool), LogFault> {
         let (mut producers, mut from) = (ProducerState::default(), self.segments[0].base_offset());
-        for offset in self.snapshots.iter().rev() {
+        let mut has_base = from == 0;
+        for offset in self.snapshots.iter().rev().filter(|offset| **offset <= end) {
             if let Ok(entries) = read_snapshot(self.segments[0].home(), *offset)? {
                 // No producer expires here.
                 producers.load(*offset, &entries, 0, i64::MAX);
-                from = *offset;
+                (from, has_base) = (*offset, true);
                 break;
             }
         }
         let first = self.segments.partition_point(|it| it.base_offset() <= from).saturating_sub(1);
-        for segment in self.segments[first..].iter().filter(|_| from < self.end) {
-            take_segment(&mut producers, segment, from..self.end, self.config.producers_max)?;
+        for segment in self.segments[first..].iter().take_while(|it| from.max(it.base_offset()) < end) {
+            take_segment(&mut producers, segment, from..end, self.config.producers_max)?;
         }
-        Ok(producers.snapshot_bytes())
+        Ok((producers.snapshot_bytes(), has_base))
     }
 }
 
@@ -175,3 +224,6 @@ impl Indexes {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -10,12 +10,16 @@
 //! A crash after any of them leaves segments below the log start at most, which the next round deletes.
 //!
 //! [`Log::delete_local_below`] leaves the log start, so no checkpoint tells recovery which segments are deleted. Their files
-//! therefore go in order, each durably before the next: a crash must not leave a hole.
+//! therefore go in order, each durably before the next: a crash must not leave a hole. The epochs and the producers of
+//! their records are still needed, so both are durable before.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
+use klamm_base::owned::Mutex;
+
 use super::Log;
+use super::export::ClosedSegment;
 use crate::disk::OpenMode;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::{LogFiles, UNNUMBERED};
@@ -34,6 +38,8 @@ pub struct DeletedSegments {
     pub(super) is_renamed: AtomicBool,
     /// The log files must be renamed one after the other.
     pub(super) is_ordered: bool,
+    /// The last of them, until the producer snapshots after all of them are durable.
+    pub(super) snapshot_source: Mutex<Option<ClosedSegment>>,
     /// Number of segments whose files are deleted.
     pub(super) removed: AtomicUsize,
 }
@@ -68,16 +74,31 @@ impl Log {
         Some(deleted)
     }
 
-    /// Like [`Log::delete_below`] for closed segments that are in remote storage: only the local log start moves. Does
-    /// nothing until the files of earlier deletions are renamed.
+    /// Like [`Log::delete_below`] for closed segments that are in remote storage: only the local log start moves, and
+    /// not beyond the recovery point. Does nothing until the files of earlier deletions are renamed.
     pub fn delete_local_below(&mut self, offset: i64, now_ms: i64) -> Option<DeletedSegments> {
         if self.log_queue.home().pending_deletions.load(Ordering::Acquire) > 0 {
             return None;
         }
-        let (deleted, _no_roll) =
-            self.take_below(offset.min(self.split_segments().0.base_offset()), now_ms)?;
-        self.ends.local_log_start = self.ends.local_log_start.max(self.segments[0].base_offset());
-        Some(DeletedSegments { is_ordered: true, ..deleted })
+        let limit = offset.min(self.ends.recovery_point);
+        let start = self.segment_base_offsets().take_while(|base| *base <= limit).last()?;
+        let last = self.closed_segment(start - 1)?;
+        let (deleted, _no_roll) = self.take_below(start, now_ms)?;
+        self.ends.local_log_start = self.ends.local_log_start.max(start);
+        if self.producers.snapshots().first() != Some(&start) {
+            self.producers.set_snapshots([&[start], self.producers.snapshots()].concat());
+        }
+        // Those that are missing are written first.
+        let mut snapshots: Vec<i64> = deleted.segments.iter().map(|segment| segment.base_offset()).collect();
+        snapshots.extend(&deleted.snapshots);
+        snapshots.sort_unstable();
+        snapshots.dedup();
+        Some(DeletedSegments {
+            is_ordered: true,
+            snapshot_source: Mutex::new(Some(last)),
+            snapshots,
+            ..deleted
+        })
     }
 
     /// Closes the active segment if it ends at `end`, so that it can be copied to remote storage. Submit the op to the
@@ -114,9 +135,8 @@ impl DeletedSegments {
     /// Renames all files to `.deleted`, durably, unless that is done. Without the partition's lock; the log-start checkpoint
     /// must have the new start by then, else a crash could bring deleted offsets back.
     pub fn rename(&self) -> Result<(), LogFault> {
-        // A directory that was given up has other names, and a log that was opened again may have the files in its list.
-        let is_ours = !self.log_queue.is_gone() && self.log_queue.home().fault().is_none();
-        if self.is_renamed.load(Ordering::Acquire) || !is_ours {
+        self.keep_snapshots()?;
+        if self.is_renamed.load(Ordering::Acquire) || !self.log_queue.owns_files() {
             return Ok(());
         }
         let _io = self.log_queue.exclusive();
@@ -140,6 +160,13 @@ impl DeletedSegments {
         if !self.is_renamed.swap(true, Ordering::AcqRel) {
             home.pending_deletions.fetch_sub(1, Ordering::AcqRel);
         }
+        Ok(())
+    }
+
+    fn keep_snapshots(&self) -> Result<(), LogFault> {
+        let mut source = self.snapshot_source.lock();
+        source.as_mut().map_or(Ok(()), |last| last.keep_snapshots(&self.log_queue))?;
+        *source = None;
         Ok(())
     }
 

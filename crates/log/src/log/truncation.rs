@@ -305,6 +305,7 @@ impl Log {
             first: self.segments[0].clone(),
             is_renamed: AtomicBool::new(is_renamed),
             is_ordered: false,
+            snapshot_source: Default::default(),
             removed: AtomicUsize::new(0),
         }
     }

@@ -241,7 +241,8 @@ impl Loading {
         }
         self.epochs.truncate_from_end(end);
         self.epochs.truncate_from_start(self.open.log_start);
-        if self.producers.end_offset() != end || self.open.clean {
+        // A log without segments may have the snapshot of a beginning that a crash has interrupted.
+        if self.producers.end_offset() != end || self.open.clean || self.segments.is_empty() {
             self.load_producers(end)?;
         }
         Ok(end)

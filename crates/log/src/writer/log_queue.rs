@@ -142,6 +142,11 @@ impl LogQueue {
         self.wal.as_ref().map_or(Ok(()), |wal| wal.release(name_of(&dir), Segment::is_outdated))
     }
 
+    /// A directory that was given up has other names, and a log that was opened again may have the files in its list.
+    pub fn owns_files(&self) -> bool {
+        !self.is_gone() && self.home.fault().is_none()
+    }
+
     /// Notes that a segment was written to; with `created` its file is new.
     pub fn touched(&self, segment: &Arc<Segment>, created: bool) {
         let mut unsynced = self.unsynced.lock();

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use klamm_log::disk::real::RealDisk;
 use klamm_log::format::log_summaries::FILE_NAME;
-use klamm_log::{AppendContext, AppendOrigin, Appended, Disk, Log, LogDir, OpenLog, Writer};
+use klamm_log::{AppendContext, AppendOrigin, Appended, Disk, Log, LogConfig, LogDir, OpenLog, Writer};
 use tempfile::TempDir;
 
 use crate::harness::{NOW_MS, TOPIC_ID, Wanted, batch, open_params, read_all, small_config, tp};
@@ -150,5 +150,25 @@ fn an_incomplete_or_damaged_file_is_removed() {
             fs::write(&path, bytes).expect("written");
             assert!(!stopped.start(BROKER_EPOCH).1 && !path.exists(), "byte {at}");
         }
+    }
+}
+
+#[test]
+fn a_tiered_log_starts_before_its_first_segment_with_and_without_its_summary() {
+    let mut stopped = Stopped::with(17);
+    let (mut log, _) = stopped.start(BROKER_EPOCH);
+    log.delete_local_below(12, NOW_MS).expect("closed segments").remove().expect("removed");
+    let local_start = log.ends().local_log_start;
+    stopped.stop(log);
+    for has_summary in [true, false] {
+        let summaries = stopped.dir.summaries(Some(BROKER_EPOCH + i64::from(!has_summary))).expect("read");
+        let mut found = stopped.dir.partition_names().expect("listed").remove(0);
+        let summary = stopped.dir.identify(&mut found, &summaries).expect("a topic id");
+        assert_eq!(summary.is_some(), has_summary);
+        let config = LogConfig { is_tiered: true, ..small_config() };
+        let open = OpenLog { recovery_point: stopped.end, log_start: 2, ..open_params(&config, true) };
+        let (log, _) = stopped.dir.open_log_to_sync(&found, summary, open).expect("opened");
+        assert_eq!((log.ends().log_start, log.ends().local_log_start), (2, local_start));
+        assert_eq!((log.epoch_for_offset(2), log.knows_producer(1), local_start > 2), (Some(3), true, true));
     }
 }

@@ -12,7 +12,8 @@ use std::io;
 
 use klamm_base::base64;
 
-/// Maximum size of a table, enough for a million chunks.
+/// Maximum number of chunks of a segment, and the size of a table that is enough for them.
+pub(super) const COUNT_MAX: u32 = 1 << 20;
 const TABLE_BYTES_MAX: usize = 4 << 20;
 
 pub(super) fn compress(chunk: &[u8]) -> io::Result<Vec<u8>> {

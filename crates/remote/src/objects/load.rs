@@ -31,6 +31,16 @@ pub enum Loaded {
     Bytes(Bytes),
 }
 
+impl Loaded {
+    /// Bytes of memory that depend on the segment.
+    pub(crate) fn size(&self) -> usize {
+        match self {
+            Loaded::Bytes(bytes) => bytes.len(),
+            Loaded::Manifest(manifest) => manifest.chunk_ends.as_deref().map_or(0, size_of_val),
+        }
+    }
+}
+
 /// A read of one part.
 #[derive(Clone, Debug)]
 pub struct Load {
@@ -42,6 +52,8 @@ pub struct Load {
     pub len: Option<usize>,
     /// Checking it takes too long for a thread that others wait for.
     pub is_compressed: bool,
+    /// A larger result is refused, because the cache would evict it before it is used.
+    pub(crate) size_max: usize,
     checksum: Option<u32>,
     /// First offset and size of the segment.
     segment: (i64, u32),
@@ -92,7 +104,17 @@ impl Layout {
 
     fn whole(&self, key: String, part: Part, segment: &RemoteSegment) -> Load {
         let (location, segment) = (format!("{}{key}", self.root), (segment.start, segment.size));
-        Load { key, location, range: None, part, len: None, is_compressed: false, checksum: None, segment }
+        Load {
+            key,
+            location,
+            range: None,
+            part,
+            len: None,
+            is_compressed: false,
+            size_max: usize::MAX,
+            checksum: None,
+            segment,
+        }
     }
 }
 
@@ -104,8 +126,15 @@ impl Load {
     /// Decodes the response. Batches are checked when they are read.
     ///
     /// # Errors
-    /// [`StoreFaultKind::Damaged`]
+    /// [`StoreFaultKind::Damaged`]; [`StoreFaultKind::Refused`] if the part is encrypted, or too large for the cache.
     pub fn decode(&self, bytes: Bytes) -> Result<Loaded, StoreFault> {
+        match self.check(bytes)? {
+            loaded if loaded.size() > self.size_max => Err(too_large(&self.location, loaded.size())),
+            loaded => Ok(loaded),
+        }
+    }
+
+    fn check(&self, bytes: Bytes) -> Result<Loaded, StoreFault> {
         if self.range.as_ref().is_some_and(|range| range.end - range.start != bytes.len() as u64) {
             return Err(damaged(&self.location, "is shorter than it was written"));
         }
@@ -160,6 +189,16 @@ fn without_zeros(bytes: Bytes, entry_bytes: usize) -> Option<Bytes> {
         bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| (last + 1).next_multiple_of(entry_bytes));
     let entries = bytes.get(..used).filter(|_| bytes.len().is_multiple_of(entry_bytes))?;
     entries.chunks_exact(entry_bytes).is_sorted().then(|| bytes.slice(..used))
+}
+
+/// The fault of a read that needs so many bytes at the same time that the cache cannot keep them.
+pub(crate) fn too_large(location: &str, bytes: usize) -> StoreFault {
+    let mebibytes = bytes.div_ceil(1 << 20);
+    let cause = format!(
+        "a read needs {mebibytes} MiB of chunks and indexes at the same time; set klamm.remote.cache.bytes to at least {}",
+        (4 * mebibytes as u64) << 20
+    );
+    StoreFault { kind: StoreFaultKind::Refused, location: location.to_owned(), cause }
 }
 
 /// The fault of an object with wrong content.

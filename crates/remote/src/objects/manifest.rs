@@ -17,6 +17,9 @@ use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
 /// Size of the blocks in which a segment is read. Those of a compressed one consist of whole chunks.
 pub const BLOCK_BYTES: u32 = 1 << 20;
 
+/// Maximum length of a topic's name.
+const TOPIC_BYTES_MAX: usize = 249;
+
 /// The files that accompany a segment, in their order in the object `.indexes`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum IndexKind {
@@ -84,19 +87,32 @@ impl Manifest {
         let mut manifest = Manifest { size, chunk_bytes, ..Manifest::default() };
         if json["compression"].as_bool()? {
             let sizes = chunks::decode_sizes(index["transformedChunks"].as_str()?)?;
-            manifest.chunk_ends =
-                Some(Some(ends_of(&sizes)).filter(|it| it.len() as u32 == size.div_ceil(chunk_bytes))?);
+            if sizes.len() as u32 != size.div_ceil(chunk_bytes) || sizes.contains(&0) {
+                return None;
+            }
+            manifest.chunk_ends = Some(ends_of(&sizes));
         }
         for kind in IndexKind::ALL {
-            let place = &json["segmentIndexes"][kind.member()];
+            // If damage could hide the transaction index, aborted records would seem committed.
+            let place = json["segmentIndexes"].get(kind.member())?;
             if !place.is_null() || kind != IndexKind::Transactions {
                 let start = u64::from(number(&place["position"])?);
                 manifest.indexes[kind as usize] = start..start + u64::from(number(&place["size"])?);
             }
         }
         if let Some(checksums) = json["remoteLogSegmentMetadata"]["klammIndexChecksums"].as_array() {
-            manifest.checksums =
-                Some(checksums.iter().map(number).collect::<Option<Vec<_>>>()?.try_into().ok()?);
+            let checksums: [u32; 5] =
+                checksums.iter().map(number).collect::<Option<Vec<_>>>()?.try_into().ok()?;
+            // An empty index is not loaded, so its checksum is compared here.
+            if manifest
+                .indexes
+                .iter()
+                .zip(checksums)
+                .any(|(place, checksum)| place.is_empty() && checksum != 0)
+            {
+                return None;
+            }
+            manifest.checksums = Some(checksums);
         }
         Some(manifest)
     }
@@ -220,5 +236,6 @@ pub fn described_segment(bytes: &[u8]) -> Option<(RemotePartition, RemoteSegment
         topic_id: of["topicId"].as_str()?.parse().ok()?,
         partition: of["topicPartition"]["partition"].as_i64()?.try_into().ok()?,
     };
-    Some((RemotePartition { topic: of["topicPartition"]["topic"].as_str()?.into(), id }, segment))
+    let topic = of["topicPartition"]["topic"].as_str().filter(|name| name.len() <= TOPIC_BYTES_MAX)?;
+    segment.is_valid().then(|| (RemotePartition { topic: topic.into(), id }, segment))
 }

@@ -69,7 +69,9 @@ impl<'a> Upload<'a> {
             }
             _ => None,
         };
-        let frames = chunk_bytes.map(|chunk_bytes| Frames { chunk_bytes, sizes: Arc::default() });
+        // With more chunks, the manifest could not be read.
+        let bytes_min = segment.size.div_ceil(chunks::COUNT_MAX);
+        let frames = chunk_bytes.map(|it| Frames { chunk_bytes: it.max(bytes_min), sizes: Arc::default() });
         Upload { layout, partition, segment, local, frames }
     }
 
@@ -94,6 +96,7 @@ impl<'a> Upload<'a> {
             let kinds = IndexKind::IN_FILES.into_iter().filter(exists);
             return Ok(kinds.map(|kind| put(kind.suffix(), self.index(kind))).collect());
         };
+        let chunk_bytes = self.frames.as_ref().map_or(chunk_bytes, |frames| frames.chunk_bytes);
         let chunk_ends = self.frames.as_ref().map(|frames| ends_of(&frames.sizes.lock()));
         let mut manifest =
             Manifest { size: self.segment.size, chunk_bytes, chunk_ends, ..Manifest::default() };

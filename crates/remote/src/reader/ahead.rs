@@ -16,11 +16,11 @@ use crate::segment::RemoteSegment;
 const WINDOW_MAX: u32 = 48;
 
 impl Reader<'_> {
-    /// Called at the first use of `block`, which was loaded with `window`.
-    pub(super) fn read_ahead(&mut self, extent: &Extent<'_>, manifest: &Manifest, block: u32, window: u32) {
+    /// Loads the blocks from `first` on. Called at the first use of a part that was loaded with `window`.
+    pub(super) fn read_ahead(&mut self, extent: &Extent<'_>, manifest: &Manifest, first: u32, window: u32) {
         let window = (2 * window).clamp(1, WINDOW_MAX);
         let mut left = window;
-        self.load_blocks(extent.segment, manifest, block + 1, window, &mut left);
+        self.load_blocks(extent.segment, manifest, first, window, &mut left);
         for Extent { segment, offsets } in self.history.extents(self.segments, extent.offsets.end) {
             if left == 0 || offsets.start >= self.local_start {
                 return;

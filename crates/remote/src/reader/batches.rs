@@ -7,11 +7,11 @@ use bytes::Bytes;
 use klamm_log::format::offset_index::{self, OffsetEntry};
 use klamm_records::{AnyBatch, BatchHeader, BatchPrefix};
 
-use super::{ReadFault, Reader};
+use super::{BATCHES_QUARTERS, FIRST_BATCH_QUARTERS, ReadFault, Reader, Share};
 use crate::history::Extent;
+use crate::objects::IndexKind;
 use crate::objects::load::{Part, damaged};
 use crate::objects::manifest::Manifest;
-use crate::objects::{IndexKind, LOG};
 use crate::segment::RemoteSegment;
 
 /// How much a read returns.
@@ -33,6 +33,8 @@ pub struct Batches {
     pub offsets: Range<i64>,
     /// Whether one of them is part of a transaction.
     pub has_transactions: bool,
+    /// Size of the blocks of which the pieces are parts.
+    pub block_bytes: u32,
 }
 
 /// A walk over the batches of a segment.
@@ -44,7 +46,8 @@ struct Walk<'a> {
     position: u32,
     /// The end of the batch before `position`, if that was read.
     expected: Option<i64>,
-    /// The last block that this walk has used first, with its window of reading ahead.
+    share: &'a mut Share,
+    /// If this walk is the first to use a part: the block at which to read ahead, and the largest window of these parts.
     fresh: Option<(u32, u32)>,
 }
 
@@ -62,12 +65,13 @@ impl Reader<'_> {
     /// # Errors
     /// [`ReadFault`], if there is not even one batch.
     pub fn batches(&mut self, mut offset: i64, limits: ReadLimits) -> Result<Batches, ReadFault> {
+        let mut share = self.share(FIRST_BATCH_QUARTERS);
         // A segment that was compacted before its topic was tiered may have no batches left.
         while offset < self.local_start.min(limits.upper) {
             let extent =
                 self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
             let upper = limits.upper.min(extent.offsets.end);
-            match self.batches_of(&extent, ReadLimits { upper, ..limits })? {
+            match self.batches_of(&extent, ReadLimits { upper, ..limits }, &mut share)? {
                 Some(batches) => return Ok(batches),
                 None => offset = extent.offsets.end,
             }
@@ -76,18 +80,27 @@ impl Reader<'_> {
     }
 
     /// `None` if the extent has no batches.
-    fn batches_of(&mut self, extent: &Extent<'_>, limits: ReadLimits) -> Result<Option<Batches>, ReadFault> {
+    fn batches_of(
+        &mut self,
+        extent: &Extent<'_>,
+        limits: ReadLimits,
+        share: &mut Share,
+    ) -> Result<Option<Batches>, ReadFault> {
         let (segment, offset) = (extent.segment, extent.offsets.start);
-        let (manifest, position) = (self.manifest(segment)?, self.position_near(segment, offset)?);
+        let (manifest, window) = self.manifest(segment, share)?;
+        let position = self.position_near(segment, offset, share)?;
         if let Some(passed) = (position / manifest.block_bytes()).checked_sub(1) {
             self.cache.lock().pass((segment.id, Part::Block(passed)));
         }
         let expected = (position == 0).then_some(segment.start);
+        // Without the window of the manifest, that of small segments would never grow.
+        let fresh = window.filter(|it| *it > 0).map(|it| (position / manifest.block_bytes(), it));
         let mut walk =
-            Walk { segment, manifest, window: Default::default(), position, expected, fresh: None };
+            Walk { segment, manifest, window: Default::default(), position, expected, share, fresh };
         let mut found = Collected::default();
         let stopped_at = self.collect(&mut walk, offset, limits, &mut found);
-        if let Some((block, window)) = walk.fresh {
+        let has_room = walk.share.bytes <= BATCHES_QUARTERS * walk.share.quarter;
+        if let Some((block, window)) = walk.fresh.filter(|_| has_room) {
             self.read_ahead(extent, &walk.manifest, block, window);
         }
         if found.bytes > 0 {
@@ -96,6 +109,7 @@ impl Reader<'_> {
             };
             return Ok(Some(Batches {
                 pieces: found.runs.into_iter().map(piece).collect(),
+                block_bytes: walk.manifest.block_bytes(),
                 ..found.batches
             }));
         }
@@ -103,19 +117,25 @@ impl Reader<'_> {
         Ok((!is_exhausted).then(|| Batches { offsets: offset..offset, ..Batches::default() }))
     }
 
-    /// The position of a batch that does not begin after `offset`.
-    fn position_near(&mut self, segment: &RemoteSegment, offset: i64) -> Result<u32, ReadFault> {
+    /// The position of the first batch, or of one that ends before `offset`. If the wanted batch came first, damage that
+    /// lowers its offset would go unnoticed and skip it.
+    fn position_near(
+        &mut self,
+        segment: &RemoteSegment,
+        offset: i64,
+        share: &mut Share,
+    ) -> Result<u32, ReadFault> {
         if offset <= segment.start {
             return Ok(0);
         }
-        let index = self.index(segment, IndexKind::Offset)?;
+        let index = self.index(segment, IndexKind::Offset, share)?;
         let entries = index.as_chunks::<{ offset_index::ENTRY_BYTES }>().0;
         let count = entries
-            .partition_point(|it| i64::from(OffsetEntry::read(it).relative_offset) <= offset - segment.start);
+            .partition_point(|it| i64::from(OffsetEntry::read(it).relative_offset) < offset - segment.start);
         Ok(entries[..count].last().map_or(0, |entry| OffsetEntry::read(entry).position))
     }
 
-    /// Returns the first offset of the batch that has ended the walk, or the end of the segment.
+    /// Without a batch in `found`, returns the first offset of the one that has ended the walk, or the end of the segment.
     fn collect(
         &mut self,
         walk: &mut Walk<'_>,
@@ -127,15 +147,20 @@ impl Reader<'_> {
             return Err(self.damage(walk, 1));
         }
         while walk.position < walk.manifest.size {
-            let header = self.check_batch(walk, offset)?;
+            let prefix = self.prefix_at(walk, walk.position)?;
+            if found.bytes > 0 && prefix.size_in_bytes > limits.max_bytes.saturating_sub(found.bytes) as usize
+            {
+                break;
+            }
+            let header = self.check_batch(walk, prefix, offset)?;
             let (size, end) = (header.size_in_bytes() as u32, header.next_offset());
             if end > offset {
-                let fits =
-                    found.bytes + size <= limits.max_bytes || (found.bytes == 0 && limits.min_one_batch);
+                let fits = size <= limits.max_bytes || limits.min_one_batch;
                 if !fits || end > limits.upper {
                     return Ok(header.base_offset);
                 }
                 found.add(walk, &header);
+                walk.share.quarters = BATCHES_QUARTERS;
             }
             (walk.position, walk.expected) = (walk.position + size, Some(end));
             if found.bytes >= limits.max_bytes.max(1) {
@@ -147,15 +172,20 @@ impl Reader<'_> {
 
     /// The header of the batch at the position, which is in the window afterwards. The checksum does not cover the offset,
     /// so that must fit between the neighbours.
-    fn check_batch(&mut self, walk: &mut Walk<'_>, wanted: i64) -> Result<BatchHeader, ReadFault> {
-        let prefix = self.prefix_at(walk, walk.position)?;
+    fn check_batch(
+        &mut self,
+        walk: &mut Walk<'_>,
+        prefix: BatchPrefix,
+        wanted: i64,
+    ) -> Result<BatchHeader, ReadFault> {
         let size = u32::try_from(prefix.size_in_bytes).unwrap_or(u32::MAX);
-        if size <= walk.manifest.size && size as usize > self.cache.lock().bytes_max() / 4 {
+        if size <= walk.manifest.size && size as usize > walk.share.quarter {
+            // The length has no checksum.
+            self.distrust(walk, BatchPrefix::SIZE as u32);
             return Err(ReadFault::TooLarge { offset: prefix.offset, bytes: size as usize });
         }
-        let has_gap = prefix.magic >= 2 && walk.expected.is_some_and(|expected| prefix.offset > expected);
         let next_position = walk.position.saturating_add(size);
-        let next = match has_gap && next_position < walk.manifest.size {
+        let next = match walk.expected != Some(prefix.offset) && next_position < walk.manifest.size {
             true => self.prefix_at(walk, next_position)?.offset,
             false => walk.segment.end,
         };
@@ -166,10 +196,11 @@ impl Reader<'_> {
                 let latest = if walk.expected.is_some() || header.magic < 2 { i64::MAX } else { wanted };
                 let last = header.base_offset.checked_add(header.last_offset_delta.into());
                 (walk.expected.unwrap_or(walk.segment.start)..=latest).contains(&header.base_offset)
+                    && has_right_epoch(walk.segment, header)
                     && last
                         .is_some_and(|last| (header.base_offset..next.min(walk.segment.end)).contains(&last))
             });
-        header.ok_or_else(|| self.damage(walk, size))
+        header.ok_or_else(|| self.damage(walk, size.saturating_add(BatchPrefix::SIZE as u32)))
     }
 
     fn prefix_at(&mut self, walk: &mut Walk<'_>, position: u32) -> Result<BatchPrefix, ReadFault> {
@@ -205,23 +236,32 @@ impl Reader<'_> {
 
     fn block(&mut self, walk: &mut Walk<'_>, number: u32) -> Result<Bytes, ReadFault> {
         let (layout, of) = (self.layout, (&self.segments.partition, walk.segment));
+        let block_bytes = walk.manifest.block_bytes();
+        let size = block_bytes.min(walk.manifest.size - number * block_bytes);
+        self.reserve(walk.share, walk.segment, Part::Block(number), size as usize)?;
         let load = || layout.block_load(of, &walk.manifest, number);
         let (loaded, window) = self.get((walk.segment.id, Part::Block(number)), &load)?;
-        walk.fresh = window.map(|window| (number, window)).or(walk.fresh);
+        if let Some(window) = window {
+            walk.fresh = Some((number + 1, walk.fresh.map_or(window, |(_, other)| other.max(window))));
+        }
         Ok(loaded.into_bytes())
     }
 
-    /// The fault for `len` bytes at the position. The parts that may have caused it are loaded again.
+    /// The fault for `len` bytes at the position.
     fn damage(&self, walk: &Walk<'_>, len: u32) -> ReadFault {
+        self.distrust(walk, len);
+        let what = format!("has no valid batch at position {}", walk.position);
+        ReadFault::Store(damaged(&self.location(walk.segment), &what))
+    }
+
+    /// The parts that have led to `len` bytes at the position are loaded again.
+    fn distrust(&self, walk: &Walk<'_>, len: u32) {
         let (id, block_bytes) = (walk.segment.id, walk.manifest.block_bytes());
         let blocks = walk.position / block_bytes..walk.position.saturating_add(len).div_ceil(block_bytes);
         let mut cache = self.cache.lock();
         for part in blocks.map(Part::Block).chain([Part::Manifest, Part::Index(IndexKind::Offset)]) {
             cache.distrust((id, part), self.now);
         }
-        let location =
-            self.layout.root.clone() + &self.layout.key(&self.segments.partition, walk.segment, LOG);
-        ReadFault::Store(damaged(&location, &format!("has no valid batch at position {}", walk.position)))
     }
 }
 
@@ -238,6 +278,14 @@ impl Collected {
             _ => self.runs.push((walk.window.clone(), range)),
         }
     }
+}
+
+/// The checksum does not cover the leader epoch either. A batch may have none, and a segment lacks those below the log
+/// start.
+fn has_right_epoch(segment: &RemoteSegment, header: &BatchHeader) -> bool {
+    let count = segment.epochs.partition_point(|entry| entry.start_offset <= header.base_offset);
+    let epoch = header.partition_leader_epoch;
+    header.magic < 2 || epoch == -1 || segment.epochs[..count].last().is_none_or(|entry| entry.epoch == epoch)
 }
 
 /// `len` bytes of consecutive blocks, from a position in the first.

@@ -3,6 +3,9 @@
 //! A call never waits. If a part is missing, it adds the load to [`Reader::loads`] and returns [`ReadFault::Pending`]; the
 //! caller tries again when a load has ended.
 //!
+//! Such a call needs all its parts in the cache at the same time. It fails if they exceed its share, because it would
+//! otherwise evict them in turn for ever.
+//!
 //! * `batches` – the batches from an offset on; `ahead` – loads what a sequential reader needs next
 //! * `search` – aborted transactions, and offsets by timestamp
 
@@ -15,15 +18,15 @@ mod tests;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_base::Mono;
 use klamm_base::owned::Mutex;
+use klamm_base::{Mono, SortedSet};
 
-use crate::cache::{Cache, Lookup, PartKey};
+use crate::cache::{Cache, ENTRY_BYTES, Lookup, PartKey};
 use crate::catalogue::RemoteSegments;
 use crate::history::History;
-use crate::objects::load::{Load, Loaded, Part};
+use crate::objects::load::{Load, Loaded, Part, too_large};
 use crate::objects::manifest::Manifest;
-use crate::objects::{IndexKind, Layout};
+use crate::objects::{IndexKind, LOG, Layout};
 use crate::segment::RemoteSegment;
 use crate::store::StoreFault;
 pub use batches::{Batches, ReadLimits};
@@ -58,7 +61,51 @@ pub struct Reader<'a> {
     pub loads: Vec<(PartKey, Load)>,
 }
 
+/// Shares of the cache in quarters: for the first batch of a read, for all its batches, and for the indexes of a search
+/// that may accompany it. Reading ahead has the quarter between the first two.
+const FIRST_BATCH_QUARTERS: usize = 3;
+const BATCHES_QUARTERS: usize = 2;
+const SEARCH_QUARTERS: usize = 1;
+
+/// The parts that one call has needed.
+struct Share {
+    parts: SortedSet<PartKey>,
+    bytes: usize,
+    /// A quarter of the cache, and how many of them the call may use.
+    quarter: usize,
+    quarters: usize,
+}
+
 impl Reader<'_> {
+    fn share(&self, quarters: usize) -> Share {
+        Share { parts: SortedSet::new(), bytes: 0, quarter: self.cache.lock().bytes_max() / 4, quarters }
+    }
+
+    /// Adds a part of this size to a share, unless that has it.
+    fn reserve(
+        &self,
+        share: &mut Share,
+        segment: &RemoteSegment,
+        part: Part,
+        size: usize,
+    ) -> Result<(), ReadFault> {
+        if share.parts.contains(&(segment.id, part)) {
+            return Ok(());
+        }
+        let bytes = share.bytes.saturating_add(size).saturating_add(ENTRY_BYTES);
+        if bytes > share.quarters * share.quarter {
+            return Err(ReadFault::Store(too_large(&self.location(segment), bytes)));
+        }
+        share.parts.insert((segment.id, part));
+        share.bytes = bytes;
+        Ok(())
+    }
+
+    /// The object with the batches of a segment, for messages.
+    fn location(&self, segment: &RemoteSegment) -> String {
+        self.layout.root.clone() + &self.layout.key(&self.segments.partition, segment, LOG)
+    }
+
     /// A part, and the window of reading ahead if this is its first use.
     fn get(&mut self, key: PartKey, load: &dyn Fn() -> Load) -> Result<(Loaded, Option<u32>), ReadFault> {
         let found = self.cache.lock().get(key, self.now);
@@ -77,29 +124,48 @@ impl Reader<'_> {
         if cache.contains(key) {
             return true;
         }
-        let load = load();
+        let mut load = load();
+        load.size_max = cache.bytes_max() / 4 * FIRST_BATCH_QUARTERS;
         let has_begun = cache.begin(key, load.len.unwrap_or(0), window, self.now);
         self.loads.extend(has_begun.then_some((key, load)));
         has_begun
     }
 
-    fn manifest(&mut self, segment: &RemoteSegment) -> Result<Arc<Manifest>, ReadFault> {
+    /// With the window of reading ahead, as [`Reader::get`].
+    fn manifest(
+        &mut self,
+        segment: &RemoteSegment,
+        share: &mut Share,
+    ) -> Result<(Arc<Manifest>, Option<u32>), ReadFault> {
         let (layout, partition) = (self.layout, &self.segments.partition);
         if let Some(manifest) = layout.implied_manifest(segment) {
-            return Ok(manifest);
+            return Ok((manifest, None));
         }
-        match self.get((segment.id, Part::Manifest), &|| layout.manifest_load(partition, segment))? {
-            (Loaded::Manifest(manifest), _) => Ok(manifest),
-            (Loaded::Bytes(_), _) => unreachable!("a manifest is loaded as one"),
+        let (loaded, window) =
+            self.get((segment.id, Part::Manifest), &|| layout.manifest_load(partition, segment))?;
+        self.reserve(share, segment, Part::Manifest, loaded.size())?;
+        match loaded {
+            Loaded::Manifest(manifest) => Ok((manifest, window)),
+            Loaded::Bytes(_) => unreachable!("a manifest is loaded as one"),
         }
     }
 
-    fn index(&mut self, segment: &RemoteSegment, kind: IndexKind) -> Result<Bytes, ReadFault> {
-        let manifest = self.manifest(segment)?;
-        match self.layout.index_load((&self.segments.partition, segment), &manifest, kind) {
-            Some(load) => Ok(self.get((segment.id, Part::Index(kind)), &|| load.clone())?.0.into_bytes()),
-            None => Ok(Bytes::new()),
+    fn index(
+        &mut self,
+        segment: &RemoteSegment,
+        kind: IndexKind,
+        share: &mut Share,
+    ) -> Result<Bytes, ReadFault> {
+        let (manifest, part) = (self.manifest(segment, share)?.0, Part::Index(kind));
+        let Some(load) = self.layout.index_load((&self.segments.partition, segment), &manifest, kind) else {
+            return Ok(Bytes::new());
+        };
+        if let Some(len) = load.len {
+            self.reserve(share, segment, part, len)?;
         }
+        let index = self.get((segment.id, part), &|| load.clone())?.0.into_bytes();
+        self.reserve(share, segment, part, index.len())?;
+        Ok(index)
     }
 }
 

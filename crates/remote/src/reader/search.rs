@@ -8,7 +8,7 @@ use klamm_log::format::transaction_index::{self, AbortedTxn};
 use klamm_log::{AbortedTransaction, TimestampOffset};
 use klamm_records::{AnyBatch, Limits, Scratch};
 
-use super::{ReadFault, Reader};
+use super::{ReadFault, Reader, SEARCH_QUARTERS};
 use crate::history::Extent;
 use crate::objects::IndexKind;
 
@@ -23,7 +23,7 @@ impl Reader<'_> {
         offsets: Range<i64>,
         found: &mut Vec<AbortedTransaction>,
     ) -> Result<Option<i64>, ReadFault> {
-        let mut offset = offsets.start;
+        let (mut offset, mut share) = (offsets.start, self.share(SEARCH_QUARTERS));
         while offset < self.local_start {
             let extent =
                 self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
@@ -31,7 +31,7 @@ impl Reader<'_> {
             if extent.segment.has_no_aborts {
                 continue;
             }
-            let index = self.index(extent.segment, IndexKind::Transactions)?;
+            let index = self.index(extent.segment, IndexKind::Transactions, &mut share)?;
             let entries = index.as_chunks::<{ transaction_index::ENTRY_BYTES }>().0;
             let is_before =
                 |entry: &_| AbortedTxn::read(entry).is_ok_and(|it| it.last_offset < extent.offsets.start);
@@ -57,16 +57,17 @@ impl Reader<'_> {
     /// # Errors
     /// [`ReadFault`]
     pub fn skip_older(&mut self, mut offset: i64, timestamp: i64) -> Result<i64, ReadFault> {
+        let mut share = self.share(SEARCH_QUARTERS);
         while offset < self.local_start {
             let Extent { segment, offsets } =
                 self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
             if segment.max_timestamp >= timestamp {
-                let index = self.index(segment, IndexKind::Time)?;
+                let index = self.index(segment, IndexKind::Time, &mut share)?;
                 let entries = index.as_chunks::<{ time_index::ENTRY_BYTES }>().0;
                 let older =
                     entries[..entries.partition_point(|it| TimeEntry::read(it).timestamp < timestamp)].last();
                 let skipped = older.map_or(0, |entry| TimeEntry::read(entry).relative_offset);
-                offset = offset.max(segment.start + i64::from(skipped));
+                offset = offset.max(segment.start.saturating_add(skipped.into()));
                 if offset < offsets.end {
                     break;
                 }
