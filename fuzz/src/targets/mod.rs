@@ -5,6 +5,7 @@
 //! - [`metadata`]: the metadata log, its snapshots and control records
 //! - [`groups`]: `__consumer_offsets`, with `consumer_groups` and `streams_groups`; [`transactions`]: `__transaction_state`
 //! - [`logs`]: directories of partitions; [`files`]: the small files of a log directory
+//! - [`remote`]: records and objects of tiered storage
 //! - [`properties`]: settings of all kinds; [`patterns`]: regular expressions of clients
 //! - [`words`]: what tools read of command lines, HTTP, and networks of ACLs
 //! - [`sasl`]: tokens of SASL, OAuth tokens and keys, JAAS, rules for principals
@@ -27,6 +28,7 @@ pub mod patterns;
 pub mod properties;
 pub mod protobuf;
 pub mod records;
+pub mod remote;
 pub mod sasl;
 pub mod schemas;
 mod stores;
@@ -51,6 +53,7 @@ pub const ALL: &[Target] = &[
     transactions::TARGET,
     files::TARGET,
     logs::TARGET,
+    remote::TARGET,
     properties::TARGET,
     patterns::TARGET,
     words::TARGET,

@@ -102,6 +102,7 @@ const BEFORE_SUITES: &[Step] = &[
             "crates/transport/src/stores",
             "crates/transport/src/x509",
             "crates/log/src/format",
+            "crates/remote",
             "crates/xtask/src/fuzz.rs",
         ],
         run: Run::Check(|repo| fuzz::run(repo, &["--seconds", "30", "--seed", "1"])),
