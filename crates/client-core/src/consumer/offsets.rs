@@ -51,7 +51,7 @@ impl OffsetSpec {
     }
 
     /// First version of ListOffsets that supports this spec.
-    fn first_version(self) -> i16 {
+    pub fn first_version(self) -> i16 {
         match self {
             OffsetSpec::Latest | OffsetSpec::Earliest | OffsetSpec::Timestamp(_) => 0,
             OffsetSpec::MaxTimestamp => 7,

@@ -54,3 +54,23 @@ async fn metadata_of_a_missing_topic_is_requested_after_the_backoff() {
     let due = consumer.send_requests().expect("a request for metadata");
     assert!(due <= now + consumer.cluster.options().retry_backoff);
 }
+
+#[tokio::test]
+async fn slow_or_failing_remote_storage_does_not_move_the_position() {
+    use ErrorCode::{KafkaStorageError, ReplicaNotAvailable, UnknownServerError};
+    let (mut consumer, partition) =
+        (consumer(OffsetReset::To(OffsetSpec::Latest)), TopicPartition::new("t", 0));
+    consumer.assign([(partition.clone(), StartAt::Offset(5))]);
+    let empty = PartitionResponse::Read(Fetched::default(), Ends { high_watermark: 99, readable: 99 });
+    let errors = [ReplicaNotAvailable, KafkaStorageError, UnknownServerError]
+        .map(|error| Err(ClientFault::refused(error)));
+    for response in [Ok(empty)].into_iter().chain(errors) {
+        let leader = Leader { topic_id: Uuid::ZERO, node: 0, epoch: 3 };
+        let asked = Asked { leader, version: consumer.positions[&partition].version() };
+        let result = Ok([(partition.clone(), response)].into());
+        let answered = Answered { node: 0, asked: [(partition.clone(), asked)].into(), result };
+        consumer.take_event(Ok(Event::Fetched(answered, Session::default())));
+        assert!(consumer.fault.is_none());
+        assert_eq!(consumer.positions()[&partition], Some(5));
+    }
+}

@@ -65,8 +65,18 @@ pub async fn each_about<T, E: Into<Fault>, F: Future<Output = std::result::Resul
     brokers: impl IntoIterator<Item = i32>,
     ask: impl Fn(i32) -> F,
 ) -> BTreeMap<i32, Result<T>> {
+    each_within(TIME_LIMIT, partitions, brokers, ask).await
+}
+
+/// Asks the brokers as [`each_about`] does, with `limit` in place of [`TIME_LIMIT`].
+pub async fn each_within<T, E: Into<Fault>, F: Future<Output = std::result::Result<T, E>>>(
+    limit: Duration,
+    partitions: usize,
+    brokers: impl IntoIterator<Item = i32>,
+    ask: impl Fn(i32) -> F,
+) -> BTreeMap<i32, Result<T>> {
     let (limit, results) =
-        (TIME_LIMIT + Duration::from_secs(partitions as u64 / 2000), RefCell::new(BTreeMap::new()));
+        (limit + Duration::from_secs(partitions as u64 / 2000), RefCell::new(BTreeMap::new()));
     let mut asked: Vec<LocalBoxFuture<'_, ()>> = Vec::new();
     for id in brokers {
         let (ask, results) = (&ask, &results);

@@ -13,6 +13,9 @@ use super::ask;
 use crate::fault::Absent;
 use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
+/// The topic that lists the remote segments of tiered topics.
+pub const REMOTE_METADATA_TOPIC: &str = "__remote_log_metadata";
+
 pub struct Layout {
     /// The racks of the brokers that are alive.
     pub brokers: BTreeMap<i32, Option<String>>,
@@ -25,6 +28,7 @@ pub struct Layout {
 pub struct TopicLayout {
     pub name: Arc<str>,
     pub id: klamm_base::Uuid,
+    /// Also [`REMOTE_METADATA_TOPIC`], which brokers do not report as internal.
     pub is_internal: bool,
     /// The partitions, sorted by index.
     pub partitions: Vec<PartitionLayout>,
@@ -91,7 +95,8 @@ impl Layout {
         }
         let mut partitions: Vec<_> = topic.partitions.into_iter().map(PartitionLayout::from).collect();
         sort_by_key(&mut partitions, |partition| partition.index);
-        let (name, id, is_internal) = (Arc::<str>::from(name), topic.topic_id, topic.is_internal);
+        let is_internal = topic.is_internal || name == REMOTE_METADATA_TOPIC;
+        let (name, id) = (Arc::<str>::from(name), topic.topic_id);
         self.topics.insert(name.clone(), TopicLayout { name, id, is_internal, partitions });
     }
 

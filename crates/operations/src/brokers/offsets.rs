@@ -8,7 +8,7 @@ use klamm_base::{CollectByInserting, SortedMap};
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
-use klamm_wire::{ListOffsetsRequest, ListOffsetsResponse};
+use klamm_wire::{ApiKey, ListOffsetsRequest, ListOffsetsResponse};
 
 use super::ask::{self, Missing};
 use super::layout::Layout;
@@ -52,6 +52,17 @@ pub fn find<'a>(
     spec: OffsetSpec,
     isolation: IsolationLevel,
 ) -> LocalBoxFuture<'a, ByPartition<i64>> {
+    find_within(cluster, layout, partitions, (spec, isolation), ask::TIME_LIMIT)
+}
+
+/// [`find`] with another time limit, for searches by time that may read remote storage.
+pub fn find_within<'a>(
+    cluster: &'a Cluster,
+    layout: &'a Layout,
+    partitions: &'a [TopicPartition],
+    (spec, isolation): (OffsetSpec, IsolationLevel),
+    limit: Duration,
+) -> LocalBoxFuture<'a, ByPartition<i64>> {
     Box::pin(async move {
         let (mut found, mut led) = (ByPartition::new(), SortedMap::<i32, Vec<&TopicPartition>>::new());
         for id in partitions {
@@ -60,8 +71,10 @@ pub fn find<'a>(
                 Err(fault) => drop(found.insert(id.clone(), Err(fault))),
             }
         }
-        let ask = |leader| ask_leader(cluster, leader, request(&led[&leader], spec, isolation));
-        for (leader, mut response) in ask::each_about(partitions.len(), led.keys().copied(), ask).await {
+        let ask = |leader| ask_leader(cluster, leader, spec, request(&led[&leader], spec, isolation, limit));
+        for (leader, mut response) in
+            ask::each_within(limit, partitions.len(), led.keys().copied(), ask).await
+        {
             let mut take = |id: &TopicPartition| match &mut response {
                 Ok(offsets) => offsets.remove(id).unwrap_or_else(|| Err(no_leader())),
                 Err(fault) => Err(fault.clone().context(format!("broker {leader}"))),
@@ -94,6 +107,7 @@ fn request(
     partitions: &[&TopicPartition],
     spec: OffsetSpec,
     isolation: IsolationLevel,
+    limit: Duration,
 ) -> ListOffsetsRequest {
     let mut topics = SortedMap::<&str, Vec<ListOffsetsPartition>>::new();
     for id in partitions {
@@ -107,13 +121,20 @@ fn request(
         replica_id: -1,
         isolation_level: isolation as i8,
         topics: topics.collect(),
-        timeout_ms: ask::TIME_LIMIT.as_millis() as i32,
+        timeout_ms: limit.as_millis() as i32,
     }
 }
 
 /// Asks a few times, because a new leader refuses until it has opened its log.
-async fn ask_leader(cluster: &Cluster, leader: i32, request: ListOffsetsRequest) -> Result<ByPartition<i64>> {
+async fn ask_leader(
+    cluster: &Cluster,
+    leader: i32,
+    spec: OffsetSpec,
+    request: ListOffsetsRequest,
+) -> Result<ByPartition<i64>> {
     let connection = cluster.node(leader).await?;
+    // An older broker would take the number of the spec for a time.
+    connection.ranges().at_least(ApiKey::ListOffsets, spec.first_version())?;
     let mut pauses = [50, 150, 300].map(Duration::from_millis).into_iter();
     loop {
         let response = connection.call(&request).await?;

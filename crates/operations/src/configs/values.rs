@@ -11,9 +11,9 @@ use crate::{Fault, Result, units};
 const TIMES: [(i64, &str); 4] =
     [(86_400_000, "day"), (3_600_000, "hour"), (60_000, "minute"), (1000, "second")];
 const SIZES: [(i64, &str); 4] = [(1 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
-/// The settings in which -1 turns the limit off.
+/// The settings in which -1 turns the limit off. Those of brokers begin with `log.`.
 const UNLIMITED_IF_NEGATIVE: [&str; 4] =
-    ["retention.ms", "retention.bytes", "log.retention.ms", "log.retention.bytes"];
+    ["retention.ms", "retention.bytes", "local.retention.ms", "local.retention.bytes"];
 
 /// Kafka's definitions have no units, but its names do.
 pub fn unit(kind: ConfigKind, key: &str) -> Option<ConfigUnit> {
@@ -30,6 +30,7 @@ pub fn unit(kind: ConfigKind, key: &str) -> Option<ConfigUnit> {
 pub fn value(kind: ConfigKind, key: &str, text: String) -> ConfigValue {
     let readable = match (text.parse::<i64>().ok(), unit(kind, key)) {
         (Some(number), _) if is_unlimited(key, number) => Some("no limit".to_owned()),
+        (Some(number @ ..0), _) => other_setting(key, number).map(|other| format!("as {other}")),
         (Some(number), Some(unit)) => in_larger_unit(number, unit),
         _ => None,
     };
@@ -37,7 +38,18 @@ pub fn value(kind: ConfigKind, key: &str, text: String) -> ConfigValue {
 }
 
 fn is_unlimited(key: &str, number: i64) -> bool {
-    number == i64::MAX || number == -1 && UNLIMITED_IF_NEGATIVE.contains(&key)
+    number == i64::MAX
+        || number == -1 && UNLIMITED_IF_NEGATIVE.contains(&key.strip_prefix("log.").unwrap_or(key))
+}
+
+/// The setting whose value a negative number of tiered storage stands for.
+fn other_setting(key: &str, number: i64) -> Option<String> {
+    let (name, other) = match number {
+        -2 => ("local.retention.", "retention."),
+        -1 => ("remote.copy.lag.", "local.retention."),
+        _ => return None,
+    };
+    key.contains(name).then(|| key.replace(name, other))
 }
 
 fn in_larger_unit(number: i64, unit: ConfigUnit) -> Option<String> {
@@ -99,7 +111,11 @@ mod tests {
             ("retention.ms", "90000", Some("1.5 minutes")),
             ("retention.ms", "-1", Some("no limit")),
             ("flush.messages", "9223372036854775807", Some("no limit")),
-            ("local.retention.ms", "-2", None),
+            ("local.retention.ms", "-2", Some("as retention.ms")),
+            ("local.retention.ms", "-1", Some("no limit")),
+            ("local.retention.bytes", "1024", Some("1 KiB")),
+            ("remote.copy.lag.ms", "60000", Some("1 minute")),
+            ("remote.copy.lag.bytes", "-1", Some("as local.retention.bytes")),
             ("segment.jitter.ms", "999", None),
             ("segment.bytes", "1073741824", Some("1 GiB")),
             ("max.message.bytes", "1048588", Some("about 1 MiB")),

@@ -5,6 +5,7 @@ use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 
 use super::describe::Settings;
 use super::outcome::ChangedSetting;
+use super::remote_warnings;
 use super::resource::ConfigKind;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets;
@@ -38,6 +39,10 @@ pub async fn of(
             (None, ..) if before.get(&change.name).is_none() => unknown(kind, &change.name),
             _ => warning.map(str::to_owned),
         });
+    }
+    if kind == ConfigKind::Topic {
+        let loses_records = changes.iter().any(|change| effect(change).is_some());
+        warnings.extend(remote_warnings::of(cluster, name, before, changes, loses_records).await);
     }
     warnings
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::visible;
 use crate::brokers::ask::only;
-use crate::brokers::layout::Layout;
+use crate::brokers::layout::{Layout, REMOTE_METADATA_TOPIC};
 use crate::brokers::permission;
 use crate::{Change, CommandLine, Fault, LocalBoxFuture, Mode, Result};
 
@@ -15,6 +15,8 @@ const KEYS_MOVE: &str = "Most keys get another partition, so their new records m
                          Partitions cannot be removed again.";
 const INTERNAL: &str = "Coordinators find groups and transactions by the number of partitions of this topic, \
                         so these would lose their state.";
+const CATALOGUE: &str = "Brokers find the remote segments of tiered topics by the number of partitions of this topic, \
+                         so most of the existing ones could be neither read nor deleted.";
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -58,7 +60,11 @@ impl Change for AddPartitions {
             if mode == Mode::Apply {
                 visible::partitions(cluster, &self.name, after).await;
             }
-            let warning = if topic.is_internal { INTERNAL } else { KEYS_MOVE };
+            let warning = match topic.is_internal {
+                true if self.name == REMOTE_METADATA_TOPIC => CATALOGUE,
+                true => INTERNAL,
+                false => KEYS_MOVE,
+            };
             Ok(AddedPartitions { name: self.name.clone(), before, after, warnings: vec![warning.to_owned()] })
         })
     }

@@ -5,15 +5,20 @@ use klamm_client_core::admin::topics::delete_topics;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::describe::describe;
+use super::describe::{TopicDetails, describe};
 use super::summary::TopicSummary;
 use super::visible;
 use crate::brokers::ask::only;
+use crate::brokers::layout::REMOTE_METADATA_TOPIC;
 use crate::brokers::permission;
 use crate::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
 const INTERNAL: &str =
     "The topic is internal. Offsets of groups, transactions or schemas may be lost with it.";
+const CATALOGUE: &str = "The topic lists the remote segments of all tiered topics. Without it, they can be neither read \
+                         nor deleted.";
+const TIERED: &str =
+    "The topic is tiered. Its records in remote storage are deleted too; its size does not include them.";
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -37,14 +42,16 @@ impl Change for DeleteTopic {
 
     fn run<'a>(&'a self, cluster: &'a Cluster, mode: Mode) -> LocalBoxFuture<'a, Result<DeletedTopic>> {
         Box::pin(async move {
-            let topic = describe(cluster, &self.name).await?.topic;
+            let TopicDetails { topic, tiered, .. } = describe(cluster, &self.name).await?;
             let deleted = match mode {
                 Mode::DryRun => permission::may_delete(cluster, &self.name).await,
                 Mode::Apply => self.delete(cluster).await,
             };
             let failure = format!("cannot delete topic {}", self.name);
             deleted.map_err(|fault| permission::refusal(fault, failure, "Delete on the topic"))?;
-            Ok(DeletedTopic { warnings: Vec::from_iter(topic.internal.then(|| INTERNAL.to_owned())), topic })
+            let internal = if topic.name == REMOTE_METADATA_TOPIC { CATALOGUE } else { INTERNAL };
+            let warnings = [topic.internal.then_some(internal), (tiered == Some(true)).then_some(TIERED)];
+            Ok(DeletedTopic { warnings: warnings.into_iter().flatten().map(str::to_owned).collect(), topic })
         })
     }
 }

@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::hosts::{TopicBroker, TopicBrokers};
 use super::summary::{TopicHealth, TopicSummary, Usage};
+use super::tiering::RemotePart;
 use crate::Result;
 use crate::brokers::ask::Missing;
 use crate::brokers::layout::{Layout, PartitionLayout};
@@ -18,6 +19,9 @@ use crate::brokers::moving;
 pub struct TopicDetails {
     pub topic: TopicSummary,
     pub id: String,
+    /// Whether the topic uses remote storage. Its sizes are then those on the brokers' disks. Null if the settings of
+    /// the topic cannot be read.
+    pub tiered: Option<bool>,
     /// The live brokers, and others that have a replica.
     pub brokers: Vec<TopicBroker>,
     pub partitions: Vec<PartitionDetails>,
@@ -30,6 +34,10 @@ pub struct PartitionDetails {
     pub leader: Option<i32>,
     pub health: TopicHealth,
     pub start_offset: Option<i64>,
+    /// The first offset on the leader's disk. Null unless the topic is tiered.
+    pub local_start_offset: Option<i64>,
+    /// The last offset in remote storage. Null if there is none.
+    pub last_copied_offset: Option<i64>,
     /// The high watermark.
     pub end_offset: Option<i64>,
     /// Size of the largest replica.
@@ -70,18 +78,31 @@ pub async fn describe(cluster: &Cluster, name: &str) -> Result<TopicDetails> {
     let layout = Layout::of(cluster, [name]).await?;
     let topic = layout.topic(name)?;
     let ids: Vec<_> = layout.partition_ids().collect();
-    let (usage, moving) = tokio::join!(Usage::load(cluster, &layout, &ids), moving::behind(cluster, &layout));
+    let (usage, moving, remote) = tokio::join!(
+        Usage::load(cluster, &layout, &ids),
+        moving::behind(cluster, &layout),
+        RemotePart::load(cluster, &layout, topic)
+    );
     let mut summary = TopicSummary::of(topic, &moving);
     usage.fill(&mut summary, topic);
     let partitions = ids.iter().zip(&topic.partitions).map(|(id, partition)| {
-        Observed { id, partition, moving: moving.get(id), usage: &usage, alive: &layout.brokers }.details()
+        Observed {
+            id,
+            partition,
+            moving: moving.get(id),
+            usage: &usage,
+            remote: &remote,
+            alive: &layout.brokers,
+        }
+        .details()
     });
     Ok(TopicDetails {
         topic: summary,
         id: topic.id.to_string(),
+        tiered: remote.is_tiered,
         brokers: TopicBrokers::of(&layout).items,
         partitions: partitions.collect(),
-        missing: usage.missing(),
+        missing: [usage.missing(), remote.missing()].concat(),
     })
 }
 
@@ -91,6 +112,7 @@ struct Observed<'a> {
     partition: &'a PartitionLayout,
     moving: Option<&'a Reassignment>,
     usage: &'a Usage,
+    remote: &'a RemotePart,
     alive: &'a BTreeMap<i32, Option<String>>,
 }
 
@@ -108,6 +130,8 @@ impl Observed<'_> {
             leader: self.partition.leader,
             health: TopicHealth::of(self.partition, self.moving),
             start_offset: range.map(|range| range.start),
+            local_start_offset: self.remote.local_start(self.id),
+            last_copied_offset: self.remote.last_copied(self.id),
             end_offset: range.map(|range| range.end),
             size_bytes: self.usage.sizes.of_partition(self.id),
             replicas: self.partition.replicas.iter().map(replica).collect(),

@@ -1,6 +1,7 @@
 //! Topics and their partitions.
 //!
 //! - `list`, `describe`: questions; `summary`: the figures and the health of a topic; `hosts`: its brokers
+//! - `tiering`: its remote part
 //! - `create`, `add_partitions`, `delete`, `delete_records`, `elect_leaders`: changes
 //! - `selection`: the partitions that a change names; `visible`: waits until the brokers know of a change
 
@@ -14,6 +15,7 @@ mod hosts;
 mod list;
 pub(crate) mod selection;
 mod summary;
+mod tiering;
 mod visible;
 
 pub use add_partitions::{AddPartitions, AddedPartitions};

@@ -53,7 +53,7 @@ pub struct TopicSummary {
     /// Number of offsets between start and end. Compacted topics and those with transactions have fewer records. Null
     /// if a partition is missing.
     pub records: Option<i64>,
-    /// Size of one replica of each partition. Null if a partition is missing.
+    /// Size of one replica of each partition, without remote storage. Null if a partition is missing.
     pub size_bytes: Option<i64>,
 }
 

@@ -18,6 +18,9 @@ use super::chunk::Chunk;
 
 /// Later versions name topics only by id.
 const LAST_VERSION_WITH_NAMES: i16 = 12;
+/// The errors with which a leader reports that remote storage fails, or that it does not know the segments yet.
+const STORAGE_ERRORS: [ErrorCode; 3] =
+    [ErrorCode::KafkaStorageError, ErrorCode::ReplicaNotAvailable, ErrorCode::UnknownServerError];
 
 #[derive(Clone, Copy, Debug)]
 pub struct Want {
@@ -106,7 +109,10 @@ impl Fetch {
     }
 
     fn explained(&self, fault: Fault) -> Fault {
+        let is_of_storage = STORAGE_ERRORS.iter().any(|error| fault.code == Some(error.name()));
         match is_passing(&fault) {
+            _ if is_of_storage => fault
+                .with_remedy("The leader cannot read its disk or remote storage; its log names the cause."),
             true => fault,
             false => refusal(fault, format!("cannot read topic {}", self.topic), "Read on the topic"),
         }

@@ -30,6 +30,8 @@ const HELD_MAX: usize = 64 << 20;
 const STREAM_STEP: usize = 20_000;
 const STREAM_PATIENCE: Duration = Duration::from_secs(15);
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
+/// Factor of the patience for a leader that has records but returns none yet, as while it reads remote storage.
+const LOADING_FACTOR: u32 = 4;
 
 /// Partitions are read in this order: by the likelihood of the key, by time, by index.
 type Rank = (usize, i64, i64);
@@ -226,10 +228,11 @@ impl Scan {
         let fetches = self.source.fetches(wants).into_iter();
         let responses =
             join_all(fetches.map(|it| it.run(self.source.cluster.clone(), bounds)).collect()).await;
-        let mut faults = SortedMap::new();
+        let (mut faults, mut loading) = (SortedMap::new(), None);
         for (partition, chunk) in responses.into_iter().flatten() {
             match chunk {
                 Ok(chunk) if Some(partition) == urgent && chunk.first_batch().is_none() => {
+                    loading = (chunk.offset < chunk.end).then_some(partition);
                     faults.insert(partition, no_records(chunk.offset));
                 }
                 // It is fetched again. Small responses can have huge records.
@@ -239,7 +242,7 @@ impl Scan {
                 Err(fault) => return Err(fault),
             }
         }
-        if faults.is_empty() { Ok(()) } else { self.recover(faults).await }
+        if faults.is_empty() { Ok(()) } else { self.recover(faults, loading).await }
     }
 
     /// Returns whether the partition has advanced.
@@ -259,13 +262,12 @@ impl Scan {
         }
     }
 
-    async fn recover(&mut self, faults: SortedMap<i32, Fault>) -> Result<()> {
+    async fn recover(&mut self, faults: SortedMap<i32, Fault>, loading: Option<i32>) -> Result<()> {
         let mut shortened = SortedSet::new();
         for (partition, fault) in faults {
             shortened.extend(is_out_of_range(&fault).then_some(partition));
-            if self.failing_since.entry(partition).or_insert_with(Instant::now).elapsed()
-                > self.source.patience
-            {
+            let patience = self.source.patience * if loading == Some(partition) { LOADING_FACTOR } else { 1 };
+            if self.failing_since.entry(partition).or_insert_with(Instant::now).elapsed() > patience {
                 self.failed.insert(partition, fault);
             }
         }
@@ -288,4 +290,5 @@ fn cursor_of(source: &Source, lanes: &SortedMap<i32, PartitionReader>, earlier: 
 
 fn no_records(offset: i64) -> Fault {
     Fault::new(FaultKind::Unavailable, format!("the leader returns no records at offset {offset}"))
+        .with_remedy("If the topic is tiered, its remote storage is slow or throttled. Try again.")
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_base::{CollectByInserting, SortedMap, SortedSet};
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
-use klamm_operations::brokers::ask::Missing;
+use klamm_operations::brokers::ask::{Missing, TIME_LIMIT};
 use klamm_operations::brokers::layout::{Layout, TopicLayout};
 use klamm_operations::brokers::offsets;
 use klamm_operations::{Fault, FaultKind, Result};
@@ -115,7 +115,10 @@ impl Source {
             true => IsolationLevel::ReadCommitted,
             false => IsolationLevel::ReadUncommitted,
         };
-        let found = offsets::find(&self.cluster, &self.layout, &Vec::from_iter(ids), spec, isolation).await;
+        // A search by time may have to read remote storage.
+        let limit = if matches!(spec, OffsetSpec::Timestamp(_)) { self.patience } else { TIME_LIMIT };
+        let ids = Vec::from_iter(ids);
+        let found = offsets::find_within(&self.cluster, &self.layout, &ids, (spec, isolation), limit).await;
         found.into_iter().map(|(id, offset)| (id.partition, offset)).collect_by_inserting()
     }
 

@@ -2,16 +2,20 @@
 //!
 //! - `check`: results; `visit`: the steps to one address; `network`: names and ports; `greeting`: what listens there
 //! - `brokers`: advertised addresses; `cluster`: controller, clock and coordinators; `access`: a topic and a group
+//! - `tiering`, `copy_lag`: tiered storage; `tiered_topic`: what these two know of a topic
 //! - `queues`: share groups; `requests`: what these send
 
 mod access;
 mod brokers;
 mod check;
 mod cluster;
+mod copy_lag;
 mod greeting;
 mod network;
 mod queues;
 mod requests;
+mod tiered_topic;
+mod tiering;
 mod visit;
 
 use std::time::Duration;
@@ -41,7 +45,7 @@ const OPEN_FILES_MIN: u64 = 1024;
                         Example:\n  klamm doctor --command-config client.properties --topic orders --group billing"
 )]
 pub struct Flags {
-    /// Also check the leaders of this topic, and the permission to read and write it
+    /// Also check the leaders of this topic, and the permission to read and write it, and check no other tiered topic
     #[arg(short, long, value_name = "TOPIC")]
     topic: Option<String>,
     /// Also check the permission to join this group, and check no other share group
@@ -80,6 +84,7 @@ async fn examine(client: &Client, flags: &Flags) -> Vec<Check> {
         checks.push(access::group(&brokers, group).await);
     }
     checks.extend(queues::examine(&entrance, &brokers, flags.group.as_deref()).await);
+    checks.extend(tiering::examine(&brokers, flags.topic.as_deref()).await);
     // Last: without a controller, the request gets no response, and its connection is closed.
     checks.extend(cluster::controller(&entrance.connection).await);
     checks

@@ -1,16 +1,22 @@
 //! Requests on one connection, without retries. None of them creates a topic.
 
-use klamm_base::SortedMap;
 use klamm_base::codec::{Message, Writer};
+use klamm_base::{SortedMap, TopicPartition};
 use klamm_client_core::admin::configs::ResourceType;
-use klamm_client_core::{ClientFault, Connection};
+use klamm_client_core::admin::records::OffsetSpec;
+use klamm_client_core::{ClientFault, Connection, ErrorCode};
 use klamm_config::Properties;
 use klamm_wire::describe_configs::DescribeConfigsResource;
+use klamm_wire::describe_log_dirs::DescribableLogDirTopic;
+use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsTopic};
 use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponseTopic};
 use klamm_wire::{
-    ApiKey, DescribeConfigsRequest, MetadataRequest, MetadataResponse, SaslHandshakeRequest,
-    SaslHandshakeResponse,
+    ApiKey, DescribeConfigsRequest, DescribeLogDirsRequest, ListOffsetsRequest, MetadataRequest,
+    MetadataResponse, SaslHandshakeRequest, SaslHandshakeResponse,
 };
+
+/// Maximum time for which a broker searches remote storage for an offset; below the default time limit of a step.
+const SEARCH_MS: i32 = 2000;
 
 pub async fn metadata(connection: &Connection, topic: Option<&str>) -> Result<MetadataResponse, ClientFault> {
     let has_operations = connection.ranges().at_least(ApiKey::Metadata, 8).is_ok();
@@ -27,8 +33,12 @@ pub async fn metadata(connection: &Connection, topic: Option<&str>) -> Result<Me
 
 pub async fn topic(connection: &Connection, name: &str) -> Result<MetadataResponseTopic, ClientFault> {
     let topic = metadata(connection, Some(name)).await?.topics.pop();
-    let topic = topic.ok_or(ClientFault::refused(klamm_base::ErrorCode::UnknownServerError))?;
+    let topic = topic.ok_or(ClientFault::refused(ErrorCode::UnknownServerError))?;
     ClientFault::check(topic.error_code, None).map(|()| topic)
+}
+
+pub async fn all_topics(connection: &Connection) -> Result<Vec<MetadataResponseTopic>, ClientFault> {
+    Ok(connection.call(&MetadataRequest { topics: None, ..Default::default() }).await?.topics)
 }
 
 pub async fn configs(
@@ -47,6 +57,93 @@ pub async fn configs(
         properties.extend(result.configs.into_iter().filter_map(|config| Some((config.name, config.value?))));
     }
     Ok(properties)
+}
+
+/// Some settings of each resource that the user may describe.
+pub async fn configs_of_each(
+    connection: &Connection,
+    kind: ResourceType,
+    names: Vec<String>,
+    keys: &[&str],
+) -> Result<SortedMap<String, Properties>, ClientFault> {
+    let resource = |resource_name| DescribeConfigsResource {
+        resource_type: kind as i8,
+        resource_name,
+        configuration_keys: Some(keys.iter().map(|key| (*key).to_owned()).collect()),
+    };
+    let request =
+        DescribeConfigsRequest { resources: names.into_iter().map(resource).collect(), ..Default::default() };
+    let mut found = SortedMap::<String, Properties>::new();
+    for result in connection.call(&request).await?.results.into_iter().filter(|it| it.error_code == 0) {
+        let values = result.configs.into_iter().filter_map(|it| Some((it.name, it.value?)));
+        found.entry(result.resource_name).or_default().extend(values);
+    }
+    Ok(found)
+}
+
+/// Offsets of partitions that the broker leads, which must be sorted. Those that it no longer leads are left out.
+pub async fn offsets(
+    connection: &Connection,
+    wanted: &[(&TopicPartition, OffsetSpec)],
+) -> Result<SortedMap<TopicPartition, ListOffsetsPartitionResponse>, ClientFault> {
+    let mut found = SortedMap::new();
+    let Some(version) = wanted.iter().map(|(_, spec)| spec.first_version()).max() else { return Ok(found) };
+    connection.ranges().at_least(ApiKey::ListOffsets, version)?;
+    let partition = |(id, spec): &(&TopicPartition, OffsetSpec)| ListOffsetsPartition {
+        partition_index: id.partition,
+        timestamp: spec.timestamp(),
+        ..Default::default()
+    };
+    let topics = wanted.chunk_by(|one, next| one.0.topic == next.0.topic).map(|run| ListOffsetsTopic {
+        name: run[0].0.topic.to_string(),
+        partitions: run.iter().map(partition).collect(),
+    });
+    let request = ListOffsetsRequest {
+        replica_id: -1,
+        isolation_level: 0,
+        topics: topics.collect(),
+        timeout_ms: SEARCH_MS,
+    };
+    for topic in connection.call(&request).await?.topics {
+        for partition in topic.partitions {
+            match ClientFault::check(partition.error_code, None) {
+                Ok(()) => {
+                    _ = found.insert(
+                        TopicPartition::new(topic.name.as_str(), partition.partition_index),
+                        partition,
+                    )
+                }
+                Err(fault) if fault.error_code() == Some(ErrorCode::NotLeaderOrFollower) => {}
+                Err(fault) => return Err(fault),
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// The sizes of replicas on the broker's disks. The partitions must be sorted.
+pub async fn sizes(
+    connection: &Connection,
+    partitions: &[&TopicPartition],
+) -> Result<SortedMap<TopicPartition, i64>, ClientFault> {
+    let mut sizes = SortedMap::new();
+    if partitions.is_empty() {
+        return Ok(sizes);
+    }
+    let topics = partitions.chunk_by(|one, next| one.topic == next.topic).map(|run| DescribableLogDirTopic {
+        topic: run[0].topic.to_string(),
+        partitions: run.iter().map(|id| id.partition).collect(),
+    });
+    let response = connection.call(&DescribeLogDirsRequest { topics: Some(topics.collect()) }).await?;
+    ClientFault::check(response.error_code, None)?;
+    for topic in response.results.iter().flat_map(|directory| &directory.topics) {
+        let replicas = topic.partitions.iter().filter(|replica| !replica.is_future_key);
+        sizes.extend(
+            replicas
+                .map(|it| (TopicPartition::new(topic.name.as_str(), it.partition_index), it.partition_size)),
+        );
+    }
+    Ok(sizes)
 }
 
 /// The settings that groups have set, for each group that the user may describe.

@@ -108,18 +108,23 @@ fn show_topic(page: &mut Page, Description { details, settings }: &Description) 
     let topic = &details.topic;
     page.field("Name", &topic.name).field("Id", &details.id).field("Health", topic_health(topic));
     page.field("Partitions", topic.partitions).field("Replicas", topic.replication_factor);
-    page.field("Records", topic.records).field("Size", topic.size_bytes.map(bytes));
+    let is_tiered = details.tiered == Some(true);
+    if is_tiered {
+        page.field("Tiered", true);
+    }
+    let size = if is_tiered { "Local size" } else { "Size" };
+    page.field("Records", topic.records).field(size, topic.size_bytes.map(bytes));
     if !settings.is_empty() {
         page.section("Settings");
     }
     for setting in settings {
         page.field(&setting.name, setting.value.as_ref().map(Cell::text));
     }
-    show_partitions(page.gap(), &details.partitions);
+    show_partitions(page.gap(), &details.partitions, is_tiered);
     page.missing(&details.missing);
 }
 
-fn show_partitions(page: &mut Page, partitions: &[PartitionDetails]) {
+fn show_partitions(page: &mut Page, partitions: &[PartitionDetails], is_tiered: bool) {
     let brokers = |partition: &PartitionDetails, is_listed: fn(&Replica) -> bool| {
         Cell::list(
             partition.replicas.iter().filter(|replica| is_listed(replica)).map(|replica| replica.broker),
@@ -138,7 +143,9 @@ fn show_partitions(page: &mut Page, partitions: &[PartitionDetails]) {
         .column_if(is_moving, "ADDING", |row| brokers(row, |one| one.movement == Some(Movement::Adding)))
         .column_if(is_moving, "REMOVING", |row| brokers(row, |one| one.movement == Some(Movement::Removing)))
         .column("START", |row| row.start_offset)
+        .column_if(is_tiered, "LOCAL-START", |row| row.local_start_offset)
+        .column_if(is_tiered, "LAST-COPIED", |row| row.last_copied_offset)
         .column("END", |row| row.end_offset)
-        .column("SIZE", |row| row.size_bytes.map(bytes))
+        .column(if is_tiered { "LOCAL-SIZE" } else { "SIZE" }, |row| row.size_bytes.map(bytes))
         .column("HEALTH", |row| Cell::text(health(row.health).0).tone(health(row.health).1));
 }

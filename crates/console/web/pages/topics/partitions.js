@@ -32,6 +32,12 @@ function rowActions(details, partition) {
   ];
 }
 
+/** @type {Column<Partition>[]} */
+const TIERED_COLUMNS = [
+  { title: 'Local start', sort: 'local_start_offset', number: true, cell: (row) => count(row.local_start_offset) },
+  { title: 'Last copied', sort: 'last_copied_offset', number: true, cell: (row) => count(row.last_copied_offset) },
+];
+
 /** @param {Details} details @returns {Column<Partition>[]} */
 function columns(details) {
   return [
@@ -39,9 +45,10 @@ function columns(details) {
     { title: 'Health', sort: 'health', value: (row) => -SEVERITY.indexOf(row.health), cell: (row) => health(row.health) },
     { title: 'Replicas', sort: 'leader', cell: (row) => h('span', { class: 'row' }, row.replicas.map(replicaChip)) },
     { title: 'Start offset', sort: 'start_offset', number: true, cell: (row) => count(row.start_offset) },
+    ...(details.tiered ? TIERED_COLUMNS : []),
     { title: 'End offset', sort: 'end_offset', number: true, cell: (row) => count(row.end_offset) },
     { title: 'Records', sort: 'records', value: records, number: true, cell: (row) => count(records(row)) },
-    { title: 'Size', sort: 'size_bytes', number: true, cell: (row) => bytes(row.size_bytes) },
+    { title: details.tiered ? 'Local size' : 'Size', sort: 'size_bytes', number: true, cell: (row) => bytes(row.size_bytes) },
     { title: 'Actions', actions: true, cell: (row) => rowActions(details, row) },
   ];
 }

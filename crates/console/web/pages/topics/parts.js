@@ -35,11 +35,13 @@ import { table } from '../../kit/table.js';
  * @property {number | null} leader
  * @property {Health} health
  * @property {number | null} start_offset
+ * @property {number | null} local_start_offset
+ * @property {number | null} last_copied_offset
  * @property {number | null} end_offset
  * @property {number | null} size_bytes
  * @property {Replica[]} replicas
  */
-/** @typedef {{ topic: Summary, id: string, brokers: Broker[], partitions: Partition[], missing: Missing[] }} Details */
+/** @typedef {{ topic: Summary, id: string, tiered: boolean | null, brokers: Broker[], partitions: Partition[], missing: Missing[] }} Details */
 /** @typedef {{ topic: string, partition: number, from: number[], to: number[] }} Move */
 
 /** @type {Record<Health, [string, Tone]>} */

@@ -26,20 +26,22 @@ function actions(topic) {
   ];
 }
 
-/** @param {Summary} topic */
-function figures({ partitions, replication_factor: factor, records, size_bytes: size }) {
-  const all = [plural(partitions, 'partition'), plural(factor, 'replica'), records !== null && plural(records, 'record'), size !== null && bytes(size)];
+/** @param {Details} details */
+function figures({ topic: { partitions, replication_factor: factor, records, size_bytes: size }, tiered }) {
+  const shownSize = size !== null && (tiered ? `${bytes(size)} on local disks` : bytes(size));
+  const all = [plural(partitions, 'partition'), plural(factor, 'replica'), records !== null && plural(records, 'record'), shownSize];
   return all.filter(Boolean).join(' · ');
 }
 
-/** @param {string} name @param {Summary} [topic] */
-function heading(name, topic) {
+/** @param {string} name @param {Details} [details] */
+function heading(name, details) {
+  const topic = details?.topic;
   return pageHeader({
     title: name,
     parents: [['Topics', '/topics']],
-    badges: topic && [topicHealth(topic), topic.internal && badge('internal')],
+    badges: topic && [topicHealth(topic), topic.internal && badge('internal'), details?.tiered && badge('tiered')],
     // The space keeps the height of the line, so that nothing moves when the figures arrive.
-    description: topic ? figures(topic) : '\u00a0',
+    description: details ? figures(details) : '\u00a0',
     actions: topic && actions(topic),
   });
 }
@@ -65,7 +67,7 @@ export default async function topic(page) {
       if (fault.kind === 'not_found') patch(header, () => heading(name));
       throw fault;
     });
-    patch(header, () => heading(name, details.topic));
+    patch(header, () => heading(name, details));
     return details;
   }
 
