@@ -113,7 +113,7 @@ impl fmt::Display for Cause {
             ),
             Cause::Stalled(Some(cause)) => write!(f, "no progress for 5 minutes, because {cause}"),
             Cause::Stalled(None) => f.write_str(
-                "no progress for 5 minutes; klamm.balance.bytes.per.second must be above the rate at which the moving partitions are written",
+                "no progress for 5 minutes; klamm.balance.bytes.per.second must be above the rate at which the moving partitions are written, and a new replica of a tiered topic must reach remote storage",
             ),
             Cause::Malformed { setting, entry } => write!(f, "ignored the invalid entry {entry:?} of {setting}"),
         }

@@ -43,8 +43,7 @@ pub struct Executor {
     obstacles: Vec<Obstacle>,
     triggers: Triggers,
     deletions: Deletions,
-    /// For each running move, the fewest bytes that it has lacked, and since when.
-    progress: SortedMap<TopicPartition, (i64, Mono)>,
+    progress: SortedMap<TopicPartition, running::Progress>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

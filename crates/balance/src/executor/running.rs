@@ -8,6 +8,30 @@ const TARGET_DOWN_MAX_MS: i64 = 60_000;
 /// Time without progress after which a move is reported.
 const STALL_MS: i64 = 300_000;
 
+/// How far a running move has come.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Progress {
+    /// The fewest bytes that it has lacked, and since when.
+    least: i64,
+    since: klamm_base::Mono,
+    copied: i64,
+    has_restarted: bool,
+}
+
+impl Progress {
+    /// A new replica of a tiered partition drops its copy if the leader's disk no longer has the next records. It is then
+    /// measured anew, but only once: a replica that does so again and again is too slow ever to catch up.
+    fn next(self, lacking: i64, copied: i64, now: klamm_base::Mono) -> Progress {
+        if lacking < self.least {
+            Progress { least: lacking, since: now, copied, ..self }
+        } else if copied < self.copied && !self.has_restarted {
+            Progress { least: lacking, copied, has_restarted: true, ..self }
+        } else {
+            Progress { copied, ..self }
+        }
+    }
+}
+
 impl Executor {
     pub(super) fn follow_running(&mut self, turn: &mut Turn<'_>) {
         let (cluster, before) = (turn.cluster, std::mem::take(&mut self.progress));
@@ -73,13 +97,15 @@ impl Executor {
         &mut self,
         running: &RunningMove,
         partition: &Partition,
-        before: Option<(i64, klamm_base::Mono)>,
+        before: Option<Progress>,
         turn: &mut Turn<'_>,
     ) {
         let lacking = partition.bytes.unwrap_or(0) * partition.adding.len() as i64 - partition.copied_bytes;
-        let (least, since) = before.filter(|(least, _)| *least <= lacking).unwrap_or((lacking, turn.now));
-        self.progress.insert(running.partition.clone(), (least, since));
-        if turn.now.ms_since(since) < STALL_MS {
+        let copied = partition.copied_bytes;
+        let first = Progress { least: lacking, since: turn.now, copied, has_restarted: false };
+        let progress = before.map_or(first, |before| before.next(lacking, copied, turn.now));
+        self.progress.insert(running.partition.clone(), progress);
+        if turn.now.ms_since(progress.since) < STALL_MS {
             return;
         }
         let down = running.adding().find(|id| self.triggers.down_ms(*id, turn.now).is_some());

@@ -158,6 +158,21 @@ fn a_move_without_progress_is_reported() {
 }
 
 #[test]
+fn a_replica_may_jump_to_the_local_start_of_its_leader_once() {
+    let mut world = world("----", &[("moves.per.broker", "1")]);
+    world.speed = 0;
+    start(&mut world);
+    let moving = world.state().moves[0].partition.clone();
+    world.speed = 1;
+    world.step(1000, true);
+    for expected in [None, Some(Cause::Stalled(None))] {
+        world.partition(&moving).copied_bytes = 0;
+        (0..40).for_each(|_| world.step(10, true));
+        assert_eq!(world.status.obstacles.first().map(|it| &it.cause), expected.as_ref());
+    }
+}
+
+#[test]
 fn a_run_waits_for_a_broker_that_is_down() {
     let mut world = world("----", &[]);
     world.set_up(2, false);
