@@ -57,6 +57,11 @@ MISTAKES: list[tuple[object, str]] = [
     ({"auth": {"secretName": "s", "users": [{"name": "ann", "acls": [{"preset": "consumer", "topic": "t"}]}]}}, "resources: topic, group"),
     ({"auth": {"secretName": "s", "users": [{"name": "ann", "acls": [{"operation": "read", "deny": True}]}]}}, "names no topic"),
     ({"racks": {"enabled": True}}, "from 1.35 on"),
+    ({"tieredStorage": {"url": "https://bucket.test"}}, "/tieredStorage/url"),
+    ({"tieredStorage": {"region": "r"}}, "need tieredStorage.url"),
+    ({"tieredStorage": {"secretName": "s"}}, "need tieredStorage.url"),
+    ({"tieredStorage": {"url": "s3://b", "secretName": "s", "serviceAccountAnnotations": {"a": "b"}}}, "either from secretName"),
+    ({"tieredStorage": {"url": "s3://b"}, "config": {"klamm.remote.storage.url": "s3://c"}}, "the chart sets klamm.remote.storage.url"),
 ]
 
 
@@ -154,6 +159,12 @@ class Suite:
         right = {"config": {"log.retention.ms": 604_800_000_000, "log.cleaner.min.cleanable.ratio": 0.25}}
         done = self.kubelet.api.helm("template", "klamm", right | {"monitoring": dict.fromkeys(("podMonitor", "rules", "dashboard"), True)})
         assert "log.retention.ms=604800000000" in done.stdout and f'up{{job="{NAMESPACE}/klamm"}}' in done.stdout, done
+        # Both kinds of nodes know the bucket; only brokers get its credentials.
+        credentials: list[tuple[dict[str, object], str]] = [
+            ({"secretName": "s"}, "key: AWS_SECRET_ACCESS_KEY"), ({"serviceAccountAnnotations": {"a": "b"}}, "serviceAccountName: klamm")]
+        for store, expected in credentials:
+            done = self.kubelet.api.helm("template", "klamm", {"controllers": {"separate": True}, "tieredStorage": {"url": "s3://b/p", **store}}, "--no-hooks")
+            assert done.stdout.count("klamm.remote.storage.url=s3://b/p") == 2 and done.stdout.count(expected) == 1, done
 
     def single(self) -> None:
         """One node, to which a second broker is added."""

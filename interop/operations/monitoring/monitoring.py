@@ -18,6 +18,7 @@ DASHBOARD = json.loads(RULES.with_name("dashboard.json").read_text())
 GROUP = ',consumergroup="g"'
 STUCK = {f'kafka_consumergroup_lag{GROUP},topic="t"': "5x99", f"kafka_consumergroup_members{GROUP}": "1x99"}
 OFFSETS = f'kafka_consumergroup_current_offset_sum{GROUP},topic="t"'
+REMOTE = 'kafka_server_brokertopicmetrics_remote%s_total,topic="t"'
 
 
 def of(metric: str, well: str, ill: str, others: dict[str, str] | None = None) -> tuple[dict[str, str], dict[str, str]]:
@@ -43,6 +44,10 @@ CASES = {
     "KlammOutOfRequestMemory": of("klamm_connections_closed_for_memory_total", "0 1x98", "0x85 1x9"),
     "KlammFileDescriptors": of("process_open_fds", "50x99", "80x99", {"process_max_fds": "100x99"}),
     "KlammGroupNotConsuming": of(OFFSETS, "0+1x99", "0+1x40 41x59", STUCK),
+    "KlammRemoteCopyFailing": of(REMOTE % "copyerrors", "0x78 3x20", "0x70 1+1x28"),
+    "KlammRemoteCopyBehind": of('klamm_remote_copy_due_bytes,topic="t"', "100x99", "0+10x99", {REMOTE % "copybytes": "0+10x99"}),
+    "KlammRemoteReadsFailing": of(REMOTE % "fetcherrors", "0x83 3x15", "0x75 1+1x23"),
+    "KlammRemoteDeletionFailing": of(REMOTE % "deleteerrors", "0x60 1+1x38", "0+1x99"),
 }
 
 
@@ -72,7 +77,8 @@ def test_nodes(home: pathlib.Path) -> None:
         with urllib.request.urlopen(f"http://127.0.0.1:{own}/api/v1/query?query={urllib.parse.quote(expression)}") as response:
             return json.load(response)["data"]["result"]
 
-    with Cluster(home, ports, ports, settings=["klamm.log.dir.reserve.bytes=0", "offsets.topic.num.partitions=3"],
+    (store := home / "store").mkdir()
+    with Cluster(home, ports, ports, settings=["klamm.log.dir.reserve.bytes=0", "offsets.topic.num.partitions=3", f"klamm.remote.storage.url={store}"],
                  own={node: [f"klamm.http.listener=127.0.0.1:{port}"] for node, port in ports.items()}) as cluster:
         for words in ("topic create t --replication-factor 3 -b", "record produce t x -b", "config set topic t flush.messages=1 -b", "record produce t y -b",
                       "kafka-console-consumer --topic t --group g --from-beginning --max-messages 2 --bootstrap-server"):

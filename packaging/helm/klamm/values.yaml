@@ -80,6 +80,19 @@ external:
   # Confirms access from outside without TLS or without logins.
   allowInsecure: false
 
+tieredStorage:
+  # s3://BUCKET or s3://BUCKET/PREFIX lets topics with remote.storage.enable=true keep their old segments there. Fixed
+  # once it is set.
+  url: ""
+  # The URL of the service, if it is not Amazon S3.
+  endpoint: ""
+  region: ""
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Brokers read it at their start.
+  secretName: ""
+  # In place of the Secret: gives the brokers a ServiceAccount with these annotations, for a web identity such as
+  # eks.amazonaws.com/role-arn. With neither, they use the role of their machine.
+  serviceAccountAnnotations: {}
+
 console:
   enabled: true
   # Names at which browsers reach it, such as that of an Ingress.

@@ -10,6 +10,11 @@
 {{ if and (kindIs "float64" .) (eq (floor .) .) }}{{ printf "%.0f" . }}{{ else }}{{ . }}{{ end }}
 {{- end }}
 
+{{/* The value tieredStorage. `helm upgrade --reuse-values` from a chart without it does not add the defaults. */}}
+{{- define "klamm.store" -}}
+{{ .Values.tieredStorage | default dict | toJson }}
+{{- end }}
+
 {{/* Defaults that `config` may override, and `config` itself. */}}
 {{- define "klamm.chosenSettings" -}}
 {{- $factor := int (include "klamm.factor" .) }}
@@ -19,6 +24,10 @@
 {{- end }}
 {{- range list "min.insync.replicas" "transaction.state.log.min.isr" "share.coordinator.state.topic.min.isr" }}
 {{- $_ := set $settings . (sub $factor 1 | max 1 | toString) }}
+{{- end }}
+{{- if (include "klamm.store" . | fromJson).url }}
+{{- $_ := set $settings "rlmm.config.remote.log.metadata.topic.replication.factor" (toString $factor) }}
+{{- $_ := set $settings "rlmm.config.remote.log.metadata.topic.min.isr" (sub $factor 1 | max 1 | toString) }}
 {{- end }}
 {{- range $name, $value := .Values.config }}
 {{- $_ := set $settings $name (include "klamm.text" $value) }}
@@ -55,6 +64,13 @@ sasl.mechanism.controller.protocol: PLAIN
 listener.name.{{ . }}.sasl.enabled.mechanisms: SCRAM-SHA-512,SCRAM-SHA-256
 listener.name.{{ . }}.scram-sha-512.sasl.jaas.config: org.apache.kafka.common.security.scram.ScramLoginModule required;
 listener.name.{{ . }}.scram-sha-256.sasl.jaas.config: org.apache.kafka.common.security.scram.ScramLoginModule required;
+{{- end }}
+{{- end }}
+{{- /* Controllers need the URL to accept tiered topics. Only brokers use the bucket. */}}
+{{- $store := include "klamm.store" $root | fromJson }}
+{{- range $key := eq .role "broker" | ternary (list "url" "endpoint" "region") (list "url") }}
+{{- with get $store $key }}
+klamm.remote.storage.{{ $key }}: {{ . | quote }}
 {{- end }}
 {{- end }}
 {{- if $values.registry.enabled }}

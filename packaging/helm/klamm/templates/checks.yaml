@@ -48,6 +48,15 @@
 {{- end }}
 {{- end }}
 
+{{- $store := include "klamm.store" . | fromJson }}
+{{- if and (or $store.endpoint $store.region) (not $store.url) }}
+{{- fail "tieredStorage.endpoint and tieredStorage.region need tieredStorage.url" }}
+{{- else if and $store.secretName $store.serviceAccountAnnotations }}
+{{- fail "tieredStorage takes credentials either from secretName or from serviceAccountAnnotations" }}
+{{- else if and (or $store.secretName $store.serviceAccountAnnotations) (not $store.url) (not (hasKey $values.config "remote.log.storage.manager.class.name")) }}
+{{- fail "the credentials in tieredStorage need tieredStorage.url, or the settings of Aiven's plug-in in config" }}
+{{- end }}
+
 {{- $known := .Files.Get "settings.yaml" | fromYaml }}
 {{- $own := concat (include "klamm.ownSettings" (dict "root" . "role" "broker") | fromYaml | keys) (list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "broker.rack" "log.dir" "authorizer.class.name" "security.inter.broker.protocol" "metadata.log.dir" "controller.quorum.voters" "controller.quorum.auto.join.enable" "klamm.console.listener" "klamm.schema.registry.listeners") }}
 {{- $patterns := dict "BOOLEAN" "^(?i:true|false)$" "SHORT" "^-?[0-9]{1,5}$" "INT" "^-?[0-9]{1,10}$" "LONG" "^-?[0-9]{1,19}$" "DOUBLE" "^-?[0-9.]+([eE][-+]?[0-9]+)?$" }}
@@ -62,7 +71,7 @@
 {{- else if and (kindIs "float64" $value) (ge (float64 $value) 9007199254740992.0) }}
 {{- fail (printf "config: put the value of %s in quotes, because Helm rounds such a large number" $setting) }}
 {{- else if not $rule }}
-{{- if not (regexMatch "^(listener\\.name\\.|config\\.providers\\.|confluent\\.|allow\\.everyone\\.if\\.no\\.acl\\.found$)" $setting) }}
+{{- if not (regexMatch "^(listener\\.name\\.|config\\.providers\\.|rsm\\.config\\.|rlmm\\.config\\.|confluent\\.|allow\\.everyone\\.if\\.no\\.acl\\.found$)" $setting) }}
 {{- fail (printf "config: %s is not a setting of a node" $setting) }}
 {{- end }}
 {{- else if and $rule.refused (ne $text $rule.default) }}
@@ -86,7 +95,7 @@
 
 {{- $settings := include "klamm.chosenSettings" . | fromJson }}
 {{- range $setting, $value := $settings }}
-{{- if and (regexMatch "^(default|offsets\\.topic|transaction\\.state\\.log)\\.replication\\.factor$" $setting) (gt (int $value) (int $values.brokers.replicas)) }}
+{{- if and (regexMatch "^(default|offsets\\.topic|transaction\\.state\\.log|rlmm\\.config\\.remote\\.log\\.metadata\\.topic)\\.replication\\.factor$" $setting) (gt (int $value) (int $values.brokers.replicas)) }}
 {{- fail (printf "config: %s is %s, above brokers.replicas" $setting $value) }}
 {{- end }}
 {{- end }}
@@ -100,10 +109,14 @@
 {{- if ne $before (include "klamm.layout" $) }}
 {{- fail (printf "the cluster was installed with %q, and cannot change to %q" $before (include "klamm.layout" $)) }}
 {{- end }}
+{{- $bucket := dig "metadata" "annotations" "klamm/store" "" . }}
+{{- if and $bucket $store.url (ne (trimSuffix "/" $bucket) (trimSuffix "/" $store.url)) }}
+{{- fail (printf "the remote segments are in %s, so tieredStorage.url cannot change to %s" $bucket $store.url) }}
+{{- end }}
 {{- end }}
 {{- $passwords := list "klamm-node" }}
 {{- range $values.auth.users }}{{ $passwords = append $passwords .name }}{{ end }}
-{{- range list (list $values.tls.secretName (list "tls.crt" "tls.key" "ca.crt")) (list $values.auth.secretName $passwords) }}
+{{- range list (list $values.tls.secretName (list "tls.crt" "tls.key" "ca.crt")) (list $values.auth.secretName $passwords) (list $store.secretName (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY")) }}
 {{- $keys := last . }}
 {{- with $secret := and (first .) (lookup "v1" "Secret" $.Release.Namespace (first .)) }}
 {{- range $keys }}

@@ -11,7 +11,7 @@
 {{- end }}
 
 {{- /* The program judges what the chart cannot: combinations of settings, certificates and keys. Status 3 is a warning. */}}
-{{- if or .Values.config .Values.tls.secretName .Values.auth.secretName }}
+{{- if or .Values.config .Values.tls.secretName .Values.auth.secretName (include "klamm.store" . | fromJson).url }}
 {{- /* The only controller would ask to be formatted first. */}}
 {{- $isVoter := and (not .Values.controllers.separate) (gt (int .Values.controllers.replicas) 1) }}
 {{- $variables := printf "base=/tmp/base POD=%s-0 DOMAIN=%s ROLE=broker VOTERS=%d" (include "klamm.name" .) (include "klamm.domain" .) (ternary 1 0 $isVoter) }}

@@ -1,5 +1,6 @@
 {{- $values := .Values }}
 {{- $voterRole := include "klamm.voterRole" . }}
+{{- $store := include "klamm.store" . | fromJson }}
 {{- $voters := int $values.controllers.replicas }}
 {{- range $role := list "broker" $voterRole | uniq }}
 {{- $kind := dict "root" $ "role" $role }}
@@ -28,6 +29,9 @@ metadata:
   labels: {{- include "klamm.labels" $ | nindent 4 }}
   annotations:
     klamm/layout: {{ include "klamm.layout" $ | quote }}
+    {{- with $store.url }}
+    klamm/store: {{ . | quote }}
+    {{- end }}
 spec:
   serviceName: {{ include "klamm.name" $ }}-nodes
   replicas: {{ $pods.replicas }}
@@ -41,6 +45,9 @@ spec:
       annotations: {{ merge (dict "klamm/settings" (cat $properties $scripts | sha256sum)) $pods.podAnnotations | toJson }}
     spec:
       {{- include "klamm.podSettings" $ | nindent 6 }}
+      {{- if and (eq $role "broker") $store.serviceAccountAnnotations }}
+      serviceAccountName: {{ include "klamm.name" $ }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ $values.terminationGracePeriodSeconds }}
       nodeSelector: {{ toJson $pods.nodeSelector }}
       tolerations: {{ toJson $pods.tolerations }}
@@ -82,6 +89,11 @@ spec:
             - {name: EXTERNAL_HOST, value: {{ $values.external.host | quote }}}
             - {name: EXTERNAL_PORT, value: {{ $values.external.port | quote }}}
             - {name: EXTERNAL_TYPE, value: {{ $values.external.type }}}
+            {{- end }}
+            {{- if and (eq $role "broker") $store.secretName }}
+            {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+            - {name: {{ . }}, valueFrom: {secretKeyRef: {name: {{ $store.secretName | quote }}, key: {{ . }}}}}
+            {{- end }}
             {{- end }}
           ports:
             - {name: metrics, containerPort: 9404}
