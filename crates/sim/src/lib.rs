@@ -2,6 +2,7 @@
 //!
 //! - [`machine`]: a disk, clocks and a process with a node; [`executor`] polls its futures in the order in which they are
 //!   woken
+//! - [`store`]: the object store of tiered storage
 //! - [`sim_node`]: one machine that a script controls; [`script`]: the same with a client and a topic
 //! - [`client`]: requests as frames, responses as messages; [`requests`]: frequent requests; [`calls`]: those that must
 //!   succeed
@@ -21,6 +22,7 @@ pub mod model;
 pub mod requests;
 pub mod script;
 pub mod sim_node;
+pub mod store;
 pub mod trace;
 pub mod workload;
 

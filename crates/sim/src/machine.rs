@@ -210,6 +210,11 @@ impl Machine {
         shown
     }
 
+    /// Sets the wall clock forward.
+    pub fn skip_wall_clock(&mut self, ms: i64) {
+        self.clocks.wall_ahead_ms += ms;
+    }
+
     /// The wall clock that the node reads.
     pub fn clock(&self) -> SimClock {
         self.clock.clone()

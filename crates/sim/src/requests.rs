@@ -5,7 +5,8 @@ use klamm_base::codec::Records;
 use klamm_records::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits, Scratch};
 use klamm_wire::fetch::{FetchPartition, FetchTopic};
 use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
-use klamm_wire::{FetchRequest, ProduceRequest};
+use klamm_wire::write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic};
+use klamm_wire::{FetchRequest, ProduceRequest, WriteTxnMarkersRequest};
 
 use crate::machine::WALL_MS;
 
@@ -43,6 +44,23 @@ pub fn produce(topic: &str, batches: &[(i32, Bytes)]) -> ProduceRequest {
         }],
         ..ProduceRequest::default()
     }
+}
+
+/// The request with which a coordinator commits or aborts a transaction in one partition.
+pub fn marker(
+    (topic, partition): (&str, i32),
+    (producer_id, producer_epoch): (i64, i16),
+    commits: bool,
+) -> WriteTxnMarkersRequest {
+    let topics = vec![WritableTxnMarkerTopic { name: topic.to_owned(), partition_indexes: vec![partition] }];
+    let marker = WritableTxnMarker {
+        producer_id,
+        producer_epoch,
+        transaction_result: commits,
+        topics,
+        ..Default::default()
+    };
+    WriteTxnMarkersRequest { markers: vec![marker] }
 }
 
 /// A Fetch request without a session, which waits up to 500 ms for a byte.

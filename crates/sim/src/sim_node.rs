@@ -16,6 +16,7 @@ use klamm_node::{Connection, ListenerRole, Node, Phase, Principal, RequestOutcom
 
 use crate::executor::TaskId;
 use crate::machine::{Clocks, DIR, Machine, WALL_MS};
+use crate::store::SimStore;
 
 /// Port of the broker's listener in metadata responses.
 pub const PORT: u16 = 9092;
@@ -26,6 +27,7 @@ pub struct SimNode {
     pub machine: Machine,
     pub now: Now,
     pub rng: SeededRng,
+    pub store: SimStore,
 }
 
 impl SimNode {
@@ -55,6 +57,7 @@ impl SimNode {
             machine: Machine::new(NODE_ID, disk, cluster_id, settings(overrides), Clocks::default()),
             now: Now { mono: Mono::ZERO, wall_ms },
             rng,
+            store: SimStore::new(1),
         }
     }
 
@@ -65,6 +68,7 @@ impl SimNode {
             machine: Machine::new(*id, disk.clone(), cluster_id, settings.clone(), Clocks::default()),
             now: self.now,
             rng: self.rng.clone(),
+            store: SimStore::new(1),
         }
     }
 
@@ -130,17 +134,20 @@ impl SimNode {
         self.run();
         self.node().begin_controlled_shutdown(self.now);
         let _ = self.run_until(Phase::Stopped);
+        self.store.process_ended(NODE_ID);
         self.machine.stop(self.now).unwrap_or_else(|fault| panic!("the stop failed: {fault}"));
     }
 
     /// Ends the node as SIGKILL does: unsynced writes survive.
     pub fn kill(&mut self) {
         self.machine.kill();
+        self.store.process_ended(NODE_ID);
     }
 
     /// Cuts the power: the seed decides which unsynced data survives.
     pub fn power_cut(&mut self) {
         self.machine.cut_power(self.rng.next_u64());
+        self.store.process_ended(NODE_ID);
     }
 
     /// A client's connection to the broker's listener.
@@ -172,9 +179,14 @@ impl SimNode {
         self.machine.drop_task(task);
     }
 
-    /// Runs writers, syncs and requests until all of them wait for time to pass or for a client.
+    /// Runs writers, syncs, requests and the store until all of them wait for time to pass or for a client.
     pub fn run(&mut self) {
-        self.machine.settle(self.now);
+        loop {
+            self.machine.settle(self.now);
+            self.machine.node().into_iter().for_each(|node| self.store.accept(NODE_ID, node, self.now.mono));
+            let Some(index) = self.store.ready(self.now.mono).next() else { return };
+            self.store.advance(index, self.now.mono);
+        }
     }
 
     /// One turn of every writer, every sync and the slow work; false when there was nothing to do.
@@ -194,7 +206,8 @@ impl SimNode {
     pub fn advance(&mut self, ms: i64) {
         let end = self.now.mono.plus_ms(ms);
         loop {
-            let next = self.node().next_deadline().min(end).max(self.now.mono);
+            let next =
+                self.node().next_deadline().min(self.store.next_deadline()).min(end).max(self.now.mono);
             self.set_time(next);
             self.node().advance(self.now);
             self.run();

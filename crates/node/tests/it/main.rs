@@ -39,6 +39,7 @@ mod sessions;
 mod shares;
 mod streams_groups;
 mod telemetry;
+mod tiering;
 mod topics;
 mod transactional_producer;
 mod transactions;

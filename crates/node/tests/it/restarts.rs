@@ -83,7 +83,7 @@ fn a_broker_with_a_tiered_topic_is_refused_and_leaves_its_files_to_kafka() {
     script.produce(&produce("t", &[(0, batch(&["a"]))]));
     script.sim.stop();
     let files = offset_files(&script.sim);
-    // The record that Kafka writes; Klamm's controller refuses the setting.
+    // The record that another controller writes; without a store, this one refuses the setting.
     let log = Path::new(DIR).join("__cluster_metadata-0/00000000000000000000.log");
     script.sim.machine.disk.corrupt(&log, |bytes| {
         let (mut position, mut stamp) = (0, Stamp { base_offset: 0, epoch: 0, append_time_ms: 0 });

@@ -19,7 +19,7 @@ use super::requests;
 use super::streams::{PARTITIONS, TOPIC};
 
 /// One more than a partition has replicas, so that one can move.
-const BROKERS: i32 = 4;
+pub const BROKERS: i32 = 4;
 /// Maximum time in milliseconds that the stop of a broker takes.
 const STOP_MAX_MS: i64 = 2_000;
 const TIMEOUT_MS: u32 = 5_000;
@@ -42,12 +42,7 @@ impl Cluster {
                 let dir = DIRECTORIES[1 + self.rng.below(DIRECTORIES.len() as u64 - 1) as usize];
                 self.fail_directory(id, dir);
             }
-            1 => {
-                let mut replicas: Vec<i32> = (0..BROKERS).map(|at| self.controllers + 1 + at).collect();
-                replicas.rotate_left(self.rng.below(BROKERS.unsigned_abs().into()) as usize);
-                replicas.pop();
-                self.reassign(partition, replicas);
-            }
+            1 => self.reassign_anywhere(partition),
             _ => {
                 let dir = DIRECTORIES[self.rng.below(DIRECTORIES.len() as u64) as usize];
                 self.move_replica(id, partition, dir);
@@ -93,6 +88,13 @@ impl Cluster {
         let topics = vec![AlterReplicaLogDirTopic { name: TOPIC.to_owned(), partitions: vec![partition] }];
         let dirs = vec![AlterReplicaLogDir { path: dir.to_owned(), topics }];
         self.send_to_broker(id, 2, AlterReplicaLogDirsRequest { dirs });
+    }
+
+    pub(super) fn reassign_anywhere(&mut self, partition: i32) {
+        let mut replicas: Vec<i32> = (0..BROKERS).map(|at| self.controllers + 1 + at).collect();
+        replicas.rotate_left(self.rng.below(BROKERS.unsigned_abs().into()) as usize);
+        replicas.pop();
+        self.reassign(partition, replicas);
     }
 
     pub(super) fn reassign(&mut self, partition: i32, replicas: Vec<i32>) {

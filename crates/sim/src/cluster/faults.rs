@@ -24,6 +24,9 @@ impl Cluster {
         if self.may_lose_disk(id) && self.rng.below(4) == 0 {
             return self.lose_disk(id);
         }
+        if self.audit.is_some() && self.rng.below(16) == 0 {
+            return self.cause_store_outage();
+        }
         if self.has_directories && self.rng.below(2) == 0 {
             return self.change_directories();
         }
@@ -72,6 +75,7 @@ impl Cluster {
         self.images.process_ended(id);
         self.probes.process_ended(id);
         self.replicas.process_ended(id);
+        self.store.process_ended(id);
         let lost = self.network.process_ended(id, self.now.mono, &mut self.rng);
         self.lost(lost);
     }
@@ -103,7 +107,9 @@ impl Cluster {
         match self.rng.below(6) {
             0..=2 if id <= self.controllers && self.controllers > 1 => End::Node(self.any_controller()),
             _ if !self.machines[&id].is_broker() => End::Node(self.any_broker()),
-            0 | 1 => End::Client(self.rng.below(self.clients.len() as u64) as usize),
+            0 | 1 if !self.clients.is_empty() => {
+                End::Client(self.rng.below(self.clients.len() as u64) as usize)
+            }
             2 | 3 if streams > 0 => match self.any_broker() {
                 other if other == id => End::Node(self.any_controller()),
                 other => End::Node(other),

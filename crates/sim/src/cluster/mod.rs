@@ -5,7 +5,8 @@
 //! are checked.
 //!
 //! * [`member`] – roles, settings and log directories of the nodes
-//! * [`network`] – connections with delays, losses and cuts; [`probes`] – how controllers find dead brokers
+//! * [`network`] – connections with delays, losses and cuts; [`messages`] – requests on it
+//! * [`probes`] – how controllers find dead brokers
 //! * [`clients`] – create topics, produce and read through any broker
 //! * [`faults`] – ends of processes, power cuts, losses on the network
 //! * [`ending`] – the end of a run, without faults: every node must come back, and every client must reach its goal
@@ -15,6 +16,7 @@
 //! * [`directories`] – runs with several log directories, which fail, and between which replicas move
 //! * [`voters`] – runs with changes of the quorum's voters, and lost disks
 //! * [`outages`] – runs in which all replicas lose power, and one loses records
+//! * [`tiered`] – runs with a topic whose segments move to a store that fails
 
 mod clients;
 mod directories;
@@ -27,6 +29,7 @@ mod failover_scripts;
 mod faults;
 mod images;
 mod member;
+mod messages;
 mod network;
 mod outages;
 mod outcome;
@@ -44,29 +47,29 @@ mod requests;
 #[cfg(test)]
 mod scripts;
 mod streams;
+mod tiered;
 mod voters;
 
-use klamm_base::codec::Writer;
 use klamm_base::rng::{Rng, SeededRng, random_uuid};
 use klamm_base::{ErrorCode, Mono, Now, SortedMap};
-use klamm_node::{
-    Channel, ListenerRole, LogEvent, MetadataEvent, Outgoing, PeerResponse, RegistrationFault, Traffic,
-};
-use klamm_wire::ApiKey;
+use klamm_node::{Channel, LogEvent, MetadataEvent, PeerResponse, RegistrationFault, Traffic};
 
 use self::clients::SimClient;
 use self::elections::Elections;
 use self::images::{Images, offset_of};
-use self::member::{CONTROLLER, node_at};
-use self::network::{CallId, Caller, ConnectionId, Delays, Delivery, Lost, Network, Send};
+use self::member::CONTROLLER;
+use self::network::{Caller, Delays, Delivery, Network};
 pub use self::outages::run_outages;
-pub use self::outcome::Outcome;
+pub use self::outcome::{Outcome, TieringCounts};
 use self::probes::Probes;
 use self::promises::Promises;
 use self::replicas::Replicas;
 use self::streams::Streams;
+use self::tiered::audit::Audit;
+pub use self::tiered::run_tiered;
 use self::voters::Administrator;
 use crate::machine::{Machine, Turn, WALL_MS};
+use crate::store::SimStore;
 use crate::trace::Trace;
 
 const CLIENTS: usize = 3;
@@ -118,6 +121,7 @@ enum Event {
     Client(usize),
     Stream(usize),
     Administration,
+    Store(usize),
 }
 
 /// How the last process of a broker has ended.
@@ -141,6 +145,9 @@ struct Cluster {
     /// Clients of the topic with three replicas; none in runs without it.
     streams: Streams,
     replicas: Replicas,
+    store: SimStore,
+    /// Set in runs in which the topic is tiered.
+    audit: Option<Audit>,
     /// Brokers have several log directories.
     has_directories: bool,
     /// The brokers sync all records, so any number of them may lose power.
@@ -212,6 +219,8 @@ impl Cluster {
             promises: Promises::default(),
             streams: Streams::default(),
             replicas: Replicas::default(),
+            store: SimStore::new(0),
+            audit: None,
             has_directories: false,
             is_durable: false,
             failing: None,
@@ -275,6 +284,7 @@ impl Cluster {
         let streams = self.streams.ready(now, self.is_ending);
         ready.extend(streams.map(Event::Stream));
         ready.extend((self.next_administration() <= now).then_some(Event::Administration));
+        ready.extend(self.store.ready(now).map(Event::Store));
         ready
     }
 
@@ -287,6 +297,7 @@ impl Cluster {
             self.next_administration(),
             self.network.next_deadline(),
             self.probes.next_deadline(),
+            self.store.next_deadline(),
         ];
         let next = deadlines.chain(clients).chain(others);
         let next = next.filter(|next| *next > self.now.mono).min().unwrap_or(Mono::NEVER);
@@ -335,6 +346,17 @@ impl Cluster {
             Event::Client(id) => self.act(id),
             Event::Stream(id) => self.act_in_stream(id),
             Event::Administration => self.administer(),
+            Event::Store(index) => self.advance_store(index),
+        }
+    }
+
+    fn advance_store(&mut self, index: usize) {
+        let objects = self.store.objects.len();
+        if let Some(id) = self.store.advance(index, self.now.mono) {
+            self.look_after(id);
+        }
+        if let Some(audit) = self.audit.as_ref().filter(|_| self.store.objects.len() < objects) {
+            audit.check_store(&self.store);
         }
     }
 
@@ -371,6 +393,7 @@ impl Cluster {
             node.take_outgoing(traffic).into_iter().for_each(|outgoing| self.send(id, outgoing));
         }
         self.send_probes(id, &node);
+        self.store.accept(id, &node, now.mono);
         for event in node.take_log_events() {
             self.check_fencing(&event);
             const LOST: RegistrationFault =
@@ -381,6 +404,9 @@ impl Cluster {
             self.note(&format!("node {id}: {event}"));
         }
         let machine = &self.machines[&id];
+        if let Some(audit) = self.audit.as_mut().filter(|_| !self.outcome.is_over_budget) {
+            audit.observe(machine, &self.store);
+        }
         if machine.is_controller() {
             let quorum = node.quorum();
             self.elections.check(machine.as_voter().key, &quorum, machine.is_cut_planned);
@@ -395,63 +421,6 @@ impl Cluster {
         }
     }
 
-    /// Sends a request of one node to another.
-    fn send(&mut self, from: i32, outgoing: Outgoing) {
-        let role =
-            if outgoing.channel.is_to_broker() { ListenerRole::Broker } else { ListenerRole::Controller };
-        let version = klamm_node::api::find(outgoing.key, role).map(|api| *api.versions.end());
-        let version = version.unwrap_or_else(|| panic!("{} is not served", outgoing.key));
-        let Outgoing { channel, key, timeout_ms, .. } = outgoing;
-        let to = node_at(&outgoing.to.host);
-        self.note(&format!("node {from} sends {key} to node {to}"));
-        self.outcome.snapshots += u32::from(key == ApiKey::FetchSnapshot);
-        let mut body = Writer::new();
-        outgoing.encode(&mut body, version).unwrap_or_else(|error| panic!("{key} v{version}: {error}"));
-        let body = body.into_bytes();
-        self.trace.bytes(&body);
-        let send = Send {
-            caller: Caller::Node(from, outgoing.recipient),
-            to,
-            role,
-            channel: Some(channel),
-            key,
-            version,
-            timeout_ms,
-            body,
-        };
-        self.network.send(send, self.now.mono, &mut self.rng);
-    }
-
-    fn deliver_request(&mut self, connection: ConnectionId) {
-        let (id, role) = self.network.server_of(connection);
-        if !self.machines[&id].is_listening(role) || self.now.mono < self.network.refused_until {
-            let lost = self.network.refuse(connection);
-            return self.lost(lost);
-        }
-        let now = self.now;
-        let (client, call, frame) = self.network.take_request(connection);
-        if let Some(task) = self.machine(id).serve(&client, frame, now) {
-            self.network.served(connection, call, task);
-        }
-        self.look_after(id);
-    }
-
-    fn time_out(&mut self, call: CallId) {
-        let lost = self.network.time_out(call, self.now.mono, &mut self.rng);
-        self.lost(lost);
-    }
-
-    /// Notifies both ends of a lost connection.
-    fn lost(&mut self, lost: Lost) {
-        for (node, task) in lost.tasks {
-            self.machine(node).drop_task(task);
-            self.look_after(node);
-        }
-        for (caller, response) in lost.responses {
-            self.answer(caller, response);
-        }
-    }
-
     fn answer(&mut self, caller: Caller, response: PeerResponse) {
         let now = self.now;
         if let Ok((body, _)) = &response {
@@ -463,7 +432,6 @@ impl Cluster {
                 self.machine(id).deliver(recipient, response, now);
                 self.look_after(id);
             }
-            #[cfg(test)]
             Caller::Script(script) | Caller::Worker(_, script) => drop(script.send(response)),
             Caller::Stream(id, ask) => self.answer_stream(id, ask, response),
             Caller::Administrator => self.answer_administrator(response),

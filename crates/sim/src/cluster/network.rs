@@ -45,10 +45,8 @@ pub enum Caller {
     Stream(usize, Ask),
     Administrator,
     /// A script, which takes the response from this channel.
-    #[cfg(test)]
     Script(std::sync::mpsc::Sender<PeerResponse>),
     /// The same with connections of its own.
-    #[cfg(test)]
     Worker(usize, std::sync::mpsc::Sender<PeerResponse>),
 }
 
@@ -59,9 +57,7 @@ impl Caller {
             Caller::Client(id) => End::Client(*id),
             Caller::Stream(id, _) => End::Stream(*id),
             Caller::Administrator => End::Administrator,
-            #[cfg(test)]
             Caller::Script(_) => End::Client(usize::MAX),
-            #[cfg(test)]
             Caller::Worker(id, _) => End::Client(usize::MAX - 1 - id),
         }
     }

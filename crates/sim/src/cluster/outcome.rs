@@ -41,4 +41,17 @@ pub struct Outcome {
     /// Responses with the epoch in which a follower's log diverges.
     pub diverging: u64,
     pub truncations: u64,
+    pub tiering: TieringCounts,
+}
+
+/// What has happened to the remote segments in a run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TieringCounts {
+    pub copies: u64,
+    pub deletions: u64,
+    /// Responses with records from below a local log start, and those of them with aborted transactions.
+    pub remote_reads: u64,
+    pub aborted_reads: u64,
+    pub bootstraps: u64,
+    pub mishaps: u64,
 }

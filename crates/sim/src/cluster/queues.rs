@@ -21,7 +21,7 @@ use klamm_wire::describe_share_group_offsets::DescribeShareGroupOffsetsRequestGr
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::share_fetch::{AcknowledgementBatch, FetchPartition, FetchTopic, PartitionData};
 use klamm_wire::{
-    AlterShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequest, IncrementalAlterConfigsRequest, Request,
+    AlterShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequest, IncrementalAlterConfigsRequest,
     ShareFetchRequest, ShareFetchResponse,
 };
 
@@ -70,41 +70,6 @@ struct Run {
     is_ordered: bool,
     jobs: Vec<Job>,
     deliveries: u64,
-}
-
-impl Cluster {
-    /// Repeats a request to the leader of a topic until its response is good.
-    fn call_until<Q: Request + Clone>(
-        &mut self,
-        (topic, version): (&str, i16),
-        request: Q,
-        is_good: impl Fn(&Q::Response) -> bool,
-    ) -> Q::Response {
-        let end = self.now.mono.plus_ms(120_000);
-        loop {
-            let (sender, receiver) = channel();
-            let to = self.leader_of(topic).map_or_else(|| self.any_broker(), |(leader, _)| leader);
-            self.send_for_client(Caller::Script(sender), send(to, version, request.clone()));
-            let response = loop {
-                match receiver.try_recv() {
-                    Ok(response) => {
-                        break response.ok().map(|(body, version)| read::<Q::Response>(body, version));
-                    }
-                    Err(_) => self.step(false),
-                }
-            };
-            match response {
-                Some(response) if is_good(&response) => return response,
-                response => assert!(self.now.mono < end, "{} has the response {response:?}", Q::KEY),
-            }
-        }
-    }
-
-    /// The leader of partition 0, and its epoch.
-    fn leader_of(&self, topic: &str) -> Option<(i32, i32)> {
-        let partition = self.images.newest()?.topics.by_name(topic)?.partition(0)?;
-        (partition.leader >= 0).then_some((partition.leader, partition.leader_epoch))
-    }
 }
 
 impl Run {

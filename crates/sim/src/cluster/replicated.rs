@@ -63,7 +63,12 @@ impl Cluster {
             partitions: PARTITIONS,
         });
         self.run_until(|cluster| cluster.clients[0].goal.is_none());
-        self.streams = Streams::new();
+        self.begin_streams(Streams::new())
+    }
+
+    /// Lets the clients of the topic begin, and the faults.
+    pub(super) fn begin_streams(mut self, streams: Streams) -> Cluster {
+        self.streams = streams;
         if self.rng.below(2) == 0 {
             let delay_ms = 20 + self.rng.below(200) as i64;
             self.network.delays.slow_follower = Some((self.any_broker(), delay_ms));
@@ -218,7 +223,10 @@ impl Cluster {
         if !self.is_replicated() {
             return;
         }
-        super::replicas::check_logs(&self.machines, &self.streams.journals);
+        match &self.audit {
+            Some(audit) => audit.check_logs(&self.machines, &self.streams.journals),
+            None => super::replicas::check_logs(&self.machines, &self.streams.journals),
+        }
         self.outcome.truncations = self.replicas.truncations.into();
         let images: Vec<_> = self.images.by_offset.values().collect();
         for pair in images.windows(2) {

@@ -6,6 +6,7 @@ use klamm_base::codec::{Message, Records};
 use klamm_raft::{ReplicaKey, VoterNode};
 use klamm_records::{BatchBuilder, BatchOptions, BatchView, Limits, Scratch};
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
+use klamm_wire::delete_records::{DeleteRecordsPartition, DeleteRecordsTopic};
 use klamm_wire::delete_topics::DeleteTopicState;
 use klamm_wire::fetch::{FetchPartition, FetchTopic};
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
@@ -14,8 +15,8 @@ use klamm_wire::metadata::MetadataRequestTopic;
 use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
 use klamm_wire::update_raft_voter::KRaftVersionFeature;
 use klamm_wire::{
-    AddRaftVoterRequest, ApiKey, CreateTopicsRequest, DeleteTopicsRequest, FetchRequest,
-    IncrementalAlterConfigsRequest, InitProducerIdRequest, ListOffsetsRequest, MetadataRequest,
+    AddRaftVoterRequest, ApiKey, CreateTopicsRequest, DeleteRecordsRequest, DeleteTopicsRequest,
+    FetchRequest, IncrementalAlterConfigsRequest, InitProducerIdRequest, ListOffsetsRequest, MetadataRequest,
     ProduceRequest, RemoveRaftVoterRequest, Request, UpdateRaftVoterRequest, add_raft_voter,
     update_raft_voter,
 };
@@ -121,6 +122,14 @@ pub fn configure(topic: &str) -> IncrementalAlterConfigsRequest {
 pub fn delete(name: &str) -> DeleteTopicsRequest {
     let topic = DeleteTopicState { name: Some(name.to_owned()), ..Default::default() };
     DeleteTopicsRequest { topics: vec![topic], timeout_ms: TIMEOUT_MS, ..Default::default() }
+}
+
+pub fn delete_records(topic: &str, partition_index: i32, offset: i64) -> DeleteRecordsRequest {
+    let partitions = vec![DeleteRecordsPartition { partition_index, offset }];
+    DeleteRecordsRequest {
+        topics: vec![DeleteRecordsTopic { name: topic.to_owned(), partitions }],
+        timeout_ms: TIMEOUT_MS,
+    }
 }
 
 pub fn init_producer_id() -> InitProducerIdRequest {

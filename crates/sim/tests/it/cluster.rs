@@ -11,6 +11,7 @@ use crate::{SEEDS_VARIABLE, expect_all};
 const STEPS: u32 = 6_000;
 /// The same with a replicated topic.
 const REPLICATED_STEPS: u32 = 10_000;
+const TIERED_STEPS: u32 = 18_000;
 
 #[test]
 fn a_cluster_keeps_its_promises_and_recovers_from_all_faults() {
@@ -143,6 +144,30 @@ fn durable_records_survive_a_power_failure_of_all_replicas_and_the_loss_of_one()
             ("lost disks", sum(|run| run.lost_disks.into())),
             ("flipped bits", sum(|run| run.flipped_bits.into())),
             ("records", sum(|run| run.replicated_records)),
+        ],
+    );
+}
+
+#[test]
+fn tiered_records_survive_faults_of_brokers_and_of_the_store() {
+    let all = run_all(2..5, |seed, is_shown| cluster::run_tiered(seed, TIERED_STEPS, is_shown));
+    let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
+    expect_all(
+        all.len(),
+        &[
+            ("runs within the budget", sum(|run| u64::from(!run.is_over_budget))),
+            ("seconds", sum(|run| run.seconds)),
+            ("kills", sum(|run| run.kills.into())),
+            ("power cuts", sum(|run| run.power_cuts.into())),
+            ("moves between directories", sum(|run| run.directory_moves.into())),
+            ("reassignments", sum(|run| run.reassignments.into())),
+            ("records", sum(|run| run.replicated_records)),
+            ("copies", sum(|run| run.tiering.copies)),
+            ("remote reads", sum(|run| run.tiering.remote_reads)),
+            ("remote reads with aborted transactions", sum(|run| run.tiering.aborted_reads)),
+            ("bootstraps", sum(|run| run.tiering.bootstraps)),
+            ("deleted segments", sum(|run| run.tiering.deletions)),
+            ("mishaps of the store", sum(|run| run.tiering.mishaps)),
         ],
     );
 }

@@ -70,6 +70,7 @@ pub struct Streams {
     clients: Vec<Client>,
     /// The journal of each partition.
     pub journals: Vec<Journal>,
+    pause_max_ms: u64,
 }
 
 impl Client {
@@ -202,7 +203,15 @@ impl Streams {
         Streams {
             clients: producers.chain(consumers).collect(),
             journals: (0..PARTITIONS).map(|_| Journal::default()).collect(),
+            pause_max_ms: PAUSE_MAX_MS,
         }
+    }
+
+    /// Without the consumers, which expect that no record is ever deleted.
+    pub fn of_producers(pause_max_ms: u64) -> Streams {
+        let mut streams = Streams { pause_max_ms, ..Streams::new() };
+        streams.clients.truncate(PRODUCERS as usize);
+        streams
     }
 
     pub fn len(&self) -> usize {
@@ -230,7 +239,7 @@ impl Streams {
     pub fn request(&mut self, id: usize, any: i32, now: Mono, rng: &mut SeededRng) -> (Ask, ClientRequest) {
         let client = &mut self.clients[id];
         client.next = match client.role {
-            Role::Producer(_) => now.plus_ms(rng.below(PAUSE_MAX_MS) as i64),
+            Role::Producer(_) => now.plus_ms(rng.below(self.pause_max_ms) as i64),
             Role::Consumer(_) => now,
         };
         client.request(any, &mut self.journals[client.partition as usize], rng)
