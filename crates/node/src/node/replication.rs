@@ -69,6 +69,7 @@ impl Node {
         for (directory, truncations) in by_directory.into_values() {
             let partitions = self.broker.replicas.partitions.all();
             let mut truncated = checkpoints::write(&directory, Checkpoint::RecoveryPoint, &partitions);
+            let has_tiered = truncations.iter().any(|it| it.partition.config().tiering.is_enabled);
             for truncation in truncations {
                 if truncated.is_err() {
                     break;
@@ -86,6 +87,10 @@ impl Node {
                         refused.map(|why| StorageEvent::NotCopied { partition: partition.name(), why });
                     warning.into_iter().chain(refused).for_each(|event| self.broker.common.log(event));
                 });
+            }
+            if has_tiered && truncated.is_ok() {
+                // An emptied log has a new start, which recovery cannot tell from the segments of a tiered one.
+                truncated = checkpoints::write(&directory, Checkpoint::LogStart, &partitions);
             }
             let truncated = truncated.and_then(|()| checkpoints::correct_cleaner(&directory, &partitions));
             if let Err(fault) = truncated {

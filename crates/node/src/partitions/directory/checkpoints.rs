@@ -43,6 +43,15 @@ pub fn write(
     directory.log_dir.write_checkpoint(which, offsets.iter().map(|(name, offset)| (name, *offset)))
 }
 
+/// Adds the log start of a partition that is about to move into a directory. The next start removes it if it has not.
+pub fn add_log_start(directory: &Directory, name: TopicPartition, offset: i64) -> Result<(), LogFault> {
+    let _alone = directory.write_checkpoints_alone();
+    let mut starts = directory.log_dir.read_checkpoint(Checkpoint::LogStart)?;
+    starts.insert(name, offset);
+    directory.has_old_names.store(true, Ordering::Release);
+    directory.log_dir.write_checkpoint(Checkpoint::LogStart, starts.iter().map(|(name, at)| (name, *at)))
+}
+
 /// Writes all checkpoints of a directory again, so that they name only the partitions that are in it now.
 pub fn rewrite(directory: &Arc<Directory>, partitions: &[Arc<Partition>]) -> Result<(), LogFault> {
     let written = CHECKPOINTS.into_iter().try_for_each(|which| write(directory, which, partitions));
