@@ -12,6 +12,7 @@
 //! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions; [`balance`]: moves that the controller plans
 //! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
 //! - [`access`]: ACLs, users and quotas; [`schemas`]: the Schema Registry; [`words`]: enums that people type
+//! - [`restore`]: a new cluster from the remote storage of a lost one
 
 pub mod access;
 pub mod balance;
@@ -24,6 +25,7 @@ pub mod fault;
 pub mod groups;
 pub mod page;
 pub mod reassignments;
+pub mod restore;
 pub mod schemas;
 pub mod similar;
 pub mod topics;

@@ -11,7 +11,9 @@
 //! * [`history`] – which of them belong to the log of a replica; [`expiry`] – which are deleted
 //! * [`objects`] – names and contents of the objects
 //! * [`cache`] – parts of objects in memory; [`reader`] – batches, aborted transactions and timestamps
+//! * [`backup`] – settings, ACLs and group offsets in the store; [`restore`] – a new cluster from a store
 
+pub mod backup;
 pub mod cache;
 pub mod catalogue;
 pub mod event;
@@ -19,6 +21,7 @@ pub mod expiry;
 pub mod history;
 pub mod objects;
 pub mod reader;
+pub mod restore;
 pub mod segment;
 pub mod store;
 #[cfg(test)]
@@ -27,6 +30,7 @@ mod testing;
 pub use catalogue::{Catalogue, RemoteSegments};
 pub use event::{Event, METADATA_TOPIC, metadata_partition};
 pub use history::History;
+pub use klamm_log::Retention;
 pub use objects::Layout;
 pub use segment::{RemotePartition, RemoteSegment, SegmentState};
 pub use store::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};

@@ -18,6 +18,7 @@ mod profile;
 mod quota;
 mod reassignment;
 mod record;
+mod restore;
 mod schema;
 mod topic;
 mod transaction;
@@ -72,6 +73,9 @@ pub enum Noun {
     /// Empty a broker or a log directory so that it can be removed
     #[command(subcommand)]
     Broker(balance::broker::Verb),
+    /// Fill a new cluster from the remote storage of a lost one
+    #[command(after_help = restore::EXAMPLES)]
+    Restore(restore::Flags),
     /// Save the addresses and credentials of clusters under names
     #[command(subcommand)]
     Profile(profile::Verb),
@@ -94,6 +98,7 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         Noun::Reassignment(verb) => reassignment::run(verb, context).await,
         Noun::Balance(flags) => balance::run(flags, context).await,
         Noun::Broker(verb) => balance::broker::run(verb, context).await,
+        Noun::Restore(flags) => restore::run(flags, context).await,
         Noun::Profile(verb) => profile::run(verb, context),
         Noun::Doctor(flags) => doctor::run(flags, context).await,
     }

@@ -101,6 +101,7 @@ impl NewTopic {
             replication_factor: self.replication_factor.unwrap_or(-1),
             assignments: (0..).zip(self.replicas).map(assignment).collect(),
             configs: self.configs.into_iter().map(config).collect(),
+            ..CreatableTopic::default()
         }
     }
 }

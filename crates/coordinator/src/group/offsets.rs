@@ -145,6 +145,14 @@ impl Offsets {
         self.newest.iter().map(|(key, stored)| (key, stored.offset))
     }
 
+    /// The newest offsets of all groups, from this key on.
+    pub fn iter_from<'a>(
+        &'a self,
+        from: &OffsetKey,
+    ) -> impl Iterator<Item = (OffsetKeyRef<'a>, &'a StoredOffset)> + use<'a> {
+        self.newest.iter_from(from)
+    }
+
     /// All records below `end` are committed.
     pub fn commit(&mut self, end: i64) {
         self.overwritten.commit(end);

@@ -3,10 +3,12 @@
 //!
 //! The topics are independent: if one is refused, the others are still created. The records of the whole
 //! request go into one batch.
+//!
+//! `klamm restore` chooses the id and the first leader epoch of a topic, and raises the next producer id.
 
 use klamm_base::rng::{Rng, random_uuid};
-use klamm_base::{ErrorCode, SortedSet, Uuid};
-use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfigs, CreatableTopicResult};
+use klamm_base::{ErrorCode, SortedMap, SortedSet, Uuid};
+use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfigs, CreatableTopicResult, RestoredTopic};
 use klamm_wire::{CreateTopicsRequest, CreateTopicsResponse};
 
 use super::assignment::{self, NewPartitions};
@@ -17,11 +19,14 @@ use super::view::View;
 use crate::image::ConfigMap;
 use crate::placement::PlacementSpec;
 use crate::record::VersionedRecord;
-use crate::records::TopicRecord;
+use crate::records::{ProducerIdsRecord, TopicRecord};
 use crate::topic_name;
 
 /// Most partitions one request may ask for.
 const PARTITIONS_PER_REQUEST_MAX: i64 = 10_000;
+/// Limits for a restored topic, which leave half of the numbers for later use.
+const RESTORED_EPOCH_MAX: i32 = i32::MAX / 2;
+const RESTORED_PRODUCER_ID_MAX: i64 = i64::MAX / 2;
 
 /// A topic that can be made.
 struct NewTopic {
@@ -47,10 +52,12 @@ pub(super) fn decide(
     let mut response = CreateTopicsResponse::default();
     let mut records = Vec::new();
     let mut partitions = 0;
+    let mut restored = SortedMap::new();
     // The rest of the response is for names and messages.
     let mut budget = ResponseBudget::new(view.settings.limits.response / 4 * 3);
     for topic in topics {
         let created = create(view, rights, topic, &mut budget, rng).and_then(|new| {
+            topic.restored().map_or(Ok(()), |it| check_restored(view, rights, it, &restored))?;
             check_cluster_size(view, partitions + new.partitions)?;
             rights.check_quota(new.partitions)?;
             Ok(new)
@@ -58,12 +65,14 @@ pub(super) fn decide(
         match created {
             Ok(new) => {
                 partitions += new.partitions;
+                restored.extend(topic.restored().map(|it| (it.topic_id, it.next_producer_id)));
                 records.extend(new.records);
                 response.topics.push(new.result);
             }
             Err(error) => response.topics.push(failed(&topic.name, error)),
         }
     }
+    records.extend(raised_producer_ids(view, restored.into_values().max()));
     check_fits_one_batch(&records)?;
     response.topics.extend(refused_names(request, rights, &duplicates));
     if request.validate_only {
@@ -82,8 +91,9 @@ fn create(
     check_name(view, &topic.name)?;
     let configs = configs_of(topic)?;
     let config_records = configs::of_new_topic(view, &topic.name, &configs)?;
-    let partitions = partitions_of(view, topic, rng)?;
-    let topic_id = random_uuid(rng);
+    let mut partitions = partitions_of(view, topic, rng)?;
+    partitions.iter_mut().for_each(|partition| partition.leader_epoch = topic.klamm_restore.leader_epoch);
+    let topic_id = topic.restored().map_or_else(|| random_uuid(rng), |restored| restored.topic_id);
     let mut result = CreatableTopicResult {
         name: topic.name.clone(),
         topic_id,
@@ -103,6 +113,37 @@ fn create(
     records.extend(config_records);
     records.extend(partition_records(view, topic_id, &partitions));
     Ok(NewTopic { records, partitions: partitions.len(), result })
+}
+
+/// `earlier` has the ids of the restored topics before it in the request.
+fn check_restored(
+    view: &View<'_>,
+    rights: &TopicRights<'_>,
+    restored: &RestoredTopic,
+    earlier: &SortedMap<Uuid, i64>,
+) -> Result<(), ApiError> {
+    let RestoredTopic { topic_id, leader_epoch, next_producer_id } = *restored;
+    let message = if !rights.may_restore {
+        let message = "Restoring a topic needs the permission Alter on the cluster.";
+        return Err(ApiError::new(ErrorCode::ClusterAuthorizationFailed, message));
+    } else if topic_id.is_reserved() {
+        format!("The topic id {topic_id} is reserved.")
+    } else if view.image.topics.by_id(topic_id).is_some() || earlier.contains_key(&topic_id) {
+        format!("Another topic has the id {topic_id}.")
+    } else if !(1..=RESTORED_EPOCH_MAX).contains(&leader_epoch) {
+        format!("The first leader epoch of a restored topic must be between 1 and {RESTORED_EPOCH_MAX}.")
+    } else if !(0..=RESTORED_PRODUCER_ID_MAX).contains(&next_producer_id) {
+        format!("The next producer id must be between 0 and {RESTORED_PRODUCER_ID_MAX}.")
+    } else {
+        return Ok(());
+    };
+    Err(ApiError::new(ErrorCode::InvalidRequest, message))
+}
+
+/// A record without a broker, as in snapshots. Replaying one that does not raise the id would fail.
+fn raised_producer_ids(view: &View<'_>, minimum: Option<i64>) -> Option<VersionedRecord> {
+    let next_producer_id = minimum.filter(|id| *id > view.image.producer_ids.next_producer_id())?;
+    Some(VersionedRecord::new(ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id }, 0))
 }
 
 fn check_name(view: &View<'_>, name: &str) -> Result<(), ApiError> {

@@ -14,6 +14,8 @@ pub struct TopicRights<'a> {
     pub may_describe_configs: &'a dyn Fn(&str) -> bool,
     /// Counts partitions that are about to be created or deleted against `controller_mutation_rate`; false refuses them.
     pub may_mutate: &'a dyn Fn(usize) -> bool,
+    /// ALTER on the cluster: may choose the id of a new topic, which gives it the remote segments with that id.
+    pub may_restore: bool,
 }
 
 impl TopicRights<'_> {
@@ -34,5 +36,6 @@ impl TopicRights<'static> {
         may_describe: &|_| true,
         may_describe_configs: &|_| true,
         may_mutate: &|_| true,
+        may_restore: true,
     };
 }

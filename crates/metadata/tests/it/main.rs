@@ -22,4 +22,5 @@ mod levels;
 mod moves;
 mod producer_ids;
 mod properties;
+mod restored_topics;
 mod script;

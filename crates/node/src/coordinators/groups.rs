@@ -9,6 +9,7 @@ use klamm_base::{ErrorCode, Mono, Now, SortedMap, Uuid};
 use klamm_config::Settings;
 use klamm_coordinator::group::contract::{GroupLimits, GroupResponse, GroupResult};
 use klamm_coordinator::group::metadata::GroupMetadata;
+use klamm_coordinator::group::offsets::{OffsetKey, OffsetKeyRef, StoredOffset};
 use klamm_coordinator::group::shard::{GroupShard, Sweep, memory_max};
 use klamm_coordinator::shard::{CoordinatorShard, DecisionLimits, Memory, RequestId};
 use klamm_metadata::MetadataImage;
@@ -101,6 +102,27 @@ impl GroupCoordinators {
     /// The partition of the topic that coordinates a group.
     pub fn partition_for(&self, settings: &Settings, group_id: &str) -> i32 {
         self.runtime.partition_for(group_id, settings.internal_topics.consumer_offsets.num_partitions)
+    }
+
+    /// Visits the newest offsets in a partition of the topic. The shard is locked for a few of them at a time.
+    ///
+    /// # Errors
+    /// NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS
+    pub fn visit_offsets(
+        &self,
+        partition: i32,
+        visit: &mut dyn FnMut(OffsetKeyRef<'_>, &StoredOffset),
+    ) -> Result<(), ErrorCode> {
+        const AT_A_TIME: usize = 500;
+        let (hosted, mut next) = (self.runtime.shard(partition)?, Some(OffsetKey::first_of("")));
+        while let Some(from) = next {
+            next = hosted.read(|shard| {
+                let mut offsets = shard.offsets_from(&from);
+                offsets.by_ref().take(AT_A_TIME).for_each(|(key, stored)| visit(key, stored));
+                offsets.next().map(|(key, _)| key.to_key())
+            })?;
+        }
+        Ok(())
     }
 
     fn shard_of(

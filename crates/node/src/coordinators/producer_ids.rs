@@ -18,6 +18,8 @@ pub struct ProducerIds(Mutex<State>);
 struct State {
     ids: Range<i64>,
     is_allocating: bool,
+    /// The block of the allocation in flight may be older than the last [`ProducerIds::discard`].
+    is_outdated: bool,
     waiting: Vec<Arc<Gather>>,
 }
 
@@ -44,15 +46,24 @@ impl ProducerIds {
             state.waiting.push(gather.clone());
             return Next::Wait(gather);
         }
-        state.is_allocating = true;
+        (state.is_allocating, state.is_outdated) = (true, false);
         Next::Allocate(Allocation(self))
+    }
+
+    /// Gives up the ids that the controller has allocated so far, because restored partitions may know them.
+    pub fn discard(&self) {
+        let mut state = self.0.lock();
+        (state.ids, state.is_outdated) = (0..0, true);
     }
 }
 
 impl Allocation<'_> {
-    /// Stores the block that the controller has allocated.
+    /// Stores the block that the controller has allocated, unless it was discarded meanwhile.
     pub fn complete(self, start: i64, len: i32) {
-        self.0.0.lock().ids = start..start + i64::from(len);
+        let mut state = self.0.0.lock();
+        if !state.is_outdated {
+            state.ids = start..start + i64::from(len);
+        }
     }
 }
 
@@ -84,6 +95,22 @@ mod tests {
         })
         .collect();
         assert_eq!(taken, [1_000, 1_001]);
+    }
+
+    #[test]
+    fn discarding_affects_the_current_block_and_the_one_in_flight() {
+        let ids = ProducerIds::default();
+        let allocate = || match ids.next() {
+            Next::Allocate(allocation) => allocation,
+            _ => panic!("no id is left"),
+        };
+        allocate().complete(0, 1_000);
+        ids.discard();
+        let in_flight = allocate();
+        ids.discard();
+        in_flight.complete(1_000, 1_000);
+        allocate().complete(9_000, 1_000);
+        assert!(matches!(ids.next(), Next::Id(9_000)));
     }
 
     #[test]

@@ -30,6 +30,9 @@ impl Publisher {
     pub fn publish(&self, broker: &Broker, step: &Published, now: Now, wakes: &mut Wakes) -> PendingActions {
         publish_acls(broker, &step.image, || is_current(broker, &step.image));
         broker.common.access.quotas.publish(&step.image.client_quotas);
+        if adds_restored_topic(step) {
+            broker.coordinators.producer_ids.discard();
+        }
         broker.common.image.publish(step.image.clone());
         broker.coordinators.groups.publish(step);
         let image = &*step.image;
@@ -148,6 +151,12 @@ fn warn_about_tiering(broker: &Broker, step: &Published) {
     {
         broker.common.log(MetadataEvent::NotApplied(topics));
     }
+}
+
+/// Only a topic of `klamm restore` begins with a leader epoch above 0. A step that includes an election looks the same.
+fn adds_restored_topic(step: &Published) -> bool {
+    let added = step.changes.topics.keys().filter(|id| step.before.topics.by_id(**id).is_none());
+    added.filter_map(|id| step.image.topics.partition(*id, 0)).any(|partition| partition.leader_epoch > 0)
 }
 
 /// The topics whose settings a step may change.

@@ -244,6 +244,10 @@ fn topics(node: &mut Guarded) {
     assert_eq!(response.topics[0].error_code, TOPIC);
     let response = node.ask(7, &request, &[(Create, Cluster), (DescribeConfigs, Topic)]);
     assert_eq!((response.topics[0].error_code, response.topics[0].topic_config_error_code), (0, TOPIC));
+    let mut request = request;
+    request.topics[0].name = "restored".to_owned();
+    request.topics[0].klamm_restore.leader_epoch = 1;
+    assert_eq!(node.ask(7, &request, &[(Alter, Cluster)]).topics[0].error_code, CLUSTER);
 
     let request = DeleteTopicsRequest { topic_names: vec![name()], timeout_ms: 1000, ..Default::default() };
     for denied in [Delete, Describe] {

@@ -127,6 +127,7 @@ impl CreatedTopic {
             replication_factor: self.replication_factor.unwrap_or(DEFAULT),
             assignments: Vec::new(),
             configs: config.map(|(name, value)| CreatableTopicConfig { name, value: Some(value) }).collect(),
+            ..CreatableTopic::default()
         }
     }
 }

@@ -60,7 +60,7 @@ async fn create_with(
     };
     let (name, configs) = (name.to_owned(), configs.iter().map(config).collect());
     let topic =
-        CreatableTopic { name, num_partitions: 1, replication_factor, assignments: Vec::new(), configs };
+        CreatableTopic { name, num_partitions: 1, replication_factor, configs, ..CreatableTopic::default() };
     create_topics(cluster, vec![topic], false).await?.into_values().try_for_each(|result| result.map(drop))
 }
 

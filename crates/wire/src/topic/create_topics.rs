@@ -22,6 +22,26 @@ pub struct CreatableTopic {
     pub replication_factor: i16,
     pub assignments: Vec<CreatableReplicaAssignment>,
     pub configs: Vec<CreatableTopicConfig>,
+    /// Set by `klamm restore`. Kafka skips the field, and responds with another topic id.
+    #[kafka(versions = "7+", tag = 19276, tagged = "7+")]
+    pub klamm_restore: RestoredTopic,
+}
+
+/// What a topic takes over from the cluster that has written its remote segments.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct RestoredTopic {
+    pub topic_id: Uuid,
+    /// The first leader epoch of its partitions.
+    pub leader_epoch: i32,
+    /// The controller assigns no smaller producer id from now on.
+    pub next_producer_id: i64,
+}
+
+impl CreatableTopic {
+    /// `None` for an ordinary topic.
+    pub fn restored(&self) -> Option<&RestoredTopic> {
+        Some(&self.klamm_restore).filter(|restored| **restored != RestoredTopic::default())
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

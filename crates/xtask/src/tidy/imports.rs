@@ -79,9 +79,22 @@ const CRATES: &[Entry] = &[
         &["base", "wire", "records", "config", "security", "schema", "transport", "http", "client-core"],
     ),
     // The console and the command line use a cluster only as clients, through the same operations (ADR 0010).
+    // `klamm restore` also reads the store of tiered storage.
     with_io(
         "operations",
-        &["base", "java", "wire", "records", "config", "security", "schema", "balance", "client-core"],
+        &[
+            "base",
+            "java",
+            "wire",
+            "records",
+            "config",
+            "security",
+            "schema",
+            "balance",
+            "remote",
+            "store",
+            "client-core",
+        ],
     ),
     with_io(
         "record-operations",
@@ -174,7 +187,19 @@ const CRATES: &[Entry] = &[
     with_io("klamm", &["assembly", "server", "tool-base", "tools", "cli"]),
     with_io(
         "sim",
-        &["base", "wire", "records", "config", "raft", "replica", "metadata", "coordinator", "log", "remote", "node"],
+        &[
+            "base",
+            "wire",
+            "records",
+            "config",
+            "raft",
+            "replica",
+            "metadata",
+            "coordinator",
+            "log",
+            "remote",
+            "node",
+        ],
     ),
     with_io("testing", &[]),
     // The minimal broker validates batches, and the clients build them.

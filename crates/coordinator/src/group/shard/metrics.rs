@@ -6,7 +6,7 @@ use klamm_base::SortedMap;
 
 use super::GroupShard;
 use crate::group::kind::Group;
-use crate::group::offsets::OffsetKeyRef;
+use crate::group::offsets::{OffsetKey, OffsetKeyRef, StoredOffset};
 
 /// Counters since the shard was loaded.
 #[derive(Debug, Default)]
@@ -106,6 +106,14 @@ impl GroupShard {
             offset,
         };
         self.offsets.iter().take(max).map(offset).collect()
+    }
+
+    /// The newest offsets of all groups, from this key on.
+    pub fn offsets_from<'a>(
+        &'a self,
+        from: &OffsetKey,
+    ) -> impl Iterator<Item = (OffsetKeyRef<'a>, &'a StoredOffset)> + use<'a> {
+        self.offsets.iter_from(from)
     }
 
     /// Number of members by group, for at most `max` groups.

@@ -79,6 +79,7 @@ fn creatable(topic: &TopicInfo, num_partitions: i32) -> CreatableTopic {
         configs: configs
             .map(|it| CreatableTopicConfig { name: it.key.clone(), value: Some(it.value.clone()) })
             .collect(),
+        ..CreatableTopic::default()
     }
 }
 

@@ -16,7 +16,8 @@
 //! If one topic has an id, names are ignored. Topics are in the order of the request; all topics are in the order of their
 //! names. Kafka's order is undefined.
 //!
-//! Difference from Kafka: the error for a topic with neither id nor name is INVALID_REQUEST, not UNKNOWN_SERVER_ERROR.
+//! Differences from Kafka: the error for a topic with neither id nor name is INVALID_REQUEST, not UNKNOWN_SERVER_ERROR. A
+//! broker with a store creates `__remote_log_metadata` also without `auto.create.topics.enable`, for `klamm restore`.
 
 use std::sync::Arc;
 
@@ -25,6 +26,7 @@ use klamm_base::codec::{Message, Reader};
 use klamm_base::{ErrorCode, SortedSet, Uuid};
 use klamm_metadata::image::TopicImage;
 use klamm_metadata::topic_name;
+use klamm_remote::METADATA_TOPIC;
 use klamm_wire::metadata::{
     MetadataRequestTopic, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
@@ -73,8 +75,10 @@ pub async fn handle(
         rights: metadata.common.rights(context),
         not_creatable: SortedSet::new(),
     };
-    if metadata.common.settings().topics.auto_create {
-        let (creatable, denied) = asking.missing().into_iter().partition(|name| asking.may_create(name));
+    let settings = metadata.common.settings();
+    if settings.topics.auto_create || settings.remote.store.is_some() {
+        let missing = asking.missing(&|name| settings.topics.auto_create || name == METADATA_TOPIC);
+        let (creatable, denied) = missing.into_iter().partition(|name| asking.may_create(name));
         let creatable: SortedSet<&str> = creatable;
         auto_topic_creation::create(metadata, context, Creator::Client, creatable);
         asking.not_creatable = denied;
@@ -149,11 +153,14 @@ impl<'a> Asking<'a> {
     }
 
     /// Valid names of missing topics that the request allows to create.
-    fn missing(&self) -> SortedSet<&'a str> {
+    fn missing(&self, is_on_demand: &dyn Fn(&str) -> bool) -> SortedSet<&'a str> {
         // The flag reads as set in versions that do not have it.
         let Wanted::Names(names) = self.wanted() else { return SortedSet::new() };
         let is_missing = |name: &&str| {
-            self.image.topic(name).is_none() && topic_name::validate(name).is_ok() && self.may_describe(name)
+            is_on_demand(name)
+                && self.image.topic(name).is_none()
+                && topic_name::validate(name).is_ok()
+                && self.may_describe(name)
         };
         names.into_iter().filter(is_missing).filter(|_| self.request.allow_auto_topic_creation).collect()
     }

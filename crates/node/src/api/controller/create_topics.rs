@@ -9,6 +9,8 @@
 //!
 //! With a timeout of 0 or less, nothing is created, and the response is REQUEST_TIMED_OUT. Other timeouts have no effect:
 //! the response waits for the commit.
+//!
+//! A topic with the field of `klamm restore` also needs Alter on the cluster.
 
 use klamm_base::ErrorCode;
 use klamm_metadata::{ApiError, TopicRights};
@@ -30,6 +32,7 @@ pub const API: Api = Api {
         (Operation::Create, ResourceType::Cluster),
         (Operation::Create, ResourceType::Topic),
         (Operation::DescribeConfigs, ResourceType::Topic),
+        (Operation::Alter, ResourceType::Cluster),
     ]),
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
@@ -56,6 +59,8 @@ pub async fn handle(
                 rights.quiet().allow(Operation::DescribeConfigs, Resource::Topic(name))
             },
             may_mutate: &|partitions| mutations.admit(partitions),
+            may_restore: request.topics.iter().any(|topic| topic.restored().is_some())
+                && rights.allow(Operation::Alter, Resource::Cluster),
             ..TopicRights::ALL
         };
         metadata

@@ -88,6 +88,7 @@ fn wire(asked: NewTopic) -> CreatableTopic {
         replication_factor: asked.replication_factor.unwrap_or(DEFAULT) as i16,
         assignments: assignments.collect(),
         configs: configs.map(|(name, value)| CreatableTopicConfig { name, value: Some(value) }).collect(),
+        ..CreatableTopic::default()
     }
 }
 

@@ -209,7 +209,7 @@ fn only_legal_names_of_missing_topics_are_created() {
             rights: AuthorizationContext::ALL,
             not_creatable: SortedSet::new(),
         };
-        asking.missing().into_iter().map(str::to_owned).collect::<Vec<_>>()
+        asking.missing(&|_| true).into_iter().map(str::to_owned).collect::<Vec<_>>()
     };
     let mut request = named(&["new", "well", "a/b", "__transaction_state", "new"]);
     assert_eq!(missing(0, &request), ["__transaction_state", "new"]);

@@ -1,0 +1,171 @@
+//! Saves what `klamm restore` needs besides segments; `klamm_remote::backup` has the format.
+//!
+//! The leader of partition 0 of `__remote_log_metadata` saves topics and ACLs, and each broker the offsets of the groups that
+//! it coordinates. The objects are independent of each other, and each is replaced atomically.
+
+use std::sync::Arc;
+
+use klamm_base::{ErrorCode, Mono, SortedMap, Uuid};
+use klamm_config::Settings;
+use klamm_log::Retention;
+use klamm_metadata::MetadataImage;
+use klamm_metadata::image::TopicImage;
+use klamm_remote::backup::{self, Document, SavedAcl, SavedCluster, SavedOffset, SavedOffsets, SavedTopic};
+use klamm_remote::{METADATA_TOPIC, StoreRequest};
+
+use crate::broker::{Coordinators, ReplicaManager};
+use crate::coordinators::{GROUP_METADATA_TOPIC, GroupCoordinators};
+use crate::host::events::RemoteEvent;
+use crate::partitions::Partition;
+use crate::partitions::internal_topics::{is_internal, topic_config};
+use crate::partitions::remote::RemoteStorage;
+
+/// The content of an object, which is built on a thread for reads; `None` if it is not available now.
+type Content = Box<dyn FnOnce() -> Option<Document> + Send>;
+
+struct Backup {
+    replicas: Arc<ReplicaManager>,
+    coordinators: Arc<Coordinators>,
+    storage: Arc<RemoteStorage>,
+    /// By key: the leadership in which this broker has last written an object, its checksum, and the time.
+    written: SortedMap<String, (i32, u32, Mono)>,
+}
+
+pub async fn run(
+    replicas: Arc<ReplicaManager>,
+    coordinators: Arc<Coordinators>,
+    storage: Arc<RemoteStorage>,
+) {
+    let (common, interval_ms) = (replicas.common.clone(), storage.settings().backup_interval_ms);
+    let mut backup = Backup { replicas, coordinators, storage, written: SortedMap::new() };
+    loop {
+        common.sleep(interval_ms).await;
+        Box::pin(backup.round()).await;
+    }
+}
+
+impl Backup {
+    async fn round(&mut self) {
+        let common = self.replicas.common.clone();
+        let (image, settings) = (common.image.get().into_inner(), common.settings());
+        let Some(id) = image.topics.id(METADATA_TOPIC) else { return };
+        let Some(any) = self.led(METADATA_TOPIC).chain(self.led(GROUP_METADATA_TOPIC)).next() else { return };
+        let (all, own) = (image.clone(), settings.clone());
+        let tiered = Arc::new(any.directory.reads.run_own(move || tiered_topics(&all, &own)).await);
+        if let Some(first) = self.led(METADATA_TOPIC).find(|it| it.id.partition == 0) {
+            let cluster_id = common.cluster_id.clone();
+            let content = Box::new(move || Some(cluster(cluster_id, &image, &settings).encode()));
+            self.save(&first, backup::key(&self.storage.layout, id, backup::CLUSTER_OBJECT), content).await;
+        }
+        for partition in self.led(GROUP_METADATA_TOPIC) {
+            let (index, coordinators, tiered) =
+                (partition.id.partition, self.coordinators.clone(), tiered.clone());
+            let content =
+                Box::new(move || Some(offsets(&coordinators.groups, index, &tiered).ok()?.encode()));
+            let key = backup::key(&self.storage.layout, id, &backup::offsets_object(index));
+            self.save(&partition, key, content).await;
+        }
+    }
+
+    fn led(&self, topic: &str) -> impl Iterator<Item = Arc<Partition>> + use<> {
+        self.replicas.partitions.of_topic(topic).into_iter().filter(|it| it.led_since().is_some())
+    }
+
+    /// Writes the object that the leader of a partition is responsible for, unless the store has it.
+    async fn save(&mut self, partition: &Partition, key: String, content: Content) {
+        let (common, Some(led_since)) = (&self.replicas.common, partition.led_since()) else { return };
+        let (now, time_ms) = (common.host.clock.mono(), common.host.clock.wall_ms());
+        let stored =
+            self.written.get(&key).filter(|it| it.0 == led_since && now < it.2.plus_ms(backup::REFRESH_MS));
+        let stored = stored.map(|(_, checksum, _)| *checksum);
+        let changed = move || {
+            content().filter(|it| Some(it.checksum) != stored).map(|it| (it.checksum, it.at(time_ms)))
+        };
+        let Some((checksum, object)) = partition.directory.reads.run_own(changed).await else { return };
+        // A leader that has missed its replacement would overwrite newer content.
+        if partition.led_since() != Some(led_since) || !common.has_current_image() {
+            return;
+        }
+        // A write that fails may still take effect.
+        self.written.remove(&key);
+        match self.storage.store.call(StoreRequest::Put { key: key.clone(), content: Box::new(object) }).await
+        {
+            Ok(_) => drop(self.written.insert(key, (led_since, checksum, now))),
+            Err(fault) => self.storage.report(RemoteEvent::BackupFailed(fault)),
+        }
+    }
+}
+
+fn tiered_topics(image: &MetadataImage, settings: &Settings) -> SortedMap<Arc<str>, Uuid> {
+    let is_tiered = |topic: &&Arc<TopicImage>| {
+        image.configs.topic(&topic.name).contains_key("remote.storage.enable")
+            && topic_config(settings, image, &topic.name).tiering.is_enabled
+    };
+    image.topics.iter().filter(is_tiered).map(|topic| (topic.name.clone(), topic.id)).collect()
+}
+
+fn cluster(cluster_id: String, image: &MetadataImage, settings: &Settings) -> SavedCluster {
+    let topics =
+        image.topics.iter().filter(|topic| !is_internal(&topic.name) && &*topic.name != METADATA_TOPIC);
+    let acls = image.acls.iter().map(|acl| SavedAcl {
+        resource_type: acl.resource_type,
+        name: acl.resource_name.clone(),
+        pattern_type: acl.pattern_type,
+        principal: acl.principal.clone(),
+        host: acl.host.clone(),
+        operation: acl.operation,
+        permission: acl.permission_type,
+    });
+    SavedCluster {
+        cluster_id,
+        next_producer_id: image.producer_ids.next_producer_id(),
+        schemas_topic: settings.registry.topic.clone(),
+        topics: topics.map(|it| topic(it, image, settings)).collect(),
+        acls: acls.collect(),
+    }
+}
+
+fn topic(topic: &TopicImage, image: &MetadataImage, settings: &Settings) -> SavedTopic {
+    let own = image.configs.topic(&topic.name);
+    let config = settings.topic_config(own);
+    // A partition that is being moved has additional replicas.
+    let replicas =
+        topic.partitions().map(|(_, it)| it.replicas.len().saturating_sub(it.removing_replicas.len()));
+    let mut saved = SortedMap::from_iter(own.iter().map(|(name, value)| (name.clone(), value.clone())));
+    // The default of the new cluster must not delete what that of this one keeps.
+    if !config.cleanup_delete || config.cleanup_compact {
+        let policies = [("compact", config.cleanup_compact), ("delete", config.cleanup_delete)];
+        let policy = Vec::from_iter(policies.into_iter().filter(|it| it.1).map(|it| it.0)).join(",");
+        saved.entry("cleanup.policy".to_owned()).or_insert(policy);
+    }
+    SavedTopic {
+        name: topic.name.to_string(),
+        id: topic.id,
+        partitions: topic.num_partitions() as i32,
+        replication_factor: replicas.max().unwrap_or(1) as i16,
+        leader_epoch: topic.partitions().map(|(_, it)| it.leader_epoch).fold(0, i32::max),
+        is_tiered: config.tiering.is_enabled,
+        settings: saved,
+        retention: Retention { ms: config.retention_ms, bytes: config.retention_bytes },
+    }
+}
+
+fn offsets(
+    groups: &GroupCoordinators,
+    partition: i32,
+    tiered: &SortedMap<Arc<str>, Uuid>,
+) -> Result<SavedOffsets, ErrorCode> {
+    let mut saved = SavedOffsets::default();
+    groups.visit_offsets(partition, &mut |key, stored| {
+        let is_current = |id: &&Uuid| stored.topic_id.is_zero() || stored.topic_id == **id;
+        if let Some(id) = tiered.get(key.topic).filter(is_current) {
+            let metadata = stored.metadata().to_owned();
+            saved.add(
+                key.group_id,
+                *id,
+                SavedOffset { partition: key.partition, offset: stored.offset, metadata },
+            );
+        }
+    })?;
+    Ok(saved)
+}

@@ -1,0 +1,119 @@
+//! Commits the offsets of a backup. An offset that a group has in the new cluster is never replaced.
+
+use std::collections::BTreeMap;
+
+use klamm_base::{SortedMap, Uuid};
+use klamm_client_core::admin::groups::{commit_offsets, committed_offsets};
+use klamm_client_core::group::commits::Committed;
+use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
+use klamm_remote::backup::SavedOffsets;
+use klamm_remote::restore::{Action, Plan, PlannedTopic};
+
+use super::outcome::{LoweredOffset, Restored};
+use super::workers::{self, Progress};
+use crate::brokers::permission::refusal;
+use crate::{Mode, Result};
+
+/// The saved offsets of a group.
+pub struct Group {
+    name: String,
+    offsets: BTreeMap<TopicPartition, Committed>,
+}
+
+/// The groups with offsets in the tiered topics of a plan.
+pub fn select(saved: SavedOffsets, plan: &Plan) -> Vec<Group> {
+    let tiered = plan.topics.iter().filter(|topic| matches!(topic.action, Action::Restore | Action::Resume));
+    let tiered: SortedMap<Uuid, &PlannedTopic> = tiered.map(|topic| (topic.key.id, topic)).collect();
+    let mut groups = Vec::new();
+    for (name, topics) in saved.0 {
+        let mut offsets = BTreeMap::new();
+        for (topic, all) in topics.into_iter().filter_map(|(id, all)| Some((tiered.get(&id)?, all))) {
+            for saved in all.into_iter().filter(|saved| (0..topic.partitions).contains(&saved.partition)) {
+                // The saved epoch may be one whose records are lost.
+                let committed =
+                    Committed { offset: saved.offset, leader_epoch: -1, metadata: saved.metadata };
+                offsets.insert(TopicPartition::new(topic.key.name.as_str(), saved.partition), committed);
+            }
+        }
+        groups.extend((!offsets.is_empty()).then_some(Group { name, offsets }));
+    }
+    groups
+}
+
+/// Adds the result to `outcome`, whose partitions must be complete. A dry run does not ask which offsets exist, because that
+/// would create `__consumer_offsets`.
+pub async fn restore(
+    cluster: &Cluster,
+    groups: &[Group],
+    mode: Mode,
+    outcome: &mut Restored,
+    progress: Progress<'_>,
+) -> Result<()> {
+    let end_of = |id: &TopicPartition| outcome.partition(id).map_or(0, |partition| partition.end_offset);
+    let results = workers::map(groups, (progress, "committing group offsets"), async |group| {
+        let mut offsets = group.offsets.clone();
+        offsets.iter_mut().for_each(|(id, committed)| committed.offset = committed.offset.min(end_of(id)));
+        Ok(if mode.is_dry_run() { Ok((offsets, None)) } else { commit(cluster, &group.name, offsets).await })
+    });
+    for (result, group) in results.await?.into_iter().zip(groups) {
+        match result {
+            Ok((committed, warning)) => {
+                count(group, &committed, outcome);
+                outcome.warnings.extend(warning);
+            }
+            Err(fault) => outcome.failures.push(refusal(
+                fault,
+                format!("cannot restore the offsets of group {}", group.name),
+                "Read on the group and its topics",
+            )),
+        }
+    }
+    Ok(())
+}
+
+/// Commits the offsets that the group lacks, and returns them, with a warning if it has passed a saved one.
+async fn commit(
+    cluster: &Cluster,
+    group: &str,
+    mut offsets: BTreeMap<TopicPartition, Committed>,
+) -> std::result::Result<(BTreeMap<TopicPartition, Committed>, Option<String>), ClientFault> {
+    let mut warning = None;
+    match committed_offsets(cluster, group).await {
+        Ok(existing) => {
+            let mut both =
+                offsets.iter().filter_map(|(id, saved)| Some((id, saved.offset, existing.get(id)?.offset)));
+            warning = both.find(|(_, saved, own)| own > saved).map(|(id, saved, own)| {
+                format!(
+                    "group {group} is ahead of its saved offsets, such as in {id} with {own} instead of {saved}; reset \
+                     it unless it has read the records between"
+                )
+            });
+            offsets.retain(|id, _| !existing.contains_key(id));
+        }
+        Err(fault) if fault.error_code() == Some(ErrorCode::GroupIdNotFound) => {}
+        Err(fault) => return Err(fault),
+    }
+    if !offsets.is_empty() {
+        for error in commit_offsets(cluster, group, &offsets).await?.into_values() {
+            let has_members = error == ErrorCode::UnknownMemberId;
+            ClientFault::check(error.code(), has_members.then(|| "it has members; stop them".to_owned()))?;
+        }
+    }
+    Ok((offsets, warning))
+}
+
+fn count(group: &Group, committed: &BTreeMap<TopicPartition, Committed>, outcome: &mut Restored) {
+    outcome.groups += usize::from(!committed.is_empty());
+    outcome.offsets += committed.len();
+    outcome.existing_offsets += group.offsets.len() - committed.len();
+    for (id, to) in committed {
+        let (from, to) = (group.offsets[id].offset, to.offset);
+        if from > to {
+            let (group, topic) = (group.name.clone(), id.topic.to_string());
+            outcome.lowered_offsets.push(LoweredOffset { group, topic, partition: id.partition, from, to });
+            if let Some(partition) = outcome.partition_mut(id) {
+                partition.lost_offsets = partition.lost_offsets.max(from - to);
+            }
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! The settings of the new cluster's brokers on which a restore depends.
+
+use klamm_base::SortedMap;
+use klamm_client_core::Cluster;
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
+use klamm_config::settings::remote::store_of_url;
+use klamm_remote::{Layout, Retention, backup};
+
+use crate::brokers::ask::only;
+use crate::brokers::permission::refusal;
+use crate::cluster::nodes;
+use crate::{Fault, FaultKind, Result};
+
+/// Only brokers of Klamm that can continue after restored segments show a value for it.
+const OWN_SETTING: &str = "klamm.remote.backup.interval.ms";
+
+/// The settings of each broker.
+pub struct Brokers(SortedMap<i32, SortedMap<String, String>>);
+
+impl Brokers {
+    /// Fails if a broker is fenced, because it could get replicas without being checked.
+    pub async fn read(cluster: &Cluster) -> Result<Brokers> {
+        let (mut all, registered) = (SortedMap::new(), nodes::registered(cluster).await?.nodes);
+        for id in registered.iter().map(|node| node.id) {
+            nodes::unfenced(&registered, id)
+                .map_err(|fault| fault.with_remedy("Start it, or unregister it."))?;
+            let resource = Resource { kind: ResourceType::Broker, name: id.to_string() };
+            let settings = only(describe_configs(cluster, &[resource]).await?).map_err(|fault| {
+                refusal(fault, format!("cannot check broker {id}"), "DescribeConfigs on the cluster")
+            })?;
+            all.insert(id, settings.into_iter().filter_map(|it| Some((it.name, it.value?))).collect());
+        }
+        Ok(Brokers(all))
+    }
+
+    /// Fails if a broker has no store, or is one of Kafka: as a leader without records, it would delete all segments.
+    pub fn check_tiering(&self) -> Result<()> {
+        if let Some((id, _)) = self.0.iter().find(|(_, settings)| !settings.contains_key(OWN_SETTING)) {
+            return Err(Fault::new(
+                FaultKind::Unsupported,
+                format!("broker {id} cannot take restored topics"),
+            )
+            .with_remedy("Restore into a cluster whose brokers all run this release of Klamm."));
+        }
+        let mut switches = self.values("remote.log.storage.system.enable");
+        let Some((id, _)) = switches.find(|(_, value)| !value.eq_ignore_ascii_case("true")) else {
+            return Ok(());
+        };
+        Err(Fault::new(FaultKind::Unsupported, format!("broker {id} has no tiered storage")).with_remedy(
+            "Start all brokers with the store of the old cluster, such as in klamm.remote.storage.url.",
+        ))
+    }
+
+    /// A warning if a broker seems to have another store. A directory may have several paths.
+    pub fn other_store(&self, layout: &Layout) -> Option<String> {
+        let place = |layout: &Layout| (layout.root.clone(), backup::prefix(layout));
+        let is_other =
+            |url| store_of_url(url).is_ok_and(|store| place(&Layout::new(&store)) != place(layout));
+        let (id, url) = self.values("klamm.remote.storage.url").find(|(_, url)| is_other(url))?;
+        Some(format!(
+            "broker {id} has the store {url}; unless that is the same one, its partitions will not start"
+        ))
+    }
+
+    /// The default for topics, if all brokers have the same.
+    pub fn retention(&self) -> Option<Retention> {
+        let mut all = self.0.values().map(retention);
+        all.next()?.filter(|first| all.all(|other| other == Some(*first)))
+    }
+
+    fn values(&self, name: &str) -> impl Iterator<Item = (i32, &str)> {
+        self.0.iter().filter_map(move |(id, settings)| Some((*id, settings.get(name)?.as_str())))
+    }
+}
+
+fn retention(settings: &SortedMap<String, String>) -> Option<Retention> {
+    let number = |name: &str| settings.get(name)?.trim().parse::<i64>().ok();
+    let units =
+        [("log.retention.ms", 1), ("log.retention.minutes", 60_000), ("log.retention.hours", 3_600_000)];
+    let ms = units.into_iter().find_map(|(name, unit)| Some(number(name)?.saturating_mul(unit)))?;
+    Some(Retention { ms: ms.max(-1), bytes: number("log.retention.bytes")? })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_broker_must_be_one_of_klamm_with_a_store() {
+        let check = |other: &[(&str, &str)]| {
+            let own = [(OWN_SETTING, "0"), ("remote.log.storage.system.enable", "true")];
+            let map = |pairs: &[(&str, &str)]| pairs.iter().map(|it| (it.0.into(), it.1.into())).collect();
+            Brokers((1..).zip([map(&own), map(other)]).collect()).check_tiering().map_err(|it| it.to_string())
+        };
+        let switch = |value| ("remote.log.storage.system.enable", value);
+        assert_eq!(check(&[(OWN_SETTING, "0"), switch("true")]), Ok(()));
+        assert_eq!(check(&[switch("true")]).unwrap_err(), "broker 2 cannot take restored topics");
+        assert_eq!(
+            check(&[(OWN_SETTING, "0"), switch("false")]).unwrap_err(),
+            "broker 2 has no tiered storage"
+        );
+    }
+
+    #[test]
+    fn the_default_retention_is_known_only_if_all_brokers_agree() {
+        let broker = |lines: &str| {
+            let pairs = lines.split_whitespace().filter_map(|line| line.split_once('='));
+            pairs.map(|(name, value)| (format!("log.retention.{name}"), value.to_owned())).collect()
+        };
+        let of = |brokers: [&str; 2]| Brokers((0..).zip(brokers.map(broker)).collect()).retention();
+        let hour = Some(Retention { ms: 3_600_000, bytes: -1 });
+        assert_eq!(of(["hours=1 bytes=-1", "hours=168 minutes=60 bytes=-1"]), hour);
+        assert_eq!(of(["hours=1 bytes=-1", "hours=1 ms=5 bytes=-1"]), None);
+        assert_eq!(of(["hours=1 bytes=-1", ""]), None);
+        assert_eq!(of(["hours=-1 bytes=-1"; 2]), Some(Retention::UNLIMITED));
+    }
+}

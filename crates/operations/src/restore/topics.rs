@@ -1,0 +1,88 @@
+//! Creates the topics of a plan.
+
+use klamm_base::SortedMap;
+use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, create_topics};
+use klamm_client_core::{Cluster, ErrorCode};
+use klamm_remote::restore::{Action, Plan, PlannedTopic};
+use klamm_wire::create_topics::RestoredTopic;
+
+use super::workers::Progress;
+use crate::brokers::permission::refusal;
+use crate::{Fault, FaultKind, Mode, Result};
+
+/// Maximum number of metadata records for one request. A controller accepts 10,000.
+const RECORDS_MAX: usize = 5_000;
+
+/// Creates the topics that are missing, or lets the controller check them.
+pub async fn create(cluster: &Cluster, plan: &Plan, mode: Mode, progress: Progress<'_>) -> Result<()> {
+    let new =
+        plan.topics.iter().filter(|topic| matches!(topic.action, Action::Restore | Action::CreateEmpty));
+    let (new, mut done) = (Vec::from_iter(new), 0);
+    while done < new.len() {
+        let mut records = 0;
+        let fits = |topic: &&&PlannedTopic| {
+            records += 1 + topic.settings.len() + topic.partitions.unsigned_abs() as usize;
+            records <= RECORDS_MAX
+        };
+        let count = new[done..].iter().take_while(fits).count().max(1);
+        send(cluster, &new[done..done + count], plan.next_producer_id, mode).await?;
+        done += count;
+        progress(
+            if mode.is_dry_run() { "checking topics" } else { "creating topics" },
+            done,
+            Some(new.len()),
+        );
+    }
+    Ok(())
+}
+
+async fn send(cluster: &Cluster, topics: &[&PlannedTopic], next_producer_id: i64, mode: Mode) -> Result<()> {
+    let requested = topics.iter().map(|topic| request(topic, next_producer_id)).collect();
+    let mut results = SortedMap::from_iter(create_topics(cluster, requested, mode.is_dry_run()).await?);
+    for topic in topics {
+        let (name, missing) =
+            (&topic.key.name, || Fault::new(FaultKind::Unavailable, "the response lacks it"));
+        let result = results.remove(name).ok_or_else(missing).and_then(|result| Ok(result?));
+        let created = result.map_err(|fault| refused(fault, name))?;
+        if topic.action == Action::Restore && created.topic_id != topic.key.id {
+            return Err(Fault::new(
+                FaultKind::Unsupported,
+                "the active controller cannot create a topic with a given id",
+            )
+            .with_remedy("Restore into a cluster whose controllers all run this release of Klamm."));
+        }
+    }
+    Ok(())
+}
+
+fn request(topic: &PlannedTopic, next_producer_id: i64) -> CreatableTopic {
+    let config = |(name, value): (&String, &String)| CreatableTopicConfig {
+        name: name.clone(),
+        value: Some(value.clone()),
+    };
+    let restored =
+        RestoredTopic { topic_id: topic.key.id, leader_epoch: topic.leader_epoch, next_producer_id };
+    CreatableTopic {
+        name: topic.key.name.clone(),
+        num_partitions: topic.partitions,
+        replication_factor: topic.replication_factor,
+        assignments: Vec::new(),
+        configs: topic.settings.iter().map(config).collect(),
+        klamm_restore: if topic.action == Action::Restore { restored } else { RestoredTopic::default() },
+    }
+}
+
+fn refused(fault: Fault, name: &str) -> Fault {
+    let fault = refusal(
+        fault,
+        format!("cannot create topic {name}"),
+        "Create on the topic, and Alter on the cluster",
+    );
+    match fault.kind {
+        _ if fault.code == Some(ErrorCode::InvalidReplicationFactor.name()) => {
+            fault.with_remedy("Start more brokers, or add --replication-factor.")
+        }
+        FaultKind::Invalid => fault.with_remedy("--exclude leaves a topic out."),
+        _ => fault,
+    }
+}

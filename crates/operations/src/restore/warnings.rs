@@ -1,0 +1,92 @@
+//! What the user must know before a restore, and after it.
+
+use klamm_remote::Retention;
+use klamm_remote::backup::REFRESH_MS;
+use klamm_remote::restore::{Action, Plan, PlannedTopic, Selection, StoredLog};
+
+use crate::configs::{MIN_INSYNC, too_few_replicas};
+use crate::units::time_text;
+
+/// Time without a write after which the old cluster has probably stopped.
+const QUIET_MS: i64 = 2 * REFRESH_MS;
+/// Maximum number of names in a warning.
+const NAMES_MAX: usize = 5;
+
+/// `backup_ms` is the time of the newest object of the backup.
+pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, now_ms: i64) -> Vec<String> {
+    let restored = Vec::from_iter(plan.topics.iter().filter(|topic| topic.action == Action::Restore));
+    let logs = || restored.iter().flat_map(|topic| &topic.logs);
+    let written_ms = logs().filter_map(StoredLog::upload_ms).chain(backup_ms).max();
+    let mut warnings = Vec::from_iter(old_cluster(written_ms, now_ms).filter(|_| !restored.is_empty()));
+    let named = |has: &dyn Fn(&PlannedTopic) -> bool| names(plan.topics.iter().filter(|topic| has(topic)));
+    warnings.extend(named(&|topic| topic.action == Action::Restore && !topic.has_backup).map(|names| {
+        format!(
+            "no backup has the settings of {names}, so retention.ms and retention.bytes are -1; set them and \
+             local.retention.ms, and add any partitions after the last one that has segments"
+        )
+    }));
+    warnings.extend(expiry(plan, now_ms));
+    warnings.extend(
+        named(&|topic| topic.action == Action::Resume && selection.has_unlimited_retention)
+            .map(|names| format!("--unlimited-retention does not change existing topics: {names}")),
+    );
+    warnings.extend(named(&|topic| topic.action == Action::CreateEmpty).map(|names| {
+        format!("{names} had no tiered storage: records and group offsets are lost, and offsets begin at 0")
+    }));
+    warnings.extend(named(&|topic| topic.logs.iter().any(|log| !log.gaps.is_empty())).map(|names| {
+        format!("the store has gaps in {names}, at which consumers wait; kafka-delete-records gives up all before a gap's end")
+    }));
+    warnings.extend(plan.topics.iter().filter_map(few_replicas));
+    warnings
+}
+
+/// Names the topics of which retention would delete restored segments.
+pub fn expiry(plan: &Plan, now_ms: i64) -> Option<String> {
+    names(plan.topics.iter().filter(|topic| has_expired(topic, now_ms))).map(|names| {
+        format!(
+            "retention deletes segments of {names} at once, also from the store; --unlimited-retention prevents that, \
+             and --allow-expiry accepts it"
+        )
+    })
+}
+
+fn old_cluster(written_ms: Option<i64>, now_ms: i64) -> Option<String> {
+    let evidence = match written_ms {
+        Some(time_ms) if now_ms.saturating_sub(time_ms) > QUIET_MS => return None,
+        Some(time_ms) => format!("it wrote to the store at {}", time_text(time_ms / 1000 * 1000)),
+        None => "the store does not show when it stopped".to_owned(),
+    };
+    Some(format!(
+        "the old cluster may still be running ({evidence}); it must never run with this store again, because two \
+         clusters delete each other's segments"
+    ))
+}
+
+fn has_expired(topic: &PlannedTopic, now_ms: i64) -> bool {
+    let Retention { ms, bytes } = topic.retention;
+    topic.logs.iter().any(|log| {
+        let size: i64 = log.segments.iter().skip(1).map(|it| i64::from(it.size)).sum();
+        let is_too_large = bytes >= 0 && !log.segments.is_empty() && size >= bytes;
+        is_too_large
+            || (ms >= 0 && log.segments.iter().any(|it| now_ms.saturating_sub(it.max_timestamp) > ms))
+    })
+}
+
+fn few_replicas(topic: &PlannedTopic) -> Option<String> {
+    let minimum = topic
+        .settings
+        .get(MIN_INSYNC)
+        .filter(|_| matches!(topic.action, Action::Restore | Action::CreateEmpty))?;
+    let warning = too_few_replicas(minimum, topic.replication_factor.try_into().ok()?)?;
+    Some(format!("topic {}: {warning}", topic.key.name))
+}
+
+/// `None` without topics.
+fn names<'a>(mut topics: impl Iterator<Item = &'a PlannedTopic>) -> Option<String> {
+    let first =
+        Vec::from_iter(topics.by_ref().take(NAMES_MAX).map(|topic| topic.key.name.as_str())).join(", ");
+    match topics.count() {
+        0 => Some(first).filter(|names| !names.is_empty()),
+        more => Some(format!("{first} and {more} more")),
+    }
+}

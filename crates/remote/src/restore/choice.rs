@@ -1,0 +1,96 @@
+//! What the user selects, and why a topic is not restored.
+
+use std::fmt;
+
+use klamm_base::Uuid;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Selection {
+    /// Empty for all.
+    pub topics: Vec<String>,
+    pub excluded: Vec<String>,
+    /// The ids to use for names that have several.
+    pub ids: Vec<Uuid>,
+    /// Default: that of the backup, else that of the new cluster.
+    pub replication_factor: Option<i16>,
+    /// Tiered topics get unlimited retention, whatever the backup has.
+    pub has_unlimited_retention: bool,
+}
+
+impl Selection {
+    pub fn includes(&self, name: &str) -> bool {
+        let has = |names: &[String]| names.iter().any(|other| other == name);
+        (self.topics.is_empty() || has(&self.topics)) && !has(&self.excluded)
+    }
+}
+
+/// Why a topic of the store is not restored, although nothing is wrong.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LeftOut {
+    Schemas,
+    /// Its segments are older than the backup, which does not have it.
+    Deleted,
+    NoSegments,
+    /// Another id was chosen for its name.
+    OtherId,
+}
+
+/// Why nothing is restored until the user decides.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Conflict {
+    UnknownTopic(String),
+    UnknownId(Uuid),
+    /// A topic that the user has named would be left out.
+    LeftOut(String, LeftOut),
+    SeveralIds(String, Vec<Uuid>),
+    /// The cluster has a topic of this name with another id.
+    NameInUse(String),
+    /// The cluster has had the topic, and deletes its segments.
+    Claimed(String),
+    /// An earlier run has recorded segments that are not usable any more.
+    StoreChanged(String),
+    Encrypted(String),
+}
+
+impl fmt::Display for LeftOut {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            LeftOut::Schemas => "the store does not have the records of the Schema Registry",
+            LeftOut::Deleted => {
+                "it was deleted before the backup, or belongs to another cluster; --topic-id restores it"
+            }
+            LeftOut::NoSegments => "it has no usable segment and no backup",
+            LeftOut::OtherId => "another id is used for this name",
+        })
+    }
+}
+
+impl fmt::Display for Conflict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Conflict::UnknownTopic(name) => write!(f, "the store has no topic {name}"),
+            Conflict::UnknownId(id) => write!(f, "no selected topic has the id {id}"),
+            Conflict::LeftOut(name, why) => write!(f, "topic {name} is not restored: {why}"),
+            Conflict::SeveralIds(name, ids) => {
+                let ids = Vec::from_iter(ids.iter().map(Uuid::to_string)).join(", ");
+                write!(f, "topic {name} has several ids ({ids}), so choose one with --topic-id")
+            }
+            Conflict::NameInUse(name) => write!(
+                f,
+                "the cluster has a topic {name} with another id, so use another cluster; or, if a client has only \
+                 just created it, delete it, which deletes its records and remote segments"
+            ),
+            Conflict::Claimed(name) => {
+                write!(f, "topic {name} was deleted in this cluster, which deletes its segments")
+            }
+            Conflict::StoreChanged(name) => write!(
+                f,
+                "segments of topic {name} have disappeared since an earlier run, so stop the old cluster, and restore \
+                 into an empty one"
+            ),
+            Conflict::Encrypted(name) => {
+                write!(f, "topic {name} has encrypted segments, which Klamm cannot read")
+            }
+        }
+    }
+}

@@ -1,0 +1,212 @@
+//! Derives from the objects of a segment what `__remote_log_metadata` has said about it.
+
+use std::pin::Pin;
+
+use bytes::Bytes;
+use klamm_config::settings::remote::LayoutSettings;
+use klamm_log::epochs::{EpochCache, EpochEntry};
+use klamm_log::format::{leader_epoch_checkpoint, offset_index, time_index};
+use klamm_records::Batches;
+
+use super::inventory::SegmentObjects;
+use crate::event::Event;
+use crate::objects::load::Loaded;
+use crate::objects::manifest::{Manifest, ManifestFault, described_segment};
+use crate::objects::{INDEXES, IndexKind, LOG, Layout, MANIFEST};
+use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
+use crate::store::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};
+
+/// The broker of a segment that was found in the store, and its time of upload if that is unknown.
+pub(super) const NO_BROKER: i32 = -1;
+pub(super) const NO_TIME: i64 = -1;
+
+pub type Reading<'a> = Pin<Box<dyn Future<Output = StoreResponse> + 'a>>;
+
+/// A store that can be read.
+#[derive(Clone, Copy)]
+pub struct Source<'a> {
+    pub layout: &'a Layout,
+    pub get: &'a dyn Fn(StoreRequest) -> Reading<'a>,
+    pub now_ms: i64,
+}
+
+/// Why a segment cannot be restored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unusable {
+    /// An object is missing, as after an upload or a deletion that was interrupted.
+    Incomplete,
+    Malformed,
+    Encrypted,
+}
+
+pub(super) enum ReadFault {
+    Unusable(Unusable),
+    Store(StoreFault),
+}
+
+impl From<Unusable> for ReadFault {
+    fn from(cause: Unusable) -> ReadFault {
+        ReadFault::Unusable(cause)
+    }
+}
+
+impl From<StoreFault> for ReadFault {
+    fn from(fault: StoreFault) -> ReadFault {
+        match fault.kind {
+            StoreFaultKind::NotFound => Unusable::Incomplete.into(),
+            StoreFaultKind::Damaged => Unusable::Malformed.into(),
+            _ => ReadFault::Store(fault),
+        }
+    }
+}
+
+/// A segment as far as the keys of its objects describe it.
+pub(super) fn named_segment(objects: &SegmentObjects) -> RemoteSegment {
+    RemoteSegment {
+        id: objects.id,
+        start: objects.start,
+        end: objects.start,
+        max_timestamp: NO_TIME,
+        upload_ms: NO_TIME,
+        size: 0,
+        broker_id: NO_BROKER,
+        state: SegmentState::Copying,
+        has_no_aborts: objects.size_of(IndexKind::Transactions.suffix()).is_none(),
+        epochs: Box::default(),
+        custom_metadata: None,
+    }
+}
+
+impl Source<'_> {
+    /// The segment in the state `Copying`, or why it cannot be used.
+    ///
+    /// # Errors
+    /// The store is unavailable or refuses.
+    pub async fn describe(
+        &self,
+        partition: &RemotePartition,
+        objects: &SegmentObjects,
+    ) -> Result<Result<RemoteSegment, Unusable>, StoreFault> {
+        let described = match self.layout.settings {
+            LayoutSettings::Aiven { .. } => self.by_manifest(partition, objects).await,
+            LayoutSettings::LocalTieredStorage => self.by_files(partition, objects).await,
+        };
+        match described {
+            Ok(segment) if is_accepted(partition, &segment) => Ok(Ok(segment)),
+            Ok(_) => Ok(Err(Unusable::Malformed)),
+            Err(ReadFault::Unusable(cause)) => Ok(Err(cause)),
+            Err(ReadFault::Store(fault)) => Err(fault),
+        }
+    }
+
+    async fn by_manifest(
+        &self,
+        partition: &RemotePartition,
+        objects: &SegmentObjects,
+    ) -> Result<RemoteSegment, ReadFault> {
+        let [Some(log_size), Some(indexes_size), Some(_)] =
+            [LOG, INDEXES, MANIFEST].map(|it| objects.size_of(it))
+        else {
+            return Err(Unusable::Incomplete.into());
+        };
+        let (manifest, bytes) = self.manifest(partition, &named_segment(objects)).await?;
+        let (described, segment) = described_segment(&bytes).ok_or(Unusable::Malformed)?;
+        let stored_size = manifest.chunk_ends.as_ref().and_then(|ends| ends.last().copied());
+        let is_whole = log_size == stored_size.unwrap_or(manifest.size.into())
+            && manifest.indexes.iter().all(|index| index.end <= indexes_size);
+        match is_whole && (&described, segment.id, segment.start) == (partition, objects.id, objects.start) {
+            true => Ok(RemoteSegment { broker_id: NO_BROKER, ..segment }),
+            false => Err(Unusable::Malformed.into()),
+        }
+    }
+
+    /// The last offset is only in the batches. The indexes save reading all of them.
+    async fn by_files(
+        &self,
+        partition: &RemotePartition,
+        objects: &SegmentObjects,
+    ) -> Result<RemoteSegment, ReadFault> {
+        let exists =
+            |kind: &IndexKind| *kind == IndexKind::Transactions || objects.size_of(kind.suffix()).is_some();
+        let size =
+            objects.size_of(LOG).filter(|_| IndexKind::ALL.iter().all(exists)).ok_or(Unusable::Incomplete)?;
+        let mut segment = named_segment(objects);
+        segment.size = size.try_into().map_err(|_| Unusable::Malformed)?;
+        let (of, manifest) = ((partition, &segment), &Manifest::default());
+        let offsets = self.index(of, manifest, IndexKind::Offset).await?;
+        let times = self.index(of, manifest, IndexKind::Time).await?;
+        let epochs = self.epochs(of, manifest).await?;
+        let last_entry = offsets.rchunks_exact(offset_index::ENTRY_BYTES).next();
+        let position = last_entry.map_or(0, |entry| offset_index::OffsetEntry::read(entry).position.into());
+        if position >= size {
+            return Err(Unusable::Malformed.into());
+        }
+        let key = self.layout.key(partition, &segment, LOG);
+        let tail = (self.get)(StoreRequest::Get { key, range: Some(position..size) }).await?;
+        let (end, tail_timestamp) = end_of(&tail).ok_or(Unusable::Malformed)?;
+        let timestamps = times.chunks_exact(time_index::ENTRY_BYTES).map(time_index::TimeEntry::read);
+        let max_timestamp = timestamps.map(|entry| entry.timestamp).fold(tail_timestamp, i64::max);
+        let mut epochs = EpochCache::new(epochs);
+        epochs.truncate_from_end(end);
+        epochs.truncate_from_start(segment.start);
+        // Retention would delete a segment without timestamps at once.
+        let max_timestamp = if max_timestamp < 0 { self.now_ms } else { max_timestamp };
+        Ok(RemoteSegment { end, max_timestamp, epochs: epochs.entries().into(), ..segment })
+    }
+
+    pub(super) async fn manifest(
+        &self,
+        partition: &RemotePartition,
+        segment: &RemoteSegment,
+    ) -> Result<(Manifest, Bytes), ReadFault> {
+        let bytes = (self.get)(self.layout.manifest_load(partition, segment).request()).await?;
+        match Manifest::parse(&bytes) {
+            Ok(manifest) => Ok((manifest, bytes)),
+            Err(ManifestFault::Encrypted) => Err(Unusable::Encrypted.into()),
+            Err(ManifestFault::Malformed) => Err(Unusable::Malformed.into()),
+        }
+    }
+
+    /// Empty if the segment has no such index.
+    pub(super) async fn index(
+        &self,
+        of: (&RemotePartition, &RemoteSegment),
+        manifest: &Manifest,
+        kind: IndexKind,
+    ) -> Result<Bytes, ReadFault> {
+        let Some(load) = self.layout.index_load(of, manifest, kind) else { return Ok(Bytes::new()) };
+        match load.decode((self.get)(load.request()).await?)? {
+            Loaded::Bytes(bytes) => Ok(bytes),
+            Loaded::Manifest(_) => Err(Unusable::Malformed.into()),
+        }
+    }
+
+    /// The epochs of the log up to the end of a segment.
+    pub(super) async fn epochs(
+        &self,
+        of: (&RemotePartition, &RemoteSegment),
+        manifest: &Manifest,
+    ) -> Result<Vec<EpochEntry>, ReadFault> {
+        let checkpoint = self.index(of, manifest, IndexKind::Epochs).await?;
+        let epochs = leader_epoch_checkpoint::decode(&checkpoint).ok().filter(|it| !it.is_empty());
+        Ok(epochs.unwrap_or_else(|| of.1.epochs.to_vec()))
+    }
+}
+
+/// The end offset and the largest timestamp of some batches; `None` unless all are whole and intact.
+fn end_of(bytes: &[u8]) -> Option<(i64, i64)> {
+    let (mut end, mut max_timestamp, mut len) = (None, NO_TIME, 0);
+    for batch in Batches::new(bytes) {
+        let batch = batch.ok().filter(|batch| batch.check_crc().is_ok())?;
+        end = batch.last_offset().checked_add(1);
+        (max_timestamp, len) = (max_timestamp.max(batch.max_timestamp()), len + batch.size_in_bytes());
+    }
+    Some((end.filter(|_| len == bytes.len())?, max_timestamp))
+}
+
+/// Whether brokers can use the record about a segment.
+fn is_accepted(partition: &RemotePartition, segment: &RemoteSegment) -> bool {
+    segment.start < segment.end
+        && segment.last_epoch() >= 0
+        && Event::decode(Event::Added(partition.clone(), segment.clone()).encode().into()).is_ok()
+}

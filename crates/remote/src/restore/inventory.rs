@@ -1,0 +1,116 @@
+//! The objects of a store, grouped by what their keys say.
+
+use klamm_base::{SortedMap, TopicIdPartition, Uuid};
+use klamm_config::settings::remote::LayoutSettings;
+
+use crate::backup;
+use crate::objects::{INDEXES, IndexKind, LOCAL_PREFIX, LOG, Layout, MANIFEST};
+use crate::segment::RemotePartition;
+
+/// Number of characters of an id. It may contain dashes, as the name of a topic may.
+const ID_LEN: usize = 22;
+const OFFSET_LEN: usize = 20;
+
+/// A name has several ids if the topic was deleted and created again, or if clusters have shared the store.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct TopicKey {
+    pub name: String,
+    pub id: Uuid,
+}
+
+impl TopicKey {
+    pub fn partition(&self, partition: i32) -> RemotePartition {
+        RemotePartition {
+            topic: self.name.as_str().into(),
+            id: TopicIdPartition { topic_id: self.id, partition },
+        }
+    }
+}
+
+/// The objects of one copy of a segment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SegmentObjects {
+    pub start: i64,
+    pub id: Uuid,
+    /// Suffix and size of each.
+    objects: Vec<(&'static str, u64)>,
+}
+
+impl SegmentObjects {
+    /// `None` if the object does not exist.
+    pub(super) fn size_of(&self, suffix: &str) -> Option<u64> {
+        self.objects.iter().find(|(known, _)| *known == suffix).map(|(_, size)| *size)
+    }
+}
+
+#[derive(Debug, Default)]
+pub struct Inventory {
+    /// By topic and partition.
+    pub topics: SortedMap<TopicKey, SortedMap<i32, Vec<SegmentObjects>>>,
+    /// The names of the objects of each backup.
+    pub backups: SortedMap<Uuid, Vec<String>>,
+    /// Number of objects that belong to neither.
+    pub other_objects: usize,
+}
+
+impl Inventory {
+    /// The prefixes that must be listed.
+    pub fn prefixes(layout: &Layout) -> Vec<String> {
+        match &layout.settings {
+            LayoutSettings::Aiven { key_prefix, .. } => vec![key_prefix.clone()],
+            LayoutSettings::LocalTieredStorage => vec![LOCAL_PREFIX.to_owned(), backup::prefix(layout)],
+        }
+    }
+
+    /// Adds an object. The keys of a prefix must come in ascending order.
+    pub fn add(&mut self, layout: &Layout, key: &str, size: u64) {
+        if self.add_of_segment(layout, key, size).or_else(|| self.add_of_backup(layout, key)).is_none() {
+            self.other_objects += 1;
+        }
+    }
+
+    fn add_of_backup(&mut self, layout: &Layout, key: &str) -> Option<()> {
+        let (id, object) = key.strip_prefix(&backup::prefix(layout))?.split_once('/')?;
+        self.backups.entry(id.parse().ok()?).or_default().push(object.to_owned());
+        Some(())
+    }
+
+    fn add_of_segment(&mut self, layout: &Layout, key: &str, size: u64) -> Option<()> {
+        let (folder, file) = key.rsplit_once('/')?;
+        let ((topic, partition), (name, suffix)) = (partition_of(layout, folder)?, file.split_once('.')?);
+        let mut suffixes = [LOG, INDEXES, MANIFEST].into_iter().chain(IndexKind::ALL.map(IndexKind::suffix));
+        let object = (suffixes.find(|known| *known == suffix)?, size);
+        let (start, id) = split_id(name).filter(|(start, _)| start.len() == OFFSET_LEN)?;
+        let start = i64::try_from(start.parse::<u64>().ok()?).ok()?;
+        let segments = self.topics.entry(topic).or_default().entry(partition).or_default();
+        match segments.last_mut().filter(|last| (last.start, last.id) == (start, id)) {
+            Some(last) => last.objects.push(object),
+            None => segments.push(SegmentObjects { start, id, objects: vec![object] }),
+        }
+        Some(())
+    }
+}
+
+fn partition_of(layout: &Layout, folder: &str) -> Option<(TopicKey, i32)> {
+    let (name, id, partition) = match &layout.settings {
+        LayoutSettings::Aiven { key_prefix, .. } => {
+            let (topic, partition) = folder.strip_prefix(key_prefix)?.split_once('/')?;
+            let (name, id) = split_id(topic)?;
+            (name, id, partition)
+        }
+        LayoutSettings::LocalTieredStorage => {
+            let (rest, id) = split_id(folder.strip_prefix(LOCAL_PREFIX)?)?;
+            let (name, partition) = rest.rsplit_once('-')?;
+            (name, id, partition)
+        }
+    };
+    let partition = partition.parse().ok().filter(|index| (0..i32::MAX).contains(index))?;
+    klamm_metadata::topic_name::validate(name).ok()?;
+    Some((TopicKey { name: name.to_owned(), id }, partition))
+}
+
+/// Splits `{text}-{id}`.
+fn split_id(text: &str) -> Option<(&str, Uuid)> {
+    let (rest, id) = text.split_at_checked(text.len().checked_sub(ID_LEN)?)?;
+    Some((rest.strip_suffix('-')?, id.parse().ok()?))
+}

@@ -1,0 +1,135 @@
+//! The log that the segments of one partition form, as its new leader will see it.
+
+use std::ops::Range;
+
+use klamm_base::sorting::sort_by_key;
+use klamm_log::format::producer_snapshot::{self, ProducerSnapshotEntry};
+
+use super::describe::{NO_BROKER, NO_TIME, ReadFault, Source, Unusable, named_segment};
+use super::inventory::SegmentObjects;
+use crate::catalogue::{Catalogue, RemoteSegments};
+use crate::event::Event;
+use crate::history::{History, newest_segment};
+use crate::objects::{IndexKind, LOG};
+use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
+use crate::store::StoreFault;
+
+/// What a store has of a partition.
+#[derive(Clone, Debug)]
+pub struct StoredLog {
+    pub partition: RemotePartition,
+    /// All usable segments, ascending by end. Those of other histories are restored too, so that retention deletes them.
+    pub segments: Vec<RemoteSegment>,
+    /// The locations of the others.
+    pub unusable: Vec<(String, Unusable)>,
+    /// Empty without segments.
+    pub offsets: Range<i64>,
+    /// The parts of `offsets` that no segment has.
+    pub gaps: Vec<Range<i64>>,
+    /// Number of segments whose records were all deleted, or replaced after an unclean election.
+    pub obsolete: usize,
+    /// The producers at the end.
+    pub producers: Vec<ProducerSnapshotEntry>,
+}
+
+impl Source<'_> {
+    /// Combines the results of [`Source::describe`] for all segments of a partition.
+    ///
+    /// # Errors
+    /// The store is unavailable or refuses.
+    pub async fn log(
+        &self,
+        partition: RemotePartition,
+        described: Vec<(&SegmentObjects, Result<RemoteSegment, Unusable>)>,
+    ) -> Result<StoredLog, StoreFault> {
+        let mut log = StoredLog::empty(partition);
+        for (objects, segment) in described {
+            match segment {
+                Ok(segment) => log.segments.push(segment),
+                Err(cause) => self.reject(&mut log, &named_segment(objects), cause),
+            }
+        }
+        sort_by_key(&mut log.segments, |segment| segment.end);
+        loop {
+            let mut catalogue = Catalogue::default();
+            log.events(None, self.now_ms).into_iter().flatten().for_each(|event| catalogue.replay(event));
+            let segments = catalogue.of(log.partition.id);
+            let Some((segments, last)) = segments.and_then(|it| Some((it, newest_segment(it)?))) else {
+                return Ok(log);
+            };
+            match self.state_after(&log.partition, last).await {
+                Ok((history, producers)) => {
+                    return Ok(StoredLog { producers, ..log.with(&history, segments) });
+                }
+                Err(ReadFault::Store(fault)) => return Err(fault),
+                // A leader could not begin after it.
+                Err(ReadFault::Unusable(cause)) => {
+                    log.segments.retain(|segment| segment.id != last.id);
+                    self.reject(&mut log, last, cause);
+                }
+            }
+        }
+    }
+
+    fn reject(&self, log: &mut StoredLog, segment: &RemoteSegment, cause: Unusable) {
+        let key = self.layout.key(&log.partition, segment, LOG);
+        log.unusable.push((format!("{}{key}", self.layout.root), cause));
+    }
+
+    async fn state_after(
+        &self,
+        partition: &RemotePartition,
+        last: &RemoteSegment,
+    ) -> Result<(History, Vec<ProducerSnapshotEntry>), ReadFault> {
+        let manifest = match self.layout.implied_manifest(last) {
+            Some(manifest) => manifest,
+            None => self.manifest(partition, last).await?.0.into(),
+        };
+        let epochs = self.epochs((partition, last), &manifest).await?;
+        let snapshot = self.index((partition, last), &manifest, IndexKind::Producers).await?;
+        // The load has checked a snapshot that is not empty.
+        Ok((History { epochs, log_end: last.end }, producer_snapshot::decode(&snapshot).unwrap_or_default()))
+    }
+}
+
+impl StoredLog {
+    pub fn empty(partition: RemotePartition) -> StoredLog {
+        let (segments, unusable, gaps, producers) = Default::default();
+        StoredLog { partition, segments, unusable, offsets: 0..0, gaps, obsolete: 0, producers }
+    }
+
+    fn with(mut self, history: &History, segments: &RemoteSegments) -> StoredLog {
+        let first_epoch = history.epochs.first().map_or(0, |entry| entry.start_offset);
+        let extents = Vec::from_iter(history.extents(segments, first_epoch).map(|extent| extent.offsets));
+        self.offsets = extents.first().map_or(history.log_end, |first| first.start)..history.log_end;
+        let between = extents.windows(2).map(|pair| pair[0].end..pair[1].start);
+        self.gaps = between.filter(|gap| !gap.is_empty()).collect();
+        self.obsolete = self.segments.iter().filter(|segment| history.valid_end(segment).is_none()).count();
+        self
+    }
+
+    /// The two records of each segment that `known` lacks or has as unfinished. Repeating the first has no effect.
+    pub fn events(&self, known: Option<&RemoteSegments>, now_ms: i64) -> Vec<[Event; 2]> {
+        let known = known.into_iter().flat_map(|known| known.readable_after(0));
+        let known: klamm_base::SortedSet<_> = known.map(|segment| segment.id).collect();
+        let events = |segment: &RemoteSegment| {
+            let copied = Event::change(&self.partition, segment, SegmentState::Copied, (NO_BROKER, now_ms));
+            [Event::Added(self.partition.clone(), segment.clone()), copied]
+        };
+        self.segments.iter().filter(|segment| !known.contains(&segment.id)).map(events).collect()
+    }
+
+    /// When the last upload began; `None` without segments, and in a layout that does not record it.
+    pub fn upload_ms(&self) -> Option<i64> {
+        self.segments.iter().map(|segment| segment.upload_ms).max().filter(|time| *time != NO_TIME)
+    }
+
+    pub fn is_encrypted(&self) -> bool {
+        self.unusable.iter().any(|(_, cause)| *cause == Unusable::Encrypted)
+    }
+
+    /// Number of transactions that are open at the end.
+    pub fn open_transactions(&self) -> usize {
+        self.producers.iter().filter(|producer| producer.current_txn_first_offset >= 0).count()
+    }
+}

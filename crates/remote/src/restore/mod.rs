@@ -1,0 +1,24 @@
+//! The decisions of `klamm restore`, which fills a new cluster from a store.
+//!
+//! ```text
+//! keys ─► Inventory ─► Source::describe ─► Source::log ─► StoredLog ─┬─► plan ─► records for the catalogue, new topics
+//!                                 the backup, and the new cluster ───┘
+//! ```
+//! The brokers do the rest: a leader without records continues after the newest segment of the catalogue.
+//!
+//! * `inventory` – which objects belong together; `describe` – the segment that they are; `log` – what a partition has
+//! * `choice` – which topics are restored; `plan` – with which settings
+
+mod choice;
+mod describe;
+mod inventory;
+mod log;
+mod plan;
+#[cfg(test)]
+mod tests;
+
+pub use choice::{Conflict, LeftOut, Selection};
+pub use describe::{Reading, Source, Unusable};
+pub use inventory::{Inventory, SegmentObjects, TopicKey};
+pub use log::StoredLog;
+pub use plan::{Action, Plan, PlannedTopic, Planner, Target};
