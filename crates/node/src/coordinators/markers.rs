@@ -313,8 +313,8 @@ impl WrittenMarker {
         let refused = &mut self.refused;
         self.appended.retain(|marker| match marker.partition.committed_end(marker.led_since) {
             Ok(committed) => committed < marker.end,
-            Err(ErrorCode::UnknownTopicOrPartition) => false,
-            // Another leader may have replaced the marker.
+            // Another leader may have replaced the marker, also if this replica is gone: it may have been reassigned. The
+            // next attempt skips a deleted topic.
             Err(error) => {
                 let (topic, partition) = (marker.partition.topic.to_string(), marker.partition.id.partition);
                 refused.push(RefusedMarker { topic, partition, error });

@@ -4,10 +4,13 @@ use klamm_base::Mono;
 use klamm_log::disk::sim::Loss;
 use klamm_metadata::image::PartitionRegistration;
 use klamm_node::{Channel, Phase, ReplicaSync};
+use klamm_wire::WriteTxnMarkersResponse;
 
 use super::Cluster;
-use super::network::Delays;
+use super::network::{Caller, Delays, End};
+use super::requests::{read, send};
 use super::streams::TOPIC;
+use crate::requests::marker;
 
 /// Maximum time in milliseconds until an ISR has changed.
 const ISR_MAX_MS: i64 = 10_000;
@@ -121,4 +124,23 @@ fn a_broker_knows_when_its_replicas_are_in_sync_again() {
     }
     assert!(was_behind, "the ISR lacked the follower");
     assert!(cluster.busy_partition().isr.contains(&follower));
+}
+
+/// Invariant 32.
+#[test]
+fn a_leader_that_is_reassigned_confirms_no_marker_that_its_followers_lack() {
+    let mut cluster = Cluster::under_load(1);
+    cluster.recover();
+    let PartitionRegistration { leader, mut replicas, .. } = cluster.busy_partition();
+    replicas.retain(|id| *id != leader);
+    replicas.iter().for_each(|id| cluster.network.cut(End::Node(leader), End::Node(*id), Mono::NEVER));
+    let (sender, receiver) = std::sync::mpsc::channel();
+    cluster.send_for_client(Caller::Script(sender), send(leader, 1, marker((TOPIC, 0), (7, 0), true)));
+    cluster.pass(100);
+    assert!(receiver.try_recv().is_err(), "the marker waits for the followers");
+    cluster.reassign(0, replicas);
+    cluster.pass(500);
+    let (body, version) = receiver.try_recv().expect("the replica is gone").expect("a response");
+    let response: WriteTxnMarkersResponse = read(body, version);
+    assert_ne!(response.markers[0].topics[0].partitions[0].error_code, 0);
 }

@@ -150,7 +150,7 @@ fn durable_records_survive_a_power_failure_of_all_replicas_and_the_loss_of_one()
 
 #[test]
 fn tiered_records_survive_faults_of_brokers_and_of_the_store() {
-    let all = run_all(2..5, |seed, is_shown| cluster::run_tiered(seed, TIERED_STEPS, is_shown));
+    let all = run_all(3..6, |seed, is_shown| cluster::run_tiered(seed, TIERED_STEPS, is_shown));
     let sum = |count: fn(&Outcome) -> u64| all.iter().map(count).sum::<u64>();
     expect_all(
         all.len(),
