@@ -56,8 +56,8 @@ pub use metadata::raft_client::quorum::QuorumView;
 pub use node::{
     Background, BrokerMetrics, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
     GroupsMetrics, LoadTimes, Node, NodeMetrics, NodeOptions, PartitionMetrics, PartitionName,
-    RegistrationState, ReplicaSync, RuntimeMetrics, ScrubCounts, Services, SessionMetrics, Standing,
-    StopRisk, TopicMetrics, TransactionsMetrics,
+    RegistrationState, RemoteSums, ReplicaSync, RetentionUse, RuntimeMetrics, ScrubCounts, Services,
+    SessionMetrics, Standing, StopRisk, TieringMetrics, TopicMetrics, TransactionsMetrics,
 };
 pub use partitions::remote::RemoteCounts;
 pub use partitions::shares::{ShareMetrics, SharesMetrics};

@@ -161,7 +161,8 @@ class Suite:
         assert "log.retention.ms=604800000000" in done.stdout and f'up{{job="{NAMESPACE}/klamm"}}' in done.stdout, done
         # Both kinds of nodes know the bucket; only brokers get its credentials.
         credentials: list[tuple[dict[str, object], str]] = [
-            ({"secretName": "s"}, "key: AWS_SECRET_ACCESS_KEY"), ({"serviceAccountAnnotations": {"a": "b"}}, "serviceAccountName: klamm")]
+            ({"secretName": "s"}, "key: AWS_SECRET_ACCESS_KEY"), ({"secretName": "s"}, "serviceAccountName: default"),
+            ({"serviceAccountAnnotations": {"a": "b"}}, "serviceAccountName: klamm")]
         for store, expected in credentials:
             done = self.kubelet.api.helm("template", "klamm", {"controllers": {"separate": True}, "tieredStorage": {"url": "s3://b/p", **store}}, "--no-hooks")
             assert done.stdout.count("klamm.remote.storage.url=s3://b/p") == 2 and done.stdout.count(expected) == 1, done

@@ -18,7 +18,7 @@ DASHBOARD = json.loads(RULES.with_name("dashboard.json").read_text())
 GROUP = ',consumergroup="g"'
 STUCK = {f'kafka_consumergroup_lag{GROUP},topic="t"': "5x99", f"kafka_consumergroup_members{GROUP}": "1x99"}
 OFFSETS = f'kafka_consumergroup_current_offset_sum{GROUP},topic="t"'
-REMOTE = 'kafka_server_brokertopicmetrics_remote%s_total,topic="t"'
+REMOTE = 'kafka_server_brokertopicmetrics_remote%s_total'
 
 
 def of(metric: str, well: str, ill: str, others: dict[str, str] | None = None) -> tuple[dict[str, str], dict[str, str]]:
@@ -45,7 +45,7 @@ CASES = {
     "KlammFileDescriptors": of("process_open_fds", "50x99", "80x99", {"process_max_fds": "100x99"}),
     "KlammGroupNotConsuming": of(OFFSETS, "0+1x99", "0+1x40 41x59", STUCK),
     "KlammRemoteCopyFailing": of(REMOTE % "copyerrors", "0x78 3x20", "0x70 1+1x28"),
-    "KlammRemoteCopyBehind": of('klamm_remote_copy_due_bytes,topic="t"', "100x99", "0+10x99", {REMOTE % "copybytes": "0+10x99"}),
+    "KlammRemoteCopyBehind": of('klamm_remote_copy_due_bytes', "100x99", "0+10x99", {REMOTE % "copybytes": "0+10x99"}),
     "KlammRemoteReadsFailing": of(REMOTE % "fetcherrors", "0x83 3x15", "0x75 1+1x23"),
     "KlammRemoteDeletionFailing": of(REMOTE % "deleteerrors", "0x60 1+1x38", "0+1x99"),
 }

@@ -85,6 +85,7 @@ const EFFECTS: &[(&str, Effect)] = &[
     ("proxyPort", Effect::Applied),
     ("http.nonProxyHosts", Effect::Applied),
     ("socksProxyHost", Effect::Refused("remove it, or name an HTTP proxy with -Dhttps.proxyHost")),
+    ("aws.", Effect::Ignored),
     ("http.", Effect::Ignored),
     ("https.", Effect::Ignored),
     ("java.net.", Effect::Ignored),

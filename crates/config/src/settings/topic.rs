@@ -115,8 +115,10 @@ pub struct CompressionLevels {
 /// caller must exclude by name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TopicTiering {
-    /// The topic and the broker enable tiered storage, and the topic is not compacted.
+    /// The topic and the broker enable tiered storage.
     pub is_enabled: bool,
+    /// The default of the broker asks for compaction, which is left out: it would give up the remote segments.
+    pub ignores_compaction: bool,
     /// Closed segments are copied. Otherwise those in the store are only read and expired.
     pub copies: bool,
     /// The remote segments are deleted when the topic is no longer tiered.
@@ -130,12 +132,11 @@ pub struct TopicTiering {
 
 impl TopicTiering {
     fn from_values(values: &TopicValues, has_tiered_storage: bool) -> TopicTiering {
-        let is_enabled = has_tiered_storage
-            && values.boolean("remote.storage.enable")
-            && !values.has("cleanup.policy", "compact");
+        let is_enabled = has_tiered_storage && values.boolean("remote.storage.enable");
         let (time, size) = (values.retention(TOPIC_TIME), values.retention(TOPIC_SIZE));
         TopicTiering {
             is_enabled,
+            ignores_compaction: is_enabled && values.has("cleanup.policy", "compact"),
             copies: is_enabled && !values.boolean("remote.log.copy.disable"),
             deletes_on_disable: has_tiered_storage && values.boolean("remote.log.delete.on.disable"),
             local_retention_ms: time.local_in_effect(),
@@ -174,7 +175,6 @@ pub struct TopicConfig {
     pub min_compaction_lag_ms: i64,
     pub min_insync_replicas: i32,
     pub preallocate: bool,
-    pub remote_storage_enable: bool,
     pub retention_bytes: i64,
     pub retention_ms: i64,
     /// `None` if neither keys nor values are validated.
@@ -262,8 +262,9 @@ impl TopicConfig {
     pub(crate) fn from_values(values: &TopicValues, has_tiered_storage: bool) -> TopicConfig {
         let internal = values.get("internal.segment.bytes").filter(|value| **value != Value::Null);
         let segment_bytes = if internal.is_some() { "internal.segment.bytes" } else { "segment.bytes" };
+        let tiering = TopicTiering::from_values(values, has_tiered_storage);
         TopicConfig {
-            cleanup_compact: values.has("cleanup.policy", "compact"),
+            cleanup_compact: values.has("cleanup.policy", "compact") && !tiering.is_enabled,
             cleanup_delete: values.has("cleanup.policy", "delete"),
             compression_type: compression_type(values.of("compression.type")),
             compression_levels: CompressionLevels {
@@ -289,7 +290,6 @@ impl TopicConfig {
             min_compaction_lag_ms: values.long("min.compaction.lag.ms"),
             min_insync_replicas: values.int("min.insync.replicas"),
             preallocate: values.boolean("preallocate"),
-            remote_storage_enable: values.boolean("remote.storage.enable"),
             retention_bytes: values.long("retention.bytes"),
             retention_ms: values.long("retention.ms"),
             schema_validation: SchemaValidation::from_values(values),
@@ -297,7 +297,7 @@ impl TopicConfig {
             segment_index_bytes: values.int("segment.index.bytes"),
             segment_jitter_ms: values.long("segment.jitter.ms"),
             segment_ms: values.long("segment.ms"),
-            tiering: TopicTiering::from_values(values, has_tiered_storage),
+            tiering,
             unclean_leader_election_enable: values.boolean("unclean.leader.election.enable"),
         }
     }

@@ -64,6 +64,10 @@ fn extend(
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     let unknown = || ApiError::bare(ErrorCode::UnknownTopicOrPartition);
     let topic = view.image.topics.by_name(&request.name).ok_or_else(unknown)?;
+    if request.name == "__remote_log_metadata" {
+        let message = "The number of partitions of __remote_log_metadata cannot change: it decides where remote segments are recorded.";
+        return Err(ApiError::new(ErrorCode::PolicyViolation, message));
+    }
     let first = topic.num_partitions() as i32;
     let additional = additional(request, first)?;
     if additional as usize > limit {

@@ -16,7 +16,7 @@ use crate::partitions::Truncation;
 use crate::partitions::directory::balancer::Balancer;
 use crate::partitions::directory::moves::Moves;
 use crate::partitions::log_states::LogStates;
-use crate::partitions::remote::{RemoteLog, RemoteStorage};
+use crate::partitions::remote::{RemoteCounts, RemoteLog, RemoteStorage};
 use crate::partitions::shares::Shares;
 use crate::partitions::{BatchLimits, Directory, Partition, Partitions, PlannedReplicas};
 use crate::replication::doubt::Doubt;
@@ -61,6 +61,8 @@ pub struct ReplicaManager {
     pub remote: Option<Arc<RemoteStorage>>,
     /// The partitions that have a task of `tiering`.
     pub remote_logs: Mutex<SortedMap<TopicIdPartition, Arc<RemoteLog>>>,
+    /// Counters of the tasks that have ended. Changed only under the lock of `remote_logs`.
+    pub remote_counts_of_ended: Mutex<RemoteCounts>,
     /// Replicas that the storage thread has to continue after a remote segment, each with the task that waits for that.
     pub remote_starts: Mutex<Vec<(Truncation, Arc<Gather>)>>,
 }

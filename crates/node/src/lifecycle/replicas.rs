@@ -8,7 +8,7 @@ use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition, TopicPartition, Uuid};
 use klamm_log::{DirKind, LogFault, OpenLog};
 use klamm_metadata::MetadataImage;
-use klamm_metadata::image::{PartitionRegistration, TopicImage};
+use klamm_metadata::image::{LeaderRecoveryState, PartitionRegistration, TopicImage};
 use klamm_replica::{Acknowledge, FollowerTerm, LeaderTerm};
 
 use crate::broker::Broker;
@@ -149,6 +149,11 @@ impl<'a> ImageApplier<'a> {
             return;
         }
         tiering::attach(&self.broker.replicas, &partition);
+        if !registration.isr.contains(&node_id)
+            || registration.leader_recovery_state == LeaderRecoveryState::Recovering
+        {
+            partition.may_have_fallen_behind();
+        }
         if registration.leader == node_id {
             let term = LeaderTerm {
                 leader_epoch: registration.leader_epoch,

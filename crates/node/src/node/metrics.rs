@@ -9,6 +9,7 @@ use klamm_metadata::feature::{KRAFT_VERSION, supported_features};
 use klamm_metadata::image::{BrokerRegistration, PartitionRegistration};
 
 use super::Node;
+use super::remote_metrics::{self, TieringMetrics};
 use crate::broker::Broker;
 pub use crate::coordinators::{GroupOffset, GroupsMetrics, LoadTimes, RuntimeMetrics, TransactionsMetrics};
 use crate::host::peers::FetcherId;
@@ -37,6 +38,8 @@ pub struct NodeMetrics {
     pub transactions: TransactionsMetrics,
     pub shares: crate::partitions::shares::SharesMetrics,
     pub share_coordinators: RuntimeMetrics,
+    /// `None` without tiered storage.
+    pub tiering: Option<TieringMetrics>,
 }
 
 /// The cluster in the newest image.
@@ -160,6 +163,7 @@ impl Node {
             transactions: broker.coordinators.transactions.metrics(),
             shares: broker.replicas.shares.metrics(groups_max),
             share_coordinators: broker.coordinators.shares.metrics(),
+            tiering: remote_metrics::collect(&broker.replicas),
         }
     }
 

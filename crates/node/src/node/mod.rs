@@ -24,6 +24,7 @@ mod metrics;
 mod moves;
 mod progress;
 mod registrations;
+mod remote_metrics;
 mod replication;
 mod services;
 mod start;
@@ -40,6 +41,7 @@ pub use metrics::{
     NodeMetrics, PartitionMetrics, RegistrationState, RuntimeMetrics, ScrubCounts, SessionMetrics,
     TopicMetrics, TransactionsMetrics,
 };
+pub use remote_metrics::{RemoteSums, RetentionUse, TieringMetrics};
 
 use core::net::IpAddr;
 use std::future::Future;

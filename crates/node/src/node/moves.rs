@@ -101,6 +101,7 @@ impl Node {
             None => Copy::begin(source.clone(), target.clone(), &settings, unique, now)
                 .map_err(|fault| (target.clone(), fault))?,
         };
+        copy.configure(&settings);
         match copy.step(now)? {
             Copied::Bytes(bytes) => {
                 let rate = broker.replicas.moves.rate(settings.log.move_bytes_per_second);
@@ -155,9 +156,10 @@ impl Node {
         Ok(())
     }
 
-    fn replace(&self, copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
+    fn replace(&self, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result<PendingActions, Failed> {
         let (broker, source, target) = (&self.broker, copy.source.clone(), copy.target.clone());
         let high_watermark = source.checkpointed().map_or(0, |known| known.high_watermark);
+        copy.configure(&broker.common.settings());
         let log = copy.finish().map_err(|fault| (target.clone(), fault))?;
         let (topic, config) = (source.topic.clone(), source.config());
         let moved =

@@ -255,7 +255,7 @@ impl Node {
         let pending_actions = self.broker.metadata.loader.between_steps(publish);
         self.deal_with(pending_actions, now, &mut wakes);
         self.resume_moves(now, &mut wakes);
-        crate::tiering::start(&self.broker.replicas);
+        crate::tiering::start(&self.broker.replicas, &self.broker.coordinators);
         wakes.wake_all();
         self.lifecycle.lock().started();
     }
@@ -328,6 +328,7 @@ fn replica_manager(
     ReplicaManager {
         remote: RemoteStorage::new(&settings.remote, (store, tasks), (clock, events)),
         remote_logs: Mutex::default(),
+        remote_counts_of_ended: Mutex::default(),
         remote_starts: Mutex::default(),
         common,
         coordinators,

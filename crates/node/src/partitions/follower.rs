@@ -119,7 +119,10 @@ impl Partition {
     pub fn next_step(&self, now: Mono) -> NextStep {
         let state = self.lock();
         let Role::Follower(follower) = state.replica.role() else { return NextStep::None };
-        let (log_start, log_end) = (state.log.ends().log_start, state.log.ends().assigned.offset);
+        let (ends, is_tiered) = (state.log.ends(), state.log.config().is_tiered);
+        // The leader refers consumers to a follower that reports their offset.
+        let log_start = if is_tiered { ends.log_start } else { ends.local_log_start };
+        let log_end = ends.assigned.offset;
         let lag = follower.leader_high_watermark().map(|committed| (committed - log_end).max(0));
         match state.replica.next_step(now, &Local(&state.log)) {
             _ if state.deleted || follower.term().leader.is_none() => NextStep::None,
@@ -169,6 +172,14 @@ impl Partition {
                 LeaderResponse::MovedToRemote
             }
             response => response,
+        };
+        let end = state.log.ends().assigned.offset;
+        state.tiering.was_caught_up = match response {
+            LeaderResponse::Fetched { high_watermark, .. } => high_watermark <= end,
+            LeaderResponse::Failed(error) => {
+                state.tiering.was_caught_up && error != ErrorCode::OffsetOutOfRange
+            }
+            _ => false,
         };
         let action = state.replica.leader_answered(step, response, &Local(&state.log), now.mono, backoff_ms);
         let mut appended = Ok(());

@@ -32,6 +32,7 @@ pub fn topic_config(settings: &Settings, image: &MetadataImage, topic: &str) -> 
         config.durability = Durability::Commit;
     }
     if topic == METADATA_TOPIC || is_internal(topic) {
+        config.cleanup_compact |= config.tiering.ignores_compaction;
         config.tiering =
             TopicTiering { is_enabled: false, copies: false, deletes_on_disable: false, ..config.tiering };
     }

@@ -90,6 +90,8 @@ pub(super) struct Tiering {
     pub remote_end: i64,
     /// The term of a leader that does not serve clients yet.
     pub held: Option<Box<LeaderTerm>>,
+    /// The last response of a leader has shown that this replica lacks no committed record.
+    pub was_caught_up: bool,
 }
 
 /// What lack of space has done to a replica.
@@ -200,11 +202,25 @@ impl Partition {
         }
         state.tiering.held = None;
         if self.remote.get().is_none() || !state.must_hold(&term) {
-            return state.lead(self.local_id, term, now, wakes);
+            let is_new_epoch = state.lead(self.local_id, term, now, wakes);
+            self.give_up_remote(&mut state);
+            return is_new_epoch;
         }
         state.replica.resign(ErrorCode::NotLeaderOrFollower, |released| tell(released, wakes));
         state.tiering.held = Some(Box::new(term));
         false
+    }
+
+    /// A leader whose topic is no longer tiered starts its log at its first local record (KIP-950).
+    fn give_up_remote(&self, state: &mut State) {
+        let ends = state.log.ends();
+        if ends.log_start < ends.local_log_start
+            && !state.log.config().is_tiered
+            && state.replica.leader(-1).is_ok()
+        {
+            state.claimed_start = state.claimed_start.max(ends.local_log_start);
+            self.directory.claim_start();
+        }
     }
 
     /// Another broker leads the partition from now on, or none.
@@ -304,15 +320,10 @@ impl Partition {
         *self.config.write() = config.clone();
         let mut state = self.lock();
         if !log_config.is_tiered {
-            // The remote segments are given up (KIP-950).
             (state.tiering.copied_end, state.tiering.remote_end) = (0, 0);
-            let ends = state.log.ends();
-            if ends.log_start < ends.local_log_start {
-                state.claimed_start = state.claimed_start.max(ends.local_log_start);
-                self.directory.claim_start();
-            }
         }
         state.log.update_config(log_config);
+        self.give_up_remote(&mut state);
         let before = std::mem::replace(&mut state.acknowledge, acknowledge(&config));
         if before != state.acknowledge {
             // Appends that were made without a sync may have waiters, which need one now.

@@ -118,6 +118,11 @@ impl Partition {
         }
     }
 
+    /// The replica is not in the ISR, or was elected uncleanly: records may have been committed without it.
+    pub fn may_have_fallen_behind(&self) {
+        self.lock().tiering.was_caught_up = false;
+    }
+
     /// Whether the log has this offset, but only in the store.
     pub fn is_remote(&self, offset: i64) -> bool {
         self.remote.get().is_some() && self.lock().is_remote(offset)
@@ -160,7 +165,8 @@ impl State {
         let ends = self.log.ends();
         let is_blank = ends.log_start == ends.assigned.offset && self.log.epochs().is_empty();
         // In the first epoch, no other replica can have had records.
-        self.log.config().is_tiered && is_blank && term.leader_epoch > 0 && self.check_log().is_ok()
+        let may_lack_records = is_blank && term.leader_epoch > 0 && !self.tiering.was_caught_up;
+        self.log.config().is_tiered && may_lack_records && self.check_log().is_ok()
     }
 
     pub(super) fn lead_if_held(&mut self, local_id: i32, now: Mono, wakes: &mut Wakes) {

@@ -107,7 +107,8 @@ async fn for_follower(context: &Context, replica: &Tiered) -> Result<Option<LogB
     {
         first = first.max(leader.offset(EARLIEST_PENDING_UPLOAD).await?);
     }
-    let log_start = leader.offset(EARLIEST).await?;
+    // A new leader may not have learnt the last log start.
+    let log_start = leader.offset(EARLIEST).await?.max(replica.log_start);
     if first <= log_start.max(replica.history.log_end) {
         return Ok(None);
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use klamm_base::{SortedSet, Uuid};
 use klamm_remote::expiry::{Expiry, is_settled};
-use klamm_remote::{Event, RemoteSegment, RemoteSegments, SegmentState};
+use klamm_remote::{Event, RemoteSegment, RemoteSegments, SegmentState, StoreFault};
 
 use super::context::Context;
 use crate::host::events::{RemoteEvent, RemoteFault};
@@ -19,13 +19,64 @@ use crate::waiting::tasks::join_all;
 /// Maximum number of segments in one round, and of those whose objects are deleted at the same time.
 const ROUND_MAX: usize = 128;
 const CONCURRENT_MAX: usize = 8;
+/// Maximum number of records in a batch, which stays below the default of `max.message.bytes`.
+const RECORDS_MAX: usize = 1_000;
+
+/// What a task remembers about its deletions.
+#[derive(Default)]
+pub struct Deletions {
+    /// Segments whose objects were deleted, and must be deleted once more.
+    unsettled: SortedSet<Uuid>,
+    /// Records that may still be committed. Until they are, the catalogue may show segments that are about to go.
+    unconfirmed: Vec<Event>,
+    /// The leadership in the last round.
+    led_since: Option<i32>,
+}
+
+impl Deletions {
+    /// Repeats the records whose write has failed, unless another leader may rely on their segments by now.
+    pub async fn resume(&mut self, context: &Context, led_since: Option<i32>) -> Result<(), RemoteFault> {
+        if std::mem::replace(&mut self.led_since, led_since) != led_since || led_since.is_none() {
+            self.unconfirmed = Vec::new();
+        }
+        if !self.unconfirmed.is_empty() {
+            context.confirm_metadata().await?;
+        }
+        self.confirm(context).await
+    }
+
+    async fn confirm(&mut self, context: &Context) -> Result<(), RemoteFault> {
+        for events in self.unconfirmed.chunks(RECORDS_MAX) {
+            context.write(events).await?;
+        }
+        self.unconfirmed = Vec::new();
+        Ok(())
+    }
+}
+
+/// Records that all readable segments and uploads are to be deleted, if `is_wanted` holds with the newest metadata. That
+/// needs no store, and any broker can finish it. The newest come first: a broker of Kafka takes a gap before the others for
+/// the log start.
+pub async fn give_up_all(
+    context: &Context,
+    all: &RemoteSegments,
+    is_wanted: &(dyn Fn() -> bool + Sync),
+    deletions: &mut Deletions,
+) -> Result<(), RemoteFault> {
+    context.confirm_metadata().await?;
+    if is_wanted() {
+        let kept = all.iter().rev().filter(|it| it.state != SegmentState::Deleting);
+        deletions.unconfirmed = kept.map(|it| context.change(it, SegmentState::Deleting)).collect();
+    }
+    deletions.confirm(context).await
+}
 
 /// Applies retention if this broker leads the partition; true if more may be due.
 pub async fn expired(
     context: &Context,
     partition: &Partition,
     all: Arc<RemoteSegments>,
-    unsettled: &mut SortedSet<Uuid>,
+    deletions: &mut Deletions,
 ) -> Result<bool, RemoteFault> {
     let Some(replica) = partition.tiered().filter(|it| matches!(it.role, TieredRole::Leader(_))) else {
         return Ok(false);
@@ -46,7 +97,9 @@ pub async fn expired(
         partition.leader_epoch() == Ok(leader_epoch)
             && partition.tiered().is_some_and(|it| it.config == replica.config)
     };
-    let start = expiry.retained_start(replica.view.bytes_from(replica.copied_end)).min(high_watermark);
+    // A truncation may have reset `replica.copied_end`, which would count copied segments twice.
+    let uncopied_bytes = replica.view.bytes_from(replica.history.copied_end(&all, local_start));
+    let start = expiry.retained_start(uncopied_bytes).min(high_watermark);
     if start > log_start {
         context.confirm_metadata().await?;
         if is_unchanged() {
@@ -58,10 +111,20 @@ pub async fn expired(
     if let Some(offsets) = expiry.first_gap() {
         context.storage().report(RemoteEvent::Gap { partition: context.log.partition.clone(), offsets });
     }
-    count(context, expiry, unsettled);
-    let next = select(context, &mut expiry.deletable(), unsettled);
+    count(context, expiry, &deletions.unsettled);
+    let next = select(context, &mut expiry.deletable(), deletions);
+    // If an abandoned upload finishes just now, it displaces the segments with its offsets in Kafka's catalogue. Repeating
+    // their records brings them back.
+    let uploads = next.iter().filter(|it| it.state == SegmentState::Copying);
+    let covering = uploads.flat_map(|upload| {
+        replica
+            .history
+            .extents(&all, upload.start.max(log_start))
+            .take_while(|it| it.offsets.start < upload.end)
+    });
+    let repeated = covering.map(|it| context.change(it.segment, SegmentState::Copied)).collect();
     drop(all);
-    segments(context, next, &is_unchanged, unsettled).await
+    segments(context, (next, repeated), &is_unchanged, deletions).await
 }
 
 fn count(context: &Context, expiry: Expiry<'_>, unsettled: &SortedSet<Uuid>) {
@@ -81,59 +144,74 @@ fn count(context: &Context, expiry: Expiry<'_>, unsettled: &SortedSet<Uuid>) {
 pub fn select(
     context: &Context,
     deletable: &mut dyn Iterator<Item = &RemoteSegment>,
-    unsettled: &SortedSet<Uuid>,
+    deletions: &Deletions,
 ) -> Vec<RemoteSegment> {
     let now_ms = context.replicas.common.host.clock.wall_ms();
-    let is_due = |it: &&RemoteSegment| !unsettled.contains(&it.id) || is_settled(it, now_ms);
+    let is_due = |it: &&RemoteSegment| !deletions.unsettled.contains(&it.id) || is_settled(it, now_ms);
     deletable.filter(is_due).take(ROUND_MAX).cloned().collect()
 }
 
-/// Deletes segments if `is_wanted` holds with the newest metadata; false if there are none.
+/// Deletes segments if `is_wanted` holds with the newest metadata; false if there are none. The records follow those that
+/// begin the deletion.
 pub async fn segments(
     context: &Context,
-    segments: Vec<RemoteSegment>,
+    (segments, further): (Vec<RemoteSegment>, Vec<Event>),
     is_wanted: &(dyn Fn() -> bool + Sync),
-    unsettled: &mut SortedSet<Uuid>,
+    deletions: &mut Deletions,
 ) -> Result<bool, RemoteFault> {
     if segments.is_empty() {
         return Ok(false);
     }
-    let (storage, common) = (context.storage(), &context.replicas.common);
+    let storage = context.storage();
     let _permit = storage.deletions.acquire(storage.settings().deletions_max).await;
     context.confirm_metadata().await?;
     if !is_wanted() {
         return Ok(true);
     }
-    let new = || segments.iter().filter(|it| it.state != SegmentState::Deleting);
-    let begun: Vec<Event> = new().map(|it| context.change(it, SegmentState::Deleting)).collect();
-    context.write(&begun).await?;
-    let (now_ms, mut ended, mut result) = (common.host.clock.wall_ms(), Vec::new(), Ok(true));
-    let (mut count, mut bytes) = (0, 0);
-    for some in segments.chunks(CONCURRENT_MAX) {
-        let delete = |it| Box::pin(context.call_all(storage.layout.deletions(&context.log.partition, it)));
-        for (segment, deleted) in some.iter().zip(join_all(some.iter().map(delete).collect()).await) {
-            let mut counts = context.log.counts.lock();
-            (counts.delete_requests, counts.delete_errors) =
-                (counts.delete_requests + 1, counts.delete_errors + u64::from(deleted.is_err()));
-            if let Err(fault) = deleted {
-                result = Err(fault.into());
-                continue;
-            }
-            if unsettled.insert(segment.id) {
-                (count, bytes) = (count + 1, bytes + u64::from(segment.size));
-            }
-            if segment.state != SegmentState::Copying && is_settled(segment, now_ms) {
-                unsettled.remove(&segment.id);
-                ended.push(context.change(segment, SegmentState::Deleted));
-            }
+    let new = segments.iter().filter(|it| it.state != SegmentState::Deleting);
+    deletions.unconfirmed = new.map(|it| context.change(it, SegmentState::Deleting)).chain(further).collect();
+    deletions.confirm(context).await?;
+    let now_ms = context.replicas.common.host.clock.wall_ms();
+    let (deleted, fault) = delete_objects(context, &segments).await;
+    let (mut ended, mut count, mut bytes) = (Vec::new(), 0, 0);
+    for segment in deleted {
+        if deletions.unsettled.insert(segment.id) {
+            (count, bytes) = (count + 1, bytes + u64::from(segment.size));
         }
-        if result.is_err() {
-            break;
+        if segment.state != SegmentState::Copying && is_settled(segment, now_ms) {
+            deletions.unsettled.remove(&segment.id);
+            ended.push(context.change(segment, SegmentState::Deleted));
         }
     }
     if count > 0 {
-        common.log(RemoteEvent::Deleted { partition: context.log.partition.clone(), segments: count, bytes });
+        let partition = context.log.partition.clone();
+        context.replicas.common.log(RemoteEvent::Deleted { partition, segments: count, bytes });
     }
     context.write(&ended).await?;
-    result
+    fault.map_or(Ok(true), |fault| Err(fault.into()))
+}
+
+/// Returns the segments whose objects are gone, and the fault that has ended the work.
+async fn delete_objects<'a>(
+    context: &Context,
+    segments: &'a [RemoteSegment],
+) -> (Vec<&'a RemoteSegment>, Option<StoreFault>) {
+    let (mut deleted, mut fault) = (Vec::new(), None);
+    for some in segments.chunks(CONCURRENT_MAX) {
+        let delete =
+            |it| Box::pin(context.call_all(context.storage().layout.deletions(&context.log.partition, it)));
+        for (segment, response) in some.iter().zip(join_all(some.iter().map(delete).collect()).await) {
+            let mut counts = context.log.counts.lock();
+            counts.delete_requests += 1;
+            counts.delete_errors += u64::from(response.is_err());
+            match response {
+                Ok(_) => deleted.push(segment),
+                Err(failed) => fault = Some(failed),
+            }
+        }
+        if fault.is_some() {
+            break;
+        }
+    }
+    (deleted, fault)
 }

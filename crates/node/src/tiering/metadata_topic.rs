@@ -2,6 +2,7 @@
 //!
 //! A partition is read when a task asks for it, up to its high watermark. Tasks that ask at the same time share one reading.
 
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -26,6 +27,8 @@ use crate::partitions::{ListOffset, OffsetSpec, Partition, Read};
 const READ_BYTES: i32 = 1 << 20;
 /// Maximum time for the response of another broker.
 pub const TIMEOUT_MS: u32 = 10_000;
+/// Minimum time between two requests for the topic.
+const CREATION_PAUSE_MS: i64 = 400;
 /// Replica id of consumers.
 const CONSUMER: i32 = -1;
 /// Timestamps of ListOffsets.
@@ -45,18 +48,24 @@ pub async fn feed_of(
 ) -> Result<Arc<Feed>, RemoteFault> {
     let common = &replicas.common;
     if topic(common).is_none() {
-        let _alone = storage.creation.acquire(1).await;
-        if topic(common).is_none() {
-            let created =
-                Box::pin(own_requests::create_topic(common, creatable(METADATA_TOPIC, &common.settings())))
-                    .await;
-            created.map_err(|it| {
-                RemoteFault::NoMetadataTopic(it.message.unwrap_or_else(|| it.error.name().to_owned()))
-            })?;
-        }
+        Box::pin(create(common, storage)).await.map_err(RemoteFault::NoMetadataTopic)?;
     }
     let (topic_id, count) = topic(common).ok_or(RemoteFault::Metadata(ErrorCode::UnknownTopicOrPartition))?;
     Ok(storage.feed(TopicIdPartition { topic_id, partition: metadata_partition(of, count) }))
+}
+
+/// Requests the topic. All tasks share a request, and its result for a while.
+async fn create(common: &Common, storage: &RemoteStorage) -> Result<(), String> {
+    let _alone = storage.creating.acquire(1).await;
+    let recent = storage.last_creation.lock().clone().filter(|(until, _)| common.host.clock.mono() < *until);
+    if let Some((_, result)) = recent {
+        return result;
+    }
+    let created = own_requests::create_topic(common, creatable(METADATA_TOPIC, &common.settings())).await;
+    let result = created.map_err(|it| it.message.unwrap_or_else(|| it.error.name().to_owned()));
+    *storage.last_creation.lock() =
+        Some((common.host.clock.mono().plus_ms(CREATION_PAUSE_MS), result.clone()));
+    result
 }
 
 /// Commits records as one batch.
@@ -106,37 +115,54 @@ async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Error
     let source = source.ok_or(ErrorCode::LeaderNotAvailable)?;
     // Unlike a fetch, this fails while the high watermark of a new leader may be behind.
     let end = source.list_offset(common, id, LATEST).await?;
-    let lost = |offsets| common.log(RemoteEvent::LostEvents { metadata_partition: id.partition, offsets });
-    let mut position = feed.state.lock().position;
-    if end < position {
-        // A leader that has missed its replacement answers with an old end.
-        if !common.has_current_image() {
-            return Err(ErrorCode::OffsetNotAvailable);
-        }
-        lost(end..position);
-        let mut state = feed.state.lock();
-        (*state, position) = (FeedState { begun: state.begun, ..FeedState::default() }, 0);
-    }
-    while position < end {
-        let next = match source.fetch(common, id, position).await {
-            Err(ErrorCode::OffsetOutOfRange) => {
-                let start = source.list_offset(common, id, EARLIEST).await?;
-                (start > position).then(|| lost(position..start));
-                start
-            }
-            records => replay(common, feed, &records?, position)?,
+    loop {
+        let (position, last_epoch) = {
+            let state = feed.state.lock();
+            (state.position, state.last_epoch.unwrap_or(-1))
         };
-        if next <= position {
+        let fetched = match end.cmp(&position) {
+            Ordering::Less => Fetched::Diverged(end),
+            _ if end == position && !has_new_leader(common, id, last_epoch) => return Ok(()),
+            _ => source.fetch(common, id, (position, last_epoch)).await?,
+        };
+        let lost =
+            |offsets| common.log(RemoteEvent::LostEvents { metadata_partition: id.partition, offsets });
+        let next = match fetched {
+            Fetched::Records(records) => replay(common, feed, &records, position)?,
+            Fetched::OutOfRange => match source.list_offset(common, id, EARLIEST).await? {
+                start if start > position => {
+                    lost(position..start);
+                    let mut state = feed.state.lock();
+                    (state.position, state.last_epoch) = (start, None);
+                    start
+                }
+                _ => position,
+            },
+            // A leader that has missed its replacement answers with an old end.
+            Fetched::Diverged(_) if !common.has_current_image() => return Err(ErrorCode::OffsetNotAvailable),
+            Fetched::Diverged(common_end) => {
+                lost(common_end.min(position - 1)..position);
+                let mut state = feed.state.lock();
+                *state = FeedState { begun: state.begun, ..FeedState::default() };
+                continue;
+            }
+        };
+        if next >= end {
+            return Ok(());
+        } else if next <= position {
             return Err(ErrorCode::OffsetNotAvailable);
         }
-        (position, feed.state.lock().position) = (next, next);
     }
-    Ok(())
+}
+
+/// Whether an election may have replaced the last records that were read.
+fn has_new_leader(common: &Common, id: TopicIdPartition, last_epoch: i32) -> bool {
+    (0..leader_epoch(common, id)).contains(&last_epoch)
 }
 
 /// Applies the records from `position` on, and returns the offset after them.
 fn replay(common: &Common, feed: &Feed, records: &Bytes, mut position: i64) -> Result<i64, ErrorCode> {
-    let (mut scratch, mut events) = (Scratch::default(), Vec::new());
+    let (mut scratch, mut events, mut last_epoch) = (Scratch::default(), Vec::new(), None);
     // The last batch may be cut off.
     for batch in Batches::new(records).map_while(Result::ok) {
         batch.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
@@ -162,10 +188,19 @@ fn replay(common: &Common, feed: &Feed, records: &Bytes, mut position: i64) -> R
             }
         }
         position = position.max(batch.last_offset() + 1);
+        last_epoch = Some(batch.header().partition_leader_epoch);
     }
     let mut state = feed.state.lock();
     events.into_iter().for_each(|event| state.catalogue.replay(event));
+    (state.position, state.last_epoch) = (position, last_epoch.or(state.last_epoch));
     Ok(position)
+}
+
+enum Fetched {
+    Records(Bytes),
+    OutOfRange,
+    /// The leader's log differs from what was read, at the latest from this offset on.
+    Diverged(i64),
 }
 
 /// The leader of a partition of the topic.
@@ -205,53 +240,70 @@ impl Source {
         &self,
         common: &Common,
         id: TopicIdPartition,
-        fetch_offset: i64,
-    ) -> Result<Bytes, ErrorCode> {
-        let current_leader_epoch = leader_epoch(common, id);
-        let peer = match self {
-            Source::Elsewhere(peer) => peer.clone(),
-            Source::Here(partition) => {
-                let (own, bound, max_bytes) =
-                    (partition.clone(), ReadBound::HighWatermark, READ_BYTES.unsigned_abs());
-                let read = Read {
-                    fetch_offset,
-                    current_leader_epoch,
-                    last_fetched_epoch: -1,
-                    bound,
-                    from_followers: false,
-                    max_bytes,
-                    min_one_batch: true,
-                };
-                let copy = move || {
-                    let bytes = own.read(&read, None)?.slice.map_or(Ok(Vec::new()), |slice| slice.to_vec());
-                    bytes.map(Bytes::from).map_err(|_| ErrorCode::KafkaStorageError)
-                };
-                return partition.directory.reads.run_own(copy).await;
-            }
-        };
+        (fetch_offset, last_fetched_epoch): (i64, i32),
+    ) -> Result<Fetched, ErrorCode> {
         let asked = FetchPartition {
             partition: id.partition,
-            current_leader_epoch,
+            current_leader_epoch: leader_epoch(common, id),
             fetch_offset,
+            last_fetched_epoch,
             partition_max_bytes: READ_BYTES,
             ..Default::default()
         };
-        let topics = vec![FetchTopic {
-            topic: METADATA_TOPIC.to_owned(),
-            topic_id: id.topic_id,
-            partitions: vec![asked],
-        }];
-        let request = FetchRequest { max_bytes: READ_BYTES, topics, ..FetchRequest::default() };
-        let response = common.host.peers.call((peer, Channel::RemoteCatalogue), TIMEOUT_MS, request).await;
-        let data = response
-            .ok()
-            .and_then(|mut it| it.responses.pop()?.partitions.pop())
-            .ok_or(ErrorCode::NetworkException)?;
-        match (ErrorCode::from_code(data.error_code), data.records) {
-            (ErrorCode::None, Records::Bytes(bytes)) => Ok(bytes),
-            (ErrorCode::None, _) => Ok(Bytes::new()),
-            (error, _) => Err(error),
+        let fetched = match self {
+            Source::Here(partition) => {
+                let own = partition.clone();
+                partition.directory.reads.run_own(move || read_here(&own, &asked)).await
+            }
+            Source::Elsewhere(peer) => fetch_from(common, peer, id, asked).await,
+        };
+        if matches!(fetched, Err(ErrorCode::OffsetOutOfRange)) { Ok(Fetched::OutOfRange) } else { fetched }
+    }
+}
+
+/// Blocks on the disk.
+fn read_here(partition: &Partition, asked: &FetchPartition) -> Result<Fetched, ErrorCode> {
+    let FetchPartition { fetch_offset, current_leader_epoch, last_fetched_epoch, .. } = *asked;
+    let (bound, max_bytes) = (ReadBound::HighWatermark, READ_BYTES.unsigned_abs());
+    let read = Read {
+        fetch_offset,
+        current_leader_epoch,
+        last_fetched_epoch,
+        bound,
+        from_followers: false,
+        max_bytes,
+        min_one_batch: true,
+    };
+    let found = partition.read(&read, None)?;
+    let bytes = found
+        .slice
+        .map_or(Ok(Vec::new()), |slice| slice.to_vec())
+        .map_err(|_| ErrorCode::KafkaStorageError)?;
+    Ok(found.diverging_epoch.map_or(Fetched::Records(bytes.into()), |(_, end)| Fetched::Diverged(end)))
+}
+
+async fn fetch_from(
+    common: &Common,
+    peer: &Peer,
+    id: TopicIdPartition,
+    asked: FetchPartition,
+) -> Result<Fetched, ErrorCode> {
+    let topics =
+        vec![FetchTopic { topic: METADATA_TOPIC.to_owned(), topic_id: id.topic_id, partitions: vec![asked] }];
+    let request = FetchRequest { max_bytes: READ_BYTES, topics, ..FetchRequest::default() };
+    let response =
+        common.host.peers.call((peer.clone(), Channel::RemoteCatalogue), TIMEOUT_MS, request).await;
+    let data = response
+        .ok()
+        .and_then(|mut it| it.responses.pop()?.partitions.pop())
+        .ok_or(ErrorCode::NetworkException)?;
+    match (ErrorCode::from_code(data.error_code), data.records) {
+        (ErrorCode::None, _) if data.diverging_epoch.epoch >= 0 => {
+            Ok(Fetched::Diverged(data.diverging_epoch.end_offset))
         }
+        (ErrorCode::None, Records::Bytes(bytes)) => Ok(Fetched::Records(bytes)),
+        (ErrorCode::None, _) => Ok(Fetched::Records(Bytes::new())),
+        (error, _) => Err(error),
     }
 }
 

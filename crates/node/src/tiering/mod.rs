@@ -9,10 +9,11 @@
 //! A round follows each change of the role or the settings, and each `remote.log.manager.task.interval.ms`. What a task
 //! writes to `__remote_log_metadata` counts only when it has read it back.
 //!
-//! * `task` – the rounds of a replica; `sweep` – finds segments of deleted topics
+//! * `task` – the rounds of a replica; `sweep` – finishes deletions of topics; `backup` – saves settings and offsets
 //! * `copy`, `delete`, `bootstrap` – the steps
 //! * `metadata_topic` – reads and writes `__remote_log_metadata`
 
+mod backup;
 mod bootstrap;
 mod context;
 mod copy;
@@ -25,13 +26,17 @@ use std::sync::Arc;
 
 use klamm_remote::RemotePartition;
 
-use crate::broker::ReplicaManager;
+use crate::broker::{Coordinators, ReplicaManager};
 use crate::partitions::Partition;
 
 /// Starts the work that belongs to no replica.
-pub fn start(replicas: &Arc<ReplicaManager>) {
+pub fn start(replicas: &Arc<ReplicaManager>, coordinators: &Arc<Coordinators>) {
     if let Some(storage) = &replicas.remote {
-        replicas.common.host.tasks.spawn(Box::pin(sweep::run(replicas.clone(), storage.clone())));
+        let tasks = &replicas.common.host.tasks;
+        tasks.spawn(Box::pin(sweep::run(replicas.clone(), storage.clone())));
+        if storage.settings().backup_interval_ms > 0 {
+            tasks.spawn(Box::pin(backup::run(replicas.clone(), coordinators.clone(), storage.clone())));
+        }
     }
 }
 

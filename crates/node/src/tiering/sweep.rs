@@ -1,39 +1,48 @@
-//! Finds the segments of deleted topics that no leader has deleted, because it or the store has failed. Kafka leaves them in
-//! the store forever. Each broker looks at the partitions of `__remote_log_metadata` that it leads.
+//! Finishes the deletion of topics whose replicas could not, because they or the store have failed. Kafka leaves such
+//! segments in the store forever. Each broker looks at the partitions of `__remote_log_metadata` that it leads.
+//!
+//! A topic that is merely missing may come back, for example when the controllers are recovered. So only segments whose
+//! deletion a replica has begun are deleted, and the others are reported.
 
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedMap, TopicIdPartition};
-use klamm_remote::{METADATA_TOPIC, RemotePartition};
+use klamm_base::{SortedMap, TopicIdPartition};
+use klamm_remote::{METADATA_TOPIC, RemoteSegments, SegmentState};
 
 use super::{metadata_topic, task};
 use crate::broker::ReplicaManager;
+use crate::host::events::RemoteEvent;
 use crate::partitions::remote::RemoteStorage;
 
 const INTERVAL_MS: i64 = 30_000;
-/// Time for which a topic must be unknown. The records of a new topic may arrive before the metadata that has it.
-const UNKNOWN_MS: i64 = 120_000;
+/// Number of intervals that are left to the replicas of a topic.
+const PATIENCE: u32 = 5;
 
 /// Also frees the parts of the cache that are not used.
 pub async fn run(replicas: Arc<ReplicaManager>, storage: Arc<RemoteStorage>) {
-    let (common, mut unknown_since) = (&replicas.common, SortedMap::<TopicIdPartition, Mono>::new());
+    let (common, mut intervals) = (&replicas.common, SortedMap::<TopicIdPartition, u32>::new());
     loop {
         common.sleep(INTERVAL_MS).await;
         storage.cache.lock().expire(common.host.clock.mono());
-        let before = std::mem::take(&mut unknown_since);
-        for partition in unknown_partitions(&replicas, &storage).await {
-            let now = common.host.clock.mono();
-            let since = before.get(&partition.id).copied().unwrap_or(now);
-            unknown_since.insert(partition.id, since);
-            if since.plus_ms(UNKNOWN_MS) <= now && common.has_current_image() {
+        let before = std::mem::take(&mut intervals);
+        for segments in of_unknown_topics(&replicas, &storage).await {
+            let partition = segments.partition.clone();
+            let count = before.get(&partition.id).map_or(1, |count| count.saturating_add(1));
+            intervals.insert(partition.id, count);
+            let kept = segments.iter().filter(|it| it.state != SegmentState::Deleting).count();
+            // An unclaimed topic is one that `klamm restore` has yet to create.
+            if count == PATIENCE && kept > 0 && segments.is_claimed {
+                storage.report(RemoteEvent::UnknownTopic { partition: partition.clone(), segments: kept });
+            }
+            if count >= PATIENCE && kept < segments.iter().len() {
                 task::start(&replicas, &storage, partition);
             }
         }
     }
 }
 
-/// The partitions with segments whose topics are not in the image.
-async fn unknown_partitions(replicas: &ReplicaManager, storage: &RemoteStorage) -> Vec<RemotePartition> {
+/// The segments of partitions whose topics are not in the image.
+async fn of_unknown_topics(replicas: &ReplicaManager, storage: &RemoteStorage) -> Vec<Arc<RemoteSegments>> {
     let mut unknown = Vec::new();
     for led in replicas.partitions.of_topic(METADATA_TOPIC).into_iter().filter(|it| it.led_since().is_some())
     {
@@ -41,8 +50,9 @@ async fn unknown_partitions(replicas: &ReplicaManager, storage: &RemoteStorage) 
         // The tasks of the partitions log why a catalogue cannot be read.
         if metadata_topic::catch_up(replicas, &feed).await.is_ok() {
             let (image, state) = (replicas.common.image.get(), feed.state.lock());
-            let claimed = state.catalogue.partitions().filter(|it| it.is_claimed).map(|it| &it.partition);
-            unknown.extend(claimed.filter(|it| image.topics.by_id(it.id.topic_id).is_none()).cloned());
+            let is_unknown =
+                |it: &&Arc<RemoteSegments>| image.topics.by_id(it.partition.id.topic_id).is_none();
+            unknown.extend(state.catalogue.partitions().filter(is_unknown).cloned());
         }
     }
     unknown

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use klamm_base::{Mono, SortedSet, Uuid};
-use klamm_remote::RemotePartition;
+use klamm_base::Mono;
+use klamm_remote::{RemotePartition, SegmentState};
 
 use super::context::{Context, Failure};
 use super::copy::{self, Attempt};
+use super::delete::Deletions;
 use super::{bootstrap, delete, metadata_topic};
 use crate::broker::ReplicaManager;
 use crate::host::events::{RemoteEvent, RemoteWork};
@@ -17,6 +18,9 @@ use crate::waiting::gather::Gather;
 
 /// Time for which failures that are usual during a start or an election are not logged.
 const QUIET_MS: i64 = 15_000;
+
+/// Time that a follower leaves to the leader of a deleted topic, which may have stopped.
+const FOLLOWER_DELAY_MS: i64 = 15_000;
 
 /// When the next round is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,15 +35,14 @@ enum Next {
 
 struct Task {
     context: Context,
-    /// This broker deletes the segments if the topic is deleted.
-    is_responsible: bool,
+    /// When this task gives up the segments if the topic is deleted; `None` if it only finishes what another has begun.
+    give_up_delay_ms: Option<i64>,
     attempt: Option<Attempt>,
-    /// Segments whose objects were deleted, and must be deleted once more.
-    unsettled: SortedSet<Uuid>,
+    deletions: Deletions,
 }
 
-/// The remote part of a partition; starts its task unless it has one. Without a replica on this broker, the task deletes the
-/// segments of a deleted topic.
+/// The remote part of a partition; starts its task unless it has one. Without a replica on this broker, the task finishes the
+/// deletion of a topic.
 pub fn start(
     replicas: &Arc<ReplicaManager>,
     storage: &Arc<RemoteStorage>,
@@ -47,11 +50,15 @@ pub fn start(
 ) -> Arc<RemoteLog> {
     let mut logs = replicas.remote_logs.lock();
     let log = logs.entry(partition.id).or_insert_with(|| {
-        let is_responsible =
-            replicas.partitions.by_id(partition.id.topic_id, partition.id.partition).is_none();
+        let has_replica = replicas.partitions.by_id(partition.id.topic_id, partition.id.partition).is_some();
         let context = Context { replicas: replicas.clone(), log: RemoteLog::new(storage.clone(), partition) };
         let log = context.log.clone();
-        let task = Task { context, is_responsible, attempt: None, unsettled: SortedSet::new() };
+        let task = Task {
+            context,
+            give_up_delay_ms: has_replica.then_some(FOLLOWER_DELAY_MS),
+            attempt: None,
+            deletions: Deletions::default(),
+        };
         replicas.common.host.tasks.spawn(Box::pin(task.run()));
         log
     });
@@ -109,15 +116,26 @@ impl Task {
     /// Returns false if the broker has a replica again.
     fn end(&self) -> bool {
         let mut logs = self.context.replicas.remote_logs.lock();
-        self.partition().is_none() && logs.remove(&self.context.log.partition.id).is_some()
+        let has_ended = self.partition().is_none() && logs.remove(&self.context.log.partition.id).is_some();
+        if has_ended {
+            let counts = *self.context.log.counts.lock();
+            self.context.replicas.remote_counts_of_ended.lock().add_counters(&counts);
+        }
+        has_ended
     }
 
     async fn round(&mut self) -> Result<Next, Failure> {
+        let led_since = self.partition().and_then(|partition| partition.led_since());
+        self.deletions.resume(&self.context, led_since).await.map_err(|fault| (RemoteWork::Delete, fault))?;
         let Some(partition) = self.partition() else { return self.without_replica().await };
         let Some(replica) = partition.tiered() else { return Ok(Next::Interval) };
         let (context, tiering) = (&self.context, partition.config().tiering);
-        self.is_responsible = matches!(replica.role, TieredRole::Leader(_) | TieredRole::HeldLeader);
-        if !self.is_responsible || !tiering.is_enabled {
+        let is_leader = matches!(replica.role, TieredRole::Leader(_) | TieredRole::HeldLeader);
+        self.give_up_delay_ms = Some(if is_leader { 0 } else { FOLLOWER_DELAY_MS });
+        if is_leader && tiering.ignores_compaction {
+            context.storage().report(RemoteEvent::NotCompacted { topic: partition.topic.clone() });
+        }
+        if !is_leader || !tiering.is_enabled {
             let mut counts = context.log.counts.lock();
             *counts = RemoteCounts {
                 segments: 0,
@@ -154,7 +172,7 @@ impl Task {
             .await
             .map_err(|fault| (RemoteWork::Delete, fault))?;
         // A store that refuses deletions must not stop the copies, nor the other way round.
-        let deleted = delete::expired(context, partition, segments, &mut self.unsettled).await;
+        let deleted = delete::expired(context, partition, segments, &mut self.deletions).await;
         let has_copied = copy::next(context, partition, &mut self.attempt)
             .await
             .map_err(|fault| (RemoteWork::Copy, fault))?;
@@ -177,30 +195,36 @@ impl Task {
                 .await
                 .map_err(|fault| (RemoteWork::Delete, fault))?;
         }
-        match self.is_responsible && is_gone() {
-            true => Ok(self.delete_all(&is_gone).await?.unwrap_or(Next::End)),
-            false => Ok(Next::End),
+        if !is_gone() {
+            return Ok(Next::End);
         }
+        if let Some(delay_ms @ 1..) = self.give_up_delay_ms {
+            common.sleep(delay_ms).await;
+            self.give_up_delay_ms = Some(0);
+        }
+        Ok(self.delete_all(&is_gone).await?.unwrap_or(Next::End))
     }
 
-    /// Deletes some of the segments, while `is_wanted`. `None` when none is left.
+    /// Takes the next step in deleting all segments, while `is_wanted`. `None` when none is left.
     async fn delete_all(&mut self, is_wanted: &(dyn Fn() -> bool + Sync)) -> Result<Option<Next>, Failure> {
-        let context = &self.context;
+        let (context, failed) = (&self.context, |fault| (RemoteWork::Delete, fault));
         if metadata_topic::topic(&context.replicas.common).is_none() {
             return Ok(None);
         }
-        let segments = context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;
-        if segments.iter().len() == 0 {
+        let all = context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;
+        if self.give_up_delay_ms.is_some() && all.iter().any(|it| it.state != SegmentState::Deleting) {
+            delete::give_up_all(context, &all, is_wanted, &mut self.deletions).await.map_err(failed)?;
+            return Ok(Some(Next::AtOnce));
+        }
+        let given_up = || all.iter().filter(|it| it.state == SegmentState::Deleting);
+        if given_up().next().is_none() {
             return Ok(None);
         }
-        let next = delete::select(context, &mut segments.iter(), &self.unsettled);
-        drop(segments);
-        let has_deleted = delete::segments(context, next, is_wanted, &mut self.unsettled).await;
-        Ok(Some(if has_deleted.map_err(|fault| (RemoteWork::Delete, fault))? {
-            Next::AtOnce
-        } else {
-            Next::Interval
-        }))
+        let next = delete::select(context, &mut given_up(), &self.deletions);
+        let has_deleted = delete::segments(context, (next, Vec::new()), &|| true, &mut self.deletions)
+            .await
+            .map_err(failed)?;
+        Ok(Some(if has_deleted { Next::AtOnce } else { Next::Interval }))
     }
 }
 

@@ -228,11 +228,16 @@ impl Scan {
         let fetches = self.source.fetches(wants).into_iter();
         let responses =
             join_all(fetches.map(|it| it.run(self.source.cluster.clone(), bounds)).collect()).await;
-        let (mut faults, mut loading) = (SortedMap::new(), None);
+        let (mut faults, mut loading) = (SortedMap::new(), SortedSet::new());
+        // If any partition has a batch, the others may merely have had no room.
+        let is_empty = responses.iter().flatten().flat_map(|it| &it.1).all(|it| it.first_batch().is_none());
         for (partition, chunk) in responses.into_iter().flatten() {
             match chunk {
-                Ok(chunk) if Some(partition) == urgent && chunk.first_batch().is_none() => {
-                    loading = (chunk.offset < chunk.end).then_some(partition);
+                Ok(chunk)
+                    if chunk.first_batch().is_none()
+                        && (Some(partition) == urgent || (is_empty && chunk.offset < chunk.end)) =>
+                {
+                    loading.extend((chunk.offset < chunk.end).then_some(partition));
                     faults.insert(partition, no_records(chunk.offset));
                 }
                 // It is fetched again. Small responses can have huge records.
@@ -262,11 +267,12 @@ impl Scan {
         }
     }
 
-    async fn recover(&mut self, faults: SortedMap<i32, Fault>, loading: Option<i32>) -> Result<()> {
+    async fn recover(&mut self, faults: SortedMap<i32, Fault>, loading: SortedSet<i32>) -> Result<()> {
         let mut shortened = SortedSet::new();
         for (partition, fault) in faults {
             shortened.extend(is_out_of_range(&fault).then_some(partition));
-            let patience = self.source.patience * if loading == Some(partition) { LOADING_FACTOR } else { 1 };
+            let patience =
+                self.source.patience * if loading.contains(&partition) { LOADING_FACTOR } else { 1 };
             if self.failing_since.entry(partition).or_insert_with(Instant::now).elapsed() > patience {
                 self.failed.insert(partition, fault);
             }

@@ -38,6 +38,12 @@ pub fn report(peer: &Peer, ticket: &Ticket, end: &End) {
         End::NotRead => {
             warn_of(peer, "the client has not read its responses for klamm.send.stall.max.ms");
         }
+        End::RemoteNotRead => {
+            warn_of(
+                peer,
+                "the client has not read records from remote storage for 30 s, and others need their memory",
+            );
+        }
         End::MemoryShort => warn_of(
             peer,
             "the memory for requests (queued.max.request.bytes) or responses \

@@ -78,6 +78,8 @@ pub enum End {
     },
     /// The client read no responses for `send_stall_max`.
     NotRead,
+    /// The same for `REMOTE_STALL_MAX`, with records from remote storage.
+    RemoteNotRead,
     /// Memory was short, and this connection held the most for the longest time.
     MemoryShort,
     /// `max.connections` was reached, and this connection was idle for longest.
@@ -217,6 +219,7 @@ impl<S: Service> Connection<S> {
         let moment = || Moment {
             unfinished: self.receive.unfinished(),
             is_held_back: self.memory_use.wants.get().is_some(),
+            has_remote_records: self.outgoing.has_remote_records(),
         };
         self.times.poll(&self.limits, moment, cx)
     }

@@ -74,10 +74,7 @@ impl Outgoing {
         let mut taken = 0;
         for gap in reply.gaps {
             self.push_piece(Piece::Bytes(bytes.split_to(gap.at - taken)));
-            match gap.slice.source.in_memory(gap.slice.position, gap.slice.len) {
-                Some(pieces) => pieces.into_iter().for_each(|bytes| self.push_piece(Piece::Bytes(bytes))),
-                None => self.push_piece(Piece::File(gap.slice)),
-            }
+            self.push_piece(Piece::File(gap.slice));
             taken = gap.at;
         }
         self.push_piece(Piece::Bytes(bytes));
@@ -99,6 +96,13 @@ impl Outgoing {
 
     pub fn memory_bytes(&self) -> usize {
         self.memory_bytes
+    }
+
+    /// Whether it has records from remote storage, whose memory other consumers may wait for.
+    pub fn has_remote_records(&self) -> bool {
+        let is_remote =
+            |piece: &Piece| matches!(piece, Piece::File(it) if it.source.in_memory(0, 0).is_some());
+        self.pieces.iter().any(is_remote)
     }
 
     /// Sends slices of all sizes by sendfile, which needs no memory. For when memory is short.
@@ -250,13 +254,22 @@ fn send_file(socket: &mut Stream, slice: &mut FileSlice, most: usize) -> io::Res
     Ok(sent)
 }
 
-/// Reads the next `part` bytes of a slice and removes them from it.
+/// Reads at most the next `part` bytes of a slice and removes them from it.
 fn read_slice(slice: &mut FileSlice, part: u32) -> io::Result<Bytes> {
-    let mut bytes = BytesMut::zeroed(part as usize);
-    open(slice)?.read_exact_at(&mut bytes, slice.position).inspect_err(|_| slice.source.read_failed())?;
-    slice.position += u64::from(part);
-    slice.len -= part;
-    Ok(bytes.freeze())
+    let bytes =
+        match slice.source.in_memory(slice.position, part).and_then(|pieces| pieces.into_iter().next()) {
+            Some(piece) => piece,
+            None => {
+                let mut bytes = BytesMut::zeroed(part as usize);
+                open(slice)?
+                    .read_exact_at(&mut bytes, slice.position)
+                    .inspect_err(|_| slice.source.read_failed())?;
+                bytes.freeze()
+            }
+        };
+    slice.position += bytes.len() as u64;
+    slice.len -= bytes.len() as u32;
+    Ok(bytes)
 }
 
 /// Reports a failed read to the slice's source, so that the client's next fetch gets the error as a response. Of the

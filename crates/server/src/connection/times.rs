@@ -20,12 +20,17 @@ use tokio::time::{Instant, Sleep};
 
 use super::{ConnectionLimits, End};
 
+/// Maximum time without progress for responses with records from remote storage. A few of them fill their memory limit.
+const REMOTE_STALL_MAX: Duration = Duration::from_secs(30);
+
 /// The state of a connection when its timer fires.
 pub struct Moment {
     /// Number of received bytes of an incomplete request.
     pub unfinished: Option<usize>,
     /// Whether the server has stopped reading.
     pub is_held_back: bool,
+    /// Whether unsent responses have records from remote storage.
+    pub has_remote_records: bool,
 }
 
 pub struct Times {
@@ -113,7 +118,7 @@ impl Times {
         } else if took || self.unsent_since.is_none() {
             let now = Instant::now();
             self.unsent_since = Some(now);
-            self.ring_by(now + limits.send_stall_max);
+            self.ring_by(now + limits.send_stall_max.min(REMOTE_STALL_MAX));
         }
     }
 
@@ -171,6 +176,10 @@ impl Times {
                 End::SlowRequest { frame_bytes },
             ),
             (self.unsent_since.map(|since| since + limits.send_stall_max), End::NotRead),
+            (
+                self.unsent_since.filter(|_| moment.has_remote_records).map(|since| since + REMOTE_STALL_MAX),
+                End::RemoteNotRead,
+            ),
             (Some(self.last_active + limits.idle_max), End::Idle),
         ];
         let mut next = self.muted_until;

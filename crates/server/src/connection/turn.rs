@@ -186,7 +186,8 @@ impl<S: Service> Connection<S> {
         let requests = self.in_flight.len() < self.limits.in_flight_max
             && self.in_flight.frame_bytes() < self.limits.in_flight_bytes_max;
         let responses = self.outgoing.memory_bytes() < self.limits.unsent_bytes_max
-            && self.outgoing.pieces() < self.limits.unsent_pieces_max;
+            && self.outgoing.pieces() < self.limits.unsent_pieces_max
+            && !self.outgoing.has_remote_records();
         (requests || self.in_flight.is_empty()) && responses && self.is_room_for_responses()
     }
 

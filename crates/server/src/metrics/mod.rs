@@ -8,7 +8,7 @@
 //! * `windows` – quantiles of the last minutes; `rates` – of counters; `process` – what the system knows of the process
 //! * `clients` – metrics that clients have pushed
 //! * `end_offsets` – ends of partitions that other brokers lead
-//! * `broker`, `partitions`, `controller`, `groups`, `transactions`, `network`, `quotas` – names; `text` – their form
+//! * `broker`, `partitions`, `controller`, `groups`, `transactions`, `network`, `quotas`, `tiering` – names; `text` – their form
 
 mod beans;
 mod broker;
@@ -25,6 +25,7 @@ mod rates;
 pub mod requests;
 mod shares;
 mod text;
+mod tiering;
 mod transactions;
 mod windows;
 
@@ -139,6 +140,7 @@ impl Observed {
             clients::write_of_kafka(&mut text, &telemetry, &mut memory.rates, now.mono);
             transactions::write(&mut text, &metrics.transactions);
             shares::write(&mut text, &metrics);
+            metrics.tiering.iter().for_each(|it| tiering::write_of_kafka(&mut text, it, max));
             network::write_requests(&mut text, &self.requests, &mut memory.windows, now.mono);
             network::write_flushes(&mut text, &self.work.flushes, &mut memory.windows, now.mono);
             network::write_listeners(&mut text, &self.admissions);
@@ -157,6 +159,7 @@ impl Observed {
             groups::write_for_exporter(&mut text, &metrics.groups, &ends);
         }
         process::write(&mut text, &process);
+        metrics.tiering.iter().for_each(|it| tiering::write(&mut text, it, max));
         if services.receives_telemetry() || !telemetry.clients.is_empty() {
             clients::write(&mut text, &telemetry);
         }

@@ -163,43 +163,43 @@ groups:
             Records wait, so the consumers hang, fail at one record, or keep rebalancing. `klamm group describe` shows the
             members and the lag of each partition; continue with their logs.
       - alert: KlammRemoteCopyFailing
-        expr: increase(kafka_server_brokertopicmetrics_remotecopyerrors_total{job=~".*klamm.*", topic!=""}[10m]) > 0
+        expr: increase(kafka_server_brokertopicmetrics_remotecopyerrors_total{job=~".*klamm.*", topic=""}[10m]) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} fails to copy segments of {{ $labels.topic }} to remote storage"
+          summary: "{{ $labels.instance }} fails to copy segments to remote storage"
           description: >-
             No record is lost, but the disks keep what is not copied. The node's log names the store, the object and the
             cause, such as expired credentials or a missing permission. Copies continue by themselves afterwards.
       - alert: KlammRemoteCopyBehind
         # More is waiting than was copied in a quarter of an hour.
         expr: >-
-          klamm_remote_copy_due_bytes{job=~".*klamm.*", topic!=""}
-          > increase(kafka_server_brokertopicmetrics_remotecopybytes_total{job=~".*klamm.*", topic!=""}[15m])
+          klamm_remote_copy_due_bytes{job=~".*klamm.*", topic=""}
+          > increase(kafka_server_brokertopicmetrics_remotecopybytes_total{job=~".*klamm.*", topic=""}[15m])
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is behind with copying {{ $labels.topic }} to remote storage"
+          summary: "{{ $labels.instance }} is behind with copying to remote storage"
           description: >-
             The disks keep what is not copied. This is usual after a large topic has become tiered. Otherwise read the
             node's log and run `klamm doctor`; look for an open transaction, a slow store, and a low
             remote.log.manager.copy.max.bytes.per.second.
       - alert: KlammRemoteReadsFailing
-        expr: increase(kafka_server_brokertopicmetrics_remotefetcherrors_total{job=~".*klamm.*", topic!=""}[5m]) > 0
+        expr: increase(kafka_server_brokertopicmetrics_remotefetcherrors_total{job=~".*klamm.*", topic=""}[5m]) > 0
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot read remote segments of {{ $labels.topic }}"
+          summary: "{{ $labels.instance }} cannot read remote segments"
           description: >-
             Consumers of old records wait, and skip nothing. The node's log names the object and the cause. Restore a
             missing or damaged object from a version or a copy of the bucket, and remove lifecycle rules that expire or
             archive objects. `klamm topic delete-records --before` gives the records up, and is the last resort.
       - alert: KlammRemoteDeletionFailing
-        expr: increase(kafka_server_brokertopicmetrics_remotedeleteerrors_total{job=~".*klamm.*", topic!=""}[10m]) > 0
+        expr: increase(kafka_server_brokertopicmetrics_remotedeleteerrors_total{job=~".*klamm.*", topic=""}[10m]) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} fails to delete remote segments of {{ $labels.topic }}"
+          summary: "{{ $labels.instance }} fails to delete remote segments"
           description: >-
             Expired records stay in the store, although consumers no longer get them. The node's log names the object and
             the cause; check the permission s3:DeleteObject, and locks of objects. The broker keeps trying.

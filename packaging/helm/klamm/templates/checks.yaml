@@ -110,8 +110,8 @@
 {{- fail (printf "the cluster was installed with %q, and cannot change to %q" $before (include "klamm.layout" $)) }}
 {{- end }}
 {{- $bucket := dig "metadata" "annotations" "klamm/store" "" . }}
-{{- if and $bucket $store.url (ne (trimSuffix "/" $bucket) (trimSuffix "/" $store.url)) }}
-{{- fail (printf "the remote segments are in %s, so tieredStorage.url cannot change to %s" $bucket $store.url) }}
+{{- if and $bucket (ne (trimSuffix "/" $bucket) (trimSuffix "/" (default "" $store.url))) }}
+{{- fail (printf "the remote segments are in %s, so tieredStorage.url cannot change to %q; if no topic is tiered, remove the annotation klamm/store of the StatefulSet %s first" $bucket (default "" $store.url) $name) }}
 {{- end }}
 {{- end }}
 {{- $passwords := list "klamm-node" }}

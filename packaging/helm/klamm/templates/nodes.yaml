@@ -45,8 +45,11 @@ spec:
       annotations: {{ merge (dict "klamm/settings" (cat $properties $scripts | sha256sum)) $pods.podAnnotations | toJson }}
     spec:
       {{- include "klamm.podSettings" $ | nindent 6 }}
+      {{- /* Kubernetes keeps the former account if the field is removed. */}}
       {{- if and (eq $role "broker") $store.serviceAccountAnnotations }}
       serviceAccountName: {{ include "klamm.name" $ }}
+      {{- else if and (eq $role "broker") (or $store.url (hasKey $values.config "remote.log.storage.manager.class.name")) }}
+      serviceAccountName: default
       {{- end }}
       terminationGracePeriodSeconds: {{ $values.terminationGracePeriodSeconds }}
       nodeSelector: {{ toJson $pods.nodeSelector }}

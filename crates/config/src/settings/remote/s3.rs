@@ -67,6 +67,9 @@ pub(super) fn read(options: &mut Options<'_>, bucket: &str) -> S3Settings {
         let advice = "remove the line; the plug-in does not use its proxy for S3 either";
         options.refuse(name, "Klamm connects to the store directly", advice);
     }
+    if matches!(options.any_text(STORAGE_CLASS), Some("GLACIER" | "DEEP_ARCHIVE")) {
+        options.refuse(STORAGE_CLASS, "consumers cannot read objects of this class", "use GLACIER_IR");
+    }
     let url = "http://HOST[:PORT] or https://HOST[:PORT], without a login or parameters";
     S3Settings {
         bucket: bucket.to_owned(),

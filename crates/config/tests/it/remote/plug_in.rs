@@ -118,6 +118,7 @@ fn invalid_and_unknown_options_are_named() {
             "part.size must be a number from 5242880",
         ),
         ("rsm.config.storage.s3.storage.class=COLD", "storage.class must be one of STANDARD, "),
+        ("rsm.config.storage.s3.storage.class=GLACIER", "consumers cannot read objects of this class"),
         (
             "rsm.config.key.prefx=a",
             "rsm.config.key.prefx is not a known setting of the store (did you mean rsm.config.key.prefix?)",

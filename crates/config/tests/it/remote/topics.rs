@@ -19,13 +19,16 @@ fn a_topic_is_tiered_only_on_a_broker_with_tiered_storage() {
     };
     assert_eq!(flags(&on, ""), [true, true, false]);
     assert_eq!(flags(&on, "remote.log.copy.disable=true"), [true, false, false]);
-    assert_eq!(flags(&on, "cleanup.policy=delete,compact"), [false; 3]);
+    let compacted = on.topic_config(&tiered("cleanup.policy=delete,compact"));
+    assert!(
+        compacted.tiering.is_enabled && compacted.tiering.ignores_compaction && !compacted.cleanup_compact
+    );
     assert_eq!(
         flags(&on, "remote.storage.enable=false remote.log.delete.on.disable=true"),
         [false, false, true]
     );
     assert_eq!(flags(&off, "remote.log.delete.on.disable=true"), [false; 3]);
-    assert!(off.topic_config(&tiered("")).remote_storage_enable && !on.topic_defaults.tiering.is_enabled);
+    assert!(!off.topic_config(&tiered("")).tiering.is_enabled && !on.topic_defaults.tiering.is_enabled);
 }
 
 #[test]

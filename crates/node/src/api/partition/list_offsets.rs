@@ -39,6 +39,10 @@ pub const API: Api = Api {
     handler: handler!(replicas, |context, request| handle(replicas, context, request).await),
 };
 
+/// Maximum number of searches in remote storage that a request runs at a time, and their maximum time.
+const SEARCHES_MAX: usize = 32;
+const TIMEOUT_MAX_MS: i64 = 600_000;
+
 /// Replica ids of a consumer and of a client that debugs. Followers have higher ones.
 const CONSUMER: i32 = -1;
 const DEBUGGING: i32 = -2;
@@ -78,7 +82,7 @@ async fn search_all(
 ) -> Vec<ListOffsetsTopicResponse> {
     let (version, common, their_replicas) = (context.api_version, &replicas.common, replicas.clone());
     let timeout_ms = match request.timeout_ms {
-        1.. => request.timeout_ms.into(),
+        1.. => TIMEOUT_MAX_MS.min(request.timeout_ms.into()),
         _ => common.settings().remote.list_offsets_timeout_ms,
     };
     let search = move |_: &mut Scratch| {
@@ -88,11 +92,13 @@ async fn search_all(
     let (mut topics, remote) =
         common.host.slow_work.run((API.key, version), context.connection.client_address, search).await;
     let deadline = context.now.mono.plus_ms(timeout_ms);
-    let ended = remote.into_iter().map(|search| {
+    let mut ended = remote.into_iter().map(|search| {
         Box::pin(async move { (search.partition.name(), search.finish(replicas, context, deadline).await) })
     });
     let mut found: SortedMap<_, _> = SortedMap::new();
-    found.extend(join_all(ended.collect()).await);
+    while ended.len() > 0 {
+        found.extend(join_all(ended.by_ref().take(SEARCHES_MAX).collect()).await);
+    }
     for topic in topics.iter_mut().filter(|_| !found.is_empty()) {
         let name: Arc<str> = topic.name.as_str().into();
         for response in &mut topic.partitions {

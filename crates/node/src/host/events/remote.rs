@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::ops::Range;
+use std::sync::Arc;
 
 use klamm_base::ErrorCode;
 use klamm_log::LogFault;
@@ -18,6 +19,8 @@ pub enum RemoteEvent {
         work: RemoteWork,
         fault: RemoteFault,
     },
+    /// An object of the backup cannot be written.
+    BackupFailed(StoreFault),
     /// Further failures are not logged for a minute.
     TooManyFailures,
     /// The work of a partition succeeds after a failure that was logged.
@@ -38,6 +41,15 @@ pub enum RemoteEvent {
     Gap {
         partition: RemotePartition,
         offsets: Range<i64>,
+    },
+    /// The brokers' default asks for compaction of a tiered topic.
+    NotCompacted {
+        topic: Arc<str>,
+    },
+    /// The catalogue has segments of a topic that does not exist, and no broker has recorded its deletion.
+    UnknownTopic {
+        partition: RemotePartition,
+        segments: usize,
     },
     /// An empty replica begins after these offsets.
     Bootstrapped {
@@ -118,8 +130,14 @@ impl RemoteEvent {
             {
                 Severity::Error
             }
+            E::BackupFailed(fault) if fault.kind == StoreFaultKind::Unavailable => Severity::Warn,
+            E::BackupFailed(_) => Severity::Error,
             E::Gap { .. } | E::UnreadableEvent { .. } | E::LostEvents { .. } => Severity::Error,
-            E::Failed { .. } | E::TooManyFailures | E::Bootstrapped { is_leader: true, .. } => Severity::Warn,
+            E::Failed { .. }
+            | E::TooManyFailures
+            | E::NotCompacted { .. }
+            | E::UnknownTopic { .. }
+            | E::Bootstrapped { is_leader: true, .. } => Severity::Warn,
             E::Recovered { .. } | E::Copied { .. } | E::Deleted { .. } | E::Bootstrapped { .. } => {
                 Severity::Info
             }
@@ -139,6 +157,12 @@ impl fmt::Display for RemoteEvent {
             RemoteEvent::Failed { partition, work, fault } => {
                 let (action, effect) = work.words();
                 write!(f, "cannot {action} {partition}, so {effect}: {fault}")
+            }
+            RemoteEvent::BackupFailed(fault) => {
+                write!(
+                    f,
+                    "cannot update the backup in remote storage, so `klamm restore` would use an older one: {fault}"
+                )
             }
             RemoteEvent::TooManyFailures => {
                 f.write_str("further failures of remote storage are not logged for a minute")
@@ -169,6 +193,16 @@ impl fmt::Display for RemoteEvent {
                 "the leader of {partition} has no records, so it continues after {} in remote storage; later records are lost, \
                  and `klamm transaction list` shows transactions that were left open",
                 text(offsets)
+            ),
+            RemoteEvent::NotCompacted { topic } => write!(
+                f,
+                "{topic} is tiered, so it is not compacted although log.cleanup.policy says so; set its cleanup.policy to delete"
+            ),
+            RemoteEvent::UnknownTopic { partition, segments } => write!(
+                f,
+                "the store keeps {segments} segments of {partition}, whose topic with the id {} does not exist; delete their \
+                 objects if the topic was deleted on purpose",
+                partition.id.topic_id
             ),
             RemoteEvent::UnreadableEvent { metadata_partition, offset, fault } => {
                 write!(
@@ -212,7 +246,7 @@ impl fmt::Display for RemoteFault {
             RemoteFault::Metadata(ErrorCode::TopicAuthorizationFailed) => {
                 write!(
                     f,
-                    "the brokers' principal needs the rights Read, Write and Describe for {METADATA_TOPIC}"
+                    "the brokers' principal needs the rights Create, Read and Write for {METADATA_TOPIC}"
                 )
             }
             RemoteFault::Metadata(error) => {

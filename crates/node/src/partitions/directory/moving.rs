@@ -12,6 +12,7 @@ use klamm_log::{
 
 use klamm_replica::{Acks, AppendWaiters};
 
+use super::checkpoints;
 use crate::partitions::follower::batches_of;
 use crate::partitions::partition::{acknowledged_end, tell};
 use crate::partitions::{Claim, Directory, Partition, WaitingRequest, log_config};
@@ -149,6 +150,11 @@ impl Copy {
         self.log.ends().assigned.offset >= self.source.lock().log.ends().assigned.offset
     }
 
+    /// Applies the settings that the source has now.
+    pub fn configure(&mut self, settings: &klamm_config::Settings) {
+        self.log.update_config(log_config(&self.source.config(), settings));
+    }
+
     /// Syncs the copy and gives it the partition's name. The source takes no more records.
     ///
     /// # Errors
@@ -156,6 +162,10 @@ impl Copy {
     pub fn finish(mut self) -> Result<Log, LogFault> {
         self.log.advance_log_start(self.source.log_start());
         self.log.close()?;
+        if self.log.config().is_tiered {
+            // Recovery cannot tell it from the segments.
+            checkpoints::add_log_start(&self.target, self.source.name(), self.log.ends().log_start)?;
+        }
         self.target.log_dir.make_live(&self.log)?;
         Ok(self.log)
     }

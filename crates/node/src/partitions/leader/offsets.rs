@@ -93,7 +93,12 @@ impl Partition {
                     }
                     OffsetSpec::LatestTiered | OffsetSpec::EarliestPendingUpload => {
                         let offset = tiered_offset(&state, ask.spec);
-                        Some((offset, epoch_of(offset)))
+                        let leader_epoch = state.log.epoch_for_offset(offset);
+                        return bounded(
+                            Some(TimestampOffset { timestamp: -1, offset, leader_epoch }),
+                            upper,
+                            settled,
+                        );
                     }
                     OffsetSpec::MaxTimestamp | OffsetSpec::Timestamp(_) => None,
                 };
@@ -168,7 +173,8 @@ fn tiered_offset(state: &State, spec: OffsetSpec) -> i64 {
         _ if !state.log.config().is_tiered => -1,
         OffsetSpec::LatestTiered => remote_end - 1,
         _ if remote_end == 0 && ends.log_start < ends.local_log_start => -1,
-        _ => remote_end.max(ends.log_start),
+        // A follower that begins there must not skip records that only this disk has.
+        _ => remote_end.min(state.tiering.copied_end.max(ends.local_log_start)).max(ends.log_start),
     }
 }
 

@@ -66,6 +66,11 @@ impl PartitionRead {
         }
     }
 
+    /// Whether the records come from remote storage.
+    pub fn is_remote(&self) -> bool {
+        self.slice.as_ref().is_some_and(|slice| slice.source.in_memory(0, 0).is_some())
+    }
+
     /// Bytes of records found.
     pub fn size_in_bytes(&self) -> u32 {
         self.slice.as_ref().map_or(0, |slice| slice.len)
@@ -178,8 +183,13 @@ impl Partition {
             look.view.collect_aborted(from, batches.offsets.end, &mut aborted)?;
         }
         aborted.sort_unstable_by_key(|transaction| transaction.first_offset);
+        let slice = self.remote.get().filter(|_| !batches.pieces.is_empty()).map(|remote| {
+            let slice = remote.storage.responses.hold(batches.pieces, batches.block_bytes);
+            remote.counts.lock().fetch_bytes += u64::from(slice.len);
+            slice
+        });
         Ok(Ok(PartitionRead {
-            slice: Some(FileSlice::of_memory(batches.pieces)).filter(|slice| slice.len > 0),
+            slice,
             aborted: (read.bound == ReadBound::LastStableOffset).then_some(aborted),
             ..PartitionRead::without_records(read, &look)
         }))
@@ -199,10 +209,12 @@ impl Partition {
         if max_bytes == 0 && !min_one_batch {
             return Ok(RemoteRead::default());
         }
-        if remote.is_throttled() {
+        let responses = &remote.storage.responses;
+        if responses.is_full() {
             return Err(ErrorCode::OffsetMovedToTieredStorage);
         }
-        let found = remote.read((history, local_start), &self.directory.reads, |reader| {
+        let max_bytes = max_bytes.min(responses.response_bytes_max());
+        remote.read((history, local_start), &self.directory.reads, |reader| {
             let batches =
                 reader.batches(read.fetch_offset, ReadLimits { upper, max_bytes, min_one_batch })?;
             let mut found = RemoteRead { batches, ..RemoteRead::default() };
@@ -211,9 +223,7 @@ impl Partition {
                     reader.aborted(found.batches.offsets.clone(), &mut found.aborted)?;
             }
             Ok(found)
-        })?;
-        remote.count_fetched(found.batches.pieces.iter().map(|piece| piece.len() as u32).sum());
-        Ok(found)
+        })
     }
 
     /// `None` if the segment went away between the look and the read.

@@ -18,6 +18,8 @@ pub struct FeedState {
     pub catalogue: Catalogue,
     /// Offset of the next record.
     pub position: i64,
+    /// Leader epoch of the last batch, which shows whether the leader still has it.
+    pub last_epoch: Option<i32>,
     /// It has been read to its end at least once.
     pub is_loaded: bool,
     /// Number of times that reading has begun.

@@ -40,7 +40,7 @@ pub struct RemoteCounts {
     pub copy_requests: u64,
     pub copy_errors: u64,
     pub copy_bytes: u64,
-    /// Requests to the store, and bytes for consumers.
+    /// Requests to the store for consumers, and the bytes that they have returned.
     pub fetch_requests: u64,
     pub fetch_errors: u64,
     pub fetch_bytes: u64,
@@ -54,6 +54,22 @@ pub struct RemoteCounts {
     /// Those of them that should be deleted.
     pub delete_lag_segments: u64,
     pub delete_lag_bytes: u64,
+}
+
+impl RemoteCounts {
+    /// Adds what only grows.
+    pub fn add_counters(&mut self, other: &RemoteCounts) {
+        self.copy_requests += other.copy_requests;
+        self.copy_errors += other.copy_errors;
+        self.copy_bytes += other.copy_bytes;
+        self.fetch_requests += other.fetch_requests;
+        self.fetch_errors += other.fetch_errors;
+        self.fetch_bytes += other.fetch_bytes;
+        self.delete_requests += other.delete_requests;
+        self.delete_errors += other.delete_errors;
+        self.bootstrap_requests += other.bootstrap_requests;
+        self.bootstrap_errors += other.bootstrap_errors;
+    }
 }
 
 impl RemoteLog {
@@ -99,18 +115,6 @@ impl RemoteLog {
         result.map_err(|fault| self.error_of(fault))
     }
 
-    /// Whether the quota demands a pause before the next read.
-    pub fn is_throttled(&self) -> bool {
-        self.storage.fetch_quota.lock().wait_until(self.storage.clock.mono()).is_some()
-    }
-
-    /// Counts bytes that a consumer gets.
-    pub fn count_fetched(&self, bytes: u32) {
-        let (rate, now) = (self.storage.settings().fetch_bytes_per_second, self.storage.clock.mono());
-        self.storage.fetch_quota.lock().count(bytes.into(), rate, now);
-        self.counts.lock().fetch_bytes += u64::from(bytes);
-    }
-
     /// Sends the request at once; the future stores the result.
     fn load(
         self: Arc<Self>,
@@ -120,7 +124,8 @@ impl RemoteLog {
     ) -> Boxed<'static, ()> {
         let response = self.storage.store.call(load.request());
         Box::pin(async move {
-            let loaded = match response.await {
+            let response = response.await;
+            let loaded = match response {
                 Ok(bytes) if load.is_compressed => decompressing.run_own(move || load.decode(bytes)).await,
                 response => response.and_then(|bytes| load.decode(bytes)),
             };

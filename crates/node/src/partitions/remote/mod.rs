@@ -2,11 +2,15 @@
 //!
 //! * `storage` – what all partitions share: the store, the cache, the quotas
 //! * `feed` – the catalogue of one partition of `__remote_log_metadata`
+//! * `responses` – the memory of remote records that are being sent
 //! * `log` – the remote part of one partition, and its counters
 
 mod feed;
 mod log;
+mod responses;
 mod storage;
+
+use klamm_base::ErrorCode;
 
 pub use feed::{Feed, FeedState};
 pub use log::{RemoteCounts, RemoteLog};
@@ -14,3 +18,11 @@ pub use storage::RemoteStorage;
 
 /// Interval at which a waiting reader tries again without a signal: the cache may have had no room, or a quota has ended.
 pub const REMOTE_POLL_MS: i64 = 50;
+
+/// Whether a read of a remote offset has this error if the store or the catalogue fails.
+pub fn is_store_error(error: ErrorCode) -> bool {
+    matches!(
+        error,
+        ErrorCode::ReplicaNotAvailable | ErrorCode::KafkaStorageError | ErrorCode::UnknownServerError
+    )
+}

@@ -11,6 +11,7 @@ use klamm_remote::cache::Cache;
 use klamm_replica::Throttle;
 
 use super::feed::Feed;
+use super::responses::ResponseMemory;
 use crate::host::clock::WallClock;
 use crate::host::events::{EventLog, RemoteEvent};
 use crate::host::store::StoreQueue;
@@ -29,12 +30,14 @@ pub struct RemoteStorage {
     /// Number of loads of the cache that have ended.
     loads_ended: AtomicU64,
     pub copy_quota: Mutex<Throttle>,
-    pub fetch_quota: Mutex<Throttle>,
     pub copies: Permits,
     pub deletions: Permits,
     pub bootstraps: Permits,
     /// Held by the task that creates the metadata topic.
-    pub creation: Permits,
+    pub creating: Permits,
+    /// The result of the last attempt, and until when it counts.
+    pub last_creation: Mutex<Option<(Mono, Result<(), String>)>>,
+    pub responses: Arc<ResponseMemory>,
     feeds: Mutex<SortedMap<TopicIdPartition, Arc<Feed>>>,
     settings: RwLock<Arc<RemoteSettings>>,
     /// The lines about failures since a point in time.
@@ -57,11 +60,12 @@ impl RemoteStorage {
             cache: Mutex::default(),
             loads_ended: AtomicU64::new(0),
             copy_quota: Mutex::default(),
-            fetch_quota: Mutex::default(),
             copies: Permits::default(),
             deletions: Permits::default(),
             bootstraps: Permits::default(),
-            creation: Permits::default(),
+            creating: Permits::default(),
+            last_creation: Mutex::default(),
+            responses: Arc::default(),
             feeds: Mutex::default(),
             settings: RwLock::new(Arc::new(settings.clone())),
             failures: Mutex::default(),
@@ -78,7 +82,8 @@ impl RemoteStorage {
         let now = self.clock.mono();
         self.cache.lock().set_limits(settings.cache_bytes, settings.reads_max);
         self.copy_quota.lock().set_rate(settings.copy_bytes_per_second, now);
-        self.fetch_quota.lock().set_rate(settings.fetch_bytes_per_second, now);
+        self.cache.lock().set_rate(settings.fetch_bytes_per_second, now);
+        self.responses.set_limit(settings.cache_bytes / 4);
         *self.settings.write() = Arc::new(settings.clone());
     }
 

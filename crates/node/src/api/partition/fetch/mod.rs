@@ -264,10 +264,13 @@ impl<'a> Fetch<'a> {
             self.skip_idle(&first, skipping);
         }
         if !first.remote.is_empty() {
-            let last = Box::pin(self.wait_for_store(first)).await;
-            return (self.into_responses(last), 0);
+            let (last, throttle_ms) = Box::pin(self.wait_for_store(first)).await;
+            return (self.into_responses(last), throttle_ms);
         }
-        let is_enough = self.max_wait_ms <= 0 || first.bytes >= self.min_bytes || first.urgent;
+        // No append adds to remote records.
+        let has_remote = || first.found.iter().flatten().any(PartitionRead::is_remote);
+        let is_enough =
+            self.max_wait_ms <= 0 || first.bytes >= self.min_bytes || first.urgent || has_remote();
         let is_empty = self.parts.iter().all(|part| matches!(part.target, Target::Unknown(_)));
         if is_enough || (is_empty && skipping.is_none()) {
             return (self.into_responses(first), 0);
@@ -291,7 +294,7 @@ impl<'a> Fetch<'a> {
         drop((deadline, places));
         let mut second = self.read(Some(&first)).await;
         if !second.remote.is_empty() {
-            second = Box::pin(self.wait_for_store(second)).await;
+            second = Box::pin(self.wait_for_store(second)).await.0;
         }
         (self.into_responses(second), 0)
     }

@@ -49,12 +49,18 @@ impl Fetch<'_> {
         reading.found.reserve_exact(self.parts.len());
         reading.reads.reserve_exact(self.parts.len());
         let mut left = self.max_bytes;
+        let remote_max = self.replicas.remote.as_ref().map_or(0, |it| it.responses.response_bytes_max());
+        let mut remote_bytes = 0u32;
         for (at, Part { fetch, target, .. }) in self.parts.iter().enumerate() {
             let is_throttled = throttled_until.is_some() && self.is_throttled(target);
             if is_throttled {
                 reading.throttled.push(at);
             }
-            let max_bytes = if is_throttled { 0 } else { fetch.max_bytes.min(left) };
+            // Fetch sessions move partitions with records to the end, so the others come first next time.
+            let has_no_room = remote_bytes > 0
+                && remote_bytes >= remote_max
+                && matches!(target, Target::Here(it) if it.is_remote(fetch.fetch_offset));
+            let max_bytes = if is_throttled || has_no_room { 0 } else { fetch.max_bytes.min(left) };
             let read = Read {
                 fetch_offset: fetch.fetch_offset,
                 current_leader_epoch: fetch.current_leader_epoch,
@@ -81,6 +87,8 @@ impl Fetch<'_> {
                 Ok(found) => {
                     left = left.saturating_sub_unsigned(found.size_in_bytes()).max(0);
                     reading.bytes += u64::from(found.size_in_bytes());
+                    remote_bytes +=
+                        if remote_max > 0 && found.is_remote() { found.size_in_bytes() } else { 0 };
                     reading.urgent |= found.diverging_epoch.is_some() || found.preferred_replica.is_some();
                 }
                 Err(error) if self.waits_for_store(*error, target, &read) => reading.remote.push(at),

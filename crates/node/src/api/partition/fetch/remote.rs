@@ -7,30 +7,24 @@ use klamm_base::ErrorCode;
 use klamm_replica::ReadBound;
 
 use super::reading::Reading;
-use super::{Fetch, Target, WAITING_BYTES};
+use super::{Fetch, NO_ROOM_THROTTLE_MS, Target, WAITING_BYTES};
 use crate::partitions::Read;
-use crate::partitions::remote::REMOTE_POLL_MS;
+use crate::partitions::remote::{REMOTE_POLL_MS, is_store_error};
 use crate::waiting::gather::Gather;
 
 impl Fetch<'_> {
     /// Whether an error is about remote storage, so that the next attempt may succeed.
     pub(super) fn waits_for_store(&self, error: ErrorCode, target: &Target, read: &Read) -> bool {
-        use ErrorCode as E;
-        match (error, target) {
-            _ if self.bound == ReadBound::LogEnd => false,
-            (E::OffsetMovedToTieredStorage, _) => true,
-            (
-                E::ReplicaNotAvailable | E::KafkaStorageError | E::UnknownServerError,
-                Target::Here(partition),
-            ) => partition.is_remote(read.fetch_offset),
-            _ => false,
-        }
+        let has_failed =
+            || is_store_error(error) && matches!(target, Target::Here(it) if it.is_remote(read.fetch_offset));
+        self.bound != ReadBound::LogEnd && (error == ErrorCode::OffsetMovedToTieredStorage || has_failed())
     }
 
-    /// Reads again until there are records. Partitions that still wait have none, and no error.
-    pub(super) async fn wait_for_store(&self, mut reading: Reading) -> Reading {
+    /// Reads again until there are records. Partitions that still wait have none, and no error. Returns also the
+    /// throttle time.
+    pub(super) async fn wait_for_store(&self, mut reading: Reading) -> (Reading, i32) {
         let Some(storage) = self.replicas.remote.as_ref().filter(|_| !reading.remote.is_empty()) else {
-            return reading;
+            return (reading, 0);
         };
         let (common, host) = (&self.replicas.common, &self.replicas.common.host);
         let deadline = self.context.now.mono.plus_ms(storage.settings().fetch_max_wait_ms);
@@ -66,6 +60,7 @@ impl Fetch<'_> {
                 reading.found[at] = partition.read_nothing(&reading.reads[at]);
             }
         }
-        reading
+        let throttle_ms = if held.is_none() && reading.bytes == 0 { NO_ROOM_THROTTLE_MS } else { 0 };
+        (reading, throttle_ms)
     }
 }

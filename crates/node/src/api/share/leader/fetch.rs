@@ -11,6 +11,7 @@ use super::reading::{self, Delivery, Found, Payload};
 use super::spans::SpanRead;
 use super::{REMOTE_RETRY_MS, partition_of, storage};
 use crate::partitions::Partition;
+use crate::partitions::remote::is_store_error;
 use crate::partitions::shares::LedShare;
 use crate::waiting::gather::Gather;
 
@@ -146,7 +147,20 @@ impl Fetch<'_> {
             }
             config = common.share_group_config(&self.member.key.group_id);
         }
+        if parts.iter().all(|part| part.size_in_bytes() == 0)
+            && parts.iter().any(|part| self.has_store_failed(part))
+        {
+            // Consumers repeat a fetch at once.
+            let left_ms = self.deadline.ms_since(common.host.clock.mono());
+            common.sleep(left_ms.clamp(0, common.settings().remote.fetch_max_wait_ms)).await;
+        }
         parts
+    }
+
+    fn has_store_failed(&self, part: &Fetched) -> bool {
+        let partition = || self.member.replicas.partitions.by_id(part.id.topic_id, part.id.partition);
+        part.delivery.as_ref().is_err_and(|error| is_store_error(*error))
+            && partition().is_some_and(|it| it.is_remote(it.log_start()))
     }
 
     /// Gives back records that are not sent.
