@@ -3,6 +3,8 @@
 use crate::ci::needs::Need;
 use crate::ci::steps::{Run, Step};
 
+const TIERED_NEEDS: &[Need] = &[Need::Java, Need::Maven, Need::Python, Need::Klamm];
+
 pub const STEPS: &[Step] = &[
     Step {
         name: "dumplog",
@@ -70,5 +72,42 @@ pub const STEPS: &[Step] = &[
         seconds: 61,
         covers: &["crates/log/src/cleaner", "crates/records"],
         run: Run::Suite { folder: "storage/compaction", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "tiered-switch",
+        meaning: "a cluster with tiered topics is switched from Kafka to Klamm and back",
+        needs: TIERED_NEEDS,
+        seconds: 200,
+        covers: &["crates/remote", "crates/store/src/directory", "crates/node/src/tiering"],
+        run: Run::Suite { folder: "storage/tiered", arguments: &["switch"], variables: &[] },
+    },
+    Step {
+        name: "tiered-kills",
+        meaning: "kills of nodes and of MinIO lose no record and leave no orphan in the bucket",
+        needs: TIERED_NEEDS,
+        seconds: 220,
+        covers: &["crates/remote", "crates/store", "crates/node/src/tiering"],
+        run: Run::Suite { folder: "storage/tiered", arguments: &["kills"], variables: &[] },
+    },
+    Step {
+        name: "tiered-faults",
+        meaning: "consumers wait and producers continue while MinIO fails, and the log names the remedy",
+        needs: TIERED_NEEDS,
+        seconds: 150,
+        covers: &["crates/remote", "crates/store", "crates/node/src/partitions/remote", "src/dev/tiered.rs"],
+        run: Run::Suite { folder: "storage/tiered", arguments: &["faults"], variables: &[] },
+    },
+    Step {
+        name: "tiered-restore",
+        meaning: "a lost cluster is restored from its bucket, and from a directory that Kafka wrote",
+        needs: TIERED_NEEDS,
+        seconds: 90,
+        covers: &[
+            "crates/remote",
+            "crates/node/src/tiering",
+            "crates/operations/src/restore",
+            "crates/cli/src/commands/restore",
+        ],
+        run: Run::Suite { folder: "storage/tiered", arguments: &["restore"], variables: &[] },
     },
 ];

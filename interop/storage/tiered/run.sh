@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# Tiered storage with MinIO and with Kafka 4.4.0; see README.md, or --help.
+source "$(dirname "$0")/../../lib/env.sh"
+here=$interop/storage/tiered
+export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers TIERED_WORK=$INTEROP_WORK/tiered
+
+# Each node gets its endpoint and keys from the suite, and must not look for others.
+unset "${!AWS_@}" "${!MINIO_@}"
+export AWS_EC2_METADATA_DISABLED=true
+
+build_classes() {
+  local hash
+  hash=$(cat "$here"/*.java "$INTEROP_BROKER/pom.xml" | sha256sum)
+  [[ $(cat "$TIERED_WORK/classes/.hash" 2>/dev/null) == "$hash" ]] && return
+  javac -J-XX:TieredStopAtLevel=1 -proc:none --release 17 -cp "$INTEROP_BROKER/*:$TIERED_WORK/plug-in/*" \
+    -d "$TIERED_WORK/classes" "$here"/*.java
+  echo "$hash" >"$TIERED_WORK/classes/.hash"
+}
+
+need_python
+need_kafka_broker
+need_kafka_tools
+need_jars "$here/pom.xml" "$TIERED_WORK/plug-in"
+need_conda minio minio-server=2025.01.20
+alone build_classes
+need_klamm
+python "$here/tiered.py" "$@"
