@@ -190,6 +190,11 @@ klamm.metrics.dialects: {kind: LIST, listOf: ["a", "d", "e"]}
 klamm.metrics.max.partitions: {kind: INT, min: 0}
 klamm.queued.max.decoded.bytes: {kind: LONG, min: 1048576}
 klamm.queued.max.response.bytes: {kind: LONG, min: 1048576}
+klamm.remote.backup.interval.ms: {kind: LONG, min: 0}
+klamm.remote.cache.bytes: {kind: LONG, min: 16777216}
+klamm.remote.storage.endpoint: {kind: STRING}
+klamm.remote.storage.region: {kind: STRING}
+klamm.remote.storage.url: {kind: STRING}
 klamm.schema.registry.acls.enable: {kind: BOOLEAN}
 klamm.schema.registry.allow.anonymous: {kind: BOOLEAN}
 klamm.schema.registry.compatibility.level: {kind: STRING}
@@ -335,7 +340,7 @@ remote.log.reader.threads: {kind: INT, min: 1}
 remote.log.storage.manager.class.name: {kind: STRING}
 remote.log.storage.manager.class.path: {kind: STRING}
 remote.log.storage.manager.impl.prefix: {kind: STRING}
-remote.log.storage.system.enable: {kind: BOOLEAN, refused: "tiered storage is not supported", default: "false"}
+remote.log.storage.system.enable: {kind: BOOLEAN}
 replica.fetch.backoff.ms: {kind: INT, min: 0}
 replica.fetch.max.bytes: {kind: INT, min: 0}
 replica.fetch.min.bytes: {kind: INT}

@@ -20,7 +20,7 @@ pub(super) struct Progress {
 
 impl Progress {
     /// A new replica of a tiered partition drops its copy if the leader's disk no longer has the next records. It is then
-    /// measured anew, but only once: a replica that does so again and again is too slow ever to catch up.
+    /// measured again, but only once: a replica that does so again and again is too slow ever to catch up.
     fn next(self, lacking: i64, copied: i64, now: klamm_base::Mono) -> Progress {
         if lacking < self.least {
             Progress { least: lacking, since: now, copied, ..self }

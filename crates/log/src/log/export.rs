@@ -9,8 +9,8 @@ use std::sync::atomic::Ordering;
 use klamm_records::{AnyBatch, CompressionType, NO_TIMESTAMP};
 
 use super::Log;
+use super::beginning::LogBeginning;
 use super::producer_load::{read_snapshot, take_segment};
-use super::truncation::LogBeginning;
 use crate::config::LogConfig;
 use crate::disk::OpenMode;
 use crate::epochs::EpochEntry;

@@ -7,11 +7,12 @@
 //! * `producer_load` – loads the producer state. `repeats` – finds batches that producers send again after a load.
 //! * [`retention`] – deletes old segments.
 //! * [`export`] – reads a closed segment for remote storage.
-//! * [`truncation`] – removes records from the end.
+//! * [`truncation`] – removes records from the end. [`beginning`] – the state of an emptied log.
 //! * [`exchange`] – replaces segments, for compaction.
 //! * [`close`] – closes a log, or gives it up when its partition is deleted. `summary` – its state for the next start.
 
 pub mod append;
+pub mod beginning;
 pub mod close;
 mod exchange;
 pub mod export;

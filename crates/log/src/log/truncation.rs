@@ -8,11 +8,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 
+use super::beginning::LogBeginning;
 use super::retention::{DeletedSegments, rename_snapshots};
 use super::syncs::SyncState;
 use super::{ActiveSegment, Log, new_segment, roll_jitter};
 use crate::disk::OpenMode;
-use crate::epochs::{EpochCache, EpochEntry};
+use crate::epochs::EpochCache;
 use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::{LogFiles, replace_file};
 use crate::format::file_name::{FileKind, FileName};
@@ -22,26 +23,6 @@ use crate::segment::Segment;
 
 /// Suffix of the files of [`Log::truncate_keeping`].
 const KEPT: &str = "truncated";
-
-/// The state with which an emptied log continues.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LogBeginning {
-    /// Offset of the next batch.
-    pub offset: i64,
-    /// The records from here to `offset` are in remote storage.
-    pub log_start: i64,
-    /// The leader epochs of these records.
-    pub epochs: Vec<EpochEntry>,
-    /// A valid producer snapshot at `offset`.
-    pub snapshot: Option<Vec<u8>>,
-}
-
-impl LogBeginning {
-    /// A log without any records.
-    pub fn at(offset: i64) -> LogBeginning {
-        LogBeginning { offset, log_start: offset, ..LogBeginning::default() }
-    }
-}
 
 /// Where the last segment that stays is cut.
 struct Cut {

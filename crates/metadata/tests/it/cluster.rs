@@ -122,6 +122,7 @@ impl Cluster {
             replication_factor: -1,
             assignments: vec![assignment],
             configs: configs.iter().map(config).collect(),
+            ..CreatableTopic::default()
         };
         let request = CreateTopicsRequest { topics: vec![topic], ..Default::default() };
         let decision = self.controller.create_topics(&TopicRights::ALL, &request, &mut self.rng);

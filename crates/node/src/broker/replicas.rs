@@ -121,6 +121,8 @@ impl ReplicaManager {
 
     /// Applies the newest image to the coordinators and share partitions. The partitions must have applied it.
     pub fn update_coordinators(&self, wakes: &mut Wakes) {
+        // A marker may wait for a partition that this broker no longer leads.
+        self.coordinators.transactions.markers.high_watermark_moved();
         self.coordinators.follow(&self.partitions, wakes);
         self.shares.follow(&self.partitions, &|| self.common.now(), wakes);
     }

@@ -191,7 +191,7 @@ fn without_zeros(bytes: Bytes, entry_bytes: usize) -> Option<Bytes> {
     entries.chunks_exact(entry_bytes).is_sorted().then(|| bytes.slice(..used))
 }
 
-/// The fault of a read that needs so many bytes at the same time that the cache cannot keep them.
+/// The fault of a read that needs more bytes at the same time than the cache can keep.
 pub(crate) fn too_large(location: &str, bytes: usize) -> StoreFault {
     let mebibytes = bytes.div_ceil(1 << 20);
     let cause = format!(

@@ -298,7 +298,7 @@ fn a_service_that_is_down_makes_the_store_unavailable() {
 }
 
 #[tokio::test]
-async fn the_profile_stands_in_for_missing_variables() {
+async fn the_profile_replaces_missing_variables() {
     let (scene, service) =
         (Scene::new().await, Mock::start(&[ok("session"), ok("broker"), role("EC2")]).await);
     let (s3, instance) = (&scene.s3.url, &service.url);

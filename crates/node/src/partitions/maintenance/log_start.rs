@@ -126,7 +126,7 @@ impl Partition {
     }
 
     /// Applies local retention to a log whose segments are copied to remote storage. The log start stays.
-    fn expire_locally(self: &Arc<Self>, now: Now) -> Option<DeletedSegments> {
+    fn expire_locally(self: &Arc<Self>, now: Now, events: &EventLog) -> Option<DeletedSegments> {
         let (view, retention, ends, truncations) = {
             let state = self.lock();
             let ends = (state.replica.high_watermark().offset, state.tiering.copied_end);
@@ -134,6 +134,9 @@ impl Partition {
         };
         // If the age of the segments is unreadable, they stay until the next check.
         let LocalExpiry { point, roll_at } = view.local_expiry(retention, now.wall_ms, ends).ok()?;
+        if retention.ms >= 0 {
+            self.warn_of_future_timestamps(&view, point.unwrap_or(view.log_start()), now, events);
+        }
         let mut state = self.lock();
         if state.check_log().is_err() || state.keeps_segments || state.log.truncations() != truncations {
             return None;
@@ -212,7 +215,7 @@ pub fn retain(
     let here = in_directory(partitions, directory);
     for partition in here.filter(|partition| is_due(&partition.config())) {
         points.extend(partition.retention_point(now, events).map(|point| (partition, point)));
-        if let Some(deleted) = partition.expire_locally(now)
+        if let Some(deleted) = partition.expire_locally(now, events)
             && let Err(fault) = rename(partition, deleted, &mut waste)
         {
             return (waste, Err(fault));

@@ -102,10 +102,7 @@ impl Fetch<'_> {
             if has_min_bytes {
                 waiting.renew();
                 waiting.shares.extend(parts.iter().filter_map(|part| part.share.clone()));
-                waiting
-                    .shares
-                    .iter()
-                    .for_each(|share| share.state.lock().add_fetch(waiting.gather.clone(), true));
+                waiting.shares.iter().for_each(|it| it.state.lock().add_fetch(waiting.gather.clone(), true));
             }
             let may_acquire = is_late || !has_min_bytes || self.has_enough(&parts, &config).await;
             if (may_acquire && self.acquire_all(&mut parts, &config).await)
@@ -147,14 +144,18 @@ impl Fetch<'_> {
             }
             config = common.share_group_config(&self.member.key.group_id);
         }
-        if parts.iter().all(|part| part.size_in_bytes() == 0)
-            && parts.iter().any(|part| self.has_store_failed(part))
+        self.pause_after_store_failure(&parts).await;
+        parts
+    }
+
+    /// Consumers repeat a fetch at once.
+    async fn pause_after_store_failure(&self, parts: &[Fetched]) {
+        if parts.iter().all(|it| it.size_in_bytes() == 0) && parts.iter().any(|it| self.has_store_failed(it))
         {
-            // Consumers repeat a fetch at once.
+            let common = &self.member.replicas.common;
             let left_ms = self.deadline.ms_since(common.host.clock.mono());
             common.sleep(left_ms.clamp(0, common.settings().remote.fetch_max_wait_ms)).await;
         }
-        parts
     }
 
     fn has_store_failed(&self, part: &Fetched) -> bool {
