@@ -127,6 +127,7 @@ async fn a_lost_cluster_is_restored_from_its_store() {
     let counts =
         json!([again["topics"][0]["action"], again["topics"][1]["action"], again["offsets"], again["acls"]]);
     assert_eq!(counts, json!(["resume", "keep", 0, 0]), "{again}");
+    assert!(again["warnings"].to_string().contains("group behind is ahead of its saved offsets"), "{again}");
     open.commit_transaction().await.unwrap();
     new.until("record consume orders --committed", |text| text.contains("open"));
     assert_eq!(committed(&new, "behind"), 7);

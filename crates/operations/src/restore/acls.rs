@@ -49,10 +49,9 @@ pub async fn missing(
 
 pub async fn create(cluster: &Cluster, acls: &[AclBinding]) -> Result<()> {
     for some in acls.chunks(REQUEST_MAX) {
-        let created = create_acls(cluster, some).await.and_then(|results| results.into_iter().collect());
-        created
-            .map(|()| ())
-            .map_err(|fault| refusal(fault, "cannot restore all ACLs", "Alter on the cluster"))?;
+        let created: std::result::Result<(), _> =
+            create_acls(cluster, some).await.and_then(|results| results.into_iter().collect());
+        created.map_err(|fault| refusal(fault, "cannot restore all ACLs", "Alter on the cluster"))?;
     }
     Ok(())
 }

@@ -194,7 +194,8 @@ fn the_newest_history_decides_in_both_layouts() {
         scene.objects.insert("old/notes.txt".to_owned(), Bytes::new());
         let (planned, plan) = (scene.only_topic(), scene.plan().unwrap());
         let log = planned.log(2).unwrap();
-        assert_eq!((log.offsets.clone(), &log.gaps, log.obsolete), (10..50, &Vec::from([20..30]), 1));
+        assert_eq!((log.offsets.clone(), log.gaps.len(), log.obsolete), (10..50, 1, 1));
+        assert_eq!(log.gaps[0], 20..30);
         let described =
             log.segments.iter().map(|it| (it.end, it.max_timestamp, it.epochs.len(), it.broker_id));
         assert_eq!(

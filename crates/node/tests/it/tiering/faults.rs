@@ -63,7 +63,8 @@ fn a_failing_store_is_a_storage_error() {
 
 #[test]
 fn a_missing_or_damaged_object_is_an_error_that_names_it() {
-    let damages: [fn(Vec<u8>) -> Option<Vec<u8>>; 3] = [
+    type Damage = fn(Vec<u8>) -> Option<Vec<u8>>;
+    let damages: [Damage; 3] = [
         |_| None,
         |bytes| Some(bytes[..bytes.len() / 2].to_vec()),
         |bytes| Some(bytes.into_iter().map(|byte| byte ^ 1).collect()),

@@ -79,6 +79,7 @@ fn list_offsets_tells_where_the_tiers_begin_and_end() {
     node.pass(2_000);
     assert_eq!(offsets(&mut node), [0, 2, 0, 17, 18]);
     node.pass(TIERING_MS);
+    assert_eq!([-5, -6].map(|timestamp| node.offset(timestamp)), [19, -1], "no record is pending");
     node.append(1);
     assert_eq!(offsets(&mut node), [0, 20, 20, 19, 20]);
 }

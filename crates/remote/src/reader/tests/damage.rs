@@ -66,7 +66,7 @@ fn flipped_bits_and_truncated_objects_give_no_wrong_records_randomized() {
         let mut broker = Broker::of([plain(), compressed(1000), files()][seed as usize % 3].clone(), &log);
         // Nothing shows that a transaction index without a manifest is complete.
         let is_checked = |key: &String| !key.ends_with(".txnindex") && !broker.bucket.0[key].is_empty();
-        let keys: Vec<String> = broker.bucket.0.keys().cloned().filter(is_checked).collect();
+        let keys: Vec<String> = broker.bucket.0.keys().filter(|key| is_checked(key)).cloned().collect();
         for _ in 0..250 {
             let key = &keys[rng.below(keys.len() as u64) as usize];
             let whole = broker.bucket.0[key].clone();
