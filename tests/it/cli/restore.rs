@@ -132,3 +132,25 @@ async fn a_lost_cluster_is_restored_from_its_store() {
     new.until("record consume orders --committed", |text| text.contains("open"));
     assert_eq!(committed(&new, "behind"), 7);
 }
+
+#[tokio::test]
+async fn several_backups_and_expired_segments_need_a_decision() {
+    let home = TempDir::new().unwrap();
+    let store = home.path().join("store");
+    std::fs::create_dir(&store).unwrap();
+    lose_cluster(&store).await;
+    let first = std::fs::read_dir(store.join("klamm-backup")).unwrap().next().unwrap().unwrap().path();
+    let saved = std::fs::read_to_string(first.join("cluster.json")).unwrap();
+    let id = "aoZhjIiITIuULlUkNtHOVQ";
+    std::fs::create_dir(first.with_file_name(id)).unwrap();
+    std::fs::write(first.with_file_name(id).join("cluster.json"), saved.replace("3600000000", "1")).unwrap();
+    let (new, restore) = (cluster(&store, ""), format!("restore --from '{}' --yes", store.display()));
+
+    let several = new.fails(&restore);
+    assert!(several.contains("backups of several clusters") && several.contains(id), "{several}");
+    let expired = new.fails(&format!("{restore} --backup {id}"));
+    assert!(expired.contains("retention deletes segments of orders at once"), "{expired}");
+    assert_eq!(new.ok("topic list -o name"), "");
+    new.ok(&format!("{restore} --backup {id} --unlimited-retention"));
+    assert_eq!(records(&new), "0=kept ");
+}
