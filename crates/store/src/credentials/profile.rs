@@ -92,7 +92,7 @@ impl ProfileFiles {
                     profile.add_endpoints(&text);
                 }
                 Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {}
-                // A service often has the home directory of the user who has started it.
+                // A service may inherit `HOME` from another user, whose files it cannot read.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied && !file.is_named => {}
                 Err(error) => return Err(files::unreadable(&file.path, &error)),
             }
