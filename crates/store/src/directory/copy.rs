@@ -1,12 +1,15 @@
-//! Writes the content of an upload to its file. The kernel copies a content that is a part of another file.
+//! Writes the content of an upload to its file. The kernel copies a content that is a part of another file, if possible
+//! without the page cache: the copy is rarely read, and would displace records that are.
 
 use std::fs::File;
 use std::io::Write;
+use std::os::fd::BorrowedFd;
 
 use klamm_log::{DiskFile, FileSlice};
 use klamm_remote::store::Content;
-use rustix::fs::{copy_file_range, sendfile};
+use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl, sendfile};
 use rustix::io::Errno;
+use rustix::pipe::{PipeFlags, SpliceFlags, fcntl_setpipe_size, pipe_with, splice};
 
 use super::root::failure;
 use crate::blocking::Watch;
@@ -14,6 +17,9 @@ use crate::fault::Failure;
 
 /// Maximum size of one copy by the kernel.
 const KERNEL_STEP_BYTES: usize = 8 << 20;
+/// Size of one direct write, which is the largest pipe that Linux allows by default; and the unit of its size.
+const DIRECT_STEP_BYTES: usize = 1 << 20;
+const BLOCK_BYTES: usize = 4096;
 /// Size of one copy through memory.
 const MEMORY_STEP_BYTES: usize = 1 << 20;
 /// Number of bytes after which the file is synced. One sync of a whole segment would delay those of producers on the same
@@ -26,7 +32,7 @@ const DECLINED: [Errno; 5] = [Errno::XDEV, Errno::INVAL, Errno::NOSYS, Errno::OP
 /// The ways to copy between files, the cheapest first.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Way {
-    CopyFileRange,
+    Direct,
     Sendfile,
     Memory,
 }
@@ -40,7 +46,7 @@ struct Output<'a> {
 pub fn copy(mut content: Box<dyn Content>, file: &File, watch: &Watch) -> Result<(), Failure> {
     let mut output = Output { file, watch, unsynced_bytes: 0 };
     if let Some(slice) = content.as_file() {
-        return output.copy_slice(&slice, Way::CopyFileRange);
+        return output.copy_slice(&slice, Way::Direct);
     }
     loop {
         let part = content.next_part(MEMORY_STEP_BYTES).map_err(Failure::of_content)?;
@@ -58,7 +64,7 @@ impl Output<'_> {
         let (mut position, end) = (slice.position, slice.position + u64::from(slice.len));
         while position < end {
             match self.copy_step(&*source, position, (end - position) as usize, way)? {
-                0 if way == Way::CopyFileRange => way = Way::Sendfile,
+                0 if way == Way::Direct => way = Way::Sendfile,
                 0 => way = Way::Memory,
                 count => {
                     position += count as u64;
@@ -73,7 +79,7 @@ impl Output<'_> {
     fn copy_step(&mut self, source: &dyn DiskFile, at: u64, len: usize, way: Way) -> Result<usize, Failure> {
         let (mut position, step) = (at, len.min(KERNEL_STEP_BYTES));
         let copied = match (way, source.fd()) {
-            (Way::CopyFileRange, Some(fd)) => copy_file_range(fd, Some(&mut position), self.file, None, step),
+            (Way::Direct, Some(fd)) => return self.write_directly(fd, at, len),
             (Way::Sendfile, Some(fd)) => sendfile(self.file, fd, Some(&mut position), step),
             _ => {
                 let bytes = read(source, at, len)?;
@@ -86,6 +92,22 @@ impl Output<'_> {
             // The error does not tell which of the files has failed.
             Err(error) => read(source, at, len).and(Err(failure("write the file", &error.into()))),
         }
+    }
+
+    /// Writes whole blocks. Returns 0 after any fault of the copy, which the next way reports if it lasts.
+    fn write_directly(&self, source: BorrowedFd<'_>, mut at: u64, len: usize) -> Result<usize, Failure> {
+        let step = len.min(DIRECT_STEP_BYTES) / BLOCK_BYTES * BLOCK_BYTES;
+        let Ok(flags) = fcntl_getfl(self.file) else { return Ok(0) };
+        if step == 0 || fcntl_setfl(self.file, flags | OFlags::DIRECT).is_err() {
+            return Ok(0);
+        }
+        let written = pipe_with(PipeFlags::CLOEXEC).and_then(|(reading, writing)| {
+            fcntl_setpipe_size(&writing, DIRECT_STEP_BYTES)?;
+            let count = splice(source, Some(&mut at), writing, None, step, SpliceFlags::empty())?;
+            splice(reading, None, self.file, None, count, SpliceFlags::empty())
+        });
+        fcntl_setfl(self.file, flags).map_err(|error| failure("write the file", &error.into()))?;
+        Ok(written.unwrap_or(0))
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
@@ -121,14 +143,15 @@ mod tests {
     #[tokio::test]
     async fn all_ways_copy_the_same_bytes() {
         let (folder, bytes) = (tempfile::tempdir().expect("a folder"), pattern(KERNEL_STEP_BYTES + 100));
-        let slice = file_slice(folder.path(), &bytes, 7..bytes.len() - 9);
-        for way in [Way::CopyFileRange, Way::Sendfile, Way::Memory] {
-            let (slice, path) = (slice.clone(), folder.path().join("copy"));
+        // Direct writes need whole blocks, so they cannot begin at 7.
+        for (way, start) in [(Way::Direct, 0), (Way::Direct, 7), (Way::Sendfile, 7), (Way::Memory, 7)] {
+            let slice = file_slice(folder.path(), &bytes, start..bytes.len() - 9);
+            let path = folder.path().join("copy");
             let file = File::create(&path).expect("a file");
             let copy =
                 move |watch: &Watch| Output { file: &file, watch, unsynced_bytes: 0 }.copy_slice(&slice, way);
             Threads::new(1, Duration::from_secs(60)).run(copy).await.expect("copied");
-            assert!(std::fs::read(path).expect("readable") == bytes[7..bytes.len() - 9]);
+            assert!(std::fs::read(path).expect("readable") == bytes[start..bytes.len() - 9]);
         }
     }
 }
