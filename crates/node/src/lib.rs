@@ -61,7 +61,6 @@ pub use node::{
 };
 pub use partitions::remote::RemoteCounts;
 pub use partitions::shares::{ShareMetrics, SharesMetrics};
-pub use partitions::tiered::RemoteMetrics;
 pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};
 pub use replication::isr_changes::IsrCounts;
 pub use waiting::schema_lookups::{SchemaLookup, SchemaLookups};

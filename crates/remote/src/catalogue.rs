@@ -1,5 +1,7 @@
 //! The segments that one partition of `__remote_log_metadata` names (Kafka: `RemoteLogMetadataCache`).
 
+pub mod snapshot;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -9,14 +11,14 @@ use crate::event::{Change, Event};
 use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
 
 /// The result of replaying one partition of the topic.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Catalogue {
     /// Readers share a partition's list, which is copied if it changes meanwhile.
     partitions: SortedMap<TopicIdPartition, Arc<RemoteSegments>>,
 }
 
 /// The remote segments of one partition, in all states.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoteSegments {
     pub partition: RemotePartition,
     /// Ascending by end.
@@ -72,7 +74,7 @@ impl RemoteSegments {
     }
 
     /// The readable segments that end after `offset`, ascending by end.
-    pub fn readable_after(&self, offset: i64) -> impl DoubleEndedIterator<Item = &RemoteSegment> {
+    pub fn readable_after(&self, offset: i64) -> impl DoubleEndedIterator<Item = &RemoteSegment> + Clone {
         let first = self.all.partition_point(|segment| segment.end <= offset);
         self.all.range(first..).filter(|segment| segment.is_readable())
     }

@@ -13,7 +13,7 @@ use klamm_metadata::records::remote_log::{
     remote_log_segment_metadata_record as added, remote_log_segment_metadata_update_record as changed,
 };
 
-use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
+use crate::segment::{Epochs, RemotePartition, RemoteSegment, SegmentState};
 
 pub const METADATA_TOPIC: &str = "__remote_log_metadata";
 
@@ -103,7 +103,7 @@ fn read_added(record: added::RemoteLogSegmentMetadataRecord) -> Option<Event> {
     let added::RemoteLogSegmentIdEntry { topic_id_partition: of, id } = record.remote_log_segment_id;
     let entry =
         |it: &added::SegmentLeaderEpochEntry| EpochEntry { epoch: it.leader_epoch, start_offset: it.offset };
-    let mut epochs: Box<[EpochEntry]> = record.segment_leader_epochs.iter().map(entry).collect();
+    let mut epochs: Epochs = record.segment_leader_epochs.iter().map(entry).collect();
     sort_by_key(&mut epochs, |entry| entry.epoch);
     let segment = RemoteSegment {
         id,

@@ -32,8 +32,8 @@ impl<'a> Expiry<'a> {
     /// The log start after retention. `uncopied_bytes` is the size of the local segments from
     /// [`History::copied_end`] on.
     pub fn retained_start(&self, uncopied_bytes: u64) -> i64 {
-        let total = uncopied_bytes + self.copied_bytes();
-        let mut excess = u64::try_from(self.retention.bytes).map_or(0, |kept| total.saturating_sub(kept));
+        let above = |kept| (uncopied_bytes + self.copied_bytes()).saturating_sub(kept);
+        let mut excess = u64::try_from(self.retention.bytes).map_or(0, above);
         let mut start = self.known_start();
         for extent in self.extents() {
             // The records in a gap may be on this disk only.
@@ -59,6 +59,9 @@ impl<'a> Expiry<'a> {
     /// passes a record that can be read, and stays if the catalogue has merely lost its segments.
     fn known_start(&self) -> i64 {
         let first_valid = self.extents().next().map_or(self.local_start, |extent| extent.offsets.start);
+        if first_valid <= self.log_start {
+            return self.log_start;
+        }
         let first_of_any = self.segments.readable_after(self.log_start).map(|it| it.start).min();
         let first_epoch = self.history.epochs.first().map_or(self.local_start, |entry| entry.start_offset);
         let never_had = first_epoch.min(first_of_any.unwrap_or(i64::MAX));
@@ -124,6 +127,9 @@ pub fn is_settled(segment: &RemoteSegment, now_ms: i64) -> bool {
 /// The share of a segment's bytes, by the number of offsets, so that overlaps do not count twice.
 fn size_of(extent: &Extent<'_>) -> u64 {
     let (segment, count) = (extent.segment, extent.offsets.end - extent.offsets.start);
+    if count == segment.end - segment.start {
+        return segment.size.into();
+    }
     (i128::from(segment.size) * i128::from(count) / i128::from(segment.end - segment.start)) as u64
 }
 

@@ -40,8 +40,7 @@ impl History {
 
     /// The readable segment that has the record at `offset`, from there on.
     pub fn extent_at<'a>(&self, segments: &'a RemoteSegments, offset: i64) -> Option<Extent<'a>> {
-        let mut candidates = segments.readable_after(offset).filter(|segment| segment.start <= offset);
-        candidates.find_map(|segment| self.extent_of(segment, offset))
+        self.first_extent(segments.readable_after(offset), offset)
     }
 
     /// The readable parts of the log from `offset` on, without overlaps. There may be gaps between them.
@@ -50,10 +49,11 @@ impl History {
         segments: &'a RemoteSegments,
         mut offset: i64,
     ) -> impl Iterator<Item = Extent<'a>> {
+        let mut rest = segments.readable_after(offset).peekable();
         std::iter::from_fn(move || {
-            let extent = self.extent_at(segments, offset).or_else(|| {
-                let later =
-                    segments.readable_after(offset).filter_map(|segment| self.extent_of(segment, offset));
+            while rest.next_if(|segment| segment.end <= offset).is_some() {}
+            let extent = self.first_extent(rest.clone(), offset).or_else(|| {
+                let later = rest.clone().filter_map(|segment| self.extent_of(segment, offset));
                 later.min_by_key(|extent| extent.offsets.start)
             })?;
             offset = extent.offsets.end;
@@ -71,8 +71,14 @@ impl History {
 
     /// The end of the newest records of this log that are or were in the store; 0 without any.
     pub fn remote_end(&self, segments: &RemoteSegments, log_start: i64) -> i64 {
-        let ends = segments.readable_after(log_start).filter_map(|segment| self.valid_end(segment));
-        ends.fold(segments.deleted_end.min(log_start), i64::max)
+        let mut end = segments.deleted_end.min(log_start);
+        for segment in segments.readable_after(log_start).rev() {
+            if segment.end <= end {
+                break;
+            }
+            end = self.valid_end(segment).map_or(end, |valid| valid.max(end));
+        }
+        end
     }
 
     /// Epochs from `log_start` to the first known one, as the segments have them. A replica lacks them after its epoch
@@ -89,6 +95,14 @@ impl History {
         }
         found.reverse();
         found
+    }
+
+    fn first_extent<'a>(
+        &self,
+        segments: impl Iterator<Item = &'a RemoteSegment>,
+        offset: i64,
+    ) -> Option<Extent<'a>> {
+        segments.filter(|segment| segment.start <= offset).find_map(|segment| self.extent_of(segment, offset))
     }
 
     fn extent_of<'a>(&self, segment: &'a RemoteSegment, offset: i64) -> Option<Extent<'a>> {

@@ -7,7 +7,7 @@
 //!
 //! Lowest first:
 //! * [`store`] – requests to an object store, as values
-//! * [`segment`] – a segment and its states; [`event`] – the records about it; [`catalogue`] – all segments
+//! * [`segment`] – a segment and its states; [`event`] – the records about it; [`catalogue`] – all segments, and their snapshot
 //! * [`history`] – which of them belong to the log of a replica; [`expiry`] – which are deleted
 //! * [`objects`] – names and contents of the objects
 //! * [`cache`] – parts of objects in memory; [`reader`] – batches, aborted transactions and timestamps

@@ -16,6 +16,10 @@ use std::sync::Arc;
 
 use klamm_base::{TopicIdPartition, Uuid};
 use klamm_log::epochs::EpochEntry;
+use smallvec::SmallVec;
+
+/// The leader epochs of a segment. Most segments have one.
+pub type Epochs = SmallVec<[EpochEntry; 1]>;
 
 /// A partition as records and object names have it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,7 +78,7 @@ pub struct RemoteSegment {
     /// It is known to have no transaction index (KIP-1058).
     pub has_no_aborts: bool,
     /// Ascending, with the first offset of each epoch in this segment.
-    pub epochs: Box<[EpochEntry]>,
+    pub epochs: Epochs,
     /// Bytes that a plug-in of Kafka keeps with the segment.
     pub custom_metadata: Option<Box<[u8]>>,
 }

@@ -24,6 +24,8 @@ pub enum Mishap {
     /// It has no effect, and fails after [`HANG_MS`].
     Hang,
     Refusal,
+    /// Only a DELETE is refused. It is never chosen at random.
+    RefusedDelete,
     Outage,
     /// It takes effect, and fails.
     LostResponse,
@@ -35,7 +37,7 @@ pub enum Mishap {
 }
 
 impl Mishap {
-    const ALL: [Mishap; 7] = {
+    const RANDOM: [Mishap; 7] = {
         use Mishap as M;
         [M::Hang, M::Refusal, M::Outage, M::LostResponse, M::LatePut, M::ShortBody, M::FlippedBit]
     };
@@ -114,7 +116,7 @@ impl SimStore {
         let StoreFaults { always, outage_until, one_in, damages_only_ranges, .. } = self.faults;
         let is_spared = damages_only_ranges && matches!(request, StoreRequest::Get { range: None, .. });
         let random = (one_in > 0 && self.rng.below(one_in) == 0)
-            .then(|| Mishap::ALL[self.rng.below(Mishap::ALL.len() as u64) as usize])
+            .then(|| Mishap::RANDOM[self.rng.below(Mishap::RANDOM.len() as u64) as usize])
             .filter(|mishap| !is_spared || !matches!(mishap, Mishap::ShortBody | Mishap::FlippedBit));
         always.or((now < outage_until).then_some(Mishap::Outage)).or(random)
     }
@@ -178,7 +180,9 @@ impl SimStore {
         let no_response = Err(fault(StoreFaultKind::Unavailable, "the store does not respond"));
         let response = match (*mishap, &mut call.request) {
             (Some(Mishap::Hang | Mishap::Outage), _) => return Some(no_response),
-            (Some(Mishap::Refusal), _) => Err(fault(StoreFaultKind::Refused, "access is denied")),
+            (Some(Mishap::Refusal), _) | (Some(Mishap::RefusedDelete), StoreRequest::Delete { .. }) => {
+                Err(fault(StoreFaultKind::Refused, "access is denied"))
+            }
             (_, StoreRequest::Put { key, content }) => match content.next_part(PART_BYTES) {
                 Err(error) => Err(fault(StoreFaultKind::Content, &error.to_string())),
                 Ok(part) => {

@@ -167,6 +167,24 @@ class Suite:
             done = self.kubelet.api.helm("template", "klamm", {"controllers": {"separate": True}, "tieredStorage": {"url": "s3://b/p", **store}}, "--no-hooks")
             assert done.stdout.count("klamm.remote.storage.url=s3://b/p") == 2 and done.stdout.count(expected) == 1, done
 
+    def bucket(self) -> None:
+        """An upgrade can neither change nor remove tieredStorage.url while the annotation exists. No pod starts."""
+        api, one = self.kubelet.api, {"brokers": {"replicas": 1}, "controllers": {"replicas": 1}}
+        self.kubelet.held.add("klamm-0")
+        done = api.helm("install", "klamm", {**one, "tieredStorage": {"url": "s3://b/p"}}, "--no-hooks")
+        assert done.returncode == 0, done.stderr
+
+        def is_refused(url: str) -> bool:
+            tried = api.helm("upgrade", "klamm", {**one, "tieredStorage": {"url": url}}, "--dry-run=server")
+            assert tried.returncode == 0 or "the remote segments are in s3://b/p" in tried.stderr, tried.stderr
+            return tried.returncode != 0
+
+        assert [is_refused(url) for url in ("", "s3://c", "s3://b/p/")] == [True, True, False]
+        api.call("PATCH", f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/klamm", {"metadata": {"annotations": {"klamm/store": None}}})
+        assert not is_refused("")
+        self.remove()
+        self.kubelet.held.clear()
+
     def single(self) -> None:
         """One node, to which a second broker is added."""
         for brokers in (1, 2):
@@ -279,7 +297,7 @@ def main() -> None:
     home.chmod(0o755)
     suite = Suite(home)
     try:
-        for name in sys.argv[1:] or ("compose", "guide", "mistakes", "single", "life", "secure"):
+        for name in sys.argv[1:] or ("compose", "guide", "mistakes", "bucket", "single", "life", "secure"):
             began = time.monotonic()
             getattr(suite, name)()
             print(f"ok {name} ({time.monotonic() - began:.0f} s)", flush=True)

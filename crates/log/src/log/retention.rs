@@ -75,12 +75,13 @@ impl Log {
     }
 
     /// Like [`Log::delete_below`] for closed segments that are in remote storage: only the local log start moves, and
-    /// not beyond the recovery point. Does nothing until the files of earlier deletions are renamed.
+    /// not beyond both the recovery point and the log start. Does nothing until the files of earlier deletions are renamed.
     pub fn delete_local_below(&mut self, offset: i64, now_ms: i64) -> Option<DeletedSegments> {
-        if self.log_queue.home().pending_deletions.load(Ordering::Acquire) > 0 {
+        if self.is_deleting() {
             return None;
         }
-        let limit = offset.min(self.ends.recovery_point);
+        // The epochs of records below the log start need not be durable.
+        let limit = offset.min(self.ends.recovery_point.max(self.ends.log_start));
         let start = self.segment_base_offsets().take_while(|base| *base <= limit).last()?;
         let last = self.closed_segment(start - 1)?;
         let (deleted, _no_roll) = self.take_below(start, now_ms)?;
@@ -99,6 +100,11 @@ impl Log {
             snapshots,
             ..deleted
         })
+    }
+
+    /// Whether files of deleted segments still have their names. A truncation would leave them behind.
+    pub fn is_deleting(&self) -> bool {
+        self.log_queue.home().pending_deletions.load(Ordering::Acquire) > 0
     }
 
     /// Closes the active segment if it ends at `end`, so that it can be copied to remote storage. Submit the op to the

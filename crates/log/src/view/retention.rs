@@ -43,7 +43,7 @@ impl LogView {
         self.explained(segment.map(|segment| Ok(segment.largest_timestamp()?)).transpose())
     }
 
-    /// The same for a log whose segments are copied to remote storage, which has the records below `copied_end`.
+    /// Like [`LogView::retention_point`], for a log whose records below `copied_end` are in remote storage.
     ///
     /// # Errors
     /// [`ReadError`]

@@ -17,10 +17,11 @@ use crate::waiting::gather::Wakes;
 /// A kind of slow work, with a thread of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Background {
-    /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers, share partitions.
+    /// The start, the quorum, metadata and its snapshots, ISRs, coordinators, transaction markers, share partitions,
+    /// the tasks of tiered storage.
     Cluster,
     /// Flushes of rolled segments, checkpoints of offsets and of the write-ahead log, log starts, retention, removal,
-    /// moves between directories, balancing.
+    /// moves between directories, replicas that continue after remote segments, balancing.
     Storage,
 }
 

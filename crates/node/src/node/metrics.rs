@@ -167,6 +167,11 @@ impl Node {
         }
     }
 
+    /// The part of [`Node::metrics`] that is about one topic.
+    pub fn topic_metrics(&self, name: &str) -> Option<TopicMetrics> {
+        self.broker.common.image.get().topic(name).map(|topic| topic_metrics(&self.broker, topic))
+    }
+
     /// The quorum as this node sees it. Cheap.
     pub fn quorum(&self) -> QuorumView {
         self.broker.metadata.raft.quorum()

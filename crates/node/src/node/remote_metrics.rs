@@ -85,10 +85,10 @@ pub(super) fn collect(replicas: &ReplicaManager) -> Option<TieringMetrics> {
 }
 
 fn set_copy_lag(sums: &mut RemoteSums, partition: &Partition) {
-    let (lag, tiering) = (partition.remote_metrics().unwrap_or_default(), partition.config().tiering);
-    (sums.copy_lag_segments, sums.copy_lag_bytes) = (lag.copy_lag_segments, lag.copy_lag_bytes);
+    let tiering = partition.config().tiering;
+    (sums.copy_lag_segments, sums.copy_lag_bytes) = partition.copy_lag();
     if tiering.copy_lag_ms == 0 || tiering.copy_lag_bytes == 0 {
-        sums.copy_due_bytes = lag.copy_lag_bytes;
+        sums.copy_due_bytes = sums.copy_lag_bytes;
     }
 }
 

@@ -22,7 +22,7 @@ use super::{Claim, LogOwner, Partition};
 use crate::host::events::StorageEvent;
 use crate::waiting::gather::Wakes;
 
-/// Pause while the cleaner ends its work on a log that must be truncated.
+/// Pause while the cleaner or retention ends its work on a log that must be truncated.
 const CLEANER_PAUSE_MS: i64 = 20;
 /// Pause while the log directory is stalled, or a damaged replica leaves the ISR.
 const STALLED_PAUSE_MS: i64 = 500;
@@ -159,7 +159,7 @@ impl Partition {
         state.space.has_refused |= !has_space;
         let response = if has_space { response } else { state.without_records(response) };
         let may_truncate = matches!(response, LeaderResponse::Diverging { .. } | LeaderResponse::Offset(_));
-        let (response, backoff_ms) = match may_truncate && state.keeps_segments {
+        let (response, backoff_ms) = match may_truncate && state.must_not_truncate() {
             true => {
                 self.end_cleaning();
                 (LeaderResponse::Failed(ErrorCode::OperationNotAttempted), CLEANER_PAUSE_MS)
@@ -278,7 +278,10 @@ impl Truncation {
         let mut guard = partition.lock();
         let state = &mut *guard;
         state.recovery_bound = None;
-        if state.check_log().is_err() || state.restart_epoch() != Some(leader_epoch) || state.keeps_segments {
+        if state.check_log().is_err()
+            || state.restart_epoch() != Some(leader_epoch)
+            || state.must_not_truncate()
+        {
             return Ok(Truncated::default());
         }
         let (high_watermark, end) = (state.replica.high_watermark().offset, state.log.ends().assigned.offset);
@@ -317,6 +320,7 @@ impl Truncation {
             partition.wake_tiering(wakes);
         }
         state.claimed_start = state.claimed_start.min(log_start);
+        partition.give_up_remote(state);
         let refused =
             partition.append_copied(state, batches.into_iter(), AppendOrigin::Replication, now).err();
         state.tell_readers(wakes);
@@ -325,6 +329,11 @@ impl Truncation {
 }
 
 impl State {
+    /// The cleaner or retention works on the files without the lock.
+    fn must_not_truncate(&self) -> bool {
+        self.keeps_segments || self.log.is_deleting()
+    }
+
     fn has_unacknowledged(&self) -> bool {
         acknowledged_end(&self.log, self.acknowledge).offset < self.log.ends().assigned.offset
     }

@@ -212,7 +212,7 @@ impl Partition {
     }
 
     /// A leader whose topic is no longer tiered starts its log at its first local record (KIP-950).
-    fn give_up_remote(&self, state: &mut State) {
+    pub(super) fn give_up_remote(&self, state: &mut State) {
         let ends = state.log.ends();
         if ends.log_start < ends.local_log_start
             && !state.log.config().is_tiered

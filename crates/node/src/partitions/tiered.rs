@@ -10,7 +10,6 @@ use klamm_replica::{LeaderTerm, Role};
 
 use super::Partition;
 use super::partition::State;
-use super::remote::RemoteCounts;
 use crate::waiting::gather::Wakes;
 
 /// A replica at one moment.
@@ -35,16 +34,6 @@ pub enum TieredRole {
     /// A follower whose next records are only in the store.
     Bootstrapping,
     Other,
-}
-
-/// The remote part of a partition in numbers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RemoteMetrics {
-    pub counts: RemoteCounts,
-    pub local_start: i64,
-    /// On the leader: the closed segments that are not in the store.
-    pub copy_lag_segments: u64,
-    pub copy_lag_bytes: u64,
 }
 
 impl Partition {
@@ -128,20 +117,15 @@ impl Partition {
         self.remote.get().is_some() && self.lock().is_remote(offset)
     }
 
-    /// `None` if the partition was never tiered in this process.
-    pub fn remote_metrics(&self) -> Option<RemoteMetrics> {
-        let counts = *self.remote.get()?.counts.lock();
+    /// On a leader, the number and the bytes of the closed segments that are not in the store.
+    pub fn copy_lag(&self) -> (u64, u64) {
         let state = self.lock();
-        let mut metrics =
-            RemoteMetrics { counts, local_start: state.log.ends().local_log_start, ..Default::default() };
-        if state.replica.leader(-1).is_ok() && state.log.config().local_retention.is_some() {
-            let copied_end = state.tiering.copied_end.max(metrics.local_start);
-            for segment in state.log.view().closed_segments().filter(|it| it.end > copied_end) {
-                metrics.copy_lag_segments += 1;
-                metrics.copy_lag_bytes += u64::from(segment.size);
-            }
+        if state.replica.leader(-1).is_err() || state.log.config().local_retention.is_none() {
+            return (0, 0);
         }
-        Some(metrics)
+        let (view, local_start) = (state.log.view(), state.log.ends().local_log_start);
+        let pending = view.closed_segments().filter(|it| it.end > state.tiering.copied_end.max(local_start));
+        pending.fold((0, 0), |(count, bytes), it| (count + 1, bytes + u64::from(it.size)))
     }
 
     /// Wakes the task of a tiered partition.

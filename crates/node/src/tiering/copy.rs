@@ -25,8 +25,8 @@ const QUOTA_POLL_MS: i64 = 50;
 /// An upload whose objects may exist, and whose record is committed.
 pub struct Attempt {
     segment: RemoteSegment,
-    /// The leadership that has begun it.
-    led_since: i32,
+    /// The leadership that may repeat it; `None` once it is given up.
+    led_since: Option<i32>,
     /// The record that it is complete was sent.
     may_be_complete: bool,
 }
@@ -37,13 +37,14 @@ pub async fn clean_up(
     segments: &RemoteSegments,
     attempt: &mut Option<Attempt>,
 ) -> Result<(), RemoteFault> {
-    let Some(Attempt { segment, may_be_complete, .. }) = attempt else { return Ok(()) };
+    let Some(Attempt { segment, led_since, may_be_complete }) = attempt else { return Ok(()) };
     match segments.get(segment.id).map(|it| it.state) {
         Some(SegmentState::Copying) => return Ok(()),
         Some(SegmentState::Copied) => {}
         // A catalogue that is behind lacks the segment too, and the newest one may have it as complete.
         None if *may_be_complete => {}
         Some(SegmentState::Deleting | SegmentState::Deleted) | None => {
+            *led_since = None;
             context.call_all(context.storage().layout.deletions(&context.log.partition, segment)).await?;
         }
     }
@@ -131,7 +132,7 @@ async fn copy(
 ) -> Result<(), RemoteFault> {
     let (common, name) = (&context.replicas.common, &context.log.partition);
     let is_same = |it: &Attempt| {
-        (it.led_since, it.segment.start, it.segment.end) == (led_since, local.start, local.end)
+        (it.led_since, it.segment.start, it.segment.end) == (Some(led_since), local.start, local.end)
     };
     let Attempt { segment, may_be_complete, .. } = match attempt.take().filter(is_same) {
         Some(earlier) => attempt.insert(earlier),
@@ -142,7 +143,7 @@ async fn copy(
                 return Err(RemoteFault::NoEpoch(local.start));
             }
             context.write(&[Event::Added(name.clone(), segment.clone())]).await?;
-            attempt.insert(Attempt { segment, led_since, may_be_complete: false })
+            attempt.insert(Attempt { segment, led_since: Some(led_since), may_be_complete: false })
         }
     };
     // Only a follower truncates its log, so the files are unchanged while the leadership lasts.

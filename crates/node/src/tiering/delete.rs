@@ -111,8 +111,9 @@ pub async fn expired(
     if let Some(offsets) = expiry.first_gap() {
         context.storage().report(RemoteEvent::Gap { partition: context.log.partition.clone(), offsets });
     }
-    count(context, expiry, &deletions.unsettled);
-    let next = select(context, &mut expiry.deletable(), deletions);
+    let deletable = Vec::from_iter(expiry.deletable());
+    count(context, &all, &deletable, &deletions.unsettled);
+    let next = select(context, &mut deletable.into_iter(), deletions);
     // If an abandoned upload finishes just now, it displaces the segments with its offsets in Kafka's catalogue. Repeating
     // their records brings them back.
     let uploads = next.iter().filter(|it| it.state == SegmentState::Copying);
@@ -127,14 +128,14 @@ pub async fn expired(
     segments(context, (next, repeated), &is_unchanged, deletions).await
 }
 
-fn count(context: &Context, expiry: Expiry<'_>, unsettled: &SortedSet<Uuid>) {
+fn count(context: &Context, all: &RemoteSegments, deletable: &[&RemoteSegment], unsettled: &SortedSet<Uuid>) {
     let sum = |(count, bytes): (u64, u64), it: &RemoteSegment| {
         (count + 1, bytes + if it.state == SegmentState::Copying { 0 } else { u64::from(it.size) })
     };
     let exists = |it: &&RemoteSegment| !unsettled.contains(&it.id);
     let (all, lag) = (
-        expiry.segments.iter().filter(exists).fold((0, 0), sum),
-        expiry.deletable().filter(exists).fold((0, 0), sum),
+        all.iter().filter(exists).fold((0, 0), sum),
+        deletable.iter().copied().filter(exists).fold((0, 0), sum),
     );
     let counts = &mut *context.log.counts.lock();
     ((counts.segments, counts.bytes), (counts.delete_lag_segments, counts.delete_lag_bytes)) = (all, lag);

@@ -15,6 +15,7 @@ use klamm_wire::fetch::{FetchPartition, FetchTopic};
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::{FetchRequest, ListOffsetsRequest};
 
+use super::snapshots;
 use crate::api::own_requests::{self, Leader, leader_of};
 use crate::broker::{Common, ReplicaManager};
 use crate::host::events::{RemoteEvent, RemoteFault};
@@ -23,8 +24,8 @@ use crate::partitions::internal_topics::creatable;
 use crate::partitions::remote::{Feed, FeedState, RemoteStorage};
 use crate::partitions::{ListOffset, OffsetSpec, Partition, Read};
 
-/// Maximum bytes that are applied at a time, which takes the background thread a few milliseconds.
-const READ_BYTES: i32 = 1 << 20;
+/// Maximum bytes that are applied at a time, which takes the background thread about a millisecond.
+const READ_BYTES: i32 = 256 << 10;
 /// Maximum time for the response of another broker.
 pub const TIMEOUT_MS: u32 = 10_000;
 /// Minimum time between two requests for the topic.
@@ -98,7 +99,13 @@ pub async fn catch_up(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Erro
         state.begun += 1;
         state.begun
     };
+    if number == 1 {
+        Box::pin(snapshots::load(replicas, feed, leader_epoch(&replicas.common, feed.id))).await;
+    }
     let result = Box::pin(read_to_end(replicas, feed)).await;
+    if result.is_ok() {
+        snapshots::save(replicas, feed);
+    }
     let mut state = feed.state.lock();
     state.ended = Some((number, result));
     state.is_loaded |= result.is_ok();
@@ -161,10 +168,10 @@ fn has_new_leader(common: &Common, id: TopicIdPartition, last_epoch: i32) -> boo
 }
 
 /// Applies the records from `position` on, and returns the offset after them.
-fn replay(common: &Common, feed: &Feed, records: &Bytes, mut position: i64) -> Result<i64, ErrorCode> {
+fn replay(common: &Common, feed: &Feed, bytes: &Bytes, mut position: i64) -> Result<i64, ErrorCode> {
     let (mut scratch, mut events, mut last_epoch) = (Scratch::default(), Vec::new(), None);
     // The last batch may be cut off.
-    for batch in Batches::new(records).map_while(Result::ok) {
+    for batch in Batches::new(bytes).map_while(Result::ok) {
         batch.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
         if let AnyBatch::V2(view) = batch
             && !view.header().attributes.is_control()
@@ -174,11 +181,7 @@ fn replay(common: &Common, feed: &Feed, records: &Bytes, mut position: i64) -> R
             while let Some(record) = records.next() {
                 let record = record.map_err(|_| ErrorCode::CorruptMessage)?;
                 let (metadata_partition, offset) = (feed.id.partition, record.offset);
-                match record
-                    .value
-                    .filter(|_| offset >= position)
-                    .map(|it| Event::decode(Bytes::copy_from_slice(it)))
-                {
+                match record.value.filter(|_| offset >= position).map(|it| Event::decode(shared(bytes, it))) {
                     Some(Ok(event)) => events.extend(event),
                     Some(Err(fault)) => {
                         common.log(RemoteEvent::UnreadableEvent { metadata_partition, offset, fault })
@@ -194,6 +197,14 @@ fn replay(common: &Common, feed: &Feed, records: &Bytes, mut position: i64) -> R
     events.into_iter().for_each(|event| state.catalogue.replay(event));
     (state.position, state.last_epoch) = (position, last_epoch.or(state.last_epoch));
     Ok(position)
+}
+
+/// A value of a record in `batches`. Only that of a compressed batch is copied.
+fn shared(batches: &Bytes, value: &[u8]) -> Bytes {
+    match batches.as_ptr_range().contains(&value.as_ptr()) {
+        true => batches.slice_ref(value),
+        false => Bytes::copy_from_slice(value),
+    }
 }
 
 enum Fetched {

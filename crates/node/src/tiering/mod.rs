@@ -11,7 +11,7 @@
 //!
 //! * `task` – the rounds of a replica; `sweep` – finishes deletions of topics; `backup` – saves settings and offsets
 //! * `copy`, `delete`, `bootstrap` – the steps
-//! * `metadata_topic` – reads and writes `__remote_log_metadata`
+//! * `metadata_topic` – reads and writes `__remote_log_metadata`; `snapshots` – keeps what was read across restarts
 
 mod backup;
 mod bootstrap;
@@ -19,6 +19,7 @@ mod context;
 mod copy;
 mod delete;
 mod metadata_topic;
+mod snapshots;
 mod sweep;
 mod task;
 

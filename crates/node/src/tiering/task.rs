@@ -168,15 +168,13 @@ impl Task {
         let context = &self.context;
         let segments = context.read_catalogue().await.map_err(|fault| (RemoteWork::LoadCatalogue, fault))?;
         partition.apply_catalogue(&segments);
-        copy::clean_up(context, &segments, &mut self.attempt)
-            .await
-            .map_err(|fault| (RemoteWork::Delete, fault))?;
         // A store that refuses deletions must not stop the copies, nor the other way round.
+        let cleaned = copy::clean_up(context, &segments, &mut self.attempt).await;
         let deleted = delete::expired(context, partition, segments, &mut self.deletions).await;
         let has_copied = copy::next(context, partition, &mut self.attempt)
             .await
             .map_err(|fault| (RemoteWork::Copy, fault))?;
-        match deleted {
+        match cleaned.and(deleted) {
             _ if has_copied => Ok(Next::AtOnce),
             Ok(has_deleted) => Ok(if has_deleted { Next::AtOnce } else { Next::Interval }),
             Err(fault) => Err((RemoteWork::Delete, fault)),

@@ -215,3 +215,53 @@ impl Survey {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use klamm_base::Uuid;
+    use klamm_config::Properties;
+    use klamm_config::settings::remote::store_of_properties;
+    use klamm_remote::Retention;
+    use klamm_remote::restore::PlannedTopic;
+
+    use super::*;
+
+    fn planned(name: &str, action: Action) -> PlannedTopic {
+        PlannedTopic {
+            key: TopicKey { name: name.to_owned(), id: Uuid([1; 16]) },
+            action,
+            partitions: 1,
+            replication_factor: 1,
+            leader_epoch: 0,
+            settings: Default::default(),
+            retention: Retention::UNLIMITED,
+            has_backup: false,
+            logs: Vec::new(),
+            unnamed_segments: 0,
+        }
+    }
+
+    #[tokio::test]
+    async fn a_segment_after_the_plan_is_a_conflict_unless_its_topic_is_restored_already() {
+        let (home, id) = (tempfile::TempDir::new().unwrap(), Uuid([1; 16]));
+        let upload = |topic: &str, start: i64| {
+            let folder = home.path().join(format!("{topic}-{id}/0"));
+            std::fs::create_dir_all(&folder).unwrap();
+            std::fs::write(folder.join(format!("{start:020}-{id}.log")), "records").unwrap();
+        };
+        let progress: Progress<'_> = &|_, _, _| {};
+        let url = ("klamm.remote.storage.url".to_owned(), home.path().display().to_string());
+        let store = store_of_properties(&Properties::from([url])).unwrap();
+        upload("new", 0);
+        let topics = vec![planned("new", Action::Restore), planned("resumed", Action::Resume)];
+        let inventory = Reader::open(&store, progress).await.unwrap().inventory;
+        let (catalogue, groups, acls, expected) = Default::default();
+        let plan = Plan { topics, ..Plan::default() };
+        let survey = Survey { store, inventory, plan, catalogue, groups, acls, expected };
+        upload("resumed", 0);
+        survey.check_store(progress).await.unwrap();
+        upload("new", 5);
+        let fault = survey.check_store(progress).await.unwrap_err();
+        assert!(fault.kind == FaultKind::Conflict && fault.message.ends_with("segments of new"), "{fault:?}");
+    }
+}

@@ -45,7 +45,8 @@ pub struct Scan {
     likely: Vec<i32>,
     /// Maximum number of matches from one response.
     step: usize,
-    failing_since: SortedMap<i32, Instant>,
+    /// With the factor of the patience.
+    failing_since: SortedMap<i32, (Instant, u32)>,
     /// Partitions that are no longer read. Their marks stay in the cursor.
     failed: SortedMap<i32, Fault>,
     pub(super) work: Work,
@@ -271,9 +272,11 @@ impl Scan {
         let mut shortened = SortedSet::new();
         for (partition, fault) in faults {
             shortened.extend(is_out_of_range(&fault).then_some(partition));
-            let patience =
-                self.source.patience * if loading.contains(&partition) { LOADING_FACTOR } else { 1 };
-            if self.failing_since.entry(partition).or_insert_with(Instant::now).elapsed() > patience {
+            let (since, factor) = self.failing_since.entry(partition).or_insert_with(|| (Instant::now(), 1));
+            if loading.contains(&partition) {
+                *factor = LOADING_FACTOR;
+            }
+            if since.elapsed() > self.source.patience * *factor {
                 self.failed.insert(partition, fault);
             }
         }

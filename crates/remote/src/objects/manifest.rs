@@ -12,7 +12,7 @@ use klamm_log::epochs::EpochEntry;
 use serde_json::Value;
 
 use super::chunks;
-use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
+use crate::segment::{Epochs, RemotePartition, RemoteSegment, SegmentState};
 
 /// Size of the blocks in which a segment is read. Those of a compressed one consist of whole chunks.
 pub const BLOCK_BYTES: u32 = 1 << 20;
@@ -216,7 +216,7 @@ pub fn described_segment(bytes: &[u8]) -> Option<(RemotePartition, RemoteSegment
     let entry = |(epoch, start): (&String, &Value)| {
         Some(EpochEntry { epoch: epoch.parse().ok()?, start_offset: start.as_i64()? })
     };
-    let mut epochs: Box<[_]> =
+    let mut epochs: Epochs =
         metadata["segmentLeaderEpochs"].as_object()?.iter().map(entry).collect::<Option<_>>()?;
     sort_by_key(&mut epochs, |entry| entry.epoch);
     let segment = RemoteSegment {

@@ -72,7 +72,7 @@ pub(super) fn named_segment(objects: &SegmentObjects) -> RemoteSegment {
         broker_id: NO_BROKER,
         state: SegmentState::Copying,
         has_no_aborts: objects.size_of(IndexKind::Transactions.suffix()).is_none(),
-        epochs: Box::default(),
+        epochs: Default::default(),
         custom_metadata: None,
     }
 }

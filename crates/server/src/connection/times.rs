@@ -5,7 +5,7 @@
 //! | authentication with SASL | the beginning, before the TLS handshake | `klamm.authentication.max.ms`, whatever the server does meanwhile |
 //! | first request | the beginning | `klamm.first.request.max.ms`, until it is there |
 //! | an incomplete request | its first byte | `klamm.frame.max.ms` and the time that its bytes may take |
-//! | responses that the client does not read | the last byte read | `klamm.send.stall.max.ms` |
+//! | responses that the client does not read | the last byte read | `klamm.send.stall.max.ms`; 30 s with records from remote storage |
 //! | no activity | the last byte | `connections.max.idle.ms`, also while a request waits, as in Kafka, because the client may be gone |
 //!
 //! Time in which the server itself does not read (the client is throttled, or memory is exhausted) does not count, but
@@ -168,6 +168,8 @@ impl Times {
     /// Returns when to check the timeouts again, or why the connection must end.
     fn next(&self, limits: &ConnectionLimits, moment: &Moment, now: Instant) -> Result<Instant, End> {
         let frame_bytes = moment.unfinished.unwrap_or(0);
+        // Remote records may be added to a stalled connection later, so it is checked again.
+        let remote_since = |since| if moment.has_remote_records { since } else { now };
         let ends = [
             (self.authentication_end, End::NotAuthenticated),
             (self.first_request_end, End::NoRequest),
@@ -176,10 +178,7 @@ impl Times {
                 End::SlowRequest { frame_bytes },
             ),
             (self.unsent_since.map(|since| since + limits.send_stall_max), End::NotRead),
-            (
-                self.unsent_since.filter(|_| moment.has_remote_records).map(|since| since + REMOTE_STALL_MAX),
-                End::RemoteNotRead,
-            ),
+            (self.unsent_since.map(|since| remote_since(since) + REMOTE_STALL_MAX), End::RemoteNotRead),
             (Some(self.last_active + limits.idle_max), End::Idle),
         ];
         let mut next = self.muted_until;
@@ -191,5 +190,35 @@ impl Times {
             next = Some(next.map_or(at, |next| next.min(at)));
         }
         Ok(next.unwrap_or(now + limits.idle_max))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::poll_fn;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn unread_remote_records_end_a_connection_sooner_than_local_ones() {
+        let limits = ConnectionLimits::new(1_024, Duration::from_secs(3_600));
+        // The seconds after the last read at which remote records are added, and at which the connection ends.
+        for (added, ended) in [(Some(0), 30), (Some(45), 70), (None, 600)] {
+            let mut times = Times::new(&limits, Instant::now());
+            times.note_request();
+            times.note_unsent(true, false, &limits);
+            tokio::time::sleep(Duration::from_secs(20)).await;
+            times.note_unsent(true, true, &limits);
+            let last_read = Instant::now();
+            let moment = || Moment {
+                unfinished: None,
+                is_held_back: false,
+                has_remote_records: added.is_some_and(|added: u64| last_read.elapsed().as_secs() >= added),
+            };
+            let end =
+                poll_fn(|cx| times.poll(&limits, moment, cx).err().map_or(Poll::Pending, Poll::Ready)).await;
+            assert_eq!(last_read.elapsed().as_secs(), ended);
+            assert!(matches!((end, added), (End::RemoteNotRead, Some(_)) | (End::NotRead, None)));
+        }
     }
 }

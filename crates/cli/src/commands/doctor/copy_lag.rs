@@ -142,8 +142,7 @@ impl Limits {
             (_, bytes @ 1..) => (0, bytes),
             _ => return None,
         };
-        let deletes = topic.settings.get("cleanup.policy").is_none_or(|policy| policy.contains("delete"));
-        let local_ms = Some(topic.local_retention("ms")).filter(|ms| deletes && *ms >= 0 && lag_bytes == 0);
+        let local_ms = Some(topic.local_retention("ms")).filter(|ms| *ms >= 0 && lag_bytes == 0);
         let segment_bytes = number(&topic.settings, "segment.bytes")?;
         Some(Limits {
             before_ms: due_ms.saturating_sub(lag_ms),
@@ -179,7 +178,7 @@ mod tests {
     fn the_lag_that_a_topic_wants_is_allowed() {
         assert_eq!(limits("retention.ms=-1"), Some((1000, 30, None)));
         assert_eq!(limits("retention.ms=200 local.retention.ms=-2"), Some((1000, 30, Some(800))));
-        assert_eq!(limits("local.retention.ms=200 cleanup.policy="), Some((1000, 30, None)));
+        assert_eq!(limits("local.retention.ms=200 cleanup.policy="), Some((1000, 30, Some(800))));
         assert_eq!(limits("local.retention.ms=200 remote.copy.lag.ms=50"), Some((950, 30, Some(800))));
         assert_eq!(limits("local.retention.ms=200 remote.copy.lag.ms=-1"), Some((800, 30, Some(800))));
         assert_eq!(limits("remote.copy.lag.ms=50 remote.copy.lag.bytes=0"), Some((1000, 30, None)));

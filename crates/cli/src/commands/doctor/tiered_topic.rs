@@ -34,24 +34,28 @@ pub struct TieredTopic {
 }
 
 impl TieredTopic {
-    /// The topic `only` if it is tiered, or all tiered ones whose settings the user may describe.
-    pub async fn load(connection: &Connection, only: Option<&str>) -> Result<Vec<TieredTopic>, ClientFault> {
+    /// The topic `only` if it is tiered, or all tiered ones; and the number of topics whose settings were refused.
+    pub async fn load(
+        connection: &Connection,
+        only: Option<&str>,
+    ) -> Result<(Vec<TieredTopic>, usize), ClientFault> {
         let all = match only {
             Some(_) => requests::metadata(connection, only).await?.topics,
             None => requests::all_topics(connection).await?,
         };
         let usable = all.into_iter().filter(|topic| topic.error_code == 0 && !topic.is_internal);
         let usable = Vec::from_iter(usable.filter_map(|topic| Some((topic.name?, topic.partitions))));
-        let mut tiered = Vec::new();
+        let (mut tiered, mut refused) = (Vec::new(), 0);
         for some in usable.chunks(TOPICS_MAX) {
             let names = Vec::from_iter(some.iter().map(|(name, _)| name.clone()));
             let mut found = requests::configs_of_each(connection, ResourceType::Topic, names, &KEYS).await?;
+            refused += some.len().saturating_sub(found.len());
             tiered.extend(some.iter().filter_map(|(name, partitions)| {
                 let settings = found.remove(name).filter(|it| is_true(it, REMOTE_STORAGE_ENABLE))?;
                 Some(TieredTopic { name: name.clone(), partitions: partitions.clone(), settings })
             }));
         }
-        Ok(tiered)
+        Ok((tiered, refused))
     }
 
     pub fn copies(&self) -> bool {

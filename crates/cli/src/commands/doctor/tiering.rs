@@ -30,20 +30,25 @@ pub async fn examine(brokers: &[Broker], only: Option<&str>) -> Vec<Check> {
         .map(|it| requests::configs(&it.connection, ResourceType::Broker, it.id.to_string(), &keys));
     let found = brokers.iter().zip(join_all(asked.collect()).await);
     let settings = SortedMap::from_iter(found.filter_map(|(broker, found)| Some((broker.id, found.ok()?))));
+    let has_store = settings.values().any(|it| is_true(it, SWITCH));
     // Asking for all topics would fill the brokers' logs with refusals for a user with few rights.
     let Some(first) = brokers.first().filter(|_| only.is_some() || !settings.is_empty()) else {
         return Vec::new();
     };
-    let topics = match TieredTopic::load(&first.connection, only).await {
-        Ok(topics) if !topics.is_empty() => topics,
-        Err(fault) if settings.values().any(|it| is_true(it, SWITCH)) => {
-            return vec![Check::unknown(NAME, format_args!("the settings of topics: {fault}"))];
+    let (topics, unread) = match TieredTopic::load(&first.connection, only).await {
+        Ok((topics, 0)) => (topics, None),
+        Ok((topics, refused)) => {
+            (topics, Some(format!("the settings of {} need DescribeConfigs", count(refused, "topic"))))
         }
-        _ => return Vec::new(),
+        Err(fault) => (Vec::new(), Some(format!("the settings of topics: {fault}"))),
     };
+    let mut checks = Vec::from_iter(unread.filter(|_| has_store).map(|why| Check::unknown(NAME, why)));
+    if topics.is_empty() {
+        return checks;
+    }
     let lacking = settings.iter().filter(|(_, it)| !is_true(it, SWITCH)).map(|(id, _)| *id);
     let lacking = SortedSet::from_iter(lacking);
-    let mut checks = Vec::from_iter(lacking.iter().filter_map(|id| without_store(*id, &topics)));
+    checks.extend(lacking.iter().filter_map(|id| without_store(*id, &topics)));
     let unknown =
         |fault| vec![Check::unknown(NAME, format_args!("{REMOTE_METADATA_TOPIC}: {}", cause(&fault)))];
     checks.extend(of_metadata_topic(&first.connection, brokers.len()).await.unwrap_or_else(unknown));

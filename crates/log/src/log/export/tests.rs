@@ -190,6 +190,16 @@ fn local_retention_takes_only_what_is_copied_and_committed() {
 }
 
 #[test]
+fn an_old_recovery_point_keeps_only_segments_above_the_log_start() {
+    let mut subject = filled();
+    subject.log.ends.recovery_point = 0;
+    assert!(subject.log.delete_local_below(16, NOW_MS).is_none());
+    subject.log.advance_log_start(9);
+    delete_local(&mut subject, 16);
+    assert_eq!(bases(&subject), [8, 12, 16]);
+}
+
+#[test]
 fn a_local_deletion_keeps_the_log_start_the_epochs_and_the_active_segment() {
     let mut subject = filled();
     assert!(subject.log.delete_local_below(3, NOW_MS).is_none());

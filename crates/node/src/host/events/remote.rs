@@ -67,6 +67,10 @@ pub enum RemoteEvent {
         metadata_partition: i32,
         offsets: Range<i64>,
     },
+    /// The file with the snapshot of a catalogue cannot be read or written.
+    NoSnapshot {
+        cause: String,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -135,6 +139,7 @@ impl RemoteEvent {
             E::Gap { .. } | E::UnreadableEvent { .. } | E::LostEvents { .. } => Severity::Error,
             E::Failed { .. }
             | E::TooManyFailures
+            | E::NoSnapshot { .. }
             | E::NotCompacted { .. }
             | E::UnknownTopic { .. }
             | E::Bootstrapped { is_leader: true, .. } => Severity::Warn,
@@ -209,6 +214,9 @@ impl fmt::Display for RemoteEvent {
                     f,
                     "ignored the record at offset {offset} of {METADATA_TOPIC}-{metadata_partition}: {fault}"
                 )
+            }
+            RemoteEvent::NoSnapshot { cause } => {
+                write!(f, "{cause}; nothing is lost, but a start must read more of {METADATA_TOPIC}")
             }
             RemoteEvent::LostEvents { metadata_partition, offsets } => write!(
                 f,

@@ -150,6 +150,30 @@ fn a_log_that_diverges_is_truncated_after_the_checkpoint_allows_it() {
 }
 
 #[test]
+fn a_truncation_waits_until_the_files_of_deleted_segments_are_renamed() {
+    let (old, mut config) = (leader(&[3, 3, 3]), test_partition::settings().topic_defaults);
+    config.segment_bytes = 100;
+    let follower = partition("t", config);
+    follow(&follower, 3);
+    copy(&follower, records(&old, 0));
+    write(&follower);
+    follow(&follower, 5);
+    let diverging = || FromLeader::Response(LeaderResponse::Diverging { epoch: 3, end_offset: 2 });
+    let truncated_end = |truncation: Option<Truncation>| {
+        truncation
+            .expect("the log diverges")
+            .carry_out(false, NOW, &mut Wakes::default())
+            .expect("a good disk");
+        follower.log_ends().assigned.offset
+    };
+    let early = copy(&follower, diverging());
+    let (deleted, _) = follower.lock().log.delete_below(1, NOW.wall_ms).expect("a segment ends there");
+    assert_eq!(truncated_end(early), 3);
+    deleted.rename().expect("a good disk");
+    assert_eq!(truncated_end(copy(&follower, diverging())), 2);
+}
+
+#[test]
 fn a_truncation_is_given_up_when_the_leader_has_changed() {
     let (old, follower) = (leader(&[3, 3]), follower(3));
     copy(&follower, records(&old, 0));
@@ -168,4 +192,26 @@ fn a_log_start_inside_the_fetched_records_is_followed_when_they_are_written() {
     assert!(copy(&follower, FromLeader::Records { records, high_watermark: 2, log_start: 1 }).is_none());
     write(&follower);
     assert_eq!(follower.checkpointed().map(|it| it.log_start), Some(1));
+}
+
+#[test]
+fn after_tiering_is_switched_off_a_follower_reports_its_local_start_but_only_a_leader_moves_there() {
+    let (settings, mut wakes) = (test_partition::settings(), Wakes::default());
+    let (plain, mut tiered) = (settings.topic_defaults.clone(), settings.topic_defaults.clone());
+    tiered.tiering.is_enabled = true;
+    let follower = partition("t", tiered);
+    follow(&follower, 3);
+    let truncation = follower.begin_after_remote(LogBeginning { log_start: 2, ..LogBeginning::at(10) }, 3);
+    truncation.expect("the log is behind").carry_out(false, NOW, &mut wakes).expect("a good disk");
+    let reported = || match follower.next_step(NOW.mono) {
+        NextStep::Due { log_start, .. } => log_start,
+        other => panic!("{other:?}"),
+    };
+    let checkpointed = || follower.checkpointed().expect("not deleted").log_start;
+    assert_eq!((reported(), checkpointed()), (2, 2));
+    let log_config = crate::partitions::log_config(&plain, &settings);
+    follower.set_config(Arc::new(plain), log_config, &mut wakes);
+    assert_eq!((reported(), checkpointed()), (10, 2));
+    lead(&follower, 4);
+    assert_eq!(checkpointed(), 10);
 }

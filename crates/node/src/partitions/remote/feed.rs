@@ -20,6 +20,8 @@ pub struct FeedState {
     pub position: i64,
     /// Leader epoch of the last batch, which shows whether the leader still has it.
     pub last_epoch: Option<i32>,
+    /// The position from which the next snapshot is due.
+    pub snapshot_due: i64,
     /// It has been read to its end at least once.
     pub is_loaded: bool,
     /// Number of times that reading has begun.

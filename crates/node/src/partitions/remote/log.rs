@@ -40,7 +40,7 @@ pub struct RemoteCounts {
     pub copy_requests: u64,
     pub copy_errors: u64,
     pub copy_bytes: u64,
-    /// Requests to the store for consumers, and the bytes that they have returned.
+    /// Requests to the store for consumers, and the remote bytes that consumers have read, also from the cache.
     pub fetch_requests: u64,
     pub fetch_errors: u64,
     pub fetch_bytes: u64,

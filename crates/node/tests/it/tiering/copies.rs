@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use klamm_records::BatchOptions;
-use klamm_sim::requests::marker;
+use klamm_sim::requests::{batch_at, marker, produce};
 
 use super::{COMPRESSED, LOCAL, PLAIN, TIERING_MS, Tiered, URL};
 
@@ -37,6 +37,21 @@ fn local_retention_by_size_keeps_the_newest_bytes() {
     node.append(10);
     node.pass(TIERING_MS);
     assert_eq!((node.segments(), node.starts()), (vec![0, 6, 12], (0, 12)));
+}
+
+#[test]
+fn timestamps_in_the_future_keep_segments_on_the_disk_and_cause_one_warning() {
+    const DAY_MS: i64 = 86_400_000;
+    let mut node = Tiered::new(PLAIN, &[("message.timestamp.after.max.ms", "172800000")]);
+    node.tier(3);
+    let batch = batch_at(node.sim.now.wall_ms + DAY_MS, BatchOptions::default(), &["tomorrow"]);
+    let response = node.call(9, &produce("t", &[(0, batch)]));
+    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
+    node.append(4);
+    node.pass(TIERING_MS);
+    assert_eq!((node.segments(), node.starts()), (vec![0, 6], (0, 6)));
+    let log = node.log();
+    assert_eq!(log.matches("t-0 has records with timestamps in the future").count(), 1, "{log}");
 }
 
 #[test]

@@ -122,6 +122,22 @@ fn an_object_that_lands_after_its_deletion_is_deleted_again() {
 }
 
 #[test]
+fn an_abandoned_upload_that_cannot_be_deleted_stops_no_copies() {
+    let mut node = Tiered::new(PLAIN, &[]);
+    node.sim.store.faults.always = Some(Mishap::Outage);
+    node.append(4);
+    node.pass(2_000);
+    node.sim.store.faults.always = Some(Mishap::RefusedDelete);
+    node.configure(&[("remote.storage.enable", "false"), ("remote.log.delete.on.disable", "true")]);
+    node.pass(2_000);
+    node.configure(&[("remote.storage.enable", "true")]);
+    let written = node.tier(1);
+    node.sim.store.faults.always = None;
+    node.pass(2 * GRACE_MS);
+    assert_eq!((node.segments(), node.read()), (vec![0, 6], written));
+}
+
+#[test]
 fn an_empty_metadata_topic_deletes_nothing_and_raises_no_log_start() {
     let (mut node, _) = Tiered::with_remote_records(PLAIN);
     delete_topic(&mut node.sim, &mut node.client, METADATA_TOPIC);

@@ -2,11 +2,15 @@
 
 use std::path::Path;
 
-use klamm_base::ErrorCode;
+use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
 use klamm_log::Disk;
+use klamm_log::files::log_files::{read_file, write_file};
 use klamm_node::StartFault;
 use klamm_records::BatchOptions;
+use klamm_remote::METADATA_TOPIC;
+use klamm_remote::catalogue::snapshot::Snapshot;
 use klamm_sim::SimNode;
+use klamm_sim::calls::delete_records;
 use klamm_wire::AlterReplicaLogDirsRequest;
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 
@@ -48,6 +52,43 @@ fn the_log_start_and_the_producers_survive_every_end_of_the_process() {
             check_producer(&mut node);
         }
         assert_eq!(node.segments(), [6, 12, 18], "nothing is copied twice");
+    }
+}
+
+#[test]
+fn a_start_continues_after_the_snapshot_of_the_catalogue() {
+    let mut node = Tiered::new(PLAIN, &[]);
+    let written = node.tier(60);
+    // Only the snapshot has these records now.
+    delete_records(&mut node.sim, &mut node.client, METADATA_TOPIC, 0, 30);
+    node.sim.kill();
+    node.start();
+    node.pass(1_000);
+    assert_eq!(node.read(), written);
+    assert!(!node.log().contains("has lost"));
+}
+
+#[test]
+fn a_snapshot_that_is_damaged_or_does_not_fit_the_topic_is_not_used() {
+    type Change = fn(Snapshot) -> Vec<u8>;
+    let cases: [(Change, &str); 4] = [
+        (|it| it.encode()[..30].to_vec(), "remote-catalogue-0 is incomplete"),
+        (|it| Snapshot { position: 1_000, ..it }.encode(), "has lost offsets"),
+        (|it| Snapshot { last_epoch: 9, ..it }.encode(), "has a later leader epoch"),
+        (|it| Snapshot { of: TopicIdPartition { topic_id: Uuid([7; 16]), ..it.of }, ..it }.encode(), ""),
+    ];
+    for (change, logged) in cases {
+        let mut node = Tiered::new(PLAIN, &[]);
+        let written = node.tier(60);
+        node.sim.stop();
+        let (disk, path) = (&node.sim.machine.disk, Path::new("/data/remote-catalogue-0"));
+        let snapshot = Snapshot::decode(&read_file(disk, path, 1 << 20).unwrap().unwrap()).unwrap();
+        write_file(disk, path, &change(Snapshot { catalogue: Default::default(), ..snapshot }), true)
+            .unwrap();
+        node.start();
+        node.pass(1_000);
+        assert_eq!(node.read(), written, "{logged}");
+        assert!(node.log().contains(logged), "{logged}");
     }
 }
 

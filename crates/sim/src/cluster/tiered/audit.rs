@@ -60,7 +60,7 @@ impl Audit {
     pub fn observe(&mut self, machine: &Machine, store: &SimStore) {
         let Some(node) = machine.node().filter(|_| machine.is_broker()) else { return };
         let mut may_have_lost = false;
-        for topic in node.metrics(0).topics {
+        for topic in [METADATA_TOPIC, TOPIC].into_iter().filter_map(|name| node.topic_metrics(name)) {
             for partition in &topic.partitions {
                 match partition.log.filter(|log| !log.is_offline) {
                     Some(log) if &*topic.name == TOPIC => {

@@ -109,6 +109,29 @@ fn after_an_unclean_election_the_remote_segments_of_the_old_leader_are_not_read(
     }
 }
 
+#[test]
+fn a_blank_replica_that_was_once_caught_up_continues_at_the_remote_end_after_an_unclean_election() {
+    let mut cluster = Cluster::with_partition(1, &[("unclean.leader.election.enable", "true")]);
+    // The followers learn that the partition is empty.
+    cluster.run_for(1_000);
+    let old = cluster.the_partition().leader;
+    let others: Vec<i32> = [2, 3, 4].into_iter().filter(|id| *id != old).collect();
+    let blank = others[0];
+    // Its process keeps running, because a new one would not remember that.
+    for peer in [old, CONTROLLER] {
+        cluster.network.cut(End::Node(blank), End::Node(peer), Mono::NEVER);
+        cluster.network.cut(End::Node(peer), End::Node(blank), Mono::NEVER);
+    }
+    cluster.switch_off(others[1]);
+    cluster.run_until(|cluster| cluster.the_partition().isr == [old]);
+    cluster.tier(0..10);
+    cluster.switch_off(old);
+    cluster.network.restore_links();
+    cluster.run_until(|cluster| cluster.the_partition().leader == blank);
+    cluster.append(10..11);
+    assert_eq!(cluster.read_keys(), Vec::from_iter(0..11));
+}
+
 /// Invariant 74.
 #[test]
 fn a_former_leader_without_the_controller_deletes_nothing_by_its_old_retention() {

@@ -1,0 +1,191 @@
+//! A catalogue as the content of a local file, so that a start need not replay the whole metadata topic.
+//!
+//! ```text
+//! file       version:u8  topic id  partition:i32  position:i64  last epoch:i32  partition…  CRC32C of all before it:u32
+//! partition  name  topic id  partition:i32  deleted end:i64  is claimed:u8  count:u32  segment…
+//! segment    id  start:i64  end:i64  max timestamp:i64  upload time:i64  size:u32  broker:i32  state:i8  has no aborts:u8
+//!            count:u32  (epoch:i32  offset:i64)…  has custom metadata:u8  [custom metadata]
+//! ```
+//! Numbers are big-endian. A name and custom metadata begin with their length as u32.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use bytes::{Buf, BufMut};
+use klamm_base::{TopicIdPartition, Uuid};
+use klamm_log::epochs::EpochEntry;
+use klamm_records::crc::crc32c;
+
+use super::{Catalogue, RemoteSegments};
+use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
+
+const VERSION: u8 = 0;
+/// Size of a segment without epochs and custom metadata.
+const SEGMENT_BYTES_MIN: usize = 63;
+
+/// The result of replaying a partition of the metadata topic up to an offset.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Snapshot {
+    pub of: TopicIdPartition,
+    /// Offset of the next record.
+    pub position: i64,
+    /// Leader epoch of the record before it.
+    pub last_epoch: i32,
+    pub catalogue: Catalogue,
+}
+
+impl Snapshot {
+    pub fn encode(&self) -> Vec<u8> {
+        let mut out = vec![VERSION];
+        put_id(&mut out, self.of);
+        out.put_i64(self.position);
+        out.put_i32(self.last_epoch);
+        for segments in self.catalogue.partitions.values() {
+            put_bytes(&mut out, segments.partition.topic.as_bytes());
+            put_id(&mut out, segments.partition.id);
+            out.put_i64(segments.deleted_end);
+            out.put_u8(segments.is_claimed.into());
+            out.put_u32(segments.all.len() as u32);
+            segments.all.iter().for_each(|segment| put_segment(&mut out, segment));
+        }
+        out.put_u32(crc32c(&out));
+        out
+    }
+
+    /// `None` if the file is incomplete or damaged, or has another version.
+    pub fn decode(file: &[u8]) -> Option<Snapshot> {
+        let (content, checksum) = file.split_last_chunk::<4>()?;
+        let input =
+            &mut content.strip_prefix(&[VERSION]).filter(|_| crc32c(content).to_be_bytes() == *checksum)?;
+        let (of, position, last_epoch) =
+            (get_id(input)?, input.try_get_i64().ok()?, input.try_get_i32().ok()?);
+        let mut catalogue = Catalogue::default();
+        while !input.is_empty() {
+            let segments = get_partition(input)?;
+            catalogue.partitions.insert(segments.partition.id, Arc::new(segments));
+        }
+        Some(Snapshot { of, position, last_epoch, catalogue })
+    }
+}
+
+fn put_id(out: &mut Vec<u8>, id: TopicIdPartition) {
+    out.put_slice(&id.topic_id.0);
+    out.put_i32(id.partition);
+}
+
+fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
+    out.put_u32(bytes.len() as u32);
+    out.put_slice(bytes);
+}
+
+fn put_segment(out: &mut Vec<u8>, segment: &RemoteSegment) {
+    out.put_slice(&segment.id.0);
+    for number in [segment.start, segment.end, segment.max_timestamp, segment.upload_ms] {
+        out.put_i64(number);
+    }
+    out.put_u32(segment.size);
+    out.put_i32(segment.broker_id);
+    out.put_slice(&[segment.state as u8, segment.has_no_aborts.into()]);
+    out.put_u32(segment.epochs.len() as u32);
+    for entry in &segment.epochs {
+        out.put_i32(entry.epoch);
+        out.put_i64(entry.start_offset);
+    }
+    out.put_u8(segment.custom_metadata.is_some().into());
+    segment.custom_metadata.iter().for_each(|bytes| put_bytes(out, bytes));
+}
+
+fn get_uuid(input: &mut &[u8]) -> Option<Uuid> {
+    Some(Uuid(input.try_get_u128().ok()?.to_be_bytes()))
+}
+
+fn get_id(input: &mut &[u8]) -> Option<TopicIdPartition> {
+    Some(TopicIdPartition { topic_id: get_uuid(input)?, partition: input.try_get_i32().ok()? })
+}
+
+fn get_bytes<'a>(input: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let len = input.try_get_u32().ok()?;
+    input.split_off(..len as usize)
+}
+
+fn get_partition(input: &mut &[u8]) -> Option<RemoteSegments> {
+    let partition =
+        RemotePartition { topic: str::from_utf8(get_bytes(input)?).ok()?.into(), id: get_id(input)? };
+    let (deleted_end, is_claimed) = (input.try_get_i64().ok()?, input.try_get_u8().ok()? != 0);
+    let count = input.try_get_u32().ok()? as usize;
+    let mut all = VecDeque::<RemoteSegment>::with_capacity(count.min(input.len() / SEGMENT_BYTES_MIN));
+    for _ in 0..count {
+        let last_end = all.back().map_or(0, |last| last.end);
+        all.push_back(get_segment(input).filter(|it| it.is_valid() && it.end >= last_end)?);
+    }
+    Some(RemoteSegments { partition, all, deleted_end, is_claimed })
+}
+
+fn get_segment(input: &mut &[u8]) -> Option<RemoteSegment> {
+    let entry = |input: &mut &[u8]| {
+        Some(EpochEntry { epoch: input.try_get_i32().ok()?, start_offset: input.try_get_i64().ok()? })
+    };
+    Some(RemoteSegment {
+        id: get_uuid(input)?,
+        start: input.try_get_i64().ok()?,
+        end: input.try_get_i64().ok()?,
+        max_timestamp: input.try_get_i64().ok()?,
+        upload_ms: input.try_get_i64().ok()?,
+        size: input.try_get_u32().ok()?,
+        broker_id: input.try_get_i32().ok()?,
+        state: SegmentState::from_code(input.try_get_i8().ok()?)?,
+        has_no_aborts: input.try_get_u8().ok()? != 0,
+        epochs: (0..input.try_get_u32().ok()?).map(|_| entry(input)).collect::<Option<_>>()?,
+        custom_metadata: match input.try_get_u8().ok()? {
+            0 => None,
+            _ => Some(get_bytes(input)?.into()),
+        },
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{catalogue, partition, segment};
+
+    fn example() -> Snapshot {
+        let all = [
+            RemoteSegment { state: SegmentState::Deleted, ..segment(0, 0..5, &[(0, 0)]) },
+            RemoteSegment {
+                custom_metadata: Some([7, 8].into()),
+                upload_ms: 3,
+                ..segment(1, 5..9, &[(0, 5), (2, 7)])
+            },
+            RemoteSegment {
+                state: SegmentState::Copying,
+                has_no_aborts: false,
+                ..segment(2, 9..11, &[(2, 9)])
+            },
+        ];
+        let empty =
+            RemotePartition { id: TopicIdPartition { partition: 9, ..partition().id }, ..partition() };
+        let partitions =
+            [catalogue(&all), RemoteSegments::new(empty)].map(|it| (it.partition.id, Arc::new(it)));
+        let catalogue = Catalogue { partitions: partitions.into_iter().collect() };
+        Snapshot { of: partition().id, position: 12, last_epoch: 4, catalogue }
+    }
+
+    #[test]
+    fn a_snapshot_has_all_that_replaying_has_found() {
+        assert_eq!(Snapshot::decode(&example().encode()), Some(example()));
+    }
+
+    #[test]
+    fn every_cut_and_every_changed_byte_is_noticed() {
+        let file = example().encode();
+        for index in 0..file.len() {
+            let mut changed = file.clone();
+            changed[index] ^= 0x80;
+            assert_eq!((Snapshot::decode(&file[..index]), Snapshot::decode(&changed)), (None, None));
+            // With a matching checksum, the parser itself gets the changed byte.
+            changed.truncate(file.len() - 4);
+            changed.put_u32(crc32c(&changed));
+            assert!(Snapshot::decode(&changed).is_none_or(|it| it.encode().len() == file.len()));
+        }
+    }
+}
