@@ -25,6 +25,8 @@ DELAY_MS = 50
 TUNED_KAFKA = dataclasses.replace(KAFKA, options=("-Xmx1G", "-Xms1G", "-XX:+UseG1GC"))
 # Of the loads next to the measured producer.
 WRITTEN_MB_PER_S, READ_MB_PER_S = 10, 50
+# Of the producer's latency, which varies much.
+ROUNDS = 3
 
 
 @dataclasses.dataclass
@@ -59,9 +61,10 @@ class Bench:
 
 
 @contextlib.contextmanager
-def bench(home: pathlib.Path, *settings: str) -> Iterator[Bench]:
+def bench(home: pathlib.Path, *settings: str, store_yields: bool = False) -> Iterator[Bench]:
     port = free_port()
-    with Minio(home) as minio, single_node(home, KLAMM, [*quick_settings(1), *bucket_settings(port), *settings]) as cluster:
+    all_settings = [*quick_settings(1), *bucket_settings(port), *settings]
+    with Minio(home, store_yields) as minio, single_node(home, KLAMM, all_settings) as cluster:
         yield Bench(cluster.nodes[1], Brokers(cluster.nodes), minio, port)
 
 
@@ -103,7 +106,7 @@ def produce_p99(brokers: Brokers, seconds: int) -> float:
 
 
 def produce(home: pathlib.Path, options: argparse.Namespace) -> None:
-    """Each phase has the same loads as its baseline, but on tiered topics."""
+    """Each phase has the same loads as its baseline, but on tiered topics. The store yields, because a real one has its own cores."""
     def writing(topic: str, rate: int = WRITTEN_MB_PER_S) -> contextlib.AbstractContextManager:
         return paced(it.node, rate, lambda brokers: len(BATCH) if brokers.produce(topic, 0, BATCH) >= 0 else 0)
 
@@ -118,22 +121,25 @@ def produce(home: pathlib.Path, options: argparse.Namespace) -> None:
                 stack.enter_context(load)
             return produce_p99(it.brokers, seconds)
 
-    def report(during: str, without: float, tiered: float) -> None:
-        print(f"produce: p99 {tiered:.2f} ms during {during}, {without:.2f} ms without: {tiered / without:.2f}x", flush=True)
+    def report(during: str, rounds: list[tuple[float, float]]) -> None:
+        without, tiered = map(statistics.median, zip(*rounds))
+        ratios = ", ".join(f"{second / first:.2f}" for first, second in rounds)
+        print(f"produce: p99 {tiered:.2f} ms during {during}, {without:.2f} ms without: {tiered / without:.2f}x ({ratios})", flush=True)
 
     size, segments = options.megabytes * MB, segments_of(16 << 20)
     # The cache must be smaller than the data, which is read again and again.
-    with bench(home, f"klamm.remote.cache.bytes={min(size // 3, 256 << 20)}") as it:
+    with bench(home, f"klamm.remote.cache.bytes={min(size // 3, 256 << 20)}", store_yields=True) as it:
         end = it.tier("cold", 1, size, size // 10)
         for topic, settings in {"probe": TIERED, "tiered": TIERED, "local": {"retention.bytes": "1"}, "warm": {}}.items():
             it.brokers.create(topic, 1, settings | segments)
         fill(it.brokers, "warm", 0, size)
         with it.delayed(DELAY_MS):
-            report("uploads", p99(writing("local")), p99(writing("tiered")))
-            report("cold reads", p99(reading("warm")), p99(reading("cold")))
+            report("uploads", [(p99(writing("local")), p99(writing("tiered"))) for _ in range(ROUNDS)])
+            report("cold reads", [(p99(reading("warm")), p99(reading("cold"))) for _ in range(ROUNDS)])
             # The records of an outage stay on the disk, so fewer are written.
             without = p99(writing("local", 2))
-            report(f"an outage of {options.outage} s", without, p99(it.minio.paused(), writing("tiered", 2), seconds=options.outage))
+            during = p99(it.minio.paused(), writing("tiered", 2), seconds=options.outage)
+            report(f"an outage of {options.outage} s", [(without, during)])
 
 
 def processor_per_gigabyte(home: pathlib.Path, program: Program, size: int) -> tuple[float, float]:

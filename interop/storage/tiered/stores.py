@@ -58,9 +58,10 @@ def signed(method: str, host: str, path: str, query: str, body: bytes, secret: s
 
 
 class Minio:
-    """`with Minio(home)` starts a server with an empty bucket."""
+    """`with Minio(home)` starts a server with an empty bucket. If it `yields`, it and its proxies run only on idle cores."""
 
-    def __init__(self, home: pathlib.Path) -> None:
+    def __init__(self, home: pathlib.Path, yields: bool = False) -> None:
+        self.launcher = ["chrt", "--idle", "0"] if yields else []
         self.home, self.port, self.secret = home / "minio", free_port(), SECRET
         self.home.mkdir()
         self.process: Any = None
@@ -82,7 +83,7 @@ class Minio:
         variables = {"MINIO_ROOT_USER": KEY_ID, "MINIO_ROOT_PASSWORD": secret, "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
                      # Allows a folder on the disk of the operating system.
                      "MINIO_CI_CD": "on", "HOME": str(self.home), "PATH": os.environ["PATH"]}
-        line = ["minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", str(self.home / data)]
+        line = [*self.launcher, "minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", str(self.home / data)]
         with open(self.home / "minio.log", "a") as log:
             self.process = subprocess.Popen(line, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=variables)
         self.secret = secret
@@ -139,7 +140,8 @@ class Minio:
 @contextlib.contextmanager
 def delayed(port: int, minio: Minio, delay_ms: int) -> Iterator[None]:
     """Runs a proxy on `port` that delays each request. It is a process, so that it shares no lock with the clients."""
-    process = subprocess.Popen([sys.executable, pathlib.Path(__file__).with_name("proxy.py"), str(port), str(minio.port), str(delay_ms)])
+    proxy = pathlib.Path(__file__).with_name("proxy.py")
+    process = subprocess.Popen([*minio.launcher, sys.executable, proxy, str(port), str(minio.port), str(delay_ms)])
     try:
         wait_for("the proxy listens", lambda: socket.create_connection(("127.0.0.1", port)), retried=OSError).close()
         yield

@@ -12,12 +12,14 @@ import faults
 import kills
 import measure
 import restore
+import s3_client
 import switch
 
 PARTS: dict[str, Callable[[pathlib.Path, argparse.Namespace], None]] = {
     "switch": lambda home, options: switch.run(home, options.records),
     "kills": lambda home, options: kills.run(home, options.seed, options.kills),
     "faults": lambda home, options: faults.run(home, options.cases, options.records),
+    "client": lambda home, _: s3_client.run(home),
     "restore": lambda home, options: restore.run(home, options.partitions),
     "measure": measure.run,
 }
