@@ -73,7 +73,7 @@ pub(super) const ROWS: &[Definition] = &[
     int("remote.log.manager.follower.thread.pool.size", 2)
         .at_least(1)
         .cluster()
-        .works("Sixteen times as many followers may load their state from remote storage at the same time."),
+        .works("For each of these threads, 16 followers may load their state from remote storage at the same time."),
     long("remote.log.manager.task.interval.ms", 30_000)
         .at_least(1)
         .works("Interval of the check for segments to copy to remote storage and to delete there."),

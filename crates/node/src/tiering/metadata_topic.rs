@@ -21,7 +21,7 @@ use crate::broker::{Common, ReplicaManager};
 use crate::host::events::{RemoteEvent, RemoteFault};
 use crate::host::peers::{Channel, Peer};
 use crate::partitions::internal_topics::creatable;
-use crate::partitions::remote::{Feed, FeedState, RemoteStorage};
+use crate::partitions::remote::{Feed, RemoteStorage};
 use crate::partitions::{ListOffset, OffsetSpec, Partition, Read};
 
 /// Maximum bytes that are applied at a time, which takes the background thread about a millisecond.
@@ -139,8 +139,8 @@ async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Error
             Fetched::OutOfRange => match source.list_offset(common, id, EARLIEST).await? {
                 start if start > position => {
                     lost(position..start);
-                    let mut state = feed.state.lock();
-                    (state.position, state.last_epoch) = (start, None);
+                    // The lost records may have deleted segments that are known.
+                    snapshots::reset(replicas, feed, start);
                     start
                 }
                 _ => position,
@@ -149,8 +149,7 @@ async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Error
             Fetched::Diverged(_) if !common.has_current_image() => return Err(ErrorCode::OffsetNotAvailable),
             Fetched::Diverged(common_end) => {
                 lost(common_end.min(position - 1)..position);
-                let mut state = feed.state.lock();
-                *state = FeedState { begun: state.begun, ..FeedState::default() };
+                snapshots::reset(replicas, feed, 0);
                 continue;
             }
         };

@@ -19,6 +19,7 @@ use klamm_records::crc::crc32c;
 use super::{Catalogue, RemoteSegments};
 use crate::segment::{RemotePartition, RemoteSegment, SegmentState};
 
+/// It must also rise when records are decoded or replayed in another way.
 const VERSION: u8 = 0;
 /// Size of a segment without epochs and custom metadata.
 const SEGMENT_BYTES_MIN: usize = 63;

@@ -242,7 +242,8 @@ fn rename(
     waste: &mut Vec<(i64, DeletedSegments)>,
 ) -> Result<(), LogFault> {
     let renamed = deleted.rename();
-    waste.push((partition.config().file_delete_delay_ms, deleted));
+    // The removal repeats a rename that has failed, for which truncations wait.
+    waste.push((if renamed.is_ok() { partition.config().file_delete_delay_ms } else { 0 }, deleted));
     renamed
 }
 

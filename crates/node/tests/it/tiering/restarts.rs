@@ -10,7 +10,7 @@ use klamm_records::BatchOptions;
 use klamm_remote::METADATA_TOPIC;
 use klamm_remote::catalogue::snapshot::Snapshot;
 use klamm_sim::SimNode;
-use klamm_sim::calls::delete_records;
+use klamm_sim::calls::{create_topic, delete_records};
 use klamm_wire::AlterReplicaLogDirsRequest;
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 
@@ -56,7 +56,7 @@ fn the_log_start_and_the_producers_survive_every_end_of_the_process() {
 }
 
 #[test]
-fn a_start_continues_after_the_snapshot_of_the_catalogue() {
+fn a_start_continues_after_the_snapshot_of_the_catalogue_unless_later_records_are_lost() {
     let mut node = Tiered::new(PLAIN, &[]);
     let written = node.tier(60);
     // Only the snapshot has these records now.
@@ -66,13 +66,21 @@ fn a_start_continues_after_the_snapshot_of_the_catalogue() {
     node.pass(1_000);
     assert_eq!(node.read(), written);
     assert!(!node.log().contains("has lost"));
+    create_topic(&mut node.sim, &mut node.client, "klamm-remote-catalogue", 1, &[]);
+    // These records are lost before the next start reads them, and could have deleted any segment.
+    delete_records(&mut node.sim, &mut node.client, METADATA_TOPIC, 0, 40);
+    node.sim.kill();
+    node.start();
+    node.pass(1_000);
+    assert_eq!(node.fetch(0).error_code, ErrorCode::ReplicaNotAvailable.code());
+    assert!(node.log().contains("has lost offsets"));
 }
 
 #[test]
 fn a_snapshot_that_is_damaged_or_does_not_fit_the_topic_is_not_used() {
     type Change = fn(Snapshot) -> Vec<u8>;
     let cases: [(Change, &str); 4] = [
-        (|it| it.encode()[..30].to_vec(), "remote-catalogue-0 is incomplete"),
+        (|it| it.encode()[..30].to_vec(), "catalogue-0.snapshot is incomplete"),
         (|it| Snapshot { position: 1_000, ..it }.encode(), "has lost offsets"),
         (|it| Snapshot { last_epoch: 9, ..it }.encode(), "has a later leader epoch"),
         (|it| Snapshot { of: TopicIdPartition { topic_id: Uuid([7; 16]), ..it.of }, ..it }.encode(), ""),
@@ -81,7 +89,7 @@ fn a_snapshot_that_is_damaged_or_does_not_fit_the_topic_is_not_used() {
         let mut node = Tiered::new(PLAIN, &[]);
         let written = node.tier(60);
         node.sim.stop();
-        let (disk, path) = (&node.sim.machine.disk, Path::new("/data/remote-catalogue-0"));
+        let (disk, path) = (&node.sim.machine.disk, Path::new("/data/klamm-remote-catalogue-0.snapshot"));
         let snapshot = Snapshot::decode(&read_file(disk, path, 1 << 20).unwrap().unwrap()).unwrap();
         write_file(disk, path, &change(Snapshot { catalogue: Default::default(), ..snapshot }), true)
             .unwrap();
