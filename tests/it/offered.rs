@@ -1,6 +1,6 @@
 //! Commands, flags, settings, API versions and names of metrics must not disappear, because users rely on them.
 //!
-//! `offered.txt` lists what commit f45c891 offered, one item a line. To list what another binary offers:
+//! `offered.txt` lists what commit 83385ac offered, one item a line. To list what another binary offers:
 //!
 //!     KLAMM_LIST=/path/to/klamm cargo test --test it offered -- --nocapture
 
