@@ -22,6 +22,7 @@ use klamm_base::ErrorCode;
 use crate::append_waiters::AppendWaiters;
 use crate::fetch_waiters::{FetchWaiter, FetchWaiters, NewBytes, ReadBound};
 use crate::follower::Follower;
+use crate::isr::Isr;
 use crate::leader::Leader;
 use crate::log_offset::LogOffsetMetadata;
 
@@ -84,6 +85,8 @@ pub struct PartitionState<T> {
     fetches: FetchWaiters<T>,
     /// DeleteRecords requests by the low watermark that they wait for.
     deletions: AppendWaiters<T>,
+    /// The ISR of a leader whose log has failed.
+    failed_isr: Option<Box<Isr>>,
 }
 
 impl<T> PartitionState<T> {
@@ -105,6 +108,7 @@ impl<T> PartitionState<T> {
             replicated_appends: AppendWaiters::default(),
             fetches: FetchWaiters::default(),
             deletions: AppendWaiters::default(),
+            failed_isr: None,
         }
     }
 
@@ -188,9 +192,14 @@ impl<T> PartitionState<T> {
         std::mem::take(&mut self.replicated_appends)
     }
 
-    /// Whether this replica leads, and the controller has not yet decided on its last proposal for the ISR.
-    pub fn has_pending_isr(&self) -> bool {
-        matches!(&self.role, Role::Leader(leader) if leader.isr().is_pending())
+    /// Whether this replica leads, or led when its log failed, and metadata with this partition epoch may lack a member of its
+    /// ISR. A leader that began with such metadata would not wait for that member.
+    pub fn has_isr_beyond(&self, partition_epoch: i32) -> bool {
+        let isr = match &self.role {
+            Role::Leader(leader) => Some(leader.isr()),
+            Role::NoRole | Role::Follower(_) | Role::Offline => self.failed_isr.as_deref(),
+        };
+        isr.is_some_and(|isr| isr.partition_epoch() >= partition_epoch + i32::from(!isr.is_pending()))
     }
 
     /// Removes an append that has timed out.
@@ -249,6 +258,9 @@ impl<T> PartitionState<T> {
 
     /// The log has failed.
     pub fn fail(&mut self, released: impl FnMut(Released<'_, T>)) {
+        if let Role::Leader(leader) = &self.role {
+            self.failed_isr = Some(Box::new(leader.isr().clone()));
+        }
         self.end_role(Role::Offline, ErrorCode::KafkaStorageError, released);
     }
 

@@ -128,7 +128,9 @@ impl<'a> ImageApplier<'a> {
         let id = TopicIdPartition { topic_id: topic.id, partition: index };
         self.pending_actions.must_tell |= self.broker.replicas.log_states.apply(id, registration, node_id);
         let partition = match self.broker.replicas.partitions.by_id(topic.id, index) {
-            Some(partition) if partition.is_starved() => self.open_again(&partition),
+            Some(partition) if partition.is_starved() => {
+                self.open_again(&partition, registration.partition_epoch)
+            }
             // The replica is new, although the table has it: it was removed and assigned again within one step.
             Some(partition)
                 if partition.directory.is_offline() && placement::is_dispensable(registration, node_id) =>
@@ -191,9 +193,9 @@ impl<'a> ImageApplier<'a> {
 
     /// Opens the log of a partition again that failed for lack of descriptors or space, as after a crash. `None`
     /// when that is not possible yet.
-    fn open_again(&mut self, starved: &Arc<Partition>) -> Option<Arc<Partition>> {
+    fn open_again(&mut self, starved: &Arc<Partition>, partition_epoch: i32) -> Option<Arc<Partition>> {
         let (broker, directory) = (self.broker, &starved.directory);
-        if starved.keeps_segments() {
+        if starved.keeps_segments() || starved.has_isr_beyond(partition_epoch) {
             self.pending_actions.must_repeat = true;
             return None;
         }

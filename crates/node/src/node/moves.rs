@@ -35,7 +35,7 @@ impl Node {
         if let Some((id, target)) = moves.next() {
             let mut due = now.mono;
             let source = self.broker.replicas.partitions.by_id(id.topic_id, id.partition);
-            if source.is_some_and(|source| must_wait(&source, &target, now.mono)) && !target.is_offline() {
+            if source.is_some_and(|source| self.is_held_back(&source, &target, now)) {
                 due = now.mono.plus_ms(RETRY_MS);
             } else if let Err((directory, fault)) = self.move_step(id, &target, now, &mut wakes) {
                 self.directory_failed(&directory, fault, &mut wakes);
@@ -130,7 +130,7 @@ impl Node {
         // Not between the steps of the loader: this may write the metadata log too, and then applies its records.
         self.settle_in(&source.directory, now);
         let pending_actions = broker.metadata.loader.between_steps(|| {
-            let waiting = source.hand_over(wakes);
+            let waiting = source.hand_over(self.partition_epoch(source.id), wakes);
             let pending_actions = match waiting {
                 Some(_) => copy_rest(self, copy, now, wakes),
                 None => {
@@ -182,6 +182,25 @@ impl Node {
         let mut pending_actions = self.take_role(&moved, now, wakes);
         pending_actions.faults.extend(deleted.err().map(|fault| DirectoryFault { directory, fault }));
         Ok(pending_actions)
+    }
+
+    /// Whether a move must wait. One whose directory has failed need not, because its next step ends it.
+    fn is_held_back(&self, source: &Partition, target: &Directory, now: Now) -> bool {
+        let image = self.broker.common.image.get();
+        let registration = image.topics.partition(source.id.topic_id, source.id.partition);
+        let named = registration.and_then(|it| it.directory(self.broker.common.node_id));
+        // If a crash leaves the log in both directories, the metadata must name one of them.
+        let is_third =
+            |it: &Arc<Directory>| Some(it.id) == named && it.id != source.directory.id && it.id != target.id;
+        let is_unreported = self.broker.replicas.directories.iter().any(is_third);
+        let is_online = !source.directory.is_offline() && !target.is_offline();
+        is_online && (is_unreported || must_wait(source, target, self.partition_epoch(source.id), now.mono))
+    }
+
+    /// The epoch of a partition in the published image; -1 if that lacks it.
+    fn partition_epoch(&self, id: TopicIdPartition) -> i32 {
+        let image = self.broker.common.image.get();
+        image.topics.partition(id.topic_id, id.partition).map_or(-1, |it| it.partition_epoch)
     }
 
     /// Makes a partition leader or follower, as the published image says.

@@ -275,8 +275,9 @@ impl Partition {
 
     /// The log has failed, and takes no more appends.
     pub fn log_failed(&self, fault: &LogFault, wakes: &mut Wakes) {
-        self.is_starved.fetch_or(fault.is_temporary(), Ordering::Release);
+        // The role ends first, so that the ISR does not change while the log is opened again.
         self.fail(wakes);
+        self.is_starved.fetch_or(fault.is_temporary(), Ordering::Release);
     }
 
     /// The log failed only for lack of file descriptors or disk space: it can be opened again.

@@ -94,6 +94,9 @@ impl<T> PartitionState<T> {
         proposal: &IsrProposal,
         response: Result<IsrDecision, ErrorCode>,
     ) -> LeaderChange {
+        if let Some(isr) = &mut self.failed_isr {
+            return LeaderChange { has_moved: false, proposal: isr.answered(proposal, response) };
+        }
         self.change_leader(|leader| leader.isr_answered(proposal, response))
     }
 

@@ -104,6 +104,31 @@ fn a_small_isr_refuses_appends_and_commits_nothing() {
 }
 
 #[test]
+fn a_leader_that_has_failed_knows_which_metadata_has_its_isr() {
+    struct NoBrokers;
+    impl crate::Brokers for NoBrokers {
+        fn alive_epoch(&self, _: i32) -> Option<i64> {
+            None
+        }
+        fn eligible_epoch(&self, _: i32) -> Option<i64> {
+            None
+        }
+    }
+    let mut state = Script::leading(&[1, 2]).state;
+    let beyond = |state: &PartitionState<_>| [1, 2].map(|epoch| state.has_isr_beyond(epoch));
+    assert_eq!(beyond(&state), [false, false]);
+    let context = crate::IsrContext { now: Mono::ZERO.plus_ms(99), lag_max_ms: 1, brokers: &NoBrokers };
+    let proposal = state.check_isr(5, &context).proposal.expect("the follower is behind");
+    state.fail(|_| {});
+    assert_eq!(beyond(&state), [true, false]);
+    let repeated = state.isr_answered(&proposal, Err(ErrorCode::RequestTimedOut));
+    assert_eq!(repeated.proposal.as_ref(), Some(&proposal));
+    let decision = crate::IsrDecision { leader_epoch: 5, partition_epoch: 2, isr: vec![1] };
+    assert_eq!(state.isr_answered(&proposal, Ok(decision)).proposal, None);
+    assert_eq!(beyond(&state), [true, false]);
+}
+
+#[test]
 fn epochs_fence() {
     let script = Script::leading(&[1]);
     assert!(script.state.leader(-1).is_ok() && script.state.leader(5).is_ok());

@@ -46,9 +46,9 @@ pub enum Copied {
 }
 
 /// Whether the next step from `source` to `target` must wait, because one is slow, the target is nearly full, or
-/// the ISR is changing.
-pub fn must_wait(source: &Partition, target: &Directory, now: Mono) -> bool {
-    if target.is_slow(now) || source.directory.is_slow(now) || source.lock().replica.has_pending_isr() {
+/// the ISR is changing. `partition_epoch` is that in the published image.
+pub fn must_wait(source: &Partition, target: &Directory, partition_epoch: i32, now: Mono) -> bool {
+    if target.is_slow(now) || source.directory.is_slow(now) || source.has_isr_beyond(partition_epoch) {
         return true;
     }
     target.measure();
@@ -180,6 +180,11 @@ impl Copy {
 }
 
 impl Partition {
+    /// See [`klamm_replica::PartitionState::has_isr_beyond`].
+    pub fn has_isr_beyond(&self, partition_epoch: i32) -> bool {
+        self.lock().replica.has_isr_beyond(partition_epoch)
+    }
+
     /// Makes appends of clients wait until [`Partition::resume`] is called, here or on the partition that replaces this one.
     pub fn hold_appends(&self) {
         self.lock().holds_appends = true;
@@ -188,13 +193,17 @@ impl Partition {
     /// Ends this partition's role, because its log is complete in another directory soon. Returns the appends that wait for
     /// the ISR; other waiting requests get NOT_LEADER_OR_FOLLOWER.
     ///
-    /// Does nothing while the controller decides on the ISR, because the next leader would not wait for a replica that joins; nor
-    /// while another thread writes or syncs records, because the copy would lack them.
-    pub fn hand_over(&self, wakes: &mut Wakes) -> Option<AppendWaiters<WaitingRequest>> {
+    /// Does nothing until the image, which has `partition_epoch`, has the last change of the ISR, because the next leader begins with
+    /// the image; nor while another thread writes or syncs records, because the copy would lack them.
+    pub fn hand_over(
+        &self,
+        partition_epoch: i32,
+        wakes: &mut Wakes,
+    ) -> Option<AppendWaiters<WaitingRequest>> {
         let mut state = self.lock();
         let is_writing =
             acknowledged_end(&state.log, state.acknowledge).offset < state.log.ends().assigned.offset;
-        if state.replica.has_pending_isr() || is_writing {
+        if state.replica.has_isr_beyond(partition_epoch) || is_writing {
             return None;
         }
         // The coordinator of an internal partition is loaded again, and fails its own requests.
@@ -314,7 +323,8 @@ mod tests {
         });
         let (gather, wakes) = (Gather::new(1), &mut Wakes::default());
         old.lock().replica.wait_for_append(Acks::All, 1, WaitingRequest { gather: gather.clone(), part: 0 });
-        new.resume(old.hand_over(wakes).expect("the ISR is not changing"), wakes);
+        assert!(old.hand_over(0, wakes).is_none(), "the next leader would begin with an older ISR");
+        new.resume(old.hand_over(1, wakes).expect("the ISR is not changing"), wakes);
         assert!(!gather.is_complete());
         lead(&new, &[1], 2);
         assert_eq!((gather.is_complete(), gather.take_failed()), (true, vec![]));
@@ -329,9 +339,9 @@ mod tests {
         source.append_as_coordinator(batch, TransactionCheck::Nothing, since, NOW).expect("appended");
         let mut copy = copy(&source);
         assert!(matches!(copy.step(NOW), Ok(Copied::All)) && !copy.is_complete());
-        assert!(source.hand_over(wakes).is_none());
+        assert!(source.hand_over(100, wakes).is_none());
         write(&source);
-        assert!(source.hand_over(wakes).is_some());
+        assert!(source.hand_over(100, wakes).is_some());
         assert!(matches!(copy.step(NOW), Ok(Copied::Bytes(1..))) && copy.is_complete());
     }
 
