@@ -137,7 +137,9 @@ impl Log {
             let first = new_segment(&home, offset, &log.config);
             // Its name has the log's next offset.
             first.file(OpenMode::CreateOrTruncate)?;
-            home.sync_dir()?;
+            // Checkpoints will count the offset as synced, so the topic id of a new directory must be synced too.
+            log.log_queue.names_changed();
+            log.log_queue.sync_names()?;
             log.log_queue.forget(&removed, Some(offset));
             log.log_queue.touched(&first, false);
             log.segments = Arc::new(vec![first]);

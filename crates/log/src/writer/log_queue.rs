@@ -388,7 +388,7 @@ impl LogQueue {
     }
 
     /// Makes the names of all files durable, and the directory's own if it is new.
-    fn sync_names(&self) -> Result<(), LogFault> {
+    pub fn sync_names(&self) -> Result<(), LogFault> {
         let directory = std::mem::take(&mut self.unsynced.lock().directory);
         let dir = self.home.dir();
         if directory {

@@ -200,3 +200,15 @@ fn a_disk_that_refuses_takes_the_log_offline() {
     assert!(subject.log.is_offline());
     assert!(subject.log.truncate_to(2, NOW_MS).is_err());
 }
+
+#[test]
+fn a_new_log_that_begins_at_a_later_offset_has_a_durable_topic_id() {
+    let mut subject = Subject::new();
+    subject.log.truncate_fully(&LogBeginning::at(7), NOW_MS).unwrap();
+    for seed in 0..20 {
+        let disk = subject.disk.fork();
+        disk.power_cut(seed);
+        let dirs = crate::LogDir::open(std::sync::Arc::new(disk), "/data").unwrap().partition_dirs().unwrap();
+        assert!(matches!(&dirs[..], [dir] if dir.topic_id.is_some()), "{seed}: {dirs:?}");
+    }
+}
