@@ -13,7 +13,7 @@
 use klamm_base::{Mono, SortedMap, Uuid};
 
 use crate::objects::load::{Loaded, Part};
-use crate::store::StoreFault;
+use crate::store::{StoreFault, StoreFaultKind};
 
 /// Time for which a failure, or a part that seems damaged, is not loaded again.
 const RETRY_MS: i64 = 1_000;
@@ -96,9 +96,12 @@ impl Cache {
     /// Looks for a part that a reader needs now.
     pub fn get(&mut self, key: PartKey, now: Mono) -> Lookup {
         let Some(entry) = self.entries.get_mut(&key) else { return Lookup::Missing };
+        // Loading the manifest again may take longer than a failure is kept, and the reader must see it.
+        let is_damaged = matches!(&entry.value, Some(Err(fault)) if fault.kind == StoreFaultKind::Damaged);
+        let is_unseen = is_damaged && entry.window.take_if(|window| *window == 0).is_some();
         let loaded = match &entry.value {
             None => return Lookup::Loading,
-            Some(Err(fault)) if now < entry.loaded_at.plus_ms(RETRY_MS) => {
+            Some(Err(fault)) if is_unseen || now < entry.loaded_at.plus_ms(RETRY_MS) => {
                 return Lookup::Failed(fault.clone());
             }
             Some(Err(_)) => {
@@ -149,8 +152,14 @@ impl Cache {
         true
     }
 
-    /// Stores the result of a load.
+    /// Stores the result of a load. A part may only seem damaged because the manifest, which has no checksum, was damaged
+    /// on its way, so that is loaded again too.
     pub fn fill(&mut self, key: PartKey, value: Result<Loaded, StoreFault>, now: Mono) {
+        let manifest = (key.0, Part::Manifest);
+        if value.as_ref().is_err_and(|it| it.kind == StoreFaultKind::Damaged) && self.peek(manifest).is_some()
+        {
+            self.remove(manifest);
+        }
         let Some(entry) = self.entries.get_mut(&key).filter(|entry| entry.value.is_none()) else { return };
         (self.loads, self.loading_bytes) = (self.loads - 1, self.loading_bytes - entry.bytes);
         (self.bytes, self.ahead_bytes) = (self.bytes - entry.bytes, self.ahead_bytes - entry.ahead_bytes());

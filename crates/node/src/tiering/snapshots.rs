@@ -38,7 +38,9 @@ pub async fn load(replicas: &ReplicaManager, feed: &Feed, leader_epoch: i32) {
         Poll::Pending => limit.as_mut().poll(context).map(|()| None),
         ready => ready.map(Some),
     });
-    let cause = match found.await {
+    let found = found.await;
+    let is_read = matches!(found, Some(Ok(_)));
+    let cause = match found {
         None => format!("{} was not read within {READ_MS_MAX} ms", path.display()),
         Some(Err(fault)) => fault.to_string(),
         Some(Ok(None)) => return,
@@ -56,7 +58,9 @@ pub async fn load(replicas: &ReplicaManager, feed: &Feed, leader_epoch: i32) {
         }
     };
     replicas.common.log(RemoteEvent::NoSnapshot { cause });
-    replace(replicas, feed, None);
+    if is_read {
+        replace(replicas, feed, None);
+    }
 }
 
 /// Begins to write the file if that is due.

@@ -3,7 +3,6 @@
 use klamm_base::rng::{Rng, SeededRng};
 
 use super::*;
-use crate::StoreFaultKind;
 use crate::testing::id;
 
 const START: Mono = Mono(0);
@@ -87,6 +86,24 @@ fn a_failed_or_damaged_part_is_loaded_again_after_a_second() {
     assert_eq!(numbers(&cache), [0]);
     cache.distrust(key(0), due);
     assert_eq!(cache.usage(), (0, 0));
+}
+
+#[test]
+fn a_damaged_part_takes_its_manifest_along() {
+    let (mut cache, manifest) = (cache(10_000, 4), (id(0), Part::Manifest));
+    assert!(cache.begin(manifest, 0, 0, START));
+    cache.fill(manifest, Ok(Loaded::Manifest(Default::default())), START);
+    let damage = Err(crate::objects::load::damaged("", "is short"));
+    for (number, fault, is_kept) in [(0, failure(), true), (1, damage, false)] {
+        assert!(cache.begin(key(number), LEN, 0, START));
+        cache.fill(key(number), fault, START);
+        assert_eq!(cache.contains(manifest), is_kept);
+    }
+    let late = START.plus_ms(5 * RETRY_MS);
+    assert!(matches!(
+        [cache.get(key(1), late), cache.get(key(1), late)],
+        [Lookup::Failed(_), Lookup::Missing]
+    ));
 }
 
 #[test]

@@ -6,6 +6,8 @@
 //! ```
 //! One directory at a time has failed, never that of the metadata log, without which a broker cannot go on.
 
+use std::path::Path;
+
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_node::{ListenerRole, Recipient};
 use klamm_wire::alter_partition_reassignments::{ReassignablePartition, ReassignableTopic};
@@ -50,6 +52,25 @@ impl Cluster {
         }
     }
 
+    /// Whether a start is refused because a repaired directory and another one have a replica, and the controller has
+    /// heard of neither. Only an operator can resolve that.
+    pub(super) fn has_ambiguous_replica(&self, id: i32, fault: &str) -> bool {
+        let Some((name, dirs)) = fault.split_once(" is in both ") else { return false };
+        let index = name.rsplit('-').next().and_then(|index| index.parse().ok());
+        let topic = self.images.newest().and_then(|image| image.topics.by_name(TOPIC));
+        let Some(named) = topic.zip(index).and_then(|(topic, index)| topic.partition(index)?.directory(id))
+        else {
+            return false;
+        };
+        let is_named = |dir: &str| {
+            let files = self.machines[&id].disk.image(Path::new(dir));
+            String::from_utf8_lossy(&files[&Path::new(dir).join("meta.properties")])
+                .contains(&named.to_string())
+        };
+        let has_failed = |dir: &str| self.replicas.failed_directories.contains(&(id, dir.to_owned()));
+        dirs.split(" and ").any(has_failed) && !dirs.split(" and ").any(is_named)
+    }
+
     fn may_fail_directory(&mut self, id: i32) -> bool {
         let is_first = !self.machines.values().any(|machine| machine.has_failed_directory);
         let machine = &self.machines[&id];
@@ -58,6 +79,7 @@ impl Cluster {
 
     pub(super) fn fail_directory(&mut self, id: i32, dir: &str) {
         self.note(&format!("directory {dir} of node {id} fails"));
+        self.replicas.failed_directories.push((id, dir.to_owned()));
         self.outcome.failed_directories += 1;
         // Until its process has ended and all its replicas are back, nothing counts on this broker.
         self.note_unclean_end(id, false);

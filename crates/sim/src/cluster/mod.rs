@@ -378,7 +378,9 @@ impl Cluster {
         let Some(node) = machine.node().cloned() else { return };
         let fault = node.take_start_fault().map(|fault| fault.to_string());
         if let Some(fault) = fault.or_else(|| node.fault().map(|fault| fault.to_string())) {
-            if self.is_durable && self.explains(id, &fault) {
+            let is_ambiguous = self.has_ambiguous_replica(id, &fault);
+            self.outcome.is_over_budget |= is_ambiguous;
+            if is_ambiguous || (self.is_durable && self.explains(id, &fault)) {
                 self.machine(id).kill();
                 return self.process_ended(id);
             }

@@ -15,9 +15,13 @@ use super::streams::journal::Journal;
 use super::streams::{PARTITIONS, TOPIC};
 use crate::machine::Machine;
 
+/// No client of a run writes a larger batch.
+const BATCH_RECORDS_MAX: i64 = 8;
+
 /// What a process has shown last of a replica.
 #[derive(Clone, Copy, Debug)]
 struct Seen {
+    log_start: i64,
     high_watermark: i64,
     log_end: i64,
 }
@@ -33,6 +37,8 @@ pub struct Replicas {
     committed: SortedMap<i32, i64>,
     /// A broker whose replicas may be eligible although they lack records: its reports keep it from being elected.
     pub damaged: Option<i32>,
+    /// The log directories that have failed in this run, by node.
+    pub failed_directories: Vec<(i32, String)>,
     /// How often a running replica has become shorter.
     pub truncations: u32,
 }
@@ -75,14 +81,18 @@ impl Replicas {
     }
 
     fn check_one(&mut self, node: i32, partition: i32, epoch: i32, log: &LogMetrics) {
-        let LogMetrics { high_watermark, log_end, .. } = *log;
+        let LogMetrics { log_start, high_watermark, log_end, .. } = *log;
         if log.is_leader {
             let leader = *self.leaders.entry((partition, epoch)).or_insert(node);
             assert_eq!(leader, node, "{TOPIC}-{partition} has two leaders in epoch {epoch}");
         }
-        if let Some(before) = self.seen.insert((node, partition), Seen { high_watermark, log_end }) {
+        if let Some(before) = self.seen.insert((node, partition), Seen { log_start, high_watermark, log_end })
+        {
+            // An empty log that starts inside a batch begins again at the first offset of that batch, as in Kafka.
+            let is_one_batch = (1..BATCH_RECORDS_MAX).contains(&(before.log_start - log_start));
+            let has_begun_earlier = !log.is_leader && before.log_start == before.log_end && is_one_batch;
             assert!(
-                before.high_watermark <= high_watermark,
+                before.high_watermark <= high_watermark || has_begun_earlier,
                 "the high watermark of {TOPIC}-{partition} on node {node} falls from {} to {high_watermark}",
                 before.high_watermark
             );
