@@ -167,11 +167,6 @@ impl Node {
         }
     }
 
-    /// The part of [`Node::metrics`] that is about one topic.
-    pub fn topic_metrics(&self, name: &str) -> Option<TopicMetrics> {
-        self.broker.common.image.get().topic(name).map(|topic| topic_metrics(&self.broker, topic))
-    }
-
     /// The quorum as this node sees it. Cheap.
     pub fn quorum(&self) -> QuorumView {
         self.broker.metadata.raft.quorum()
@@ -218,6 +213,13 @@ impl Node {
             }
         }
         all
+    }
+}
+
+impl TopicMetrics {
+    /// The part of [`Node::metrics`] that is about one topic.
+    pub fn of(node: &Node, name: &str) -> Option<TopicMetrics> {
+        node.broker.common.image.get().topic(name).map(|topic| topic_metrics(&node.broker, topic))
     }
 }
 

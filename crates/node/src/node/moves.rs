@@ -7,6 +7,7 @@ use klamm_base::{Now, TopicIdPartition};
 use klamm_log::{DirKind, LogFault};
 
 use super::Node;
+use crate::broker::Broker;
 use crate::host::events::StorageEvent;
 use crate::lifecycle::replicas::{DirectoryFault, ImageApplier, PendingActions};
 use crate::partitions::directory::checkpoints;
@@ -35,7 +36,7 @@ impl Node {
         if let Some((id, target)) = moves.next() {
             let mut due = now.mono;
             let source = self.broker.replicas.partitions.by_id(id.topic_id, id.partition);
-            if source.is_some_and(|source| self.is_held_back(&source, &target, now)) {
+            if source.is_some_and(|source| is_held_back(&self.broker, &source, &target, now)) {
                 due = now.mono.plus_ms(RETRY_MS);
             } else if let Err((directory, fault)) = self.move_step(id, &target, now, &mut wakes) {
                 self.directory_failed(&directory, fault, &mut wakes);
@@ -82,7 +83,8 @@ impl Node {
         let (broker, settings) = (&self.broker, self.broker.common.settings());
         let source = broker.replicas.partitions.by_id(id.topic_id, id.partition);
         let source = source.filter(|source| !source.directory.is_offline() && !target.is_offline());
-        let Some(source) = source else {
+        // The replica may have been removed, and created again in the target.
+        let Some(source) = source.filter(|source| !Arc::ptr_eq(&source.directory, target)) else {
             broker.replicas.moves.done(id);
             return Ok(());
         };
@@ -130,7 +132,7 @@ impl Node {
         // Not between the steps of the loader: this may write the metadata log too, and then applies its records.
         self.settle_in(&source.directory, now);
         let pending_actions = broker.metadata.loader.between_steps(|| {
-            let waiting = source.hand_over(self.partition_epoch(source.id), wakes);
+            let waiting = source.hand_over(partition_epoch(broker, source.id), wakes);
             let pending_actions = match waiting {
                 Some(_) => copy_rest(self, copy, now, wakes),
                 None => {
@@ -184,25 +186,6 @@ impl Node {
         Ok(pending_actions)
     }
 
-    /// Whether a move must wait. One whose directory has failed need not, because its next step ends it.
-    fn is_held_back(&self, source: &Partition, target: &Directory, now: Now) -> bool {
-        let image = self.broker.common.image.get();
-        let registration = image.topics.partition(source.id.topic_id, source.id.partition);
-        let named = registration.and_then(|it| it.directory(self.broker.common.node_id));
-        // If a crash leaves the log in both directories, the metadata must name one of them.
-        let is_third =
-            |it: &Arc<Directory>| Some(it.id) == named && it.id != source.directory.id && it.id != target.id;
-        let is_unreported = self.broker.replicas.directories.iter().any(is_third);
-        let is_online = !source.directory.is_offline() && !target.is_offline();
-        is_online && (is_unreported || must_wait(source, target, self.partition_epoch(source.id), now.mono))
-    }
-
-    /// The epoch of a partition in the published image; -1 if that lacks it.
-    fn partition_epoch(&self, id: TopicIdPartition) -> i32 {
-        let image = self.broker.common.image.get();
-        image.topics.partition(id.topic_id, id.partition).map_or(-1, |it| it.partition_epoch)
-    }
-
     /// Makes a partition leader or follower, as the published image says.
     fn take_role(&self, partition: &Partition, now: Now, wakes: &mut Wakes) -> PendingActions {
         let image = self.broker.common.image.get();
@@ -234,6 +217,25 @@ impl Node {
             }
         }
     }
+}
+
+/// Whether a move must wait. One whose directory has failed need not, because its next step ends it.
+fn is_held_back(broker: &Broker, source: &Partition, target: &Directory, now: Now) -> bool {
+    let image = broker.common.image.get();
+    let registration = image.topics.partition(source.id.topic_id, source.id.partition);
+    let named = registration.and_then(|it| it.directory(broker.common.node_id));
+    // If a crash leaves the log in both directories, the metadata must name one of them.
+    let is_third =
+        |it: &Arc<Directory>| Some(it.id) == named && it.id != source.directory.id && it.id != target.id;
+    let is_unreported = broker.replicas.directories.iter().any(is_third);
+    let is_online = !source.directory.is_offline() && !target.is_offline();
+    is_online && (is_unreported || must_wait(source, target, partition_epoch(broker, source.id), now.mono))
+}
+
+/// The epoch of a partition in the published image; -1 if that lacks it.
+fn partition_epoch(broker: &Broker, id: TopicIdPartition) -> i32 {
+    let image = broker.common.image.get();
+    image.topics.partition(id.topic_id, id.partition).map_or(-1, |it| it.partition_epoch)
 }
 
 /// Copies the last records of a partition that has no role, and replaces it.

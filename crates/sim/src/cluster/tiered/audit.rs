@@ -10,7 +10,7 @@
 
 use klamm_base::codec::Records;
 use klamm_base::{SortedMap, SortedSet};
-use klamm_node::LogMetrics;
+use klamm_node::{LogMetrics, TopicMetrics};
 use klamm_remote::{Catalogue, Event, Layout, METADATA_TOPIC, RemotePartition, RemoteSegment, SegmentState};
 
 use super::committed::{Committed, Folder};
@@ -60,7 +60,7 @@ impl Audit {
     pub fn observe(&mut self, machine: &Machine, store: &SimStore) {
         let Some(node) = machine.node().filter(|_| machine.is_broker()) else { return };
         let mut may_have_lost = false;
-        for topic in [METADATA_TOPIC, TOPIC].into_iter().filter_map(|name| node.topic_metrics(name)) {
+        for topic in [METADATA_TOPIC, TOPIC].into_iter().filter_map(|name| TopicMetrics::of(node, name)) {
             for partition in &topic.partitions {
                 match partition.log.filter(|log| !log.is_offline) {
                     Some(log) if &*topic.name == TOPIC => {
