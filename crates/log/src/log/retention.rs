@@ -75,7 +75,8 @@ impl Log {
     }
 
     /// Like [`Log::delete_below`] for closed segments that are in remote storage: only the local log start moves, and
-    /// not beyond both the recovery point and the log start. Does nothing until the files of earlier deletions are renamed.
+    /// at most to the recovery point or the log start, whichever is later. Does nothing until the files of earlier
+    /// deletions are renamed.
     pub fn delete_local_below(&mut self, offset: i64, now_ms: i64) -> Option<DeletedSegments> {
         if self.is_deleting() {
             return None;

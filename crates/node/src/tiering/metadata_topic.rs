@@ -24,7 +24,7 @@ use crate::partitions::internal_topics::creatable;
 use crate::partitions::remote::{Feed, RemoteStorage};
 use crate::partitions::{ListOffset, OffsetSpec, Partition, Read};
 
-/// Maximum bytes that are applied at a time, which takes the background thread about a millisecond.
+/// Maximum bytes that are applied at a time, which takes the background thread a few milliseconds.
 const READ_BYTES: i32 = 256 << 10;
 /// Maximum time for the response of another broker.
 pub const TIMEOUT_MS: u32 = 10_000;

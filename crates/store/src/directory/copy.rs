@@ -17,8 +17,9 @@ use crate::fault::Failure;
 
 /// Maximum size of one copy by the kernel.
 const KERNEL_STEP_BYTES: usize = 8 << 20;
-/// Size of one direct write, which is the largest pipe that Linux allows by default; and the unit of its size.
+/// Size of one direct write, which is the largest pipe that Linux allows by default.
 const DIRECT_STEP_BYTES: usize = 1 << 20;
+/// The size of a direct write is a multiple of this.
 const BLOCK_BYTES: usize = 4096;
 /// Size of one copy through memory.
 const MEMORY_STEP_BYTES: usize = 1 << 20;

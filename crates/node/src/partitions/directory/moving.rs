@@ -193,8 +193,8 @@ impl Partition {
     /// Ends this partition's role, because its log is complete in another directory soon. Returns the appends that wait for
     /// the ISR; other waiting requests get NOT_LEADER_OR_FOLLOWER.
     ///
-    /// Does nothing until the image, which has `partition_epoch`, has the last change of the ISR, because the next leader begins with
-    /// the image; nor while another thread writes or syncs records, because the copy would lack them.
+    /// Does nothing while the ISR is newer than `partition_epoch`, that of the image with which the next leader begins.
+    /// Also does nothing while another thread writes or syncs records, because the copy would lack them.
     pub fn hand_over(
         &self,
         partition_epoch: i32,
