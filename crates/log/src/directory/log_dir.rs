@@ -287,7 +287,14 @@ impl LogDir {
         open: OpenLog,
     ) -> Result<Log, LogFault> {
         let name = partition_dir_name::marked_name(&topic_partition, DirKind::Future, unique);
-        Ok(self.create_log_in(&name, topic_partition, topic_id, open)?.0)
+        let created = self.create_log_in(&name, topic_partition, topic_id, open);
+        if created.is_err() {
+            // Each attempt has another name. What cannot be removed here is removed by the next start.
+            let path = self.path.join(name);
+            drop(self.disk.remove_file(&path.join(partition_metadata::FILE_NAME)));
+            drop(self.disk.remove_dir(&path));
+        }
+        Ok(created?.0)
     }
 
     /// Gives a log of [`LogDir::create_future_log`] the name of a live one, durably. The log must be closed; it can be used

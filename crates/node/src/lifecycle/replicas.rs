@@ -150,6 +150,10 @@ impl<'a> ImageApplier<'a> {
         if partition.directory.is_offline() {
             return;
         }
+        // While the metadata names the older log, the next start would keep that one, so this one takes no records.
+        if partition.older_log_in.get().is_some_and(|old| registration.directory(node_id) == Some(*old)) {
+            return self.note_place(&partition, registration);
+        }
         tiering::attach(&self.broker.replicas, &partition);
         if !registration.isr.contains(&node_id)
             || registration.leader_recovery_state == LeaderRecoveryState::Recovering

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition};
 use klamm_log::{DirKind, LogFault};
+use klamm_metadata::directory_id::LOST;
 
 use super::Node;
 use crate::broker::Broker;
-use crate::host::events::StorageEvent;
+use crate::host::events::{MoveWait, StorageEvent};
 use crate::lifecycle::replicas::{DirectoryFault, ImageApplier, PendingActions};
 use crate::partitions::directory::checkpoints;
 use crate::partitions::directory::moving::{Copied, Copy, must_wait};
@@ -17,8 +18,6 @@ use crate::waiting::gather::Wakes;
 
 /// Maximum number of steps that copy the last records, while the partition has no role.
 const LAST_STEPS: usize = 64;
-/// Pause after a failure, such as a missing file descriptor, and while a directory is full or slow.
-const RETRY_MS: i64 = 1_000;
 
 type Failed = (Arc<Directory>, LogFault);
 
@@ -33,21 +32,26 @@ impl Node {
         if let Err((directory, fault)) = self.discard_unwanted(now) {
             self.directory_failed(&directory, fault, &mut wakes);
         }
-        if let Some((id, target)) = moves.next() {
-            let mut due = now.mono;
-            let source = self.broker.replicas.partitions.by_id(id.topic_id, id.partition);
-            if source.is_some_and(|source| is_held_back(&self.broker, &source, &target, now)) {
-                due = now.mono.plus_ms(RETRY_MS);
-            } else if let Err((directory, fault)) = self.move_step(id, &target, now, &mut wakes) {
+        if let Some((id, target)) = moves.next(now.mono)
+            && let Some(source) = movable(&self.broker, id, &target)
+        {
+            let wait = must_hold_back(&self.broker, &source, &target, now).or_else(|| {
+                let (directory, fault) = self.move_step(source.clone(), &target, now, &mut wakes).err()?;
                 self.directory_failed(&directory, fault, &mut wakes);
-                if directory.is_offline() {
-                    moves.done(id);
-                }
-                due = now.mono.plus_ms(RETRY_MS);
+                Some(MoveWait::Starved).filter(|_| !directory.is_offline())
+            });
+            if let Some(why) = wait
+                && moves.pause(id, now.mono)
+            {
+                let (partition, target) = (source.name(), target.path().to_owned());
+                self.broker.common.log(StorageEvent::MoveWaits { partition, target, why });
             }
-            moves.again_at(moves.throttle.lock().wait_until(now.mono).unwrap_or(due));
-            self.note_next_chore();
         }
+        // The next turn discards the copy of a move that has ended.
+        let has_unwanted = moves.copies.lock().keys().any(|id| moves.of(*id).is_none());
+        let due = if has_unwanted { now.mono } else { moves.first_due().max(now.mono) };
+        moves.again_at(moves.throttle.lock().wait_until(now.mono).map_or(due, |until| until.max(due)));
+        self.note_next_chore();
         wakes.wake_all();
         true
     }
@@ -75,19 +79,12 @@ impl Node {
 
     fn move_step(
         &self,
-        id: TopicIdPartition,
+        source: Arc<Partition>,
         target: &Arc<Directory>,
         now: Now,
         wakes: &mut Wakes,
     ) -> Result<(), Failed> {
-        let (broker, settings) = (&self.broker, self.broker.common.settings());
-        let source = broker.replicas.partitions.by_id(id.topic_id, id.partition);
-        let source = source.filter(|source| !source.directory.is_offline() && !target.is_offline());
-        // The replica may have been removed, and created again in the target.
-        let Some(source) = source.filter(|source| !Arc::ptr_eq(&source.directory, target)) else {
-            broker.replicas.moves.done(id);
-            return Ok(());
-        };
+        let (broker, settings, id) = (&self.broker, self.broker.common.settings(), source.id);
         let copy = broker.replicas.moves.copies.lock().remove(&id);
         let copy = match copy {
             // The log was opened again.
@@ -104,17 +101,18 @@ impl Node {
                 .map_err(|fault| (target.clone(), fault))?,
         };
         copy.configure(&settings);
-        match copy.step(now)? {
-            Copied::Bytes(bytes) => {
+        match copy.step(now) {
+            Err(failed) => return Err(abandon(self, copy, failed, now)),
+            Ok(Copied::Bytes(bytes)) => {
                 let rate = broker.replicas.moves.rate(settings.log.move_bytes_per_second);
                 broker.replicas.moves.throttle.lock().count(bytes as u64, rate, now.mono);
             }
-            Copied::All => return self.swap(copy, now, wakes),
-            Copied::Diverged => return self.discard(copy, now),
-            Copied::Refused => {
+            Ok(Copied::All) => return self.swap(copy, now, wakes),
+            Ok(Copied::Diverged) => return self.discard(copy, now),
+            Ok(Copied::Refused) => {
                 let (partition, offset) = (source.name(), copy.progress().0);
                 broker.common.log(StorageEvent::NotMoved { partition, offset });
-                broker.replicas.moves.done(id);
+                broker.replicas.moves.done(id, target);
                 return self.discard(copy, now);
             }
         }
@@ -132,7 +130,10 @@ impl Node {
         // Not between the steps of the loader: this may write the metadata log too, and then applies its records.
         self.settle_in(&source.directory, now);
         let pending_actions = broker.metadata.loader.between_steps(|| {
-            let waiting = source.hand_over(partition_epoch(broker, source.id), wakes);
+            // An image may have removed the partition since the last step, or opened its log again.
+            let current = replicas.partitions.by_id(source.topic_id(), source.id.partition);
+            let current = current.filter(|current| Arc::ptr_eq(current, &source));
+            let waiting = current.and_then(|it| it.hand_over(partition_epoch(broker, source.id), wakes));
             let pending_actions = match waiting {
                 Some(_) => copy_rest(self, copy, now, wakes),
                 None => {
@@ -162,15 +163,17 @@ impl Node {
         let (broker, source, target) = (&self.broker, copy.source.clone(), copy.target.clone());
         let high_watermark = source.checkpointed().map_or(0, |known| known.high_watermark);
         copy.configure(&broker.common.settings());
-        let log = copy.finish().map_err(|fault| (target.clone(), fault))?;
-        let (topic, config) = (source.topic.clone(), source.config());
+        if let Err(fault) = copy.make_live() {
+            return Err(abandon(self, copy, (target, fault), now));
+        }
+        broker.replicas.moves.done(source.id, &target);
+        let (topic, config, log) = (source.topic.clone(), source.config(), copy.into_log());
         let moved =
             Partition::new(topic, source.id, target, broker.common.node_id, config, log, high_watermark);
         let moved = Arc::new(moved);
         moved.hold_appends();
         broker.replicas.partitions.replace(moved.clone());
         source.successor.get_or_init(|| moved.clone());
-        broker.replicas.moves.done(source.id);
         let unique = random_uuid(&mut broker.common.host.rng.clone());
         let directory = source.directory.clone();
         // Durable before the copy takes records: after a power cut, the old directory must not look like the log.
@@ -181,6 +184,9 @@ impl Node {
             directory.log_dir.sync_dir()
         });
         // The copy is complete, so the partition goes on even if its old directory fails now.
+        if deleted.is_err() || directory.is_offline() {
+            moved.older_log_in.get_or_init(|| directory.id);
+        }
         let mut pending_actions = self.take_role(&moved, now, wakes);
         pending_actions.faults.extend(deleted.err().map(|fault| DirectoryFault { directory, fault }));
         Ok(pending_actions)
@@ -219,17 +225,39 @@ impl Node {
     }
 }
 
-/// Whether a move must wait. One whose directory has failed need not, because its next step ends it.
-fn is_held_back(broker: &Broker, source: &Partition, target: &Directory, now: Now) -> bool {
+/// The partition that moves to `target`. Ends the move if that is no longer possible.
+fn movable(broker: &Broker, id: TopicIdPartition, target: &Arc<Directory>) -> Option<Arc<Partition>> {
+    let source = broker.replicas.partitions.by_id(id.topic_id, id.partition);
+    let source = source.filter(|source| !source.directory.is_offline() && !target.is_offline());
+    // The replica may have been removed, and created again in the target.
+    let source = source.filter(|source| !Arc::ptr_eq(&source.directory, target));
+    if source.is_none() {
+        broker.replicas.moves.done(id, target);
+    }
+    source
+}
+
+/// Why a move must wait.
+fn must_hold_back(broker: &Broker, source: &Partition, target: &Directory, now: Now) -> Option<MoveWait> {
     let image = broker.common.image.get();
     let registration = image.topics.partition(source.id.topic_id, source.id.partition);
+    // If a crash leaves the log in both directories, the metadata must name one of them. A replica that has left a full
+    // disk stays LOST, and must be able to move.
     let named = registration.and_then(|it| it.directory(broker.common.node_id));
-    // If a crash leaves the log in both directories, the metadata must name one of them.
-    let is_third =
-        |it: &Arc<Directory>| Some(it.id) == named && it.id != source.directory.id && it.id != target.id;
-    let is_unreported = broker.replicas.directories.iter().any(is_third);
-    let is_online = !source.directory.is_offline() && !target.is_offline();
-    is_online && (is_unreported || must_wait(source, target, partition_epoch(broker, source.id), now.mono))
+    if image.record_options().metadata_version.is_directory_assignment_supported()
+        && named.is_some_and(|named| ![source.directory.id, target.id, LOST].contains(&named))
+    {
+        return Some(MoveWait::Unreported);
+    }
+    must_wait(source, target, partition_epoch(broker, source.id), now.mono)
+}
+
+/// Discards a copy after a fault, and returns the fault to report.
+fn abandon(node: &Node, copy: Copy, failed: Failed, now: Now) -> Failed {
+    match node.discard(copy, now) {
+        Err(other) if failed.1.is_temporary() => other,
+        _ => failed,
+    }
 }
 
 /// The epoch of a partition in the published image; -1 if that lacks it.
@@ -243,10 +271,11 @@ fn copy_rest(node: &Node, mut copy: Copy, now: Now, wakes: &mut Wakes) -> Result
     let (replicas, source) = (&node.broker.replicas, copy.source.clone());
     replicas.fetchers.forget(source.id);
     for _ in 0..LAST_STEPS {
-        match copy.step(now)? {
-            Copied::All if copy.is_complete() => return node.replace(copy, now, wakes),
-            Copied::Bytes(_) => {}
-            Copied::All | Copied::Diverged | Copied::Refused => break,
+        match copy.step(now) {
+            Ok(Copied::All) if copy.is_complete() => return node.replace(copy, now, wakes),
+            Ok(Copied::Bytes(_)) => {}
+            Ok(Copied::All | Copied::Diverged | Copied::Refused) => break,
+            Err(failed) => return Err(abandon(node, copy, failed, now)),
         }
     }
     // The partition gets its role back, and copying continues.

@@ -50,6 +50,8 @@ pub struct Partition {
     pub(super) has_future_warning: AtomicBool,
     /// The partition in another log directory that has taken over its log and its waiting appends.
     pub successor: OnceLock<Arc<Partition>>,
+    /// The directory that the log has moved from, if its old files could not be removed.
+    pub older_log_in: OnceLock<Uuid>,
     pub counters: Counters,
     /// Set once the topic is tiered.
     pub remote: OnceLock<Arc<RemoteLog>>,
@@ -172,6 +174,7 @@ impl Partition {
             must_end_cleaning: AtomicBool::new(false),
             has_future_warning: AtomicBool::new(false),
             successor: OnceLock::new(),
+            older_log_in: OnceLock::new(),
             counters: Counters::default(),
             remote: OnceLock::new(),
         }

@@ -123,6 +123,51 @@ impl Cluster {
             now.replicas == replicas && replicas.iter().all(|id| now.isr.contains(id))
         });
     }
+
+    /// Removes a broker's replica of partition 0, and assigns it again.
+    fn create_again(&mut self, node: i32) {
+        let replicas = self.registration(0).replicas;
+        let others: Vec<i32> = replicas.iter().copied().filter(|id| *id != node).collect();
+        self.reassign_and_wait(0, &others);
+        self.run_until(|it| it.directory_of(node, 0).is_none());
+        self.reassign_and_wait(0, &replicas);
+    }
+
+    fn set_move_rate(&mut self, node: i32, rate: i64) {
+        let mut request = super::requests::configure(TOPIC);
+        let all_brokers = &mut request.resources[0];
+        (all_brokers.resource_type, all_brokers.resource_name) = (4, String::new());
+        all_brokers.configs[0].name = "replica.alter.log.dirs.io.max.bytes.per.second".to_owned();
+        all_brokers.configs[0].value = Some(rate.to_string());
+        self.send_to_broker(node, 1, request);
+        self.let_pass(1_000);
+    }
+
+    fn has_copy(&self, node: i32, dir: &str) -> bool {
+        let files = self.machines[&node].disk.image(Path::new(dir));
+        files.keys().any(|path| path.to_string_lossy().contains("-future/"))
+    }
+}
+
+#[test]
+fn a_move_ends_when_its_replica_is_created_again_in_the_target() {
+    let mut cluster = Cluster::idle(1);
+    let node = cluster.followers()[0];
+    cluster.create_again(node);
+    // Placement chooses the same directory the next time.
+    let target = cluster.directory_of(node, 0).expect("created");
+    let other = DIRECTORIES.into_iter().find(|dir| *dir != target).expect("several");
+    cluster.move_replica(node, 0, other);
+    cluster.run_until(|it| it.directories_of(node, 0) == [other]);
+    cluster.set_move_rate(node, 1);
+    cluster.move_replica(node, 0, target);
+    cluster.run_until(|it| it.has_copy(node, target));
+    cluster.create_again(node);
+    assert!(cluster.directories_of(node, 0) == [target] && cluster.has_copy(node, target));
+    cluster.set_move_rate(node, i64::MAX);
+    let condition = cluster.machines[&node].node().expect("runs").condition();
+    assert!(condition.offline_directories.is_empty() && !cluster.has_copy(node, target));
+    cluster.recover();
 }
 
 #[test]

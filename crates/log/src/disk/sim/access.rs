@@ -50,7 +50,7 @@ impl Disk for SimDisk {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>> {
         let mut state = self.state.lock();
         state.allows(path, if mode == OpenMode::Read { Access::Look } else { Access::Change })?;
-        if state.out_of_descriptors {
+        if state.out_of_descriptors || state.lacks_descriptor_once() {
             return Err(io::Error::from_raw_os_error(TOO_MANY_OPEN_FILES));
         }
         let inode = match (state.file(path), mode) {
@@ -156,6 +156,9 @@ impl Disk for SimDisk {
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         let mut state = self.state.lock();
         state.allows(dir, Access::Change)?;
+        if state.lacks_descriptor_once() {
+            return Err(io::Error::from_raw_os_error(TOO_MANY_OPEN_FILES));
+        }
         let dir = state.dir(dir)?;
         sync(&mut state, |state| state.directory(dir).sync(), |_| {})
     }

@@ -37,6 +37,8 @@ pub struct Faults {
     pub power_cut_at: Option<u64>,
     /// These operations report an input/output error and do nothing; a sync loses what it should have kept.
     pub fail_at: SortedSet<u64>,
+    /// After this number of operations, the next file or directory to be opened lacks a descriptor, once.
+    pub no_descriptor_after: Option<u64>,
     /// Bytes that can still be written or preallocated before the disk is full.
     pub space_left: Option<u64>,
     /// File systems at these paths have no space left.

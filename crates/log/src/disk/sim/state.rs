@@ -171,6 +171,10 @@ impl State {
         }
     }
 
+    pub(super) fn lacks_descriptor_once(&mut self) -> bool {
+        self.faults.no_descriptor_after.take_if(|after| *after <= self.operations).is_some()
+    }
+
     pub(super) fn is_full(&self, path: &Path) -> bool {
         self.faults.full.iter().any(|full| path.starts_with(full))
     }

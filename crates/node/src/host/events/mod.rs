@@ -32,7 +32,7 @@ pub use metadata::MetadataEvent;
 pub use remote::{RemoteEvent, RemoteFault, RemoteWork};
 pub use requests::RequestEvent;
 pub use shares::ShareEvent;
-pub use storage::StorageEvent;
+pub use storage::{MoveWait, StorageEvent};
 
 /// Maximum number of events that wait for the server. Further ones are dropped.
 const WAITING_MAX: usize = 1_000;

@@ -48,6 +48,31 @@ pub enum StorageEvent {
     FutureTimestamp { partition: TopicPartition, timestamp_ms: i64 },
     /// A move to another log directory has ended at a batch that cannot be copied.
     NotMoved { partition: TopicPartition, offset: i64 },
+    /// A move to another log directory has made no progress for some time.
+    MoveWaits { partition: TopicPartition, target: PathBuf, why: MoveWait },
+}
+
+/// Why a move between log directories waits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MoveWait {
+    Full,
+    Slow,
+    Isr,
+    Unreported,
+    /// A step has failed for lack of file descriptors or space.
+    Starved,
+}
+
+impl MoveWait {
+    fn text(self) -> &'static str {
+        match self {
+            MoveWait::Full => "that directory is full",
+            MoveWait::Slow => "one of the two directories is slow",
+            MoveWait::Isr => "the controller has not confirmed a change of the ISR",
+            MoveWait::Unreported => "the controller has not recorded the current directory",
+            MoveWait::Starved => "file descriptors or disk space are lacking",
+        }
+    }
 }
 
 impl StorageEvent {
@@ -68,6 +93,7 @@ impl StorageEvent {
             | StorageEvent::Uncleanable { .. }
             | StorageEvent::NotCopied { .. }
             | StorageEvent::NotMoved { .. }
+            | StorageEvent::MoveWaits { .. }
             | StorageEvent::NotCreated { .. }
             | StorageEvent::FutureTimestamp { .. } => Severity::Warn,
             StorageEvent::Retained { .. } | StorageEvent::Replayed { .. } => Severity::Info,
@@ -82,7 +108,9 @@ impl StorageEvent {
             StorageEvent::NotCopied { .. } | StorageEvent::Truncated { .. } => {
                 "kafka.server.ReplicaFetcherThread"
             }
-            StorageEvent::NotMoved { .. } => "kafka.server.ReplicaAlterLogDirsThread",
+            StorageEvent::NotMoved { .. } | StorageEvent::MoveWaits { .. } => {
+                "kafka.server.ReplicaAlterLogDirsThread"
+            }
             StorageEvent::Stray { .. }
             | StorageEvent::Replaced { .. }
             | StorageEvent::CheckpointReset { .. }
@@ -153,6 +181,9 @@ impl fmt::Display for StorageEvent {
                     "{partition} was not moved to another log directory: its records cannot be copied from \
                      offset {offset} on"
                 )
+            }
+            StorageEvent::MoveWaits { partition, target, why } => {
+                write!(f, "the move of {partition} to {} waits: {}", target.display(), why.text())
             }
             StorageEvent::NotCreated { replicas } => write_replicas(f, NOT_CREATED, replicas),
             StorageEvent::Incomplete { replicas } => write_replicas(f, INCOMPLETE, replicas),

@@ -20,12 +20,21 @@ use crate::partitions::directory::moving::Copy;
 use crate::partitions::{Directory, Partition};
 use crate::waiting::gather::{Gather, Wakes};
 
+/// Pause of a move after a failure, such as a missing file descriptor, and while it waits.
+const RETRY_MS: i64 = 1_000;
+/// A move is logged when it has paused this number of times in a row.
+const PAUSES_LOGGED: u32 = 10;
+
 /// A move that is not complete.
 #[derive(Clone)]
 pub struct Wanted {
     pub target: Arc<Directory>,
     /// End and size of the copy.
     pub progress: (i64, u64),
+    /// When its next step is allowed.
+    due: Mono,
+    /// Number of pauses since its last step.
+    pauses: u32,
 }
 
 /// The replicas that are moving between log directories.
@@ -72,7 +81,10 @@ impl Moves {
             false => {
                 let is_same = wanted.get(&partition.id).is_some_and(|it| Arc::ptr_eq(&it.target, target));
                 if !is_same {
-                    wanted.insert(partition.id, Wanted { target: target.clone(), progress: (0, 0) });
+                    wanted.insert(
+                        partition.id,
+                        Wanted { target: target.clone(), progress: (0, 0), due: Mono::ZERO, pauses: 0 },
+                    );
                 }
             }
         }
@@ -84,22 +96,40 @@ impl Moves {
     }
 
     /// Returns the partition that the next step is for.
-    pub fn next(&self) -> Option<(TopicIdPartition, Arc<Directory>)> {
+    pub fn next(&self, now: Mono) -> Option<(TopicIdPartition, Arc<Directory>)> {
         let (wanted, mut last) = (self.wanted.lock(), self.last.lock());
-        let after = last.and_then(|last| wanted.range(last..).find(|(id, _)| **id != last));
-        let next = after.or(wanted.first_key_value()).map(|(id, wanted)| (*id, wanted.target.clone()));
+        let after = last.and_then(|last| wanted.range(last..).find(|(id, it)| **id != last && it.due <= now));
+        let next = after.or_else(|| wanted.iter().find(|(_, it)| it.due <= now));
+        let next = next.map(|(id, wanted)| (*id, wanted.target.clone()));
         *last = next.as_ref().map(|(id, _)| *id);
         next
     }
 
     pub fn progressed(&self, id: TopicIdPartition, progress: (i64, u64)) {
         if let Some(wanted) = self.wanted.lock().get_mut(&id) {
-            wanted.progress = progress;
+            (wanted.progress, wanted.pauses) = (progress, 0);
         }
     }
 
-    pub fn done(&self, id: TopicIdPartition) {
-        self.wanted.lock().remove(&id);
+    /// Pauses one move; the others continue. True if it has paused so often that this must be logged now.
+    pub fn pause(&self, id: TopicIdPartition, now: Mono) -> bool {
+        let mut wanted = self.wanted.lock();
+        let Some(wanted) = wanted.get_mut(&id) else { return false };
+        (wanted.due, wanted.pauses) = (now.plus_ms(RETRY_MS), wanted.pauses.saturating_add(1));
+        wanted.pauses == PAUSES_LOGGED
+    }
+
+    /// When the first move may continue.
+    pub fn first_due(&self) -> Mono {
+        self.wanted.lock().values().map(|wanted| wanted.due).min().unwrap_or(Mono::NEVER)
+    }
+
+    /// Ends a move, unless it has got another target meanwhile.
+    pub fn done(&self, id: TopicIdPartition, target: &Arc<Directory>) {
+        let mut wanted = self.wanted.lock();
+        if wanted.get(&id).is_some_and(|it| Arc::ptr_eq(&it.target, target)) {
+            wanted.remove(&id);
+        }
     }
 
     /// A copy begins to take the place of a log.

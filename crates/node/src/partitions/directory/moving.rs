@@ -13,6 +13,7 @@ use klamm_log::{
 use klamm_replica::{Acks, AppendWaiters};
 
 use super::checkpoints;
+use crate::host::events::MoveWait;
 use crate::partitions::follower::batches_of;
 use crate::partitions::partition::{acknowledged_end, tell};
 use crate::partitions::{Claim, Directory, Partition, WaitingRequest, log_config};
@@ -45,14 +46,22 @@ pub enum Copied {
     Refused,
 }
 
-/// Whether the next step from `source` to `target` must wait, because one is slow, the target is nearly full, or
-/// the ISR is changing. `partition_epoch` is that in the published image.
-pub fn must_wait(source: &Partition, target: &Directory, partition_epoch: i32, now: Mono) -> bool {
-    if target.is_slow(now) || source.directory.is_slow(now) || source.has_isr_beyond(partition_epoch) {
-        return true;
+/// Why the next step from `source` to `target` must wait. `partition_epoch` is that in the published image.
+pub fn must_wait(
+    source: &Partition,
+    target: &Directory,
+    partition_epoch: i32,
+    now: Mono,
+) -> Option<MoveWait> {
+    if target.is_slow(now) || source.directory.is_slow(now) {
+        return Some(MoveWait::Slow);
+    } else if source.has_isr_beyond(partition_epoch) {
+        return Some(MoveWait::Isr);
     }
     target.measure();
-    !target.space.has_room(source.size_in_bytes().min(STEP_BYTES.into()) as usize, Claim::Records)
+    let has_room =
+        target.space.has_room(source.size_in_bytes().min(STEP_BYTES.into()) as usize, Claim::Records);
+    (!has_room).then_some(MoveWait::Full)
 }
 
 impl Copy {
@@ -158,16 +167,19 @@ impl Copy {
     /// Syncs the copy and gives it the partition's name. The source takes no more records.
     ///
     /// # Errors
-    /// The target's disk.
-    pub fn finish(mut self) -> Result<Log, LogFault> {
+    /// The target's disk. The copy may have the name already, so it must be discarded.
+    pub fn make_live(&mut self) -> Result<(), LogFault> {
         self.log.advance_log_start(self.source.log_start());
         self.log.close()?;
         if self.log.config().is_tiered {
             // Recovery cannot tell it from the segments.
             checkpoints::add_log_start(&self.target, self.source.name(), self.log.ends().log_start)?;
         }
-        self.target.log_dir.make_live(&self.log)?;
-        Ok(self.log)
+        self.target.log_dir.make_live(&self.log)
+    }
+
+    pub fn into_log(self) -> Log {
+        self.log
     }
 
     /// Gives the copy up; its directory is to be removed.
@@ -356,7 +368,8 @@ mod tests {
         source.lock().log.advance_log_start(2);
         let mut copy = copy(&source);
         assert!((0..9).any(|_| matches!(copy.step(NOW), Ok(Copied::All))));
-        let log = copy.finish().expect("a good disk");
+        copy.make_live().expect("a good disk");
+        let log = copy.into_log();
         assert_eq!((log.ends().log_start, log.ends().durable), (2, 3));
     }
 
@@ -372,7 +385,8 @@ mod tests {
         append(&source, b"c");
         assert!(matches!(copy.step(NOW), Ok(Copied::Bytes(1..))));
         let target = copy.target.clone();
-        let log = copy.finish().expect("a good disk");
+        copy.make_live().expect("a good disk");
+        let log = copy.into_log();
         assert_eq!((log.ends().durable, log.epochs().len()), (3, 2));
         let dirs = target.log_dir.partition_dirs().expect("a good disk");
         assert_eq!(dirs.iter().map(|dir| &*dir.name).collect::<Vec<_>>(), ["t-0"]);
