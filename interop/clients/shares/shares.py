@@ -1,12 +1,6 @@
 """Tests share groups with Kafka 4.4.0 and with the share consumers of Java, librdkafka and franz-go."""
 import argparse
 import pathlib
-import shutil
-import sys
-import tempfile
-import time
-import traceback
-from collections.abc import Callable
 
 import backlog
 import handover
@@ -15,8 +9,9 @@ import outage
 import queues
 import responses
 import speed
+from parts import Part, run_parts
 
-PARTS: dict[str, Callable[[pathlib.Path, argparse.Namespace], None]] = {
+PARTS: dict[str, Part] = {
     "responses": lambda home, options: responses.run(home, range(options.seed, options.seed + options.seeds)),
     "directory": lambda home, options: handover.directory(home, options.seed),
     "mixed": lambda home, options: handover.mixed(home, options.seed),
@@ -39,19 +34,7 @@ def main() -> None:
     options = parser.parse_args()
     if unknown := set(options.parts) - PARTS.keys():
         parser.error(f"unknown parts: {', '.join(sorted(unknown))}")
-    failed = []
-    for part in options.parts or [part for part in PARTS if part not in ON_REQUEST]:
-        began = time.monotonic()
-        with tempfile.TemporaryDirectory(prefix="klamm-shares-") as home:
-            try:
-                PARTS[part](pathlib.Path(home), options)
-            except Exception:
-                traceback.print_exc(file=sys.stdout)
-                failed.append(part)
-                if options.keep:
-                    shutil.copytree(home, options.keep / part, dirs_exist_ok=True)
-        print(f"{'FAILED' if part in failed else 'passed'} {time.monotonic() - began:5.1f} s  {part}", flush=True)
-    sys.exit(1 if failed else 0)
+    run_parts("shares", PARTS, [part for part in PARTS if part not in ON_REQUEST], options)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,6 @@
 """Tests tiered storage with MinIO, with Kafka 4.4.0, and with the clients of Java and librdkafka."""
 import argparse
 import pathlib
-import shutil
-import sys
-import tempfile
-import time
-import traceback
-from collections.abc import Callable
 
 import faults
 import kills
@@ -14,8 +8,9 @@ import measure
 import restore
 import s3_client
 import switch
+from parts import Part, run_parts
 
-PARTS: dict[str, Callable[[pathlib.Path, argparse.Namespace], None]] = {
+PARTS: dict[str, Part] = {
     "switch": lambda home, options: switch.run(home, options.records),
     "kills": lambda home, options: kills.run(home, options.seed, options.kills),
     "faults": lambda home, options: faults.run(home, options.cases, options.records),
@@ -48,19 +43,7 @@ def parse() -> argparse.Namespace:
 
 
 def main() -> None:
-    options, failed = parse(), []
-    for part in options.parts or [part for part in PARTS if part != "measure"]:
-        began = time.monotonic()
-        with tempfile.TemporaryDirectory(prefix="klamm-tiered-") as home:
-            try:
-                PARTS[part](pathlib.Path(home), options)
-            except Exception:
-                traceback.print_exc(file=sys.stdout)
-                failed.append(part)
-                if options.keep:
-                    shutil.copytree(home, options.keep / part, dirs_exist_ok=True)
-        print(f"{'FAILED' if part in failed else 'passed'} {time.monotonic() - began:5.1f} s  {part}", flush=True)
-    sys.exit(1 if failed else 0)
+    run_parts("tiered", PARTS, [part for part in PARTS if part != "measure"], parse())
 
 
 if __name__ == "__main__":
