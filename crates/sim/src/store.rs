@@ -11,6 +11,22 @@ use klamm_base::{Mono, SortedMap};
 use klamm_node::{Node, Services, StoreCall};
 use klamm_remote::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};
 
+pub type Configs<'a> = &'a [(&'a str, &'a str)];
+
+/// The settings that choose this store, in each layout.
+pub const URL: (&str, &str) = ("klamm.remote.storage.url", "file:///store");
+pub const PLAIN: Configs<'_> = &[URL];
+pub const COMPRESSED: Configs<'_> =
+    &[URL, ("rsm.config.compression.enabled", "true"), ("rsm.config.chunk.size", "256")];
+pub const LOCAL: Configs<'_> = &[
+    ("remote.log.storage.system.enable", "true"),
+    (
+        "remote.log.storage.manager.class.name",
+        "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
+    ),
+    ("rsm.config.dir", "/store"),
+];
+
 /// Maximum bytes of a content that are read at a time.
 const PART_BYTES: usize = 333;
 /// Time in milliseconds after which the client gives up a request that hangs.

@@ -221,3 +221,25 @@ fn unusable_certificates_are_explained() {
         );
     }
 }
+
+#[test]
+fn topics_whose_settings_are_refused_are_counted_as_unknown() {
+    let dev = Dev::with("--secure --tiered --registry-port off");
+    dev.ok("topic create t -p 1 -c remote.storage.enable=true");
+    dev.ok("acl create --principal app --cluster --operation describe-configs");
+    dev.ok("acl create --principal app --topic t --operation describe");
+    let (app, row) = (dev.app(), "tiered storage: the settings of 1 topic need DescribeConfigs");
+    let wait_for = |is_shown: bool| {
+        let end = Instant::now() + PATIENCE;
+        loop {
+            let unknown = checks(&app, "", "unknown");
+            if unknown.iter().any(|check| check.starts_with(row)) == is_shown {
+                return;
+            }
+            assert!(Instant::now() < end, "{unknown:#?}");
+        }
+    };
+    wait_for(true);
+    dev.ok("acl create --principal app --topic t --operation describe-configs");
+    wait_for(false);
+}

@@ -122,6 +122,16 @@ async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Error
     let source = source.ok_or(ErrorCode::LeaderNotAvailable)?;
     // Unlike a fetch, this fails while the high watermark of a new leader may be behind.
     let end = source.list_offset(common, id, LATEST).await?;
+    let lost = |offsets| common.log(RemoteEvent::LostEvents { metadata_partition: id.partition, offsets });
+    if feed.state.lock().is_from_snapshot {
+        // Records that only the snapshot has are lost for other brokers.
+        let start = source.list_offset(common, id, EARLIEST).await?;
+        let mut state = feed.state.lock();
+        state.is_from_snapshot = false;
+        if (1..=state.position).contains(&start) {
+            lost(0..start);
+        }
+    }
     loop {
         let (position, last_epoch) = {
             let state = feed.state.lock();
@@ -132,8 +142,6 @@ async fn read_to_end(replicas: &ReplicaManager, feed: &Feed) -> Result<(), Error
             _ if end == position && !has_new_leader(common, id, last_epoch) => return Ok(()),
             _ => source.fetch(common, id, (position, last_epoch)).await?,
         };
-        let lost =
-            |offsets| common.log(RemoteEvent::LostEvents { metadata_partition: id.partition, offsets });
         let next = match fetched {
             Fetched::Records(records) => replay(common, feed, &records, position)?,
             Fetched::OutOfRange => match source.list_offset(common, id, EARLIEST).await? {

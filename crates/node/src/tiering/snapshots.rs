@@ -6,9 +6,10 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::Poll;
 
-use klamm_log::files::log_files::{read_file, write_file};
+use klamm_log::files::log_files::{read_file, rename_temporary, write_temporary};
 use klamm_log::{DiskFault, DiskOp};
 use klamm_remote::Catalogue;
 use klamm_remote::catalogue::snapshot::Snapshot;
@@ -54,6 +55,7 @@ pub async fn load(replicas: &ReplicaManager, feed: &Feed, leader_epoch: i32) {
             let mut state = feed.state.lock();
             state.snapshot_due = position.saturating_add(interval(&catalogue));
             (state.catalogue, state.position, state.last_epoch) = (catalogue, position, Some(last_epoch));
+            state.is_from_snapshot = true;
             return;
         }
     };
@@ -65,13 +67,31 @@ pub async fn load(replicas: &ReplicaManager, feed: &Feed, leader_epoch: i32) {
 
 /// Begins to write the file if that is due.
 pub fn save(replicas: &ReplicaManager, feed: &Feed) {
+    let is_due = |state: &FeedState| state.position >= state.snapshot_due;
+    if !is_due(&feed.state.lock()) || lacks_space(replicas, feed) {
+        return;
+    }
     let mut state = feed.state.lock();
-    let Some(last_epoch) = state.last_epoch.filter(|_| state.position >= state.snapshot_due) else { return };
+    let Some(last_epoch) = state.last_epoch else { return };
     state.snapshot_due = state.position.saturating_add(interval(&state.catalogue));
     let snapshot =
         Snapshot { of: feed.id, position: state.position, last_epoch, catalogue: state.catalogue.clone() };
     drop(state);
     replace(replicas, feed, Some(snapshot));
+}
+
+/// Whether the directory is full. Logs the first snapshot that this delays, once for all catalogues.
+fn lacks_space(replicas: &ReplicaManager, feed: &Feed) -> bool {
+    let (Some(storage), Some((directory, _))) = (&replicas.remote, place(replicas, feed)) else {
+        return false;
+    };
+    let is_full = directory.space.is_full();
+    if !storage.delays_snapshots.swap(is_full, Relaxed) && is_full {
+        let cause =
+            format!("no snapshot of the catalogue is written while {} is full", directory.path().display());
+        replicas.common.log(RemoteEvent::NoSnapshot { cause });
+    }
+    is_full
 }
 
 /// Forgets all that was read, also in the file, and continues at `position`.
@@ -87,10 +107,9 @@ pub fn reset(replicas: &ReplicaManager, feed: &Feed, position: i64) {
 fn replace(replicas: &ReplicaManager, feed: &Feed, snapshot: Option<Snapshot>) {
     let Some((directory, path)) = place(replicas, feed) else { return };
     let (common, disk) = (replicas.common.clone(), directory.log_dir.disk().clone());
-    let is_full = directory.space.is_full();
     let work = move || match snapshot {
-        Some(_) if is_full => Ok(()),
-        Some(snapshot) => write_file(&*disk, &path, &snapshot.encode(), false),
+        Some(snapshot) => write_temporary(&*disk, &path, &snapshot.encode(), false)
+            .and_then(|()| rename_temporary(&*disk, &path)),
         None => match disk.remove_file(&path) {
             Err(error) if error.kind() != ErrorKind::NotFound => {
                 Err(DiskFault::new(DiskOp::Remove, path, error))

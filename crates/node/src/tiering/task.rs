@@ -175,8 +175,15 @@ impl Task {
             .await
             .map_err(|fault| (RemoteWork::Copy, fault))?;
         match cleaned.and(deleted) {
-            _ if has_copied => Ok(Next::AtOnce),
-            Ok(has_deleted) => Ok(if has_deleted { Next::AtOnce } else { Next::Interval }),
+            Ok(has_deleted) => Ok(if has_copied || has_deleted { Next::AtOnce } else { Next::Interval }),
+            // The copy may have replaced the upload that was not deleted, so the fault would not come again.
+            Err(fault) if has_copied => {
+                let (partition, work) = (context.log.partition.clone(), RemoteWork::Delete);
+                if !fault.is_usual() {
+                    context.log.storage.report(RemoteEvent::Failed { partition, work, fault });
+                }
+                Ok(Next::AtOnce)
+            }
             Err(fault) => Err((RemoteWork::Delete, fault)),
         }
     }

@@ -244,7 +244,13 @@ impl Reader<'_> {
         if let Some(window) = window {
             walk.fresh = Some((number + 1, walk.fresh.map_or(window, |(_, other)| other.max(window))));
         }
-        Ok(loaded.into_bytes())
+        let bytes = loaded.into_bytes();
+        // The block may have been loaded with another copy of the manifest.
+        if bytes.len() != size as usize {
+            self.cache.lock().distrust((walk.segment.id, Part::Block(number)), self.now);
+            return Err(self.damage(walk, 1));
+        }
+        Ok(bytes)
     }
 
     /// The fault for `len` bytes at the position.

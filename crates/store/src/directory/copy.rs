@@ -38,28 +38,40 @@ enum Way {
     Memory,
 }
 
+/// The bytes that have bypassed the page cache, and the error that has ended that.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Direct {
+    pub bytes: usize,
+    pub refusal: Option<Errno>,
+}
+
 struct Output<'a> {
     file: &'a File,
     watch: &'a Watch,
     unsynced_bytes: usize,
+    direct: Direct,
 }
 
-pub fn copy(mut content: Box<dyn Content>, file: &File, watch: &Watch) -> Result<(), Failure> {
-    let mut output = Output { file, watch, unsynced_bytes: 0 };
+pub fn copy(mut content: Box<dyn Content>, file: &File, watch: &Watch) -> Result<Direct, Failure> {
+    let mut output = Output::new(file, watch);
     if let Some(slice) = content.as_file() {
-        return output.copy_slice(&slice, Way::Direct);
+        return output.copy_slice(&slice, Way::Direct).map(|()| output.direct);
     }
     loop {
         let part = content.next_part(MEMORY_STEP_BYTES).map_err(Failure::of_content)?;
         output.write(&part)?;
         output.advance(part.len())?;
         if part.len() < MEMORY_STEP_BYTES {
-            return Ok(());
+            return Ok(output.direct);
         }
     }
 }
 
-impl Output<'_> {
+impl<'a> Output<'a> {
+    fn new(file: &'a File, watch: &'a Watch) -> Output<'a> {
+        Output { file, watch, unsynced_bytes: 0, direct: Direct::default() }
+    }
+
     fn copy_slice(&mut self, slice: &FileSlice, mut way: Way) -> Result<(), Failure> {
         let source = slice.source.open().map_err(Failure::of_content)?;
         let (mut position, end) = (slice.position, slice.position + u64::from(slice.len));
@@ -96,18 +108,21 @@ impl Output<'_> {
     }
 
     /// Writes whole blocks. Returns 0 after any fault of the copy, which the next way reports if it lasts.
-    fn write_directly(&self, source: BorrowedFd<'_>, mut at: u64, len: usize) -> Result<usize, Failure> {
-        let step = len.min(DIRECT_STEP_BYTES) / BLOCK_BYTES * BLOCK_BYTES;
-        let Ok(flags) = fcntl_getfl(self.file) else { return Ok(0) };
-        if step == 0 || fcntl_setfl(self.file, flags | OFlags::DIRECT).is_err() {
+    fn write_directly(&mut self, source: BorrowedFd<'_>, mut at: u64, len: usize) -> Result<usize, Failure> {
+        let (file, step) = (self.file, len.min(DIRECT_STEP_BYTES) / BLOCK_BYTES * BLOCK_BYTES);
+        if step == 0 {
             return Ok(0);
         }
-        let written = pipe_with(PipeFlags::CLOEXEC).and_then(|(reading, writing)| {
+        let failed = |error: Errno| failure("write the file", &error.into());
+        let flags = fcntl_getfl(file).map_err(failed)?;
+        let written = fcntl_setfl(file, flags | OFlags::DIRECT).and_then(|()| {
+            let (reading, writing) = pipe_with(PipeFlags::CLOEXEC)?;
             fcntl_setpipe_size(&writing, DIRECT_STEP_BYTES)?;
             let count = splice(source, Some(&mut at), writing, None, step, SpliceFlags::empty())?;
-            splice(reading, None, self.file, None, count, SpliceFlags::empty())
+            splice(reading, None, file, None, count, SpliceFlags::empty())
         });
-        fcntl_setfl(self.file, flags).map_err(|error| failure("write the file", &error.into()))?;
+        fcntl_setfl(file, flags).map_err(failed)?;
+        self.direct = Direct { bytes: self.direct.bytes + written.unwrap_or(0), refusal: written.err() };
         Ok(written.unwrap_or(0))
     }
 
@@ -149,10 +164,26 @@ mod tests {
             let slice = file_slice(folder.path(), &bytes, start..bytes.len() - 9);
             let path = folder.path().join("copy");
             let file = File::create(&path).expect("a file");
-            let copy =
-                move |watch: &Watch| Output { file: &file, watch, unsynced_bytes: 0 }.copy_slice(&slice, way);
+            let copy = move |watch: &Watch| Output::new(&file, watch).copy_slice(&slice, way);
             Threads::new(1, Duration::from_secs(60)).run(copy).await.expect("copied");
             assert!(std::fs::read(path).expect("readable") == bytes[start..bytes.len() - 9]);
         }
+    }
+
+    #[tokio::test]
+    async fn whole_blocks_are_written_directly_if_the_file_system_allows_it() {
+        let (folder, whole) = (tempfile::tempdir().expect("a folder"), 2 * DIRECT_STEP_BYTES + BLOCK_BYTES);
+        let slice = file_slice(folder.path(), &pattern(whole + 100), 0..whole + 100);
+        let [probe, file] =
+            ["probe", "copy"].map(|name| File::create(folder.path().join(name)).expect("a file"));
+        let expected = match fcntl_setfl(&probe, OFlags::DIRECT) {
+            Ok(()) => Direct { bytes: whole, refusal: None },
+            Err(error) => Direct { bytes: 0, refusal: Some(error) },
+        };
+        let copy = move |watch: &Watch| {
+            let mut output = Output::new(&file, watch);
+            output.copy_slice(&slice, Way::Direct).map(|()| output.direct)
+        };
+        assert_eq!(Threads::new(1, Duration::from_secs(60)).run(copy).await.expect("copied"), expected);
     }
 }

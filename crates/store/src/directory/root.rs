@@ -22,11 +22,26 @@ pub struct Root {
     was_mount_point: AtomicBool,
     /// The file that tells later starts what has been seen at `path`.
     note: Option<PathBuf>,
+    /// A failed direct write has been logged.
+    has_fallen_back: AtomicBool,
 }
 
 impl Root {
     pub fn new(path: PathBuf, note: Option<PathBuf>) -> Root {
-        Root { path, note, was_mount_point: AtomicBool::new(false) }
+        Root { path, note, was_mount_point: AtomicBool::new(false), has_fallen_back: AtomicBool::new(false) }
+    }
+
+    /// Logs the first upload whose direct write has failed with `error`, after this number of bytes.
+    pub fn note_fallback(&self, bytes: usize, error: Errno) {
+        if !self.has_fallen_back.swap(true, Relaxed) {
+            info!(
+                target: LOGGER,
+                "a direct write to {} has failed after {bytes} bytes: {error}; such copies use the page cache, which costs \
+                 processor time; check that the file system supports O_DIRECT, and the limits fs.pipe-max-size and \
+                 fs.pipe-user-pages-soft",
+                self.path.display()
+            );
+        }
     }
 
     /// The file of a key, which is always below the root.

@@ -22,7 +22,10 @@ const CREATIONS_MAX: usize = 100;
 pub fn put(root: &Root, path: &Path, content: Box<dyn Content>, watch: &Watch) -> Result<(), Failure> {
     let hidden = path.with_file_name(format!("{}{:016x}", upload_prefix(path), random()));
     let file = create(root, &hidden)?;
-    let written = copy(content, &file, watch).and_then(|()| {
+    let written = copy(content, &file, watch).and_then(|direct| {
+        if let Some(error) = direct.refusal {
+            root.note_fallback(direct.bytes, error);
+        }
         file.sync_all().map_err(|error| failure("sync the file", &error))?;
         // The caller may have deleted the key since it gave up.
         watch.advance()?;

@@ -22,6 +22,8 @@ pub struct FeedState {
     pub last_epoch: Option<i32>,
     /// The position from which the next snapshot is due.
     pub snapshot_due: i64,
+    /// A snapshot has been loaded, and the start of the partition has not been checked since.
+    pub is_from_snapshot: bool,
     /// It has been read to its end at least once.
     pub is_loaded: bool,
     /// Number of times that reading has begun.

@@ -1,7 +1,7 @@
 //! What the tiered partitions of a broker share.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::{Mono, SortedMap, SortedSet, TopicIdPartition};
@@ -38,6 +38,8 @@ pub struct RemoteStorage {
     /// The result of the last attempt, and until when it counts.
     pub last_creation: Mutex<Option<(Mono, Result<(), String>)>>,
     pub responses: Arc<ResponseMemory>,
+    /// Snapshots of catalogues wait for disk space, which has been logged.
+    pub delays_snapshots: AtomicBool,
     feeds: Mutex<SortedMap<TopicIdPartition, Arc<Feed>>>,
     settings: RwLock<Arc<RemoteSettings>>,
     /// The lines about failures since a point in time.
@@ -59,6 +61,7 @@ impl RemoteStorage {
             store: store.clone(),
             cache: Mutex::default(),
             loads_ended: AtomicU64::new(0),
+            delays_snapshots: AtomicBool::new(false),
             copy_quota: Mutex::default(),
             copies: Permits::default(),
             deletions: Permits::default(),

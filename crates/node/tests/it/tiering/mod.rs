@@ -15,6 +15,7 @@ use klamm_records::{BatchOptions, Batches};
 use klamm_remote::METADATA_TOPIC;
 use klamm_sim::calls::{create_topic, delete_records};
 use klamm_sim::requests::{batch_at, fetch, produce, values};
+use klamm_sim::store::{COMPRESSED, Configs, LOCAL, PLAIN, URL};
 use klamm_sim::{Client, SimNode};
 use klamm_wire::fetch::PartitionData;
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
@@ -22,21 +23,6 @@ use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::{FetchRequest, IncrementalAlterConfigsRequest, ListOffsetsRequest, Request};
 
 use crate::shares::wait;
-
-type Configs<'a> = &'a [(&'a str, &'a str)];
-
-const URL: (&str, &str) = ("klamm.remote.storage.url", "file:///store");
-const PLAIN: Configs<'_> = &[URL];
-const COMPRESSED: Configs<'_> =
-    &[URL, ("rsm.config.compression.enabled", "true"), ("rsm.config.chunk.size", "256")];
-const LOCAL: Configs<'_> = &[
-    ("remote.log.storage.system.enable", "true"),
-    (
-        "remote.log.storage.manager.class.name",
-        "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
-    ),
-    ("rsm.config.dir", "/store"),
-];
 
 const BROKER: Configs<'_> = &[
     ("rlmm.config.remote.log.metadata.topic.num.partitions", "1"),

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use klamm_base::{ErrorCode, TopicIdPartition, Uuid};
 use klamm_log::Disk;
+use klamm_log::disk::sim::Faults;
 use klamm_log::files::log_files::{read_file, write_file};
 use klamm_node::StartFault;
 use klamm_records::BatchOptions;
@@ -65,7 +66,7 @@ fn a_start_continues_after_the_snapshot_of_the_catalogue_unless_later_records_ar
     node.start();
     node.pass(1_000);
     assert_eq!(node.read(), written);
-    assert!(!node.log().contains("has lost"));
+    assert_eq!(node.log().matches("has lost offsets 0 to 29").count(), 1);
     create_topic(&mut node.sim, &mut node.client, "klamm-remote-catalogue", 1, &[]);
     // These records are lost before the next start reads them, and could have deleted any segment.
     delete_records(&mut node.sim, &mut node.client, METADATA_TOPIC, 0, 40);
@@ -98,6 +99,44 @@ fn a_snapshot_that_is_damaged_or_does_not_fit_the_topic_is_not_used() {
         assert_eq!(node.read(), written, "{logged}");
         assert!(node.log().contains(logged), "{logged}");
     }
+}
+
+#[test]
+fn a_full_disk_delays_the_snapshot_and_is_logged_once() {
+    let mut node = Tiered::new(PLAIN, &[]);
+    node.tier(60);
+    node.sim.stop();
+    let (disk, path) = (node.sim.machine.disk.clone(), Path::new("/data/klamm-remote-catalogue-0.snapshot"));
+    let exists = || read_file(&disk, path, 1 << 20).unwrap().is_some();
+    disk.remove_file(path).unwrap();
+    disk.set_faults(Faults { space_left: Some(1 << 29), ..Faults::default() });
+    node.start();
+    node.pass(5_000);
+    assert_eq!((node.log().matches("is written while /data is full").count(), exists()), (1, false));
+    disk.set_faults(Faults::default());
+    node.pass(5_000);
+    assert!(exists());
+}
+
+#[test]
+fn a_snapshot_on_a_disk_that_hangs_is_given_up() {
+    // The first directory has only the snapshot.
+    let dirs =
+        [URL, ("log.dirs", "/two,/data"), ("metadata.log.dir", "/data"), ("cordoned.log.dirs", "/two")];
+    let mut sim = three(1);
+    sim.set_overrides(&merged(BROKER, &dirs));
+    sim.start().expect("starts");
+    let mut node = Tiered::on(sim, &[]);
+    let written = node.tier(60);
+    node.sim.stop();
+    node.sim.machine.hanging = Some(0);
+    node.start();
+    let line = "/two/klamm-remote-catalogue-0.snapshot was not read within 10000 ms";
+    node.pass(5_000);
+    assert!(!node.log().contains(line));
+    node.pass(7_000);
+    assert_eq!(node.log().matches(line).count(), 1);
+    assert_eq!(node.read(), written);
 }
 
 #[test]

@@ -24,22 +24,7 @@ use self::audit::Audit;
 use super::directories::BROKERS;
 use super::streams::{PARTITIONS, Streams, TOPIC};
 use super::{Cluster, Outcome, TieringCounts, requests};
-use crate::store::{SimStore, StoreFaults};
-
-type Configs<'a> = &'a [(&'a str, &'a str)];
-
-const URL: (&str, &str) = ("klamm.remote.storage.url", "file:///store");
-const PLAIN: Configs<'_> = &[URL];
-const COMPRESSED: Configs<'_> =
-    &[URL, ("rsm.config.compression.enabled", "true"), ("rsm.config.chunk.size", "256")];
-const LOCAL: Configs<'_> = &[
-    ("remote.log.storage.system.enable", "true"),
-    (
-        "remote.log.storage.manager.class.name",
-        "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
-    ),
-    ("rsm.config.dir", "/store"),
-];
+use crate::store::{COMPRESSED, Configs, LOCAL, PLAIN, SimStore, StoreFaults};
 
 const BROKER: Configs<'_> = &[
     ("rlmm.config.remote.log.metadata.topic.num.partitions", "1"),
