@@ -152,6 +152,8 @@ impl<'a> ImageApplier<'a> {
         }
         // While the metadata names the older log, the next start would keep that one, so this one takes no records.
         if partition.older_log_in.get().is_some_and(|old| registration.directory(node_id) == Some(*old)) {
+            partition.resign(wakes);
+            self.broker.replicas.fetchers.forget(id);
             return self.note_place(&partition, registration);
         }
         tiering::attach(&self.broker.replicas, &partition);

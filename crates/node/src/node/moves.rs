@@ -153,7 +153,7 @@ impl Node {
             return Ok(());
         }
         let partitions = broker.replicas.partitions.all();
-        for directory in [source.directory.clone(), target].into_iter().filter(|it| !it.is_offline()) {
+        for directory in [target, source.directory.clone()].into_iter().filter(|it| !it.is_offline()) {
             checkpoints::rewrite(&directory, &partitions).map_err(|fault| (directory, fault))?;
         }
         Ok(())
@@ -166,7 +166,6 @@ impl Node {
         if let Err(fault) = copy.make_live() {
             return Err(abandon(self, copy, (target, fault), now));
         }
-        broker.replicas.moves.done(source.id, &target);
         let (topic, config, log) = (source.topic.clone(), source.config(), copy.into_log());
         let moved =
             Partition::new(topic, source.id, target, broker.common.node_id, config, log, high_watermark);
@@ -174,6 +173,11 @@ impl Node {
         moved.hold_appends();
         broker.replicas.partitions.replace(moved.clone());
         source.successor.get_or_init(|| moved.clone());
+        match broker.replicas.moves.of(source.id) {
+            Some(_) => broker.replicas.moves.done(source.id, &moved.directory),
+            // The move was cancelled too late.
+            None => broker.replicas.moves.want(&moved, &source.directory),
+        }
         let unique = random_uuid(&mut broker.common.host.rng.clone());
         let directory = source.directory.clone();
         // Durable before the copy takes records: after a power cut, the old directory must not look like the log.
@@ -241,11 +245,11 @@ fn movable(broker: &Broker, id: TopicIdPartition, target: &Arc<Directory>) -> Op
 fn must_hold_back(broker: &Broker, source: &Partition, target: &Directory, now: Now) -> Option<MoveWait> {
     let image = broker.common.image.get();
     let registration = image.topics.partition(source.id.topic_id, source.id.partition);
-    // If a crash leaves the log in both directories, the metadata must name one of them. A replica that has left a full
+    // If a crash leaves the log in both directories, the metadata must name the old one. A replica that has left a full
     // disk stays LOST, and must be able to move.
     let named = registration.and_then(|it| it.directory(broker.common.node_id));
     if image.record_options().metadata_version.is_directory_assignment_supported()
-        && named.is_some_and(|named| ![source.directory.id, target.id, LOST].contains(&named))
+        && named.is_some_and(|named| named != source.directory.id && named != LOST)
     {
         return Some(MoveWait::Unreported);
     }

@@ -1,7 +1,8 @@
 //! AlterReplicaLogDirs: partitions that move to another log directory.
 
+use klamm_base::ErrorCode;
 use klamm_log::disk::sim::Faults;
-use klamm_sim::calls::{create_topic, delete_topic, produce_to, read_all};
+use klamm_sim::calls::{create_topic, delete_records, delete_topic, produce_to, read_all};
 use klamm_sim::{Client, SimNode};
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use klamm_wire::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, ApiKey, DeleteTopicsRequest};
@@ -112,14 +113,14 @@ fn a_move_waits_until_its_directory_is_reported() {
     let (mut sim, mut client) = reported();
     // The metadata log takes no report.
     sim.machine.hanging = Some(0);
-    for dir in ["/three", "/data"] {
+    for dir in ["/three", "/two"] {
         assert_eq!(alter(&mut sim, &mut client, dir, &[1]), [0]);
         work(&mut sim, 20);
     }
     assert_eq!(live(&sim, "/three"), ["t-1", "t-2"]);
     sim.machine.hanging = None;
     pass_seconds(&mut sim, 2);
-    assert_eq!(live(&sim, "/data"), ["t-0", "t-1"]);
+    assert_eq!(live(&sim, "/two"), ["t-1"]);
     assert_eq!(read_all(&mut sim, &mut client, "t", 1), (0, vec![(0, "a".to_owned())]));
 }
 
@@ -212,4 +213,28 @@ fn a_disk_error_at_any_point_of_a_move_loses_no_record_although_the_controller_h
         let (error, records) = read_all(sim, &mut client, "t", 1);
         assert_eq!((error, records.len()), (0, written));
     });
+}
+
+#[test]
+fn deleted_records_do_not_return_after_a_crash_at_any_point_of_a_move() {
+    let (mut sim, mut client) = reported();
+    assert_eq!(produce_to(&mut sim, &mut client, "t", 1, &["b"]), 0);
+    assert_eq!(alter(&mut sim, &mut client, "/three", &[1]), [0]);
+    work(&mut sim, 1);
+    // The copy has both records, and its next step waits.
+    sim.machine.disk.set_faults(Faults { full: ["/three".into()].into(), ..Faults::default() });
+    work(&mut sim, 1);
+    delete_records(&mut sim, &mut client, "t", 1, 1);
+    assert_eq!(live(&sim, "/two"), ["t-1"]);
+    sim.machine.disk.set_faults(Faults::default());
+    sim.machine.disk.record_crashes();
+    pass_seconds(&mut sim, 3);
+    assert_eq!(live(&sim, "/three"), ["t-1", "t-2"]);
+    for disk in sim.machine.disk.take_crashes() {
+        disk.kill();
+        let mut after = SimNode::on(disk, 1, &[THREE], &sim.machine.cluster_id);
+        after.start().expect("starts");
+        let mut client = Client::new(&after);
+        assert_eq!(read_all(&mut after, &mut client, "t", 1).0, ErrorCode::OffsetOutOfRange.code());
+    }
 }

@@ -59,7 +59,7 @@ pub enum MoveWait {
     Slow,
     Isr,
     Unreported,
-    /// A step has failed for lack of file descriptors or space.
+    /// A step, or the log itself, has failed for lack of file descriptors or space.
     Starved,
 }
 

@@ -55,6 +55,8 @@ pub fn must_wait(
 ) -> Option<MoveWait> {
     if target.is_slow(now) || source.directory.is_slow(now) {
         return Some(MoveWait::Slow);
+    } else if source.is_starved() {
+        return Some(MoveWait::Starved);
     } else if source.has_isr_beyond(partition_epoch) {
         return Some(MoveWait::Isr);
     }
@@ -171,7 +173,7 @@ impl Copy {
     pub fn make_live(&mut self) -> Result<(), LogFault> {
         self.log.advance_log_start(self.source.log_start());
         self.log.close()?;
-        if self.log.config().is_tiered {
+        if self.log.config().is_tiered || self.log.ends().log_start > 0 {
             // Recovery cannot tell it from the segments.
             checkpoints::add_log_start(&self.target, self.source.name(), self.log.ends().log_start)?;
         }
@@ -226,6 +228,14 @@ impl Partition {
         state.replica.resign(ErrorCode::NotLeaderOrFollower, |released| tell(released, wakes));
         state.check_watch(wakes);
         Some(waiting)
+    }
+
+    /// Ends this partition's role until an image gives it one.
+    pub fn resign(&self, wakes: &mut Wakes) {
+        let mut state = self.lock();
+        state.tiering.held = None;
+        state.replica.resign(ErrorCode::NotLeaderOrFollower, |released| tell(released, wakes));
+        state.check_watch(wakes);
     }
 
     /// Takes appends again, and continues those of [`Partition::hand_over`]. The leader epoch must be the same as then.
