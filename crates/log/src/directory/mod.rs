@@ -1,8 +1,10 @@
 //! Whole directories.
 //!
 //! * [`log_dir`] – a log directory; [`summaries`] – fast starts with many logs; `topic_id` – unreadable topic ids
+//! * `future_logs` – copies of partitions that move here
 //! * [`metadata_dir`] – the directory of the metadata partition
 
+mod future_logs;
 pub mod log_dir;
 pub mod metadata_dir;
 pub mod summaries;

@@ -156,7 +156,19 @@ impl<'a> ImageApplier<'a> {
             self.broker.replicas.fetchers.forget(id);
             return self.note_place(&partition, registration);
         }
-        tiering::attach(&self.broker.replicas, &partition);
+        self.give_role(&partition, registration, wakes);
+        self.note_place(&partition, registration);
+    }
+
+    /// Makes a replica leader or follower.
+    fn give_role(
+        &mut self,
+        partition: &Arc<Partition>,
+        registration: &PartitionRegistration,
+        wakes: &mut Wakes,
+    ) {
+        let node_id = self.broker.common.node_id;
+        tiering::attach(&self.broker.replicas, partition);
         if !registration.isr.contains(&node_id)
             || registration.leader_recovery_state == LeaderRecoveryState::Recovering
         {
@@ -173,8 +185,8 @@ impl<'a> ImageApplier<'a> {
             let is_new_epoch = partition.lead(term, self.now.mono, wakes);
             self.is_newly_followed |= is_new_epoch && has_followers;
             // Records may be committed without a replica that has left the ISR.
-            self.broker.replicas.high_watermark_moved(&partition, self.now, wakes);
-            self.broker.replicas.fetchers.follow(&partition, None, &self.broker.common.settings());
+            self.broker.replicas.high_watermark_moved(partition, self.now, wakes);
+            self.broker.replicas.fetchers.follow(partition, None, &self.broker.common.settings());
         } else {
             let may_follow = registration.leader >= 0 && !self.may_exist_twice(registration);
             let term = FollowerTerm {
@@ -183,10 +195,9 @@ impl<'a> ImageApplier<'a> {
                 partition_epoch: registration.partition_epoch,
             };
             partition.follow(term, wakes);
-            self.broker.replicas.fetchers.follow(&partition, term.leader, &self.broker.common.settings());
+            self.broker.replicas.fetchers.follow(partition, term.leader, &self.broker.common.settings());
         }
         partition.wake_tiering(wakes);
-        self.note_place(&partition, registration);
     }
 
     /// Whether an offline directory may have an older log of this replica, and the metadata does not yet say which one

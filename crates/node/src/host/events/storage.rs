@@ -175,13 +175,10 @@ impl fmt::Display for StorageEvent {
                 "replication of {partition} has stopped until its leader or leader epoch changes: the \
                  leader's records do not follow the local log: {why:?}"
             ),
-            StorageEvent::NotMoved { partition, offset } => {
-                write!(
-                    f,
-                    "{partition} was not moved to another log directory: its records cannot be copied from \
-                     offset {offset} on"
-                )
-            }
+            StorageEvent::NotMoved { partition, offset } => write!(
+                f,
+                "{partition} was not moved to another log directory: its records cannot be copied from offset {offset} on"
+            ),
             StorageEvent::MoveWaits { partition, target, why } => {
                 write!(f, "the move of {partition} to {} waits: {}", target.display(), why.text())
             }
