@@ -136,8 +136,8 @@ def produce(home: pathlib.Path, options: argparse.Namespace) -> None:
         with it.delayed(DELAY_MS):
             report("uploads", [(p99(writing("local")), p99(writing("tiered"))) for _ in range(ROUNDS)])
             report("cold reads", [(p99(reading("warm")), p99(reading("cold"))) for _ in range(ROUNDS)])
-            # The records of an outage stay on the disk, so fewer are written.
-            without = p99(writing("local", 2))
+            # The records of an outage stay on the disk, so fewer are written. Those of the baseline stay too.
+            without = p99(writing("warm", 2), seconds=options.outage)
             during = p99(it.minio.paused(), writing("tiered", 2), seconds=options.outage)
             report(f"an outage of {options.outage} s", [(without, during)])
 
