@@ -6,7 +6,8 @@
 //! ```
 //! Produce requests wait while the partition has no role, and those that wait for the ISR continue with the new one.
 //! A restart begins the copy again. When a process ends between the last two steps, both directories have the partition's
-//! name and its records; the next start takes the one in the directory that the metadata names.
+//! name and its records; the next start takes the one in the directory that the metadata names. For that reason,
+//! a copy whose old directory cannot be renamed gets no role while the metadata names that directory.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
