@@ -236,7 +236,7 @@ impl<'a> ImageApplier<'a> {
             Ok((log, _recovery)) => {
                 let (topic, directory) = (starved.topic.clone(), directory.clone());
                 let high_watermark = known.high_watermark;
-                let partition = Partition::new(
+                let mut partition = Partition::new(
                     topic,
                     starved.id,
                     directory,
@@ -245,6 +245,7 @@ impl<'a> ImageApplier<'a> {
                     log,
                     high_watermark,
                 );
+                partition.older_log_in.clone_from(&starved.older_log_in);
                 let partition = Arc::new(partition);
                 broker.replicas.partitions.replace(partition.clone());
                 Some(partition)

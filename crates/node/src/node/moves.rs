@@ -1,6 +1,7 @@
 //! Carries out moves between log directories, in steps of the storage thread.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition};
@@ -41,7 +42,7 @@ impl Node {
                 Some(MoveWait::Starved).filter(|_| !directory.is_offline())
             });
             if let Some(why) = wait
-                && moves.pause(id, now.mono)
+                && moves.pause(id, why, now.mono)
             {
                 let (partition, target) = (source.name(), target.path().to_owned());
                 self.broker.common.log(StorageEvent::MoveWaits { partition, target, why });
@@ -171,13 +172,10 @@ impl Node {
             Partition::new(topic, source.id, target, broker.common.node_id, config, log, high_watermark);
         let moved = Arc::new(moved);
         moved.hold_appends();
+        broker.replicas.moves.complete(&source, &moved);
         broker.replicas.partitions.replace(moved.clone());
-        source.successor.get_or_init(|| moved.clone());
-        match broker.replicas.moves.of(source.id) {
-            Some(_) => broker.replicas.moves.done(source.id, &moved.directory),
-            // The move was cancelled too late.
-            None => broker.replicas.moves.want(&moved, &source.directory),
-        }
+        // Its checkpoints name the partition until they are written again.
+        source.directory.has_old_names.store(true, Ordering::Release);
         let unique = random_uuid(&mut broker.common.host.rng.clone());
         let directory = source.directory.clone();
         // Durable before the copy takes records: after a power cut, the old directory must not look like the log.

@@ -156,6 +156,25 @@ fn a_move_that_waits_is_logged_once_and_delays_no_other() {
 }
 
 #[test]
+fn a_copy_whose_old_directory_fails_in_the_swap_leads_once_the_metadata_names_it() {
+    let (mut sim, mut client) = reported();
+    sim.machine.hanging = Some(0);
+    sim.machine.disk.set_faults(Faults { read_only: ["/two".into()].into(), ..Faults::default() });
+    assert_eq!(alter(&mut sim, &mut client, "/three", &[1]), [0]);
+    work(&mut sim, 20);
+    assert_eq!([live(&sim, "/two"), live(&sim, "/three")], [vec!["t-1"], vec!["t-1", "t-2"]]);
+    assert_eq!(produce_to(&mut sim, &mut client, "t", 1, &["b"]), ErrorCode::NotLeaderOrFollower.code());
+    sim.machine.hanging = None;
+    pass_seconds(&mut sim, 10);
+    assert_eq!(produce_to(&mut sim, &mut client, "t", 1, &["c"]), 0);
+    sim.kill();
+    sim.machine.disk.set_faults(Faults::default());
+    sim.start().expect("starts");
+    let mut client = Client::new(&sim);
+    assert_eq!(read_all(&mut sim, &mut client, "t", 1), (0, vec![(0, "a".to_owned()), (1, "c".to_owned())]));
+}
+
+#[test]
 fn a_topic_that_is_deleted_during_the_swap_leaves_no_log() {
     let (mut sim, mut client) = reported();
     assert_eq!(alter(&mut sim, &mut client, "/two", &[0]), [0]);

@@ -17,13 +17,14 @@ use klamm_base::{Mono, SortedMap, TopicIdPartition};
 use klamm_log::PartitionDir;
 use klamm_replica::Throttle;
 
+use crate::host::events::MoveWait;
 use crate::partitions::directory::moving::Copy;
 use crate::partitions::{Directory, Partition};
 use crate::waiting::gather::{Gather, Wakes};
 
 /// Pause of a move after a failure, such as a missing file descriptor, and while it waits.
 const RETRY_MS: i64 = 1_000;
-/// A move is logged when it has paused this number of times in a row.
+/// A move is logged when it has paused this number of times without getting further.
 const PAUSES_LOGGED: u32 = 10;
 
 /// A move that is not complete.
@@ -34,8 +35,18 @@ pub struct Wanted {
     pub progress: (i64, u64),
     /// When its next step is allowed.
     due: Mono,
-    /// Number of pauses since its last step.
+    /// The highest end that one of its copies has reached. After a failure, a new copy begins.
+    furthest: i64,
+    /// Number of pauses since `furthest` has risen, or since a reason was due to be logged.
     pauses: u32,
+    /// The last reason that was logged since `furthest` has risen.
+    logged: Option<MoveWait>,
+}
+
+impl Wanted {
+    fn new(target: Arc<Directory>) -> Wanted {
+        Wanted { target, progress: (0, 0), due: Mono::ZERO, furthest: 0, pauses: 0, logged: None }
+    }
 }
 
 /// The replicas that are moving between log directories.
@@ -75,21 +86,29 @@ impl Default for Moves {
 
 impl Moves {
     /// Moves a partition to another directory, or ends its move if it is there.
-    pub fn want(&self, partition: &Partition, target: &Arc<Directory>) {
+    pub fn want(&self, mut partition: &Partition, target: &Arc<Directory>) {
         let mut wanted = self.wanted.lock();
-        match Arc::ptr_eq(&partition.directory, target) {
-            true => drop(wanted.remove(&partition.id)),
-            false => {
-                let is_same = wanted.get(&partition.id).is_some_and(|it| Arc::ptr_eq(&it.target, target));
-                if !is_same {
-                    wanted.insert(
-                        partition.id,
-                        Wanted { target: target.clone(), progress: (0, 0), due: Mono::ZERO, pauses: 0 },
-                    );
-                }
-            }
+        // The caller may have found the partition just before a move has completed.
+        while let Some(successor) = partition.successor.get() {
+            partition = successor;
+        }
+        if Arc::ptr_eq(&partition.directory, target) {
+            wanted.remove(&partition.id);
+        } else if !wanted.get(&partition.id).is_some_and(|it| Arc::ptr_eq(&it.target, target)) {
+            wanted.insert(partition.id, Wanted::new(target.clone()));
         }
         self.has_work.store(true, Ordering::Release);
+    }
+
+    /// Makes `moved` the successor of `source`. If the move was cancelled too late, the partition moves back.
+    pub fn complete(&self, source: &Partition, moved: &Arc<Partition>) {
+        let mut wanted = self.wanted.lock();
+        source.successor.get_or_init(|| moved.clone());
+        match wanted.get(&source.id).map(|it| Arc::ptr_eq(&it.target, &moved.directory)) {
+            Some(true) => drop(wanted.remove(&source.id)),
+            Some(false) => {}
+            None => drop(wanted.insert(source.id, Wanted::new(source.directory.clone()))),
+        }
     }
 
     pub fn of(&self, id: TopicIdPartition) -> Option<Wanted> {
@@ -108,16 +127,19 @@ impl Moves {
 
     pub fn progressed(&self, id: TopicIdPartition, progress: (i64, u64)) {
         if let Some(wanted) = self.wanted.lock().get_mut(&id) {
-            (wanted.progress, wanted.pauses) = (progress, 0);
+            wanted.progress = progress;
+            if progress.0 > wanted.furthest {
+                (wanted.furthest, wanted.pauses, wanted.logged) = (progress.0, 0, None);
+            }
         }
     }
 
-    /// Pauses one move; the others continue. True if it has paused so often that this must be logged now.
-    pub fn pause(&self, id: TopicIdPartition, now: Mono) -> bool {
+    /// Pauses one move; the others continue. True if it has paused so often that `why` must be logged now.
+    pub fn pause(&self, id: TopicIdPartition, why: MoveWait, now: Mono) -> bool {
         let mut wanted = self.wanted.lock();
         let Some(wanted) = wanted.get_mut(&id) else { return false };
-        (wanted.due, wanted.pauses) = (now.plus_ms(RETRY_MS), wanted.pauses.saturating_add(1));
-        wanted.pauses == PAUSES_LOGGED
+        (wanted.due, wanted.pauses) = (now.plus_ms(RETRY_MS), (wanted.pauses + 1) % PAUSES_LOGGED);
+        wanted.pauses == 0 && wanted.logged.replace(why) != Some(why)
     }
 
     /// When the first move may continue.
@@ -201,6 +223,53 @@ impl Moves {
         if self.next_due() <= now {
             self.again_at(Mono::NEVER);
             self.has_work.store(true, Ordering::Release);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_base::Uuid;
+    use klamm_log::LogDir;
+    use klamm_log::disk::sim::SimDisk;
+
+    use super::*;
+    use crate::partitions::test_partition::{partition, settings};
+
+    fn directory(path: &str) -> Arc<Directory> {
+        let log_dir = LogDir::open(Arc::new(SimDisk::new()), path).expect("a new disk");
+        Arc::new(Directory::new(log_dir, Uuid([3; 16])))
+    }
+
+    #[test]
+    fn a_move_that_gets_no_further_is_logged_once_for_each_reason() {
+        let (moves, source) = (Moves::default(), partition("t", settings().topic_defaults));
+        moves.want(&source, &directory("/other"));
+        let is_logged = |end, why| {
+            moves.progressed(source.id, (end, 100));
+            moves.pause(source.id, why, Mono::ZERO)
+        };
+        assert_eq!((1..30).filter(|end| is_logged(*end, MoveWait::Starved)).count(), 0);
+        for why in [MoveWait::Starved, MoveWait::Full] {
+            assert_eq!((1..30).filter(|_| is_logged(5, why)).count(), 1);
+        }
+    }
+
+    #[test]
+    fn the_last_request_counts_on_either_side_of_the_completion() {
+        for (is_cancellation, is_after) in [(false, false), (false, true), (true, false), (true, true)] {
+            let [source, moved] = [0, 1].map(|_| partition("t", settings().topic_defaults));
+            let (moves, last) = (Moves::default(), if is_cancellation { &source } else { &moved });
+            moves.want(&source, &moved.directory);
+            if !is_after {
+                moves.want(&source, &last.directory);
+            }
+            moves.complete(&source, &moved);
+            if is_after {
+                moves.want(&source, &last.directory);
+            }
+            let moves_back = moves.of(source.id).map(|it| Arc::ptr_eq(&it.target, &source.directory));
+            assert_eq!(moves_back, is_cancellation.then_some(true));
         }
     }
 }
