@@ -4,12 +4,14 @@
 //!
 //! - `pool`: persistent connections; `exchange`: one request on such a connection, with a body of any size
 //! - `url`: where a request goes; `response`: reads the response; `fault`: why there is none
+//! - `streamed`: a response that is read while it arrives, and may never end
 //! - `tls`: credentials that download revocation lists
 
 mod exchange;
 mod fault;
 mod pool;
 mod response;
+mod streamed;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -28,6 +30,7 @@ use crate::head::Method;
 pub use fault::FetchFault;
 pub use pool::{Pool, Sending};
 pub use response::Fetched;
+pub use streamed::StreamedBody;
 pub use tls::{connector, credentials};
 pub use url::Url;
 
@@ -39,6 +42,9 @@ pub struct Fetch {
     body: Option<Bytes>,
     /// Further header fields.
     pub fields: Vec<(&'static str, String)>,
+    /// Header fields whose names are not constants. The caller checks that the names are tokens. A `User-Agent`
+    /// replaces the usual one.
+    pub custom_fields: Vec<(String, String)>,
     /// Required for `https`.
     pub tls: Option<TlsConnector>,
     /// Host and port of an HTTP proxy.
@@ -67,6 +73,7 @@ impl Fetch {
             url,
             body: None,
             fields: Vec::new(),
+            custom_fields: Vec::new(),
             tls: None,
             connect_timeout: Duration::from_secs(10),
             timeout: Duration::from_secs(10),
@@ -121,6 +128,20 @@ impl Fetch {
         timeout(self.timeout, exchange).await.map_err(|_| FetchFault::TimedOut(self.timeout))?
     }
 
+    /// Sends the request once, and returns the response without its body as soon as its head has arrived.
+    /// [`Fetch::timeout`] applies until then. The caller limits the time and the size of the body.
+    ///
+    /// # Errors
+    /// [`FetchFault`]
+    pub async fn send_streamed(&self) -> Result<(Fetched, StreamedBody), FetchFault> {
+        let mut stream = self.connect().await?;
+        let exchange = async {
+            stream.write_all(&self.encode()).await?;
+            StreamedBody::after_head(stream).await
+        };
+        timeout(self.timeout, exchange).await.map_err(|_| FetchFault::TimedOut(self.timeout))?
+    }
+
     async fn open(&self) -> Result<Stream, FetchFault> {
         if !self.url.is_https() {
             return Ok(self.connect_tcp().await?);
@@ -171,12 +192,17 @@ impl Fetch {
             String::new()
         };
         let mut head = format!("{method} {origin}{target} HTTP/1.1\r\nHost: {host}\r\n");
-        head += "User-Agent: klamm\r\n";
+        if !self.custom_fields.iter().any(|(name, _)| name.eq_ignore_ascii_case("user-agent")) {
+            head += "User-Agent: klamm\r\n";
+        }
         if !keeps_alive {
             head += "Connection: close\r\n";
         }
         let length = self.body.as_ref().map(|body| ("Content-Length", body.len().to_string()));
-        for (name, value) in self.fields.iter().chain(&length) {
+        let custom = self.custom_fields.iter().map(|(name, value)| (name.as_str(), value));
+        for (name, value) in
+            self.fields.iter().chain(&length).map(|(name, value)| (*name, value)).chain(custom)
+        {
             // A line feed would begin another field.
             head.extend([name, ": ", &value.replace(char::is_control, " "), "\r\n"]);
         }

@@ -39,16 +39,16 @@ impl fmt::Debug for Fetched {
 }
 
 /// Where the body ends.
-enum Framing {
+pub enum Framing {
     Length(usize),
     Chunks,
     Close,
 }
 
 /// The connection, and the bytes that have arrived and are not parsed yet.
-struct Input<R> {
-    stream: R,
-    buffer: BytesMut,
+pub struct Input<R> {
+    pub stream: R,
+    pub buffer: BytesMut,
 }
 
 pub async fn read(stream: impl AsyncRead + Unpin, bytes_max: usize) -> Result<Fetched, FetchFault> {
@@ -76,16 +76,12 @@ pub async fn read_status(stream: impl AsyncRead + Unpin) -> Result<u16, FetchFau
 }
 
 /// A value and the number of its bytes; `None` while bytes are missing.
-type Parsed<T> = Result<Option<(usize, T)>, FetchFault>;
+pub type Parsed<T> = Result<Option<(usize, T)>, FetchFault>;
 
 impl<R: AsyncRead + Unpin> Input<R> {
     /// The final response, and whether its head allows another request.
     async fn response(&mut self, bytes_max: usize) -> Result<(Fetched, bool), FetchFault> {
-        let (mut fetched, mut keeps_alive) = self.parse(head).await?;
-        // Others precede the final response.
-        while fetched.status < 200 {
-            (fetched, keeps_alive) = self.parse(head).await?;
-        }
+        let (fetched, keeps_alive) = self.final_head().await?;
         let body = match framing(&fetched)? {
             Framing::Length(length) if length > bytes_max => return Err(FetchFault::TooLarge { bytes_max }),
             Framing::Length(length) => self.sized(length).await?,
@@ -93,6 +89,16 @@ impl<R: AsyncRead + Unpin> Input<R> {
             Framing::Close => self.rest(bytes_max).await?,
         };
         Ok((Fetched { body: body.freeze(), ..fetched }, keeps_alive))
+    }
+
+    /// Skips the interim responses.
+    pub async fn final_head(&mut self) -> Result<(Fetched, bool), FetchFault> {
+        loop {
+            let (fetched, keeps_alive) = self.parse(head).await?;
+            if fetched.status >= 200 {
+                return Ok((fetched, keeps_alive));
+            }
+        }
     }
 
     /// Reads a body into one allocation of exactly its size.
@@ -109,12 +115,12 @@ impl<R: AsyncRead + Unpin> Input<R> {
     }
 
     /// False at the end of the connection.
-    async fn fill(&mut self) -> Result<bool, FetchFault> {
+    pub async fn fill(&mut self) -> Result<bool, FetchFault> {
         self.buffer.reserve(READ_BYTES);
         Ok(self.stream.read_buf(&mut self.buffer).await? > 0)
     }
 
-    async fn parse<T>(&mut self, parser: fn(&[u8]) -> Parsed<T>) -> Result<T, FetchFault> {
+    pub async fn parse<T>(&mut self, parser: fn(&[u8]) -> Parsed<T>) -> Result<T, FetchFault> {
         loop {
             if let Some((length, value)) = parser(&self.buffer)? {
                 self.buffer.advance(length);
@@ -129,7 +135,7 @@ impl<R: AsyncRead + Unpin> Input<R> {
         }
     }
 
-    async fn take(&mut self, length: usize) -> Result<BytesMut, FetchFault> {
+    pub async fn take(&mut self, length: usize) -> Result<BytesMut, FetchFault> {
         while self.buffer.len() < length {
             if !self.fill().await? {
                 return Err(FetchFault::Incomplete);
@@ -188,7 +194,7 @@ fn trailer(bytes: &[u8]) -> Parsed<()> {
     }
 }
 
-fn framing(head: &Fetched) -> Result<Framing, FetchFault> {
+pub fn framing(head: &Fetched) -> Result<Framing, FetchFault> {
     match (head.field("transfer-encoding"), head.field("content-length")) {
         _ if matches!(head.status, 204 | 304) => Ok(Framing::Length(0)),
         (Some(coding), _) if coding.eq_ignore_ascii_case("chunked") => Ok(Framing::Chunks),
@@ -200,7 +206,7 @@ fn framing(head: &Fetched) -> Result<Framing, FetchFault> {
     }
 }
 
-fn chunk_size(bytes: &[u8]) -> Parsed<u64> {
+pub fn chunk_size(bytes: &[u8]) -> Parsed<u64> {
     match httparse::parse_chunk_size(bytes).map_err(|_| FetchFault::Malformed("chunk"))? {
         Status::Complete(size) => Ok(Some(size)),
         Status::Partial => Ok(None),
