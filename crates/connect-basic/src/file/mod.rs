@@ -1,0 +1,16 @@
+//! Kafka's file connectors (Kafka: `connect/file`).
+//!
+//! - `source`, `sink`: the connectors; `location`: the files that they may use
+//! - `lines`: divides bytes into lines; `followed`: a growing file; `standard_input`: the lines of the process's input
+
+mod followed;
+mod lines;
+mod location;
+mod sink;
+mod source;
+mod standard_input;
+#[cfg(test)]
+mod tests;
+
+pub use sink::FileSink;
+pub use source::FileSource;

@@ -1,0 +1,108 @@
+//! Appends the values of records to a file or to standard output (Kafka: `FileStreamSinkConnector`, `FileStreamSinkTask`).
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::os::unix::fs::FileExt;
+
+use klamm_connect_api::{
+    Connector, Context, Failure, Importance, Problem, Setting, Settings, Sink, SinkOffsets, SinkRecord,
+    SourceOffset, Value,
+};
+use tracing::warn;
+
+use super::location::Location;
+
+const FILE: Setting = Setting::string("file")
+    .importance(Importance::High)
+    .doc("File to append to, inside the worker's klamm.connect.file.folders. By default the worker's standard output.");
+
+pub struct FileSink {
+    /// `None` for standard output.
+    output: Option<(Location, File)>,
+    /// The lines of one call.
+    text: Vec<u8>,
+    needs_sync: bool,
+}
+
+impl Connector for FileSink {
+    const SETTINGS: &'static [Setting] = &[FILE];
+
+    async fn probe(settings: &Settings, context: &Context) -> Vec<Problem> {
+        Location::problems(settings, &FILE, context)
+    }
+
+    async fn alter_offsets(_: &Settings, _: &Context, _: &[SourceOffset]) -> Result<bool, Failure> {
+        Ok(true)
+    }
+
+    async fn open(settings: &Settings, context: &Context) -> Result<FileSink, Failure> {
+        let output = Location::of(settings, &FILE, context).map(open_file).transpose()?;
+        Ok(FileSink { output, text: Vec::new(), needs_sync: false })
+    }
+}
+
+impl Sink for FileSink {
+    const FLUSHES_CHEAPLY: bool = true;
+
+    async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
+        if records.is_empty() {
+            return Ok(());
+        }
+        self.text.clear();
+        for sink_record in &records {
+            match &sink_record.record.value.value {
+                Value::String(text) => self.text.extend_from_slice(text.as_bytes()),
+                other => self.text.extend_from_slice(other.to_string().as_bytes()),
+            }
+            self.text.push(b'\n');
+        }
+        self.needs_sync = true;
+        match &self.output {
+            Some((location, file)) => with_lock(file, &|mut file| file.write_all(&self.text))
+                .map_err(|error| location.failure("write", &error)),
+            None => print(&self.text)
+                .map_err(|error| Failure::fatal(format!("cannot write standard output: {error}"))),
+        }
+    }
+
+    async fn flush(&mut self, _: &mut SinkOffsets) -> Result<(), Failure> {
+        if let Some((location, file)) = self.output.as_ref().filter(|_| self.needs_sync) {
+            file.sync_data().map_err(|error| location.failure("sync", &error))?;
+        }
+        self.needs_sync = false;
+        Ok(())
+    }
+}
+
+fn open_file(location: Location) -> Result<(Location, File), Failure> {
+    location.create()?;
+    let file = location.open(File::options().read(true).append(true))?;
+    let file = file.ok_or_else(|| Failure::transient(format!("the file {} was deleted", location.name)))?;
+    with_lock(&file, &|file| end_last_line(file, &location.name))
+        .map_err(|error| location.failure("write", &error))?;
+    Ok((location, file))
+}
+
+/// A crash or a full disk can leave a part of a line, which must not become the beginning of the next record.
+fn end_last_line(mut file: &File, name: &str) -> io::Result<()> {
+    let Some(position) = file.metadata()?.len().checked_sub(1) else { return Ok(()) };
+    let mut last = [0];
+    file.read_exact_at(&mut last, position)?;
+    if last == *b"\n" {
+        return Ok(());
+    }
+    warn!("the last line of the file {name} is incomplete; the next record begins on a new line");
+    file.write_all(b"\n")
+}
+
+/// Several tasks write to the same file, and none may see or interrupt a part of another one's line.
+fn with_lock(file: &File, action: &dyn Fn(&File) -> io::Result<()>) -> io::Result<()> {
+    file.lock()?;
+    action(file).and(file.unlock())
+}
+
+fn print(text: &[u8]) -> io::Result<()> {
+    let mut output = io::stdout().lock();
+    output.write_all(text)?;
+    output.flush()
+}

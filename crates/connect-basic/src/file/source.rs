@@ -1,0 +1,207 @@
+//! Sends the lines of a file or of standard input (Kafka: `FileStreamSourceConnector`, `FileStreamSourceTask`).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{
+    Batch, Connector, Context, Failure, Fields, Importance, Problem, Record, Schema, SchemaAndValue, Setting,
+    Settings, Source, SourceOffset, Type, Value,
+};
+use tokio::time::{sleep, timeout};
+use tracing::warn;
+
+use super::followed::Followed;
+use super::lines::Line;
+use super::location::Location;
+use super::standard_input::{SharedInput, standard_input};
+use crate::clock::now_ms;
+
+const FILE: Setting = Setting::string("file").importance(Importance::High).doc(
+    "File to read, inside the worker's klamm.connect.file.folders. By default the worker's standard input.",
+);
+const TOPIC: Setting = Setting::string("topic").required().rule(Rule::NotEmpty).doc("Topic for the lines.");
+const BATCH_SIZE: Setting = Setting::int("batch.size")
+    .default("2000")
+    .importance(Importance::Low)
+    .doc("Maximum number of lines in one poll.");
+
+const FILENAME: &str = "filename";
+const POSITION: &str = "position";
+/// A poll ends when its lines have this size.
+const BATCH_BYTES: usize = 4 << 20;
+/// Time between two reads at the end of a file.
+const PAUSE: Duration = Duration::from_millis(100);
+
+pub struct FileSource {
+    input: Input,
+    partition: Fields,
+    records: Records,
+}
+
+pub(super) enum Input {
+    File(Followed),
+    Standard(SharedInput),
+}
+
+/// Makes records of lines.
+struct Records {
+    topic: Arc<str>,
+    schema: Schema,
+    count_max: usize,
+    /// The name of the input in messages.
+    name: String,
+    /// Number of lines that were not UTF-8.
+    damaged: u64,
+}
+
+impl Connector for FileSource {
+    const SETTINGS: &'static [Setting] = &[FILE, TOPIC, BATCH_SIZE];
+
+    async fn probe(settings: &Settings, context: &Context) -> Vec<Problem> {
+        Location::problems(settings, &FILE, context)
+    }
+
+    async fn alter_offsets(
+        settings: &Settings,
+        _: &Context,
+        changes: &[SourceOffset],
+    ) -> Result<bool, Failure> {
+        if settings.text(&FILE).is_empty() {
+            return Err(Failure::fatal(
+                "Offsets cannot be modified if the 'file' configuration is unspecified. This is because stdin is used \
+                 for input and offsets are not tracked.",
+            ));
+        }
+        changes.iter().try_for_each(check_change).map_err(Failure::fatal)?;
+        Ok(true)
+    }
+
+    async fn open(settings: &Settings, context: &Context) -> Result<FileSource, Failure> {
+        let Some(location) = Location::of(settings, &FILE, context) else {
+            return Ok(FileSource::new(settings, Input::Standard(standard_input())));
+        };
+        let stored = context.offset(&partition(settings)).await?;
+        let position = match stored.as_ref().and_then(|offset| offset.get(POSITION)) {
+            None | Some(Value::Null) => 0,
+            Some(value) => {
+                value.as_i64().and_then(|position| u64::try_from(position).ok()).ok_or_else(|| {
+                    Failure::fatal(format!(
+                        "the stored offset {value} is not a position; stop the connector and alter it"
+                    ))
+                })?
+            }
+        };
+        Ok(FileSource::new(settings, Input::File(Followed::new(location, position)?)))
+    }
+}
+
+impl Source for FileSource {
+    fn supports_exactly_once(settings: &Settings) -> bool {
+        !settings.text(&FILE).is_empty()
+    }
+
+    async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        let position = match &mut self.input {
+            Input::File(file) => {
+                self.records.fill(batch, &mut || file.next_line())?;
+                if batch.records.is_empty() {
+                    sleep(PAUSE).await;
+                }
+                Value::Int64(file.position().cast_signed())
+            }
+            Input::Standard(input) => {
+                timeout(Batch::WAIT, self.records.fill_from_input(batch, input)).await.unwrap_or(Ok(()))?;
+                Value::Null
+            }
+        };
+        if !batch.records.is_empty() {
+            batch.set_offset(&self.partition, Fields::default().with(POSITION, position));
+        }
+        Ok(())
+    }
+}
+
+impl FileSource {
+    pub(super) fn new(settings: &Settings, input: Input) -> FileSource {
+        let records = Records {
+            topic: settings.text(&TOPIC).into(),
+            schema: Schema::required(Type::String),
+            count_max: settings.number(&BATCH_SIZE).max(1) as usize,
+            name: settings
+                .optional(&FILE)
+                .filter(|name| !name.is_empty())
+                .unwrap_or("standard input")
+                .to_owned(),
+            damaged: 0,
+        };
+        FileSource { input, partition: partition(settings), records }
+    }
+}
+
+type NextLine<'a> = &'a mut dyn FnMut() -> Result<Option<Line>, Failure>;
+
+impl Records {
+    /// The lines before a failure are sent first: `next_line` repeats it in the next poll.
+    fn fill(&mut self, batch: &mut Batch, next_line: NextLine<'_>) -> Result<(), Failure> {
+        let (timestamp_ms, mut bytes) = (Some(now_ms()), 0);
+        while batch.records.len() < self.count_max && bytes < BATCH_BYTES {
+            let line = match next_line() {
+                Ok(Some(line)) => line,
+                Err(failure) if batch.records.is_empty() => return Err(failure),
+                Ok(None) | Err(_) => break,
+            };
+            if line.has_replacements {
+                self.count_damaged(&line);
+            }
+            bytes += line.text.len();
+            let record = Record::new(self.topic.clone(), SchemaAndValue::new(&self.schema, line.text));
+            batch.push(Record { timestamp_ms, ..record });
+        }
+        Ok(())
+    }
+
+    async fn fill_from_input(&mut self, batch: &mut Batch, input: &SharedInput) -> Result<(), Failure> {
+        let mut input = input.lock().await;
+        loop {
+            self.fill(batch, &mut || input.next_line())?;
+            if !batch.records.is_empty() {
+                return Ok(());
+            }
+            input.wait().await;
+        }
+    }
+
+    /// Warns when the count reaches a power of two, so that a file in another encoding does not flood the log.
+    fn count_damaged(&mut self, line: &Line) {
+        self.damaged += 1;
+        if self.damaged.is_power_of_two() {
+            warn!(
+                "the line at position {} of {} is not valid UTF-8, and U+FFFD replaces the invalid bytes; such lines so \
+                 far: {}",
+                line.begin, self.name, self.damaged
+            );
+        }
+    }
+}
+
+/// The name is the setting's text, not the resolved path, as in Java.
+fn partition(settings: &Settings) -> Fields {
+    Fields::default().with(FILENAME, settings.optional(&FILE))
+}
+
+/// Returns Kafka's message. Any offset may be removed, also one of a malformed partition.
+fn check_change(change: &SourceOffset) -> Result<(), &'static str> {
+    let Some(offset) = &change.offset else { return Ok(()) };
+    let position =
+        offset.get(POSITION).ok_or("Offset objects should either be null or contain the key 'position'")?;
+    match position.as_i64() {
+        None => Err("The value for the 'position' key in the offset is expected to be a Long value"),
+        Some(..0) => Err("The value for the 'position' key in the offset should be a non-negative value"),
+        Some(_) => change
+            .partition
+            .get(FILENAME)
+            .map(drop)
+            .ok_or("Partition objects should contain the key 'filename'"),
+    }
+}

@@ -1,0 +1,174 @@
+//! The settings of Aiven's connector for OpenSearch, as of version 4.1.
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{Problem, Setting, Settings};
+
+use super::options::{
+    Behavior, DataStream, Destination, Dialect, Ids, OnNull, Options, OwnSettings, Routing, Topics,
+    existing_resources,
+};
+use super::settings::*;
+
+const OWN: OwnSettings = OwnSettings {
+    flush_timeout: FLUSH_TIMEOUT_MS.default("10000"),
+    on_null: ON_NULL_VALUES.default("ignore"),
+    write_method: Setting { name: "index.write.method", ..WRITE_METHOD },
+    tls: Setting::prefix("connection.ssl.").doc("TLS settings, as for Kafka's clients."),
+};
+const ID_STRATEGY: Setting = Setting::string("key.ignore.id.strategy")
+    .default("topic.partition.offset")
+    .rule(Rule::OneOfAnyCase(&["none", "record.key", "topic.partition.offset"]))
+    .doc("The id of a document with key.ignore. With none, the server chooses it.");
+const ON_CONFLICT: Setting = Setting::string("behavior.on.version.conflict")
+    .default("warn")
+    .rule(BEHAVIORS)
+    .doc("What follows a record whose document has a higher version. An equal version is always a success.");
+const ROUTING_TYPE: Setting = Setting::string("routing.type")
+    .default("none")
+    .rule(Rule::OneOfAnyCase(&["none", "key", "value"]))
+    .doc("What selects the shard: the document's id, the record's key, or a field of its value.");
+const ROUTING_PATH: Setting = Setting::string("routing.type.record.value.path")
+    .doc("JSON pointer to the field for routing.type=value.");
+const DATA_STREAM: Setting = Setting::boolean("data.stream.enabled", false)
+    .doc("Whether each topic has a data stream instead of an index.");
+const STREAM_PREFIX: Setting =
+    Setting::string("data.stream.prefix").rule(Rule::NotEmpty).doc("Data streams are named PREFIX-TOPIC.");
+const STREAM_TIMESTAMP: Setting = Setting::string("data.stream.timestamp.field")
+    .default("@timestamp")
+    .rule(Rule::NotEmpty)
+    .doc("The field with a document's time. A missing @timestamp is set to the record's timestamp.");
+const STREAM_TEMPLATE: Setting = Setting::string("data.streams.existing.index.template.name").doc(
+    "Index template of the data streams, which is created if it is missing. By default each has its own.",
+);
+const EXISTING_TYPE: Setting = Setting::string("existing.resource.type")
+    .default("none")
+    .rule(Rule::OneOfAnyCase(&["index", "data_stream", "index_alias", "none"]))
+    .doc("The kind of the names in topic.to.existing.resource.mapping.");
+const EXISTING: Setting = Setting::list("topic.to.existing.resource.mapping")
+    .doc("For each topic, topic:name of the existing index, alias or data stream that it is written to.");
+
+const TABLE: &[Setting] = &[
+    URLS,
+    USERNAME,
+    PASSWORD,
+    CONNECTION_TIMEOUT_MS,
+    READ_TIMEOUT_MS,
+    BATCH_SIZE,
+    BULK_SIZE_BYTES,
+    MAX_RETRIES,
+    RETRY_BACKOFF_MS,
+    OWN.flush_timeout,
+    MAX_IN_FLIGHT,
+    MAX_BUFFERED,
+    LINGER_MS,
+    KEY_IGNORE,
+    TOPIC_KEY_IGNORE,
+    ID_STRATEGY,
+    SCHEMA_IGNORE,
+    TOPIC_SCHEMA_IGNORE,
+    COMPACT_MAP_ENTRIES,
+    OWN.write_method,
+    DROP_INVALID,
+    OWN.on_null,
+    ON_MALFORMED,
+    ON_CONFLICT,
+    ROUTING_TYPE,
+    ROUTING_PATH,
+    DATA_STREAM,
+    STREAM_PREFIX,
+    STREAM_TIMESTAMP,
+    STREAM_TEMPLATE,
+    EXISTING_TYPE,
+    EXISTING,
+    OWN.tls,
+    Setting::password("connection.ssl.keystore.password").doc("Password of the key store."),
+    Setting::password("connection.ssl.keystore.key").doc("Private key of the client, as PEM."),
+    Setting::password("connection.ssl.key.password").doc("Password of the private key."),
+    Setting::password("connection.ssl.truststore.password").doc("Password of the trust store."),
+    Setting::boolean("connection.trust.all.certificates", false).unsupported(),
+    Setting::prefix("aws.").unsupported(),
+    Setting::password("aws.access_key_id").unsupported(),
+    Setting::password("aws.secret_access_key").unsupported(),
+];
+
+/// `OpenSearchSinkConnector`, from version 4.
+pub struct Aiven;
+
+/// `OpensearchSinkConnector`, up to version 3.
+pub struct Aiven3;
+
+impl Dialect for Aiven {
+    const SETTINGS: &'static [Setting] = TABLE;
+
+    fn options(settings: &Settings) -> Result<Options, Problem> {
+        Ok(Options { maps_at_creation: true, ..Aiven3::options(settings)? })
+    }
+}
+
+impl Dialect for Aiven3 {
+    const SETTINGS: &'static [Setting] = TABLE;
+
+    fn options(settings: &Settings) -> Result<Options, Problem> {
+        let ids = [("none", Ids::Server), ("record.key", Ids::Key)];
+        let options = Options {
+            ids_without_key: ids
+                .iter()
+                .find(|(name, _)| settings.is(&ID_STRATEGY, name))
+                .map_or(Ids::Position, |it| it.1),
+            routing: routing(settings)?,
+            destination: destination(settings)?,
+            on_conflict: Behavior::of(settings, &ON_CONFLICT),
+            ..Options::common(settings, &OWN)?
+        };
+        match contradiction(&options) {
+            Some((setting, reason)) => Err(Problem::invalid(&setting, settings.text(&setting), reason)),
+            None => Ok(options),
+        }
+    }
+}
+
+fn routing(settings: &Settings) -> Result<Routing, Problem> {
+    match settings.text(&ROUTING_PATH) {
+        _ if settings.is(&ROUTING_TYPE, "none") => Ok(Routing::Id),
+        _ if settings.is(&ROUTING_TYPE, "key") => Ok(Routing::Key),
+        pointer if pointer.starts_with('/') => Ok(Routing::Value(pointer.to_owned())),
+        other => Err(Problem::invalid(
+            &ROUTING_PATH,
+            other,
+            "routing.type=value needs a JSON pointer, such as /user/id",
+        )),
+    }
+}
+
+fn destination(settings: &Settings) -> Result<Destination, Problem> {
+    let (existing, is_stream) = match settings.is(&EXISTING_TYPE, "none") {
+        true => (Vec::new(), settings.flag(&DATA_STREAM)),
+        false => (existing_resources(settings, &EXISTING)?, settings.is(&EXISTING_TYPE, "data_stream")),
+    };
+    let data_stream = is_stream.then(|| DataStream {
+        prefix: settings.optional(&STREAM_PREFIX).map(str::to_owned),
+        timestamp_field: settings.text(&STREAM_TIMESTAMP).to_owned(),
+        template: settings.optional(&STREAM_TEMPLATE).filter(|name| !name.is_empty()).map(str::to_owned),
+    });
+    Ok(Destination { existing, data_stream })
+}
+
+fn contradiction(options: &Options) -> Option<(Setting, &'static str)> {
+    let (is_stream, deletes) = (options.destination.data_stream.is_some(), options.on_null == OnNull::Delete);
+    let lacks_ids = match options.ids_without_key {
+        Ids::Key => false,
+        Ids::Position => matches!(options.ignores_key, Topics::All),
+        Ids::Server => !options.ignores_key.is_empty(),
+    };
+    let rules = [
+        (is_stream && options.is_upsert, OWN.write_method, "a data stream does not allow updates"),
+        (is_stream && deletes, OWN.on_null, "a data stream does not allow deletes"),
+        (options.is_upsert && lacks_ids, ID_STRATEGY, "an upsert needs the record's key as its id"),
+        (
+            deletes && matches!(options.routing, Routing::Value(_)),
+            ROUTING_TYPE,
+            "a tombstone has no value to route by",
+        ),
+    ];
+    rules.into_iter().find(|rule| rule.0).map(|(_, setting, reason)| (setting, reason))
+}

@@ -1,0 +1,58 @@
+//! The connector of a search sink, for each class of settings.
+
+use std::marker::PhantomData;
+
+use klamm_connect_api::{
+    Connector, Context, Failure, FailureKind, LocalFuture, Problem, Setting, Settings, Sink, SinkRecord,
+};
+use klamm_http::Method;
+
+use super::cluster::Servers;
+use super::options::{Dialect, Options};
+use super::outcome::ServerError;
+use super::settings::{URLS, USERNAME};
+use super::writer::Writer;
+
+pub struct SearchSink<D> {
+    pub(super) writer: Writer,
+    dialect: PhantomData<D>,
+}
+
+impl<D: Dialect> Connector for SearchSink<D> {
+    const SETTINGS: &'static [Setting] = D::SETTINGS;
+
+    fn check(settings: &Settings) -> Vec<Problem> {
+        D::options(settings).err().into_iter().collect()
+    }
+
+    async fn probe(settings: &Settings, _: &Context) -> Vec<Problem> {
+        let Ok(options) = D::options(settings) else { return Vec::new() };
+        log_in(&options).await.err().into_iter().collect()
+    }
+
+    async fn open(settings: &Settings, context: &Context) -> Result<SearchSink<D>, Failure> {
+        Ok(SearchSink { writer: Writer::new(D::options(settings)?, context)?, dialect: PhantomData })
+    }
+}
+
+impl<D: Dialect> Sink for SearchSink<D> {
+    const FLUSHES_CHEAPLY: bool = true;
+
+    async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
+        self.writer.put(records).await
+    }
+}
+
+/// Finds wrong credentials and certificates. A server that is down is no problem: the tasks wait for it.
+fn log_in(options: &Options) -> LocalFuture<'_, Result<(), Problem>> {
+    Box::pin(async move {
+        let servers = Servers::new(&options.connection, 0).map_err(|failure| Problem::new(&URLS, failure))?;
+        match servers.with(options).send(Method::Get, "/", None).await {
+            Ok(response) if response.status == 401 => {
+                Err(Problem::new(&USERNAME, ServerError::of(&response).failure()))
+            }
+            Err(failure) if failure.kind == FailureKind::Fatal => Err(Problem::new(&URLS, failure)),
+            _ => Ok(()),
+        }
+    })
+}
