@@ -4,10 +4,12 @@
 //! * [`token`] – delegation tokens
 //! * [`acl`] – access control lists
 //! * [`quota`] – rates of clients
+//! * [`md5`] – the digest that older protocols prescribe
 
 #![forbid(unsafe_code)]
 
 pub mod acl;
+pub mod md5;
 pub mod quota;
 pub mod sasl;
 pub mod token;

@@ -44,6 +44,17 @@ impl TlsConnector {
         Ok(TlsConnector(Arc::new(Mutex::new((config, credentials.revocation()?)))))
     }
 
+    /// Like [`TlsConnector::new`], but accepts every server, as PostgreSQL's `sslmode=require` does. Such a connection
+    /// is protected only against passive listeners.
+    ///
+    /// # Errors
+    /// The key store cannot be used, or no cipher suite is left.
+    pub fn without_verification(options: &TlsOptions) -> Result<TlsConnector, TlsSetupFault> {
+        let verifier = OfServers { trust: None, verifies_host: false };
+        let config = config_with(&Credentials::load(options)?, verifier)?;
+        Ok(TlsConnector(Arc::new(Mutex::new((config, None)))))
+    }
+
     /// Makes new connections use the certificates of `other`.
     pub fn replace(&self, other: &TlsConnector) {
         let config = other.0.lock().clone();
@@ -87,7 +98,10 @@ pub(super) fn config(
     credentials: &Credentials,
     verifies_host: bool,
 ) -> Result<Arc<ClientConfig>, TlsSetupFault> {
-    let verifier = OfServers { trust: credentials.trust()?, verifies_host };
+    config_with(credentials, OfServers { trust: Some(credentials.trust()?), verifies_host })
+}
+
+fn config_with(credentials: &Credentials, verifier: OfServers) -> Result<Arc<ClientConfig>, TlsSetupFault> {
     let mut config = ClientConfig::builder_with_provider(credentials.suites.provider.clone())
         .with_protocol_versions(&credentials.suites.versions_from(java_options().clients_need_tls_13)?)?
         .dangerous()

@@ -31,7 +31,8 @@ fn refuse(fault: CertificateFault) -> Error {
 
 #[derive(Debug)]
 pub struct OfServers {
-    pub trust: Arc<Trust>,
+    /// `None` accepts every certificate.
+    pub trust: Option<Arc<Trust>>,
     pub verifies_host: bool,
 }
 
@@ -78,7 +79,8 @@ impl ServerCertVerifier for OfServers {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let (certificate, _) = self.trust.check(presented, others, Purpose::Server, now).map_err(refuse)?;
+        let Some(trust) = &self.trust else { return Ok(ServerCertVerified::assertion()) };
+        let (certificate, _) = trust.check(presented, others, Purpose::Server, now).map_err(refuse)?;
         if self.verifies_host {
             host::check(&certificate, &host.to_str()).map_err(refuse)?;
         }
