@@ -1,0 +1,34 @@
+//! A small client of version 3 of PostgreSQL's protocol. All values travel as text in UTF-8.
+//!
+//! ```text
+//! let mut options = Options::new("localhost", 5432, "postgres", "shop");
+//! options.parameters.push(("replication".into(), "database".into()));
+//! let mut connection = Connection::open(&options).await?;
+//! let rows = connection.query("IDENTIFY_SYSTEM").await?;
+//! connection.start_copy("START_REPLICATION SLOT s LOGICAL 0/0").await?;
+//! while let Some(message) = connection.receive().await? { connection.send(&status).await?; }
+//! ```
+//!
+//! - `client`: [`Connection`] and its queries; `copy`: its COPY modes; `row`: results
+//! - `options`: where and how to connect; `startup`: the steps until the first query; `login`: passwords; `tls`: keys
+//! - `socket`: buffers and deadlines; `frames`: the framing of messages
+//! - `error`: errors and their kinds; `quote`: names and texts in SQL
+
+mod client;
+mod copy;
+mod error;
+mod frames;
+mod login;
+mod options;
+mod quote;
+mod row;
+mod socket;
+mod startup;
+mod tls;
+
+pub use client::Connection;
+pub use error::{Error, ServerError};
+pub use klamm_config::settings::security::tls::Password;
+pub use options::{Options, SslMode, SslOptions};
+pub use quote::{quote_identifier, quote_literal};
+pub use row::{Completion, Row};

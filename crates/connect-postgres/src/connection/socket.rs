@@ -1,0 +1,101 @@
+//! A stream with its buffers and its deadline. Dropping a future of this file loses no byte.
+
+use std::time::Duration;
+
+use klamm_transport::Stream;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::time::{Instant, timeout};
+
+use super::error::{Error, ServerError};
+use super::frames::{Input, Message, Output};
+
+pub struct Socket {
+    stream: Stream,
+    pub input: Input,
+    pub output: Output,
+    pub timeout: Duration,
+    pub last_read: Instant,
+    /// The settings that the server has reported.
+    pub parameters: Vec<(String, String)>,
+}
+
+/// Maximum number of reported settings that are kept. PostgreSQL has about 15.
+const PARAMETERS_MAX: usize = 100;
+
+impl Socket {
+    pub fn new(stream: Stream, timeout: Duration) -> Socket {
+        let (input, output) = (Input::new(), Output::default());
+        Socket { stream, input, output, timeout, last_read: Instant::now(), parameters: Vec::new() }
+    }
+
+    pub fn is_encrypted(&self) -> bool {
+        self.stream.is_encrypted()
+    }
+
+    /// The next message, except those that may come at any time. Sends the output while it waits.
+    ///
+    /// An error that ends the session is returned as `Err`, any other as a message.
+    pub async fn next(&mut self) -> Result<Message, Error> {
+        loop {
+            let Some(message) = self.input.take()? else {
+                timeout(self.timeout, self.transfer()).await.map_err(|_| silent(self.timeout))??;
+                continue;
+            };
+            match message.tag {
+                b'N' => tracing::debug!("PostgreSQL notes: {}", ServerError::parse(&message.body).message),
+                b'S' => self.note_parameter(&message.body),
+                b'A' => {}
+                b'E' => match ServerError::parse(&message.body) {
+                    error if error.ends_session => return Err(Error::Server(Box::new(error))),
+                    _ => return Ok(message),
+                },
+                _ => return Ok(message),
+            }
+        }
+    }
+
+    /// Sends the output, and reads nothing.
+    pub async fn flush(&mut self) -> Result<(), Error> {
+        while !self.output.bytes.is_empty() {
+            let write = self.stream.write_buf(&mut self.output.bytes);
+            timeout(self.timeout, write).await.map_err(|_| silent(self.timeout))??;
+        }
+        Ok(())
+    }
+
+    /// One write or one read. Both are tried, because a server whose results are not read stops reading.
+    async fn transfer(&mut self) -> Result<(), Error> {
+        self.output.shrink();
+        let (mut reader, mut writer) = self.stream.split();
+        let has_output = !self.output.bytes.is_empty();
+        tokio::select! {
+            biased;
+            written = writer.write_buf(&mut self.output.bytes), if has_output => {
+                // The following read finds the server's last message, which has the cause, or fails too.
+                if written.is_err() {
+                    self.output.bytes.clear();
+                }
+            }
+            read = reader.read_buf(self.input.room()) => {
+                if read? == 0 {
+                    return Err(Error::Network("PostgreSQL has closed the connection".to_owned()));
+                }
+                self.last_read = Instant::now();
+            }
+        }
+        Ok(())
+    }
+
+    fn note_parameter(&mut self, body: &[u8]) {
+        let text = String::from_utf8_lossy(body);
+        if let Some((name, value)) = text.trim_end_matches('\0').split_once('\0') {
+            self.parameters.retain(|(known, _)| known != name);
+            self.parameters.truncate(PARAMETERS_MAX);
+            self.parameters.push((name.to_owned(), value.to_owned()));
+        }
+    }
+}
+
+fn silent(timeout: Duration) -> Error {
+    Error::Network(format!("PostgreSQL has not responded for {timeout:?}"))
+}

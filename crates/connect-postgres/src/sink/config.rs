@@ -1,0 +1,112 @@
+//! The values of the settings, and the rules that concern several of them.
+
+use klamm_connect_api::{Problem, Setting, Settings};
+
+use super::names::Names;
+use super::placeholder::Placeholders;
+use super::settings::{
+    BATCH_SIZE, CREATES, DEBEZIUM_TYPES, DELETES, EVOLVES, INSERT_MODE, OFFSETS_TABLE, PK_FIELDS, PK_MODE,
+    PLACEHOLDER, USES_DEFAULTS, WHITELIST,
+};
+
+/// What a statement does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    Insert,
+    Upsert,
+    /// An upsert that lacks the columns of unchanged TOAST values.
+    Merge,
+    Update,
+    Delete,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeyMode {
+    None,
+    Kafka,
+    RecordKey,
+    RecordValue,
+}
+
+pub struct Config {
+    /// For records with a value.
+    pub action: Action,
+    pub key_mode: KeyMode,
+    pub key_fields: Vec<String>,
+    pub whitelist: Vec<String>,
+    pub names: Names,
+    pub placeholders: Placeholders,
+    /// As SQL.
+    pub offsets_table: Option<String>,
+    pub batch_size: usize,
+    pub deletes: bool,
+    pub creates: bool,
+    pub evolves: bool,
+    pub uses_defaults: bool,
+    pub has_debezium_types: bool,
+}
+
+impl Config {
+    pub fn new(settings: &Settings) -> Result<Config, Problem> {
+        let list = |setting: &Setting| settings.list(setting).into_iter().map(str::to_owned).collect();
+        let names = Names::new(settings)?;
+        let config = Config {
+            action: action(settings),
+            key_mode: key_mode(settings),
+            key_fields: list(&PK_FIELDS),
+            whitelist: list(&WHITELIST),
+            offsets_table: offsets_table(settings, &names)?,
+            names,
+            placeholders: Placeholders::new(settings.text(&PLACEHOLDER)),
+            batch_size: settings.number(&BATCH_SIZE).max(1) as usize,
+            deletes: settings.flag(&DELETES),
+            creates: settings.flag(&CREATES),
+            evolves: settings.flag(&EVOLVES),
+            uses_defaults: settings.flag(&USES_DEFAULTS),
+            has_debezium_types: settings.flag(&DEBEZIUM_TYPES),
+        };
+        config.conflict().map_or(Ok(config), Err)
+    }
+
+    fn conflict(&self) -> Option<Problem> {
+        if self.deletes && self.key_mode != KeyMode::RecordKey {
+            Some(Problem::new(&PK_MODE, "delete.enabled=true needs pk.mode=record_key"))
+        } else if self.action != Action::Insert && self.key_mode == KeyMode::None {
+            Some(Problem::new(&PK_MODE, "insert.mode upsert and update need a pk.mode other than none"))
+        } else if self.key_mode == KeyMode::Kafka && !matches!(self.key_fields.len(), 0 | 3) {
+            Some(Problem::new(
+                &PK_FIELDS,
+                "pk.mode=kafka needs no pk.fields, or three: topic, partition, offset",
+            ))
+        } else {
+            None
+        }
+    }
+}
+
+fn action(settings: &Settings) -> Action {
+    match settings.text(&INSERT_MODE).to_ascii_lowercase().as_str() {
+        "upsert" => Action::Upsert,
+        "update" => Action::Update,
+        _ => Action::Insert,
+    }
+}
+
+fn key_mode(settings: &Settings) -> KeyMode {
+    match settings.text(&PK_MODE).to_ascii_lowercase().as_str() {
+        "kafka" => KeyMode::Kafka,
+        "record_key" => KeyMode::RecordKey,
+        "record_value" => KeyMode::RecordValue,
+        _ => KeyMode::None,
+    }
+}
+
+fn offsets_table(settings: &Settings, names: &Names) -> Result<Option<String>, Problem> {
+    let name = settings.text(&OFFSETS_TABLE);
+    match names.qualified(name) {
+        None if !name.is_empty() => {
+            Err(Problem::invalid(&OFFSETS_TABLE, name, "expected table or schema.table"))
+        }
+        table => Ok(table),
+    }
+}

@@ -1,0 +1,135 @@
+//! The types of fields and columns. Both decide a value's text: Debezium's timestamp stays a number in a `bigint` column.
+
+use klamm_connect_api::{Logical, Schema, Type};
+
+/// What a field's values mean, beyond their type.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Meaning {
+    /// The field has no schema.
+    Unknown,
+    Plain,
+    /// Days since 1970.
+    Days,
+    /// A time of day or a duration, with this number of digits after the seconds.
+    Clock(u32),
+    /// The time since 1970, with this number of digits after the seconds.
+    Instant(u32),
+    VariableDecimal,
+    /// This number of bits, with the lowest byte first.
+    Bits(usize),
+    Point,
+}
+
+/// The types of columns that need texts of their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Target {
+    Temporal,
+    Integer,
+    Json,
+    Bytes,
+    Bit,
+    Point,
+    Other,
+}
+
+/// How the values of a field are written. For arrays, it describes the elements.
+#[derive(Clone, Copy, Debug)]
+pub struct Format {
+    pub meaning: Meaning,
+    pub target: Target,
+    pub is_array: bool,
+}
+
+const MILLIS: u32 = 3;
+const MICROS: u32 = 6;
+const NANOS: u32 = 9;
+/// Maximum length of a bit string in PostgreSQL.
+const BITS_MAX: usize = 83_886_080;
+
+/// Debezium's logical types, without the prefix `io.debezium.`, and PostgreSQL's types for them.
+const DEBEZIUM: [(&str, Meaning, &str); 20] = [
+    ("time.Date", Meaning::Days, "date"),
+    ("time.Time", Meaning::Clock(MILLIS), "time"),
+    ("time.MicroTime", Meaning::Clock(MICROS), "time"),
+    ("time.NanoTime", Meaning::Clock(NANOS), "time"),
+    ("time.Timestamp", Meaning::Instant(MILLIS), "timestamp"),
+    ("time.MicroTimestamp", Meaning::Instant(MICROS), "timestamp"),
+    ("time.NanoTimestamp", Meaning::Instant(NANOS), "timestamp"),
+    ("time.MicroDuration", Meaning::Clock(MICROS), "interval"),
+    ("time.NanoDuration", Meaning::Clock(NANOS), "interval"),
+    ("time.Interval", Meaning::Plain, "interval"),
+    ("time.ZonedTime", Meaning::Plain, "timetz"),
+    ("time.ZonedTimestamp", Meaning::Plain, "timestamptz"),
+    ("time.IsoDate", Meaning::Plain, "date"),
+    ("time.IsoTime", Meaning::Plain, "time"),
+    ("time.IsoTimestamp", Meaning::Plain, "timestamp"),
+    ("data.Uuid", Meaning::Plain, "uuid"),
+    ("data.Json", Meaning::Plain, "jsonb"),
+    ("data.Bits", Meaning::Bits(0), "bytea"),
+    ("data.VariableScaleDecimal", Meaning::VariableDecimal, "decimal"),
+    ("data.geometry.Point", Meaning::Point, "point"),
+];
+
+impl Format {
+    /// `column_type` is a name without a length, as PostgreSQL's `format_type` or [`column_type`] returns it.
+    pub fn new(schema: Option<&Schema>, column_type: &str) -> Format {
+        let target = match column_type.split([' ', '[']).next().unwrap_or_default() {
+            "date" | "time" | "timetz" | "timestamp" | "timestamptz" | "interval" => Target::Temporal,
+            "smallint" | "integer" | "bigint" => Target::Integer,
+            "json" | "jsonb" => Target::Json,
+            "bytea" => Target::Bytes,
+            "\"bit\"" => Target::Bit,
+            "point" => Target::Point,
+            _ => Target::Other,
+        };
+        Format {
+            meaning: schema.map_or(Meaning::Unknown, meaning),
+            target,
+            is_array: column_type.ends_with("[]"),
+        }
+    }
+}
+
+fn debezium(schema: &Schema) -> Option<(Meaning, &'static str)> {
+    let name = schema.name.as_deref()?.strip_prefix("io.debezium.")?;
+    DEBEZIUM
+        .iter()
+        .find(|(known, ..)| *known == name)
+        .map(|(_, meaning, column_type)| (*meaning, *column_type))
+}
+
+fn meaning(schema: &Schema) -> Meaning {
+    match (&schema.kind, debezium(schema)) {
+        (Type::Array(element), _) => meaning(element),
+        (_, Some((Meaning::Bits(_), _))) => {
+            let length = schema.parameter("length").and_then(|length| length.parse().ok());
+            length.filter(|length| *length <= BITS_MAX).map_or(Meaning::Plain, Meaning::Bits)
+        }
+        (_, found) => found.map_or(Meaning::Plain, |(meaning, _)| meaning),
+    }
+}
+
+/// The type of a new column. The JDBC sinks have none for structs and maps, and ignore Debezium's logical types.
+pub fn column_type(schema: &Schema, has_debezium_types: bool) -> String {
+    let is_struct = matches!(schema.kind, Type::Struct(_));
+    if let Some((_, name)) = debezium(schema).filter(|_| has_debezium_types || is_struct) {
+        return name.to_owned();
+    }
+    let name = match (schema.logical(), &schema.kind) {
+        (Some(Logical::Decimal), _) => "decimal",
+        (Some(Logical::Date), _) => "date",
+        (Some(Logical::Time), _) => "time",
+        (Some(Logical::Timestamp), _) => "timestamp",
+        (_, Type::Int8 | Type::Int16) => "smallint",
+        (_, Type::Int32) => "integer",
+        (_, Type::Int64) => "bigint",
+        (_, Type::Float32) => "real",
+        (_, Type::Float64) => "double precision",
+        (_, Type::Boolean) => "boolean",
+        (_, Type::String) => "text",
+        (_, Type::Bytes) => "bytea",
+        (_, Type::Array(element)) => return column_type(element, has_debezium_types) + "[]",
+        (_, Type::Map(..) | Type::Struct(_)) => "jsonb",
+    };
+    name.to_owned()
+}

@@ -1,0 +1,33 @@
+//! Writes records to tables. A statement takes one array of texts for each column, so it carries any number of rows.
+//!
+//! - `task`: the connector; `writer`: its transactions, and the search for bad records; `offsets`: exactly-once
+//! - `settings`: their table; `config`: their values; `url`: the connection's; `names`: names of tables and columns
+//! - `shape`: the fields that a record has; `fields`: those that are written; `placeholder`: unchanged TOAST values
+//! - `layout`: fields with their columns; `sql`: their statement; `tables`: known layouts
+//! - `catalog`: existing tables; `ddl`: new tables and columns
+//! - `format`: types of fields and columns; `text`, `time`, `json`: values as text
+//! - `rows`: encoded records; `plan`: their division into statements
+
+mod catalog;
+mod config;
+mod ddl;
+mod fields;
+mod format;
+mod json;
+mod layout;
+mod names;
+mod offsets;
+mod placeholder;
+mod plan;
+mod rows;
+mod settings;
+mod shape;
+mod sql;
+mod tables;
+mod task;
+mod text;
+mod time;
+mod url;
+mod writer;
+
+pub use task::PostgresSink;

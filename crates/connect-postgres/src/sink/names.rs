@@ -1,0 +1,100 @@
+//! Names of tables and columns. They are always quoted in SQL; without quoting in the settings, they are in lower case.
+
+use klamm_connect_api::{Failure, Problem, Settings};
+
+use super::settings::{AIVEN_QUOTES, MAPPING, NORMALIZES, QUOTES, TABLE_FORMAT};
+use crate::connection::quote_identifier;
+
+/// Maximum length of a name. PostgreSQL cuts off the rest.
+const NAME_BYTES_MAX: usize = 63;
+
+pub struct Names {
+    format: String,
+    normalizes: bool,
+    /// Topics with their tables.
+    mapping: Vec<(String, String)>,
+    keeps_case: bool,
+}
+
+impl Names {
+    pub fn new(settings: &Settings) -> Result<Names, Problem> {
+        let pair = |entry: &str| match entry.split_once(':') {
+            Some((topic, table)) => Ok((topic.trim().to_owned(), table.trim().to_owned())),
+            None => Err(Problem::invalid(&MAPPING, entry, "expected topic:table")),
+        };
+        Ok(Names {
+            format: settings.text(&TABLE_FORMAT).to_owned(),
+            normalizes: settings.flag(&NORMALIZES),
+            mapping: settings.list(&MAPPING).into_iter().map(pair).collect::<Result<_, _>>()?,
+            keeps_case: settings.is(&QUOTES, "always") && settings.flag(&AIVEN_QUOTES),
+        })
+    }
+
+    /// The table of a topic, as SQL.
+    pub fn table(&self, topic: &str) -> Result<String, Failure> {
+        let mut name = self.format.replace("${topic}", topic);
+        if !self.mapping.is_empty() {
+            let pair = self.mapping.iter().find(|(known, _)| known == topic);
+            name.clone_from(
+                &pair.ok_or_else(|| Failure::fatal(format!("{} lacks the topic {topic}", MAPPING.name)))?.1,
+            );
+        } else if self.normalizes {
+            name = name.replace(|it: char| !it.is_ascii_alphanumeric(), "_");
+        }
+        self.qualified(&name).ok_or_else(|| {
+            Failure::fatal(format!(
+                "{name:?} is not a table, schema.table or database.schema.table; set table.name.format"
+            ))
+        })
+    }
+
+    /// Up to three names between dots, as SQL. A name in double quotes may contain dots.
+    pub fn qualified(&self, mut rest: &str) -> Option<String> {
+        let mut parts = Vec::new();
+        while parts.len() < 3 {
+            let (part, after) = match rest.strip_prefix('"') {
+                Some(quoted) => quoted.split_once('"')?,
+                None => rest.split_at(rest.find('.').unwrap_or(rest.len())),
+            };
+            parts.push(quote_identifier(&self.stored(part)?));
+            if after.is_empty() {
+                return Some(parts.join("."));
+            }
+            rest = after.strip_prefix('.')?;
+        }
+        None
+    }
+
+    /// A name as PostgreSQL stores it, if it can.
+    pub fn stored(&self, name: &str) -> Option<String> {
+        let name = &name[..name.floor_char_boundary(NAME_BYTES_MAX)];
+        let is_valid = !name.is_empty() && !name.contains('\0');
+        is_valid.then(|| if self.keeps_case { name.to_owned() } else { name.to_ascii_lowercase() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::settings::TABLE;
+    use super::*;
+
+    #[test]
+    fn topics_become_quoted_tables() {
+        for (setting, topic, expected) in [
+            (("table.name.format", "s.K_${topic}"), "a-b", Some(r#""s"."K_a-b""#)),
+            (("table.name.format", "\"${topic}\""), "a.b.c.d", Some(r#""a.b.c.d""#)),
+            (("table.name.format", "${topic}"), "a\"; --", Some(r#""a""; --""#)),
+            (("table.name.format", "${topic}"), "a.b.c.d", None),
+            (("table.name.format", "${topic}"), "a.", None),
+            (("table.name.normalize", "true"), "a.b-c", Some(r#""a_b_c""#)),
+            (("quote.sql.identifiers", "NEVER"), "A.B", Some(r#""a"."b""#)),
+            (("sql.quote.identifiers", "false"), "A", Some(r#""a""#)),
+            (("topics.to.tables.mapping", "a:x, b:s.y"), "b", Some(r#""s"."y""#)),
+            (("topics.to.tables.mapping", "a:x"), "b", None),
+        ] {
+            let names =
+                Names::new(&Settings::of(TABLE, &[("connection.url", ""), setting]).unwrap()).unwrap();
+            assert_eq!(names.table(topic).ok().as_deref(), expected, "{setting:?}");
+        }
+    }
+}

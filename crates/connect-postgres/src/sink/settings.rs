@@ -1,0 +1,106 @@
+//! The settings of Confluent's and Aiven's JDBC sinks, and Klamm's additions.
+
+use klamm_connect_api::Setting;
+use klamm_connect_api::settings::Rule;
+
+pub const URL: Setting =
+    Setting::string("connection.url").required().doc("jdbc:postgresql://host:port/database");
+pub const USER: Setting = Setting::string("connection.user").doc("The user that logs in.");
+pub const PASSWORD: Setting = Setting::password("connection.password").doc("The password of the user.");
+pub const DRIVER: Setting =
+    Setting::prefix("connection.").doc("Parameters of the URL, such as connection.sslmode.");
+const KEY_PASSWORD: Setting =
+    Setting::password("connection.sslpassword").doc("The password of the client's key.");
+pub const INSERT_MODE: Setting = Setting::string("insert.mode")
+    .default("insert")
+    .rule(Rule::OneOfAnyCase(&["insert", "multi", "upsert", "update"]))
+    .doc("Whether a record adds a row, adds or changes it, or only changes it. multi equals insert.");
+pub const BATCH_SIZE: Setting =
+    Setting::int("batch.size").default("3000").at_least(0).doc("Maximum number of records in a transaction.");
+pub const DELETES: Setting =
+    Setting::boolean("delete.enabled", false).doc("Whether a tombstone deletes the row with its key.");
+pub const PK_MODE: Setting = Setting::string("pk.mode")
+    .default("none")
+    .rule(Rule::OneOfAnyCase(&["none", "kafka", "record_key", "record_value"]))
+    .doc("Where the key of a row comes from.");
+pub const PK_FIELDS: Setting = Setting::list("pk.fields")
+    .default("")
+    .doc("The fields of the key, by default all; or the columns for a primitive key or for pk.mode=kafka.");
+pub const WHITELIST: Setting = Setting::list("fields.whitelist")
+    .default("")
+    .doc("The fields of the value that are written; by default all.");
+pub const TABLE_FORMAT: Setting = Setting::string("table.name.format")
+    .default("${topic}")
+    .rule(Rule::NotEmpty)
+    .doc("The table, or schema.table. ${topic} is replaced by the topic.");
+pub const NORMALIZES: Setting = Setting::boolean("table.name.normalize", false)
+    .doc("Whether all characters of a table's name but ASCII letters and digits become underscores.");
+pub const MAPPING: Setting = Setting::list("topics.to.tables.mapping")
+    .doc("Pairs topic:table for all topics, instead of table.name.format.");
+pub const QUOTES: Setting = Setting::string("quote.sql.identifiers")
+    .default("always")
+    .rule(Rule::OneOfAnyCase(&["always", "never"]))
+    .doc("With never, names of tables and columns are in lower case.");
+pub const AIVEN_QUOTES: Setting =
+    Setting::boolean("sql.quote.identifiers", true).doc("false equals quote.sql.identifiers=never.");
+pub const CREATES: Setting =
+    Setting::boolean("auto.create", false).doc("Whether missing tables are created.");
+pub const EVOLVES: Setting = Setting::boolean("auto.evolve", false).doc("Whether missing columns are added.");
+pub const USES_DEFAULTS: Setting = Setting::boolean("replace.null.with.default", true)
+    .doc("Whether the default of a field is written instead of null.");
+pub const OFFSETS_TABLE: Setting = Setting::string("klamm.offsets.table").doc(
+    "A table that stores the offsets in the transaction of the rows, so each record is written exactly once.",
+);
+pub const DEBEZIUM_TYPES: Setting = Setting::boolean("klamm.debezium.column.types", false).doc(
+    "Whether new columns for Debezium's times, UUIDs and JSON get these types, instead of integers and text.",
+);
+pub const PLACEHOLDER: Setting = Setting::string("klamm.unavailable.value.placeholder")
+    .default("__debezium_unavailable_value")
+    .doc("Debezium's text for an unchanged value, which is not written. If it is empty, all values are written.");
+
+const RETRIES: &str = "the worker restarts the task after a transient failure, without a limit";
+const ATTEMPTS: Setting = Setting::int("connection.attempts").default("3").no_effect(RETRIES);
+const BACKOFF: Setting = Setting::long("connection.backoff.ms").default("10000").no_effect(RETRIES);
+
+/// The settings with the prefix of [`DRIVER`] that are not parameters of the URL.
+pub const NOT_OF_DRIVER: [Setting; 3] = [URL, ATTEMPTS, BACKOFF];
+
+pub const TABLE: &[Setting] = &[
+    URL,
+    USER,
+    PASSWORD,
+    DRIVER,
+    KEY_PASSWORD,
+    INSERT_MODE,
+    BATCH_SIZE,
+    DELETES,
+    PK_MODE,
+    PK_FIELDS,
+    WHITELIST,
+    TABLE_FORMAT,
+    NORMALIZES,
+    MAPPING,
+    QUOTES,
+    AIVEN_QUOTES,
+    CREATES,
+    EVOLVES,
+    USES_DEFAULTS,
+    OFFSETS_TABLE,
+    DEBEZIUM_TYPES,
+    PLACEHOLDER,
+    ATTEMPTS,
+    BACKOFF,
+    Setting::int("max.retries").default("10").no_effect(RETRIES),
+    Setting::int("retry.backoff.ms").default("3000").no_effect(RETRIES),
+    Setting::string("dialect.name").default("").supports(&["", "PostgreSqlDatabaseDialect"]),
+    Setting::string("db.timezone").default("UTC").supports(&["UTC", "Etc/UTC", "GMT", "Z"]),
+    Setting::string("date.timezone").default("DB_TIMEZONE").no_effect("db.timezone is always UTC"),
+    Setting::list("table.types").default("TABLE").no_effect("tables of all kinds are written"),
+    Setting::boolean("trim.sensitive.log", false)
+        .no_effect("the details of PostgreSQL's errors are never logged"),
+    Setting::boolean("mssql.use.merge.holdlock", true).no_effect("it is for SQL Server"),
+    Setting::list("timestamp.fields.list").unsupported(),
+    Setting::string("timestamp.precision.mode").no_effect("it applies to timestamp.fields.list"),
+    Setting::string("date.calendar.system").supports(&["PROLEPTIC_GREGORIAN"]),
+    Setting::prefix("jdbc.credentials.provider.").unsupported(),
+];

@@ -1,0 +1,73 @@
+//! The layouts of the records that were seen, and the tables and columns that they need.
+
+use std::collections::HashMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use klamm_connect_api::{Failure, Record};
+
+use super::catalog::{Columns, define};
+use super::config::Config;
+use super::ddl;
+use super::fields::select;
+use super::layout::Layout;
+use super::shape::{Shape, Shapes, unchanged};
+use crate::connection::Connection;
+
+/// Maximum number of layouts of a topic. JSON without a schema can have a new one in each record.
+const LAYOUTS_MAX: usize = 100;
+
+/// By topic. The writer replaces it regularly, which bounds its size.
+#[derive(Default)]
+pub struct Tables(HashMap<Arc<str>, Table>);
+
+#[derive(Default)]
+struct Table {
+    columns: Columns,
+    layouts: Vec<Rc<Layout>>,
+}
+
+impl Tables {
+    pub fn find(&self, record: &Record, config: &Config) -> Option<Rc<Layout>> {
+        let unchanged = unchanged(record, config);
+        self.0
+            .get(&record.topic)?
+            .layouts
+            .iter()
+            .find(|layout| layout.shapes.matches(record, &unchanged))
+            .cloned()
+    }
+
+    /// Makes the layout of a record, and creates or extends its table. `None` if the record changes nothing.
+    pub async fn add(
+        &mut self,
+        record: &Record,
+        config: &Config,
+        connection: &mut Connection,
+    ) -> Result<Option<Rc<Layout>>, Failure> {
+        let (name, shapes) = (config.names.table(&record.topic)?, Shapes::of(record, config));
+        let fields = select(&shapes, config)?;
+        let table = self.0.entry(record.topic.clone()).or_default();
+        if fields.iter().any(|field| table.columns.type_of(&field.name).is_none()) {
+            table.columns = Columns::load(connection, &name).await?;
+        }
+        // A table that is created from a tombstone would have only the columns of the key.
+        if matches!(shapes.value, Shape::Null) && config.creates && !table.columns.exist() {
+            return Ok(None);
+        }
+        // Twice, because another task may create the table at the same time, from another schema.
+        for _ in 0..2 {
+            let Some(sql) = ddl::change(&name, &table.columns, &fields, &shapes.value, config)? else {
+                break;
+            };
+            define(connection, &sql)
+                .await
+                .map_err(|error| Failure::from(error).context(format!("defining {name}")))?;
+            table.columns = Columns::load(connection, &name).await?;
+        }
+        let layout = Layout::new(shapes, &name, &table.columns, &fields, config).map(Rc::new);
+        table.layouts.truncate(LAYOUTS_MAX - 1);
+        table.layouts.extend(layout.clone());
+        Ok(layout)
+    }
+}

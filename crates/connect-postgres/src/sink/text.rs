@@ -1,0 +1,131 @@
+//! Values as the texts that PostgreSQL's types read.
+
+use std::fmt::{self, Write};
+
+use klamm_base::base64;
+use klamm_connect_api::{Decimal, Value};
+
+use super::format::{Format, Meaning, Target};
+use super::json::write_json;
+use super::time::{write_clock, write_date, write_instant};
+
+/// Why a value does not fit its column.
+pub struct Unfit(pub &'static str);
+
+impl From<fmt::Error> for Unfit {
+    fn from(_: fmt::Error) -> Unfit {
+        Unfit("the value cannot be printed")
+    }
+}
+
+/// Appends a value as an element of an array of texts.
+pub fn write_element(out: &mut String, value: &Value, format: Format) -> Result<(), Unfit> {
+    if value.is_null() {
+        return Ok(out.write_str("NULL")?);
+    }
+    out.push('"');
+    let start = out.len();
+    write_value(out, value, format)?;
+    // Without an early exit, the compiler checks many bytes at a time.
+    if out.as_bytes()[start..].iter().fold(false, |found, byte| found | matches!(byte, b'"' | b'\\')) {
+        let text = out.split_off(start);
+        push_escaped(out, &text);
+    }
+    Ok(out.write_char('"')?)
+}
+
+fn push_escaped(out: &mut String, text: &str) {
+    let mut start = 0;
+    for (at, _) in text.bytes().enumerate().filter(|(_, byte)| matches!(byte, b'"' | b'\\')) {
+        out.push_str(&text[start..at]);
+        out.push('\\');
+        start = at;
+    }
+    out.push_str(&text[start..]);
+}
+
+/// Appends a value other than null.
+pub fn write_value(out: &mut String, value: &Value, format: Format) -> Result<(), Unfit> {
+    match (value, format.target, format.meaning) {
+        (Value::Array(elements), ..) if format.is_array => return write_array(out, elements, format),
+        (Value::String(text), Target::Bytes, Meaning::Unknown) => {
+            write_hex(out, &base64::decode(text).ok_or(Unfit("the text is not base64"))?);
+        }
+        (Value::String(text), ..) => out.push_str(text),
+        (Value::Struct(_), _, Meaning::VariableDecimal) => {
+            write!(
+                out,
+                "{}",
+                variable_decimal(value).ok_or(Unfit("the value is not a VariableScaleDecimal"))?
+            )?;
+        }
+        (Value::Struct(_), Target::Point, Meaning::Point) => {
+            let (x, y) = value.get("x").zip(value.get("y")).ok_or(Unfit("the point lacks x or y"))?;
+            write!(out, "({x},{y})")?;
+        }
+        (Value::Array(_) | Value::Map(_) | Value::Struct(_), ..) | (_, Target::Json, _) => {
+            write_json(out, value)?
+        }
+        (_, Target::Temporal, meaning) if value.as_millis().is_none() => write_temporal(out, value, meaning)?,
+        (Value::Bytes(bytes), Target::Bit, Meaning::Bits(length)) => write_bits(out, bytes, length),
+        (Value::Boolean(is_set), Target::Bit, _) => write_bits(out, &[u8::from(*is_set)], 1),
+        _ => write_plain(out, value)?,
+    }
+    Ok(())
+}
+
+fn write_plain(out: &mut String, value: &Value) -> fmt::Result {
+    match value {
+        Value::Bytes(bytes) => write_hex(out, bytes),
+        Value::Int32(number) => write!(out, "{number}")?,
+        Value::Int64(number) => write!(out, "{number}")?,
+        Value::Float32(number) => write!(out, "{number}")?,
+        Value::Float64(number) => write!(out, "{number}")?,
+        Value::Date(days) => write_date(out, (*days).into())?,
+        Value::Time(millis) => write_clock(out, (*millis).into(), 3)?,
+        Value::Timestamp(millis) => write_instant(out, *millis, 3)?,
+        _ => write!(out, "{value}")?,
+    }
+    Ok(())
+}
+
+/// A number without a unit is refused here, because PostgreSQL would read some as dates: 200101 is 2020-01-01.
+fn write_temporal(out: &mut String, value: &Value, meaning: Meaning) -> Result<(), Unfit> {
+    match (value.as_i64(), meaning) {
+        (Some(days), Meaning::Days) if i32::try_from(days).is_ok() => write_date(out, days)?,
+        (Some(ticks), Meaning::Clock(digits)) => write_clock(out, ticks, digits)?,
+        (Some(ticks), Meaning::Instant(digits)) => write_instant(out, ticks, digits)?,
+        _ => {
+            return Err(Unfit("a date or time must be a text or have a logical type; see TimestampConverter"));
+        }
+    }
+    Ok(())
+}
+
+fn write_array(out: &mut String, elements: &[Value], format: Format) -> Result<(), Unfit> {
+    out.push('{');
+    for (at, element) in elements.iter().enumerate() {
+        out.push_str(if at == 0 { "" } else { "," });
+        match element {
+            Value::Array(inner) => write_array(out, inner, format)?,
+            _ => write_element(out, element, format)?,
+        }
+    }
+    Ok(out.write_char('}')?)
+}
+
+fn write_hex(out: &mut String, bytes: &[u8]) {
+    let digit = |bits: u8| char::from(b"0123456789abcdef"[usize::from(bits)]);
+    out.push_str("\\x");
+    out.extend(bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]));
+}
+
+fn write_bits(out: &mut String, bytes: &[u8], length: usize) {
+    let is_set = |bit: usize| bytes.get(bit / 8).is_some_and(|byte| byte >> (bit % 8) & 1 == 1);
+    out.extend((0..length).rev().map(|bit| if is_set(bit) { '1' } else { '0' }));
+}
+
+fn variable_decimal(value: &Value) -> Option<Decimal> {
+    let Value::Bytes(unscaled) = value.get("value")? else { return None };
+    Decimal::from_bytes(unscaled, value.get("scale")?.as_i64()?.try_into().ok()?)
+}
