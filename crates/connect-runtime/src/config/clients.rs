@@ -1,0 +1,141 @@
+//! Makes Kafka's clients from properties, with TLS and SASL.
+
+use std::sync::Arc;
+
+use klamm_client_core::group::GroupOptions;
+use klamm_client_core::properties::{self, Effect, PropertiesFault};
+use klamm_client_core::{Cluster, ClusterOptions, Consumer, OnUnreachable, ProducerOptions, Security};
+use klamm_connect_api::{Failure, Problem, Properties};
+
+use super::providers::PROVIDERS;
+use super::secrets::Secrets;
+use super::set;
+
+/// A kind of client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Client {
+    Producer,
+    Admin,
+    Consumer,
+}
+
+impl Client {
+    pub const ALL: [Client; 3] = [Client::Producer, Client::Admin, Client::Consumer];
+
+    /// The beginning of its settings in the worker's file.
+    pub fn prefix(self) -> &'static str {
+        match self {
+            Client::Producer => "producer.",
+            Client::Admin => "admin.",
+            Client::Consumer => "consumer.",
+        }
+    }
+}
+
+/// The properties of one client.
+#[derive(Clone)]
+pub struct ClientProperties {
+    properties: Properties,
+    secrets: Arc<Secrets>,
+}
+
+impl ClientProperties {
+    pub fn new(mut properties: Properties, secrets: Arc<Secrets>) -> ClientProperties {
+        // The client would resolve placeholders again, with providers that a connector has defined.
+        properties.retain(|name, _| !name.starts_with(PROVIDERS));
+        ClientProperties { properties, secrets }
+    }
+
+    pub fn get(&self, name: &str) -> &str {
+        self.properties.get(name).map_or("", |value| value.trim())
+    }
+
+    pub fn with(mut self, pairs: &[(&str, &str)]) -> ClientProperties {
+        set(&mut self.properties, pairs);
+        self
+    }
+
+    pub fn without(mut self, name: &str) -> ClientProperties {
+        self.properties.remove(name);
+        self
+    }
+
+    /// The properties of a producer that is transactional only with this id.
+    pub fn with_transactional_id(self, id: Option<&str>) -> ClientProperties {
+        match id {
+            Some(id) => self.with(&[("transactional.id", id), ("enable.idempotence", "true")]),
+            None => self.without("transactional.id"),
+        }
+    }
+
+    pub fn hide(&self, message: &str) -> String {
+        self.secrets.hide(message)
+    }
+
+    /// Checks all values but those of TLS and SASL, which name files.
+    pub fn check(&self, client: Client) -> Result<(), Failure> {
+        let mut plain = self.properties.clone();
+        plain.retain(|name, _| !is_security(name));
+        let checked = match client {
+            Client::Producer => properties::producer(&plain).map(drop),
+            Client::Admin => properties::admin(&plain).map(drop),
+            Client::Consumer => properties::consumer(&plain).map(drop),
+        };
+        checked.map_err(|fault| self.refused(&fault))
+    }
+
+    pub fn admin(&self) -> Result<Cluster, Failure> {
+        let (security, plain) = self.split()?;
+        let settings = properties::admin(&plain).map_err(|fault| self.refused(&fault))?;
+        Ok(self.cluster(settings.cluster, security))
+    }
+
+    pub fn producer(&self) -> Result<(Cluster, ProducerOptions), Failure> {
+        let (security, plain) = self.split()?;
+        let settings = properties::producer(&plain).map_err(|fault| self.refused(&fault))?;
+        Ok((self.cluster(settings.cluster, security), settings.producer))
+    }
+
+    pub fn consumer(&self) -> Result<(Consumer, Option<GroupOptions>), Failure> {
+        let (security, plain) = self.split()?;
+        let settings = properties::consumer(&plain).map_err(|fault| self.refused(&fault))?;
+        Ok((Consumer::new(self.cluster(settings.cluster, security), settings.consumer), settings.group))
+    }
+
+    fn split(&self) -> Result<(Security, Properties), Failure> {
+        let mut plain = self.properties.clone();
+        Ok((Security::take(&mut plain).map_err(|fault| self.refused(&fault))?, plain))
+    }
+
+    fn cluster(&self, mut options: ClusterOptions, security: Security) -> Cluster {
+        let (client_id, secrets) = (options.connection.client_id.clone(), self.secrets.clone());
+        options.on_unreachable = OnUnreachable::new(move |_, fault| {
+            tracing::warn!("{}", secrets.hide(&format!("{client_id} waits for a broker: {fault}")));
+        });
+        Cluster::with_security(options, security)
+    }
+
+    fn refused(&self, fault: &PropertiesFault) -> Failure {
+        Failure::fatal(self.hide(&fault.to_string()))
+    }
+}
+
+pub fn is_security(name: &str) -> bool {
+    name == "security.protocol" || name.starts_with("ssl.") || name.starts_with("sasl.")
+}
+
+/// A remark if clients do not apply the property `name`, which was written with a prefix.
+pub fn remark(prefix: &str, name: &str, value: &str) -> Option<Problem> {
+    let reason = match (name, properties::effect(name)) {
+        ("enable.auto.commit", _) if value.trim() != "false" => "a sink commits only what it has written",
+        ("transactional.id", _) => "the worker chooses the ids of transactions",
+        _ if name.starts_with(PROVIDERS) => "only the worker's file defines providers",
+        (_, Effect::Applied) => return None,
+        (_, Effect::None) => "Klamm's clients do not use it",
+        (_, Effect::Unknown) => "it is not a setting of Kafka's clients",
+    };
+    Some(Problem {
+        name: format!("{prefix}{name}"),
+        message: format!("{prefix}{name} has no effect: {reason}"),
+    })
+}

@@ -1,0 +1,160 @@
+//! The configuration of a connector or a task, with its class.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use klamm_connect_api::plugin::erased::ConnectorFunctions;
+use klamm_connect_api::plugin::{Class, Host};
+use klamm_connect_api::settings::Kind;
+use klamm_connect_api::{Context, Failure, Plugins, Problem, Properties, Role, Settings};
+
+use super::classes::{ConnectorType, find_connector};
+use super::common;
+use super::secrets::{Secrets, is_named_as_password};
+use super::unchecked;
+use super::worker::{ExactlyOnce, WorkerConfig};
+use super::worker_table;
+
+/// What happens to placeholders.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Placeholders {
+    Resolve,
+    /// No file is read, and their settings are not judged.
+    Keep,
+}
+
+/// A configuration that may be invalid.
+pub struct ConnectorConfig<'a> {
+    pub worker: &'a WorkerConfig,
+    pub plugins: &'a Plugins,
+    /// The properties as they are stored.
+    pub raw: &'a Properties,
+    pub class: Class,
+    pub functions: ConnectorFunctions,
+    pub placeholders: Placeholders,
+    /// The properties with the values of their placeholders.
+    pub settings: Settings,
+    /// The settings whose placeholders have no value.
+    pub unresolved: Vec<Problem>,
+    /// Includes those of the worker.
+    pub secrets: Arc<Secrets>,
+}
+
+/// The converter of one part of the records.
+pub struct ConverterChoice {
+    /// The setting that names the class.
+    pub setting: &'static str,
+    pub class: String,
+    pub properties: Properties,
+    /// It is the worker's, because the connector names none.
+    pub is_default: bool,
+}
+
+impl ConverterChoice {
+    pub fn of_worker(worker: &WorkerConfig, role: Role) -> ConverterChoice {
+        ConverterChoice { is_default: true, ..ConverterChoice::of(&worker.settings, role) }
+    }
+
+    fn of(settings: &Settings, role: Role) -> ConverterChoice {
+        let setting = match role {
+            Role::Key => worker_table::KEY_CONVERTER,
+            Role::Value => worker_table::VALUE_CONVERTER,
+            Role::Header => worker_table::HEADER_CONVERTER,
+        };
+        let mut properties = settings.with_prefix(&format!("{}.", setting.name));
+        properties.remove("plugin.version");
+        let class = settings.text(&setting).to_owned();
+        ConverterChoice { setting: setting.name, class, properties, is_default: false }
+    }
+}
+
+impl<'a> ConnectorConfig<'a> {
+    /// # Errors
+    /// The class is missing or unknown.
+    pub fn new(
+        worker: &'a WorkerConfig,
+        plugins: &'a Plugins,
+        raw: &'a Properties,
+        placeholders: Placeholders,
+    ) -> Result<ConnectorConfig<'a>, Failure> {
+        let (class, functions) = find_connector(plugins, raw).map_err(Failure::fatal)?;
+        let (mut properties, mut secrets) = (raw.clone(), Secrets::clone(&worker.secrets));
+        let unresolved = match placeholders {
+            Placeholders::Resolve => worker.providers.resolve(&mut properties, &mut secrets),
+            Placeholders::Keep => Vec::new(),
+        };
+        for properties in [&properties, worker.properties()] {
+            secrets.add_passwords(properties, &|name| is_password(plugins, name));
+        }
+        let (settings, secrets) = (unchecked(properties), Arc::new(secrets));
+        Ok(ConnectorConfig {
+            worker,
+            plugins,
+            raw,
+            class,
+            functions,
+            placeholders,
+            settings,
+            unresolved,
+            secrets,
+        })
+    }
+
+    pub fn name(&self) -> &str {
+        self.raw.get(common::NAME.name).map_or("", String::as_str)
+    }
+
+    pub fn kind(&self) -> ConnectorType {
+        ConnectorType::of(&self.functions)
+    }
+
+    pub fn is_exactly_once(&self) -> bool {
+        self.kind() == ConnectorType::Source && self.worker.exactly_once() == ExactlyOnce::Enabled
+    }
+
+    /// Whether the stored value of a setting has a placeholder.
+    pub fn has_placeholder(&self, name: &str) -> bool {
+        self.raw.get(name).is_some_and(|value| self.worker.providers.has_placeholder(value))
+    }
+
+    /// As in Java, the connector's settings of a converter count only together with its class.
+    pub fn converter(&self, role: Role) -> ConverterChoice {
+        let own = ConverterChoice::of(&self.settings, role);
+        if self.raw.contains_key(own.setting) { own } else { ConverterChoice::of_worker(self.worker, role) }
+    }
+
+    /// # Errors
+    /// Java's message, if `tasks.max` does not allow this number of tasks.
+    pub fn check_task_count(&self, count: usize) -> Result<(), Failure> {
+        let max = self.tasks_max();
+        if count <= max || !self.settings.flag(&common::TASKS_MAX_ENFORCE) {
+            return Ok(());
+        }
+        Err(Failure::fatal(format!(
+            "The connector {} has generated {count} tasks, which is greater than {max}, the maximum number of tasks \
+             it is configured to create. Raise tasks.max, or set tasks.max.enforce to false.",
+            self.name()
+        )))
+    }
+
+    pub fn tasks_max(&self) -> usize {
+        usize::try_from(self.settings.number(&common::TASKS_MAX)).unwrap_or(1)
+    }
+
+    pub fn context(&self, task: Option<u32>, host: Rc<dyn Host>) -> Context {
+        let mut context = Context::new(self.name(), host);
+        context.task = task;
+        context.is_exactly_once = self.is_exactly_once();
+        context.file_folders.clone_from(&self.worker.file_folders);
+        context
+    }
+}
+
+/// Whether a setting is a password of some plug-in, with any prefix.
+pub fn is_password(plugins: &Plugins, name: &str) -> bool {
+    let mut passwords =
+        plugins.classes().iter().flat_map(|class| class.settings).filter(|it| it.kind == Kind::Password);
+    is_named_as_password(name)
+        || passwords
+            .any(|it| name.strip_suffix(it.name).is_some_and(|rest| rest.is_empty() || rest.ends_with('.')))
+}

@@ -1,0 +1,129 @@
+//! Removes passwords and the values of placeholders from messages.
+
+use klamm_connect_api::{Failure, Properties};
+
+/// What is shown instead of a password, as in Java.
+pub const HIDDEN: &str = "[hidden]";
+
+/// A shorter secret is replaced only as a whole word, because it may be a part of other words.
+const ANYWHERE_BYTES_MIN: usize = 9;
+
+/// Maximum length of a message, so that a status or a dead letter fits into a record.
+const MESSAGE_BYTES_MAX: usize = 16 * 1024;
+
+/// Each secret with the text that replaces it, the longest first.
+#[derive(Clone, Default)]
+pub struct Secrets(Vec<(String, String)>);
+
+impl Secrets {
+    pub fn add(&mut self, secret: &str, shown: &str) {
+        let secret = secret.trim();
+        if !secret.is_empty() && self.0.iter().all(|(known, _)| known != secret) {
+            let place = self.0.partition_point(|(known, _)| known.len() >= secret.len());
+            self.0.insert(place, (secret.to_owned(), shown.to_owned()));
+        }
+    }
+
+    /// Adds the values of passwords, and the passwords inside URLs and JAAS configurations.
+    pub fn add_passwords(&mut self, properties: &Properties, is_password: &dyn Fn(&str) -> bool) {
+        for (name, value) in properties {
+            if is_password(name) {
+                self.add(value, HIDDEN);
+            }
+            if name.ends_with("user.info") {
+                self.add(value.split_once(':').map_or("", |(_, password)| password), HIDDEN);
+            }
+            for password in embedded_passwords(value) {
+                self.add(password, HIDDEN);
+            }
+        }
+    }
+
+    pub fn hide(&self, message: &str) -> String {
+        let (mut shown, mut at) = (String::new(), 0);
+        while let Some(next) = message[at..].chars().next() {
+            if shown.len() >= MESSAGE_BYTES_MAX {
+                return shown + "...";
+            }
+            match self.0.iter().find(|(secret, _)| is_at(message, at, secret)) {
+                Some((secret, replacement)) => {
+                    shown.push_str(replacement);
+                    at += secret.len();
+                }
+                None => {
+                    shown.push(next);
+                    at += next.len_utf8();
+                }
+            }
+        }
+        shown
+    }
+
+    pub fn hide_in(&self, failure: Failure) -> Failure {
+        Failure { kind: failure.kind, message: self.hide(&failure.message) }
+    }
+}
+
+/// Whether a setting is a password, for those without a definition.
+pub fn is_named_as_password(name: &str) -> bool {
+    const ENDS: [&str; 7] =
+        ["password", "secret", "jaas.config", "keystore.key", "private.key", "access.key", "user.info"];
+    ENDS.iter().any(|end| name.ends_with(end))
+}
+
+fn is_at(message: &str, at: usize, secret: &str) -> bool {
+    let (before, rest) = message.split_at(at);
+    rest.strip_prefix(secret).is_some_and(|after| {
+        secret.len() >= ANYWHERE_BYTES_MIN
+            || !(before.ends_with(char::is_alphanumeric) || after.starts_with(char::is_alphanumeric))
+    })
+}
+
+fn embedded_passwords(value: &str) -> Vec<&str> {
+    let mut found = Vec::new();
+    for rest in ["password=", "Secret="].iter().flat_map(|name| value.split(name).skip(1)) {
+        found.extend(match rest.chars().next() {
+            Some(quote @ ('"' | '\'')) => rest[1..].split(quote).next(),
+            _ => rest.split(['&', ';', ' ']).next(),
+        });
+    }
+    for rest in value.split("://").skip(1) {
+        let login = rest.split('/').next().and_then(|authority| authority.rsplit_once('@'));
+        found.extend(login.and_then(|(login, _)| login.split_once(':')).map(|(_, password)| password));
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::set;
+
+    #[test]
+    fn passwords_are_hidden_also_inside_other_values() {
+        let (mut properties, mut secrets) = (Properties::new(), Secrets::default());
+        set(
+            &mut properties,
+            &[
+                ("db.password", "pg"),
+                ("url", "jdbc:postgresql://h/d?password=long-password&ssl=true"),
+                ("registry", "https://ann:tiger@host/a@b"),
+                ("sasl.jaas.config", "Plain required username=\"ann\" password=\"a b\";"),
+            ],
+        );
+        secrets.add_passwords(&properties, &is_named_as_password);
+        assert_eq!(
+            secrets.hide("ann: pg, upgrade, xlong-passwordx, tiger, 'a b', ü"),
+            "ann: [hidden], upgrade, x[hidden]x, [hidden], '[hidden]', ü"
+        );
+    }
+
+    #[test]
+    fn a_replacement_is_not_replaced_again_and_long_messages_are_cut() {
+        let mut secrets = Secrets::default();
+        secrets.add("env", "${env:A}");
+        secrets.add("env-of-production", "${env:B}");
+        assert_eq!(secrets.hide("env-of-production env"), "${env:B} ${env:A}");
+        assert_eq!(secrets.hide(&"ü".repeat(MESSAGE_BYTES_MAX)).len(), MESSAGE_BYTES_MAX + 3);
+    }
+}

@@ -1,0 +1,106 @@
+//! Classifies the faults of Kafka's clients as bad records, transient or fatal.
+
+use klamm_base::ErrorCode;
+use klamm_client_core::ClientFault;
+use klamm_client_core::producer::{ProduceFault, TransactionFault};
+use klamm_connect_api::Failure;
+
+/// Never a bad record.
+pub fn of_request(fault: &ClientFault) -> Failure {
+    use ErrorCode::*;
+    let passes = matches!(
+        fault.error_code(),
+        Some(
+            RebalanceInProgress
+                | IllegalGeneration
+                | UnknownMemberId
+                | StaleMemberEpoch
+                | FencedMemberEpoch
+                | OutOfOrderSequenceNumber
+                | UnknownProducerId
+                | InvalidProducerEpoch
+                | TransactionAbortable
+                | InvalidReplicationFactor
+                | UnknownServerError
+        )
+    );
+    if passes || fault.is_retriable() { Failure::transient(fault) } else { Failure::fatal(fault) }
+}
+
+pub fn of_record(fault: &ProduceFault) -> Failure {
+    use ErrorCode::{InvalidRecord, InvalidTimestamp, MessageTooLarge};
+    match fault {
+        ProduceFault::Client(inner) => match inner.error_code() {
+            Some(InvalidRecord | InvalidTimestamp | MessageTooLarge) => Failure::bad_record(fault),
+            _ => of_request(inner),
+        },
+        ProduceFault::TooLarge { .. } | ProduceFault::LargerThanMemory { .. } => Failure::bad_record(fault),
+        ProduceFault::Transaction(inner) => of_transaction(inner),
+        ProduceFault::NoMetadata { .. } => {
+            Failure::transient(format!("{fault}; no broker can be reached, or the topic must be created"))
+        }
+        ProduceFault::Expired { .. }
+        | ProduceFault::NoSuchPartition { .. }
+        | ProduceFault::NoMemory { .. }
+        | ProduceFault::TransactionAborted
+        | ProduceFault::Closed => Failure::transient(fault),
+    }
+}
+
+/// Never a bad record: a transaction cannot be committed without one of its records.
+pub fn of_transaction(fault: &TransactionFault) -> Failure {
+    match fault {
+        TransactionFault::Abortable(cause) => unskippable(of_record(cause)),
+        TransactionFault::TimedOut { .. } | TransactionFault::Unfinished { .. } => Failure::transient(fault),
+        TransactionFault::Fatal(cause) if is_fenced(cause) => Failure::fatal(format!(
+            "the producer was fenced, because the task has been started elsewhere or its transaction has timed out; \
+             restart the task if it runs nowhere else: {cause}"
+        )),
+        _ => Failure::fatal(fault),
+    }
+}
+
+/// A bad record becomes fatal.
+pub fn unskippable(failure: Failure) -> Failure {
+    match failure.kind {
+        klamm_connect_api::FailureKind::BadRecord => Failure::fatal(failure.message),
+        _ => failure,
+    }
+}
+
+fn is_fenced(cause: &ProduceFault) -> bool {
+    let ProduceFault::Client(fault) = cause else { return false };
+    matches!(fault.error_code(), Some(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use klamm_connect_api::FailureKind::{BadRecord, Fatal, Transient};
+
+    use super::*;
+
+    fn refused(error: ErrorCode) -> ProduceFault {
+        ClientFault::refused(error).into()
+    }
+
+    #[test]
+    fn outages_and_refused_rights_are_never_bad_records() {
+        let in_transaction = |error| TransactionFault::Abortable(Arc::new(refused(error))).into();
+        for (fault, kind) in [
+            (refused(ErrorCode::MessageTooLarge), BadRecord),
+            (refused(ErrorCode::InvalidRecord), BadRecord),
+            (ProduceFault::TooLarge { size: 2, max: 1 }, BadRecord),
+            (refused(ErrorCode::NotEnoughReplicas), Transient),
+            (ClientFault::TimedOut { api: None }.into(), Transient),
+            (ProduceFault::NoMetadata { topic: "t".into() }, Transient),
+            (refused(ErrorCode::TopicAuthorizationFailed), Fatal),
+            (in_transaction(ErrorCode::MessageTooLarge), Fatal),
+            (in_transaction(ErrorCode::NotEnoughReplicas), Transient),
+            (TransactionFault::Fatal(Arc::new(refused(ErrorCode::InvalidProducerEpoch))).into(), Fatal),
+        ] {
+            assert_eq!(of_record(&fault).kind, kind, "{fault}");
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! Decides whether a record is tried again, is skipped or stops its task (Kafka: `RetryWithToleranceOperator`, `LogReporter`).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use klamm_client_core::runtime::now_ms;
+use klamm_connect_api::{Failure, FailureKind, Settings};
+
+use crate::config::common::{LOG_ERRORS, LOG_RECORDS, RETRY_DELAY_MAX, RETRY_TIMEOUT, TOLERANCE};
+use crate::instance::{Command, Instance};
+
+const FIRST_DELAY: Duration = Duration::from_millis(300);
+
+/// Where a record has failed, with Java's names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Stage {
+    pub name: &'static str,
+    pub class: &'static str,
+}
+
+impl Stage {
+    pub const PUT: Stage = Stage { name: "TASK_PUT", class: "org.apache.kafka.connect.sink.SinkTask" };
+    pub const PRODUCE: Stage =
+        Stage { name: "KAFKA_PRODUCE", class: "org.apache.kafka.connect.runtime.WorkerSourceTask" };
+}
+
+/// The failure of one record.
+#[derive(Clone, Debug)]
+pub struct Fault {
+    pub stage: Stage,
+    pub failure: Failure,
+}
+
+/// The settings `errors.*` of a task.
+pub struct Policy {
+    instance: Arc<Instance>,
+    is_tolerant: bool,
+    /// `None` is no limit.
+    retry_timeout: Option<Duration>,
+    delay_max: Duration,
+    logs: bool,
+    logs_records: bool,
+}
+
+impl Policy {
+    pub fn new(instance: Arc<Instance>, settings: &Settings) -> Policy {
+        Policy {
+            instance,
+            is_tolerant: settings.is(&TOLERANCE, "all"),
+            retry_timeout: (settings.number(&RETRY_TIMEOUT) >= 0).then(|| settings.millis(&RETRY_TIMEOUT)),
+            delay_max: settings.millis(&RETRY_DELAY_MAX).max(Duration::from_millis(1)),
+            logs: settings.flag(&LOG_ERRORS),
+            logs_records: settings.flag(&LOG_RECORDS),
+        }
+    }
+
+    /// Waits before the next attempt.
+    ///
+    /// # Errors
+    /// The same failure, if no attempt follows.
+    pub async fn retry(&self, failure: Failure, retries: u32, elapsed: Duration) -> Result<(), Failure> {
+        let Some(delay) = self.delay(retries, elapsed).filter(|_| failure.kind == FailureKind::Transient)
+        else {
+            return Err(failure);
+        };
+        self.instance.counters.failures.add(1);
+        self.instance.counters.retries.add(1);
+        self.instance.warn(&format!("tries a record again in {} ms: {failure}", delay.as_millis()));
+        match tokio::time::timeout(delay, self.instance.until(Command::is_stop)).await {
+            Ok(_) => Err(failure),
+            Err(_) => Ok(()),
+        }
+    }
+
+    fn delay(&self, retries: u32, elapsed: Duration) -> Option<Duration> {
+        let left = self.retry_timeout.map_or(Duration::MAX, |timeout| timeout.saturating_sub(elapsed));
+        let delay = (FIRST_DELAY * (1 << retries.min(20))).min(self.delay_max);
+        (!left.is_zero()).then(|| delay.min(left))
+    }
+
+    /// Returns if the record is skipped. `place` says which record it is, and `content` what it contains.
+    ///
+    /// # Errors
+    /// The failure of the task, which is never a bad record.
+    pub fn judge(
+        &self,
+        fault: &Fault,
+        place: &dyn Fn() -> String,
+        content: &dyn Fn() -> String,
+    ) -> Result<(), Failure> {
+        let (counters, Fault { stage, failure }) = (&self.instance.counters, fault);
+        counters.failures.add(1);
+        counters.errors.add(1);
+        counters.last_error_ms.set(now_ms().unsigned_abs());
+        let message = || format!("{}: stage {} with {}: {failure}", place(), stage.name, stage.class);
+        if self.logs {
+            counters.logged.add(1);
+            let content = if self.logs_records { format!(" ({})", content()) } else { String::new() };
+            tracing::error!("{}: {}", self.instance, self.instance.hide(&(message() + &content)));
+        }
+        match failure.kind {
+            FailureKind::BadRecord if self.is_tolerant => {
+                if !self.logs && counters.skipped.get() == 0 {
+                    self.instance.warn(&format!(
+                        "skips {}; set errors.log.enable=true to log further ones",
+                        message()
+                    ));
+                }
+                counters.skipped.add(1);
+                Ok(())
+            }
+            FailureKind::BadRecord => {
+                Err(Failure::fatal(format!("{}; set errors.tolerance=all to skip such records", message())))
+            }
+            kind => Err(Failure { kind, message: message() }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::event::Target;
+
+    fn policy(pairs: &[(&str, &str)]) -> Policy {
+        let instance =
+            Instance::new("c", Some(0), None, Target::Started, tokio::sync::mpsc::unbounded_channel().0);
+        Policy::new(Arc::new(instance), &Settings::of(&[], pairs).unwrap())
+    }
+
+    #[test]
+    fn delays_double_until_the_timeout() {
+        let delay = |policy: &Policy, retries, elapsed| {
+            policy.delay(retries, Duration::from_millis(elapsed)).map(|delay| delay.as_millis())
+        };
+        assert_eq!(delay(&policy(&[]), 0, 0), None);
+        let limited = policy(&[("errors.retry.timeout", "3000"), ("errors.retry.delay.max.ms", "1000")]);
+        let found = [(0, 0), (1, 300), (2, 900), (3, 2900), (4, 3000)].map(|(a, b)| delay(&limited, a, b));
+        assert_eq!(found, [Some(300), Some(600), Some(1000), Some(100), None]);
+        assert_eq!(delay(&policy(&[("errors.retry.timeout", "-1")]), 99, u64::MAX), Some(60_000));
+    }
+
+    #[test]
+    fn only_bad_records_are_skipped_and_only_with_tolerance() {
+        let judge = |tolerance, failure| {
+            let fault = Fault { stage: Stage::PUT, failure };
+            let judged =
+                policy(&[("errors.tolerance", tolerance)]).judge(&fault, &|| "here".into(), &String::new);
+            judged.map_err(|failure| failure.kind)
+        };
+        assert_eq!(judge("all", Failure::bad_record("x")), Ok(()));
+        assert_eq!(judge("all", Failure::transient("x")), Err(FailureKind::Transient));
+        assert_eq!(judge("all", Failure::fatal("x")), Err(FailureKind::Fatal));
+        assert_eq!(judge("none", Failure::bad_record("x")), Err(FailureKind::Fatal));
+    }
+}

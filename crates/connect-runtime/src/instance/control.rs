@@ -1,0 +1,228 @@
+//! What the worker tells a connector or a task, and what these report.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use klamm_base::SortedSet;
+use klamm_base::lock::Mutex;
+use klamm_connect_api::{Failure, Properties};
+use tokio::sync::mpsc::UnboundedSender;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use super::counters::Counters;
+use crate::config::classes::ConnectorType;
+use crate::config::secrets::Secrets;
+use crate::event::{Event, State, Target, TaskId};
+
+/// What an instance has to do. It never goes back from stopping to running.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Command {
+    Run(Target),
+    /// At `overdue_at`, it gives up its work, so that time is left for closing.
+    Stop {
+        overdue_at: Instant,
+    },
+    /// It must not write or commit any more.
+    Abandon,
+}
+
+impl Command {
+    pub const STARTED: Command = Command::Run(Target::Started);
+
+    pub fn is_stop(self) -> bool {
+        !matches!(self, Command::Run(_))
+    }
+}
+
+/// A connector or a task.
+pub struct Instance {
+    pub connector: String,
+    pub task: Option<u32>,
+    /// `None` if the class is unknown.
+    pub kind: Option<ConnectorType>,
+    pub counters: Counters,
+    command: watch::Sender<Command>,
+    has_ended: watch::Sender<bool>,
+    reports: Mutex<Reports>,
+}
+
+struct Reports {
+    /// `None` after the last event.
+    events: Option<UnboundedSender<Event>>,
+    state: State,
+    trace: Option<String>,
+    topics: SortedSet<String>,
+    secrets: Arc<Secrets>,
+}
+
+impl Instance {
+    pub fn new(
+        connector: &str,
+        task: Option<u32>,
+        kind: Option<ConnectorType>,
+        target: Target,
+        events: UnboundedSender<Event>,
+    ) -> Instance {
+        let (topics, secrets) = Default::default();
+        Instance {
+            connector: connector.to_owned(),
+            task,
+            kind,
+            counters: Counters::default(),
+            command: watch::Sender::new(Command::Run(target)),
+            has_ended: watch::Sender::new(false),
+            reports: Mutex::new(Reports {
+                events: Some(events),
+                state: State::Unassigned,
+                trace: None,
+                topics,
+                secrets,
+            }),
+        }
+    }
+
+    pub fn id(&self) -> Option<TaskId> {
+        self.task.map(|task| TaskId { connector: self.connector.clone(), task })
+    }
+
+    pub fn command(&self) -> Command {
+        *self.command.borrow()
+    }
+
+    pub fn set_target(&self, target: Target) {
+        self.replace_run(Command::Run(target));
+    }
+
+    /// Lets it end within `grace`.
+    pub fn stop(&self, grace: Duration) {
+        self.replace_run(Command::Stop { overdue_at: Instant::now() + grace.mul_f64(0.8) });
+    }
+
+    fn replace_run(&self, next: Command) {
+        self.command.send_modify(|command| {
+            if !command.is_stop() {
+                *command = next;
+            }
+        });
+    }
+
+    /// Ends its writes and its events.
+    pub fn abandon(&self) {
+        self.command.send_replace(Command::Abandon);
+        self.reports.lock().events = None;
+    }
+
+    /// # Errors
+    /// It is abandoned. A task asks before each write that another thread performs.
+    pub fn check_not_abandoned(&self) -> Result<(), Failure> {
+        match self.command() {
+            Command::Abandon => Err(Failure::fatal("the task has not stopped in time, and was abandoned")),
+            _ => Ok(()),
+        }
+    }
+
+    pub async fn until(&self, is_wanted: impl Fn(Command) -> bool) -> Command {
+        let mut commands = self.command.subscribe();
+        commands.wait_for(|command| is_wanted(*command)).await.map_or(Command::Abandon, |command| *command)
+    }
+
+    /// Waits until it should have stopped.
+    pub async fn overdue(&self) -> Failure {
+        if let Command::Stop { overdue_at } = self.until(Command::is_stop).await {
+            tokio::time::sleep_until(overdue_at).await;
+        }
+        Failure::fatal("it has not finished its work within task.shutdown.graceful.timeout.ms")
+    }
+
+    /// Reports the state of a pause, and waits for its end. Returns false if it has to stop instead.
+    pub async fn wait_until_started(&self) -> bool {
+        loop {
+            let command = self.command();
+            match command {
+                Command::Run(Target::Started) => return true,
+                Command::Run(Target::Stopped) if self.task.is_none() => self.report(State::Stopped, None),
+                Command::Run(_) => self.report(State::Paused, None),
+                Command::Stop { .. } | Command::Abandon => return false,
+            }
+            self.until(|next| next != command).await;
+        }
+    }
+
+    pub fn note_end(&self) {
+        self.has_ended.send_replace(true);
+    }
+
+    /// Waits for the end of its thread.
+    pub async fn ended(&self) {
+        // The sender is a field, so the channel stays open.
+        let _ = self.has_ended.subscribe().wait_for(|has_ended| *has_ended).await;
+    }
+
+    pub fn set_secrets(&self, secrets: Arc<Secrets>) {
+        self.reports.lock().secrets = secrets;
+    }
+
+    pub fn hide(&self, message: &str) -> String {
+        let secrets = self.reports.lock().secrets.clone();
+        secrets.hide(message)
+    }
+
+    pub fn warn(&self, message: &str) {
+        tracing::warn!("{self}: {}", self.hide(message));
+    }
+
+    pub fn state(&self) -> State {
+        self.reports.lock().state
+    }
+
+    /// Logs and sends a state that differs from the last one. [`State::Unassigned`] is the last event.
+    pub fn report(&self, state: State, trace: Option<&str>) {
+        let trace = trace.map(|trace| self.hide(trace));
+        let reports = &mut *self.reports.lock();
+        let is_new = state == State::Unassigned || (state, &trace) != (reports.state, &reports.trace);
+        let Some(events) = reports.events.as_ref().filter(|_| is_new) else { return };
+        match (state, &trace) {
+            (State::Failed, Some(trace)) => tracing::error!("{self} has failed: {trace}"),
+            (_, Some(trace)) => tracing::warn!("{self} restarts after a pause: {trace}"),
+            (_, None) => tracing::info!("{self} is {}", state.name()),
+        }
+        (reports.state, reports.trace) = (state, trace.clone());
+        // Without a receiver, the worker is ending.
+        let _ = events.send(match self.id() {
+            Some(id) => Event::Task { id, state, trace },
+            None => Event::Connector { name: self.connector.clone(), state, trace },
+        });
+        reports.events.take_if(|_| state == State::Unassigned);
+    }
+
+    pub fn report_tasks(&self, configs: Vec<Properties>) {
+        if let Some(events) = &self.reports.lock().events {
+            let _ = events.send(Event::TaskConfigs { connector: self.connector.clone(), configs });
+        }
+    }
+
+    pub fn report_topic(&self, topic: &str) {
+        let reports = &mut *self.reports.lock();
+        if !reports.topics.contains(topic)
+            && let (Some(events), Some(id)) = (&reports.events, self.id())
+        {
+            reports.topics.insert(topic.to_owned());
+            let _ = events.send(Event::TopicUsed { id, topic: topic.to_owned() });
+        }
+    }
+
+    pub fn forget_topics(&self) {
+        self.reports.lock().topics = SortedSet::default();
+    }
+}
+
+impl fmt::Display for Instance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.id() {
+            Some(id) => write!(f, "task {id}"),
+            None => write!(f, "connector {}", self.connector),
+        }
+    }
+}

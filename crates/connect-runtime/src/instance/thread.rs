@@ -1,0 +1,93 @@
+//! Runs the code of plug-ins on threads of their own, so that a panic or a blocking call affects nothing else.
+
+use std::any::Any;
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+
+use klamm_client_core::runtime::BoxFuture;
+use klamm_connect_api::{Failure, LocalFuture};
+use tokio::sync::oneshot;
+use tokio::task::LocalSet;
+
+use super::{Command, Instance};
+use crate::event::State;
+
+/// Makes a future on the thread that runs it.
+pub type Work<T> = Box<dyn FnOnce() -> LocalFuture<'static, T> + Send>;
+
+/// Runs the work of an instance until it ends, panics or is abandoned.
+pub fn spawn(instance: Arc<Instance>, work: Work<()>) {
+    let fail = |instance: &Instance, outcome: Result<(), String>| {
+        if let Err(trace) = outcome {
+            instance.report(State::Failed, Some(&trace));
+        }
+        instance.note_end();
+    };
+    let (own, watched) = (instance.clone(), instance.clone());
+    let guarded: Work<()> = Box::new(move || Box::pin(unless_abandoned(watched, work())));
+    // The name of a thread cannot contain a null character.
+    let thread = std::thread::Builder::new().name(instance.to_string().replace('\0', ""));
+    if let Err(error) = thread.spawn(move || fail(&own, block_on(guarded))) {
+        fail(&instance, Err(format!("cannot start a thread: {error}")));
+    }
+}
+
+/// Runs work for a request. `what` names it in messages.
+pub fn once<T: Send + 'static>(
+    what: &'static str,
+    timeout: Duration,
+    work: Work<T>,
+) -> BoxFuture<'static, Result<T, Failure>> {
+    let (mut sender, receiver) = oneshot::channel();
+    let answer: Work<()> = Box::new(move || {
+        Box::pin(async move {
+            let local = LocalSet::new();
+            tokio::select! {
+                result = local.run_until(work()) => drop(sender.send(result)),
+                () = sender.closed() => {}
+            }
+        })
+    });
+    let thread = std::thread::Builder::new().name(what.to_owned()).spawn(move || drop(block_on(answer)));
+    Box::pin(async move {
+        thread.map_err(|error| Failure::transient(format!("cannot start a thread for {what}: {error}")))?;
+        match tokio::time::timeout(timeout, receiver).await {
+            Ok(Ok(result)) => Ok(result),
+            // The message of a panic may contain secrets.
+            Ok(Err(_)) => {
+                Err(Failure::fatal(format!("{what} has panicked; see the worker's standard error")))
+            }
+            Err(_) => Err(Failure::transient(format!("{what} has not ended within {} s", timeout.as_secs()))),
+        }
+    })
+}
+
+fn block_on(work: Work<()>) -> Result<(), String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| format!("cannot start a runtime: {error}"))?;
+    let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(async { work().await })));
+    // A blocking call of the plug-in may never return.
+    runtime.shutdown_background();
+    outcome.map_err(|panic| format!("panic: {}", text_of(&*panic)))
+}
+
+fn text_of(panic: &(dyn Any + Send)) -> &str {
+    let owned = panic.downcast_ref::<String>().map(String::as_str);
+    owned.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("no message")
+}
+
+/// Also asks after each poll, which may have blocked: the runtime then ends before the producer sends what was appended.
+async fn unless_abandoned(instance: Arc<Instance>, mut work: LocalFuture<'static, ()>) {
+    let mut abandoned = pin!(instance.until(|command| command == Command::Abandon));
+    poll_fn(|context| {
+        let is_over = abandoned.as_mut().poll(context).is_ready()
+            || work.as_mut().poll(context).is_ready()
+            || instance.command() == Command::Abandon;
+        if is_over { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+}

@@ -1,0 +1,125 @@
+//! Keys and values of offsets, byte for byte as Java's `JsonConverter` writes them without schemas.
+
+use std::fmt::Write;
+
+use bytes::Bytes;
+use klamm_connect_api::{Failure, Fields, Value};
+use klamm_java::{JavaDouble, JavaFloat};
+use serde_json::Value as Json;
+
+/// A key with its value; `None` removes it.
+pub type Entry = (Bytes, Option<Bytes>);
+
+/// `["connector",{partition}]`
+pub fn key(connector: &str, partition: &Fields) -> Result<Bytes, Failure> {
+    let mut text = String::from("[");
+    push_string(&mut text, connector);
+    text.push(',');
+    push_fields(&mut text, partition)?;
+    Ok(Bytes::from(text + "]"))
+}
+
+pub fn value(offset: &Fields) -> Result<Bytes, Failure> {
+    let mut text = String::new();
+    push_fields(&mut text, offset)?;
+    Ok(Bytes::from(text))
+}
+
+/// The same bytes for all keys that differ only in the order of their fields, in spaces or in escapes.
+pub fn canonical(key: &[u8]) -> Vec<u8> {
+    let Ok(mut parsed) = serde_json::from_slice::<Json>(key) else { return key.to_vec() };
+    parsed.sort_all_objects();
+    parsed.to_string().into_bytes()
+}
+
+/// The partition in a key, if the key is one of this connector.
+pub fn partition_of(key: &[u8], connector: &str) -> Option<Json> {
+    let (name, partition): (String, Json) = serde_json::from_slice(key).ok()?;
+    (name == connector).then_some(partition)
+}
+
+/// A stored value.
+pub fn parse(value: &[u8]) -> Result<Json, Failure> {
+    serde_json::from_slice(value).map_err(|error| {
+        Failure::fatal(format!(
+            "a stored offset is not JSON ({error}); stop the connector, and alter its offsets"
+        ))
+    })
+}
+
+/// `None` for null.
+pub fn fields(json: &Json) -> Result<Option<Fields>, Failure> {
+    let entries = match json {
+        Json::Null => return Ok(None),
+        Json::Object(entries) => entries,
+        _ => return Err(Failure::fatal("Offsets must be specified as a Map")),
+    };
+    let mut fields = Fields::default();
+    for (name, json) in entries {
+        let value = match json {
+            Json::Null => Value::Null,
+            Json::Bool(flag) => Value::Boolean(*flag),
+            Json::Number(number) => number.as_i64().map_or_else(|| number.as_f64().into(), Value::Int64),
+            Json::String(text) => text.as_str().into(),
+            Json::Array(_) => return Err(not_primitive(name, "ARRAY")),
+            Json::Object(_) => return Err(not_primitive(name, "MAP")),
+        };
+        fields = fields.with(name, value);
+    }
+    Ok(Some(fields))
+}
+
+fn not_primitive(name: &str, kind: &str) -> Failure {
+    Failure::fatal(format!(
+        "Offsets may only contain primitive types as values, but field {name} contains {kind}"
+    ))
+}
+
+fn push_fields(text: &mut String, fields: &Fields) -> Result<(), Failure> {
+    text.push('{');
+    for (index, (name, value)) in fields.0.iter().enumerate() {
+        text.push_str(if index == 0 { "" } else { "," });
+        push_string(text, name);
+        text.push(':');
+        match value {
+            Value::Null => text.push_str("null"),
+            Value::Boolean(flag) => text.push_str(if *flag { "true" } else { "false" }),
+            Value::String(string) => push_string(text, string),
+            Value::Bytes(bytes) => push_string(text, &klamm_base::base64::encode(bytes)),
+            Value::Float32(number) => push_float(text, &JavaFloat(*number).to_string(), number.is_finite()),
+            Value::Float64(number) => push_float(text, &JavaDouble(*number).to_string(), number.is_finite()),
+            _ => {
+                text.push_str(&value.as_i64().ok_or_else(|| not_primitive(name, "another type"))?.to_string())
+            }
+        }
+    }
+    text.push('}');
+    Ok(())
+}
+
+fn push_float(text: &mut String, number: &str, is_finite: bool) {
+    if is_finite { text.push_str(number) } else { push_string(text, number) }
+}
+
+/// Unlike serde_json, Jackson writes escapes in upper case, and escapes the characters that need two units of UTF-16.
+fn push_string(text: &mut String, string: &str) {
+    text.push('"');
+    for character in string.chars() {
+        match character {
+            '"' | '\\' => text.extend(['\\', character]),
+            '\u{8}' => text.push_str("\\b"),
+            '\t' => text.push_str("\\t"),
+            '\n' => text.push_str("\\n"),
+            '\u{c}' => text.push_str("\\f"),
+            '\r' => text.push_str("\\r"),
+            ' '..='\u{ffff}' => text.push(character),
+            _ => {
+                for unit in character.encode_utf16(&mut [0; 2]) {
+                    // Writing to a string cannot fail.
+                    let _ = write!(text, "\\u{unit:04X}");
+                }
+            }
+        }
+    }
+    text.push('"');
+}

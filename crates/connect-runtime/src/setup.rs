@@ -1,0 +1,47 @@
+//! What a connector or a task is started with.
+
+use std::sync::Arc;
+
+use klamm_connect_api::{Failure, Plugins, Problem, Properties};
+
+use crate::config::connector::{ConnectorConfig, Placeholders};
+use crate::config::worker::WorkerConfig;
+use crate::config::worker_table::TOPIC_TRACKING;
+use crate::instance::Instance;
+use crate::offsets::store::Store;
+use crate::validation::require_valid;
+
+/// What all connectors of a worker share.
+pub struct Environment {
+    pub config: Arc<WorkerConfig>,
+    pub plugins: Plugins,
+    pub offsets: Arc<Store>,
+}
+
+impl Environment {
+    /// Reads the values of the placeholders.
+    pub fn resolve<'a>(&'a self, raw: &'a Properties) -> Result<ConnectorConfig<'a>, Failure> {
+        ConnectorConfig::new(&self.config, &self.plugins, raw, Placeholders::Resolve)
+    }
+}
+
+pub struct Setup {
+    pub environment: Arc<Environment>,
+    pub instance: Arc<Instance>,
+    /// The properties with their placeholders.
+    pub raw: Properties,
+}
+
+impl Setup {
+    /// The valid configuration and its remarks. Each attempt reads the secrets again.
+    pub fn configure(&self) -> Result<(ConnectorConfig<'_>, Vec<Problem>), Failure> {
+        let config = self.environment.resolve(&self.raw)?;
+        self.instance.set_secrets(config.secrets.clone());
+        let remarks = require_valid(&config)?;
+        Ok((config, remarks))
+    }
+
+    pub fn tracks_topics(&self) -> bool {
+        self.environment.config.settings.flag(&TOPIC_TRACKING)
+    }
+}

@@ -1,0 +1,15 @@
+//! The task of a sink (Kafka: `WorkerSinkTask`).
+//!
+//! ```text
+//! consumer ─► converters ─► transforms ─► put ─► flush ─► dead letters acknowledged ─► commit
+//! ```
+//!
+//! - `session`: the loop; `member`: the consumer and its rebalances; `host`: rejected records and commits
+//! - `commits`: which offsets are committed
+
+mod commits;
+mod host;
+mod member;
+mod session;
+
+pub use session::run;

@@ -1,0 +1,214 @@
+//! The converters and transforms of a task (Kafka: `TransformationChain`, `TransformationStage`).
+
+use bytes::Bytes;
+use klamm_connect_api::plugin::Factory;
+use klamm_connect_api::{
+    ConvertFault, Converter, Failure, LocalFuture, Origin, Plugins, Predicate, Record, Role, SchemaAndValue,
+    Settings, Transform, Verdict,
+};
+use tokio::time::Instant;
+
+use crate::config::classes::find_class;
+use crate::config::common::{NEGATE, PREDICATE, TRANSFORMS, TYPE};
+use crate::config::connector::{ConnectorConfig, ConverterChoice};
+use crate::config::{refused, unchecked};
+use crate::errors::policy::{Fault, Policy, Stage};
+
+/// Maximum number of lookups for one value, in case a converter never finds what it lacks.
+const LOOKUPS_MAX: u32 = 100;
+
+type Make = fn(&Settings, Role) -> Result<Box<dyn Converter>, Failure>;
+
+/// The class of a converter with valid settings.
+pub struct FoundConverter {
+    setting: &'static str,
+    class: &'static str,
+    make: Make,
+    settings: Settings,
+    role: Role,
+}
+
+/// # Errors
+/// The class is unknown or cannot convert this part, or its settings are invalid.
+pub fn find_converter(
+    plugins: &Plugins,
+    choice: &ConverterChoice,
+    role: Role,
+) -> Result<FoundConverter, Failure> {
+    let (setting, name) = (choice.setting, &choice.class);
+    let owner = if choice.is_default { "the worker's " } else { "" };
+    let invalid =
+        |why: &str| Failure::fatal(format!("Invalid value {name} for {owner}configuration {setting}: {why}"));
+    let class =
+        find_class(plugins, name).ok_or_else(|| invalid(&format!("Class {name} could not be found.")))?;
+    match class.factory {
+        Factory::Converter { make, roles } if roles.contains(&role) => {
+            let settings = Settings::new(class.settings, choice.properties.clone());
+            let settings =
+                settings.map_err(|problems| refused(&problems).context(format!("{owner}{setting}")))?;
+            Ok(FoundConverter { setting, class: class.name, make, settings, role })
+        }
+        _ => Err(invalid(if role == Role::Header { "Not a HeaderConverter" } else { "Not a Converter" })),
+    }
+}
+
+impl FoundConverter {
+    pub fn make(&self) -> Result<Conversion, Failure> {
+        let converter =
+            (self.make)(&self.settings, self.role).map_err(|failure| failure.context(self.setting))?;
+        let name = match self.role {
+            Role::Key => "KEY_CONVERTER",
+            Role::Value => "VALUE_CONVERTER",
+            Role::Header => "HEADER_CONVERTER",
+        };
+        Ok(Conversion { converter, stage: Stage { name, class: self.class } })
+    }
+}
+
+/// A converter with its lookups and retries.
+pub struct Conversion {
+    converter: Box<dyn Converter>,
+    stage: Stage,
+}
+
+/// The attempts to convert one value.
+#[derive(Default)]
+struct Attempts {
+    first_failure: Option<Instant>,
+    lookups: u32,
+    retries: u32,
+}
+
+impl Conversion {
+    /// Appends the bytes of a value; returns false for null.
+    pub async fn encode(
+        &mut self,
+        topic: &str,
+        data: &SchemaAndValue,
+        out: &mut Vec<u8>,
+        policy: &Policy,
+    ) -> Result<bool, Fault> {
+        let (start, mut attempts) = (out.len(), Attempts::default());
+        loop {
+            match self.converter.encode(topic, data, out) {
+                Ok(has_bytes) => return Ok(has_bytes),
+                Err(fault) => {
+                    out.truncate(start);
+                    self.recover(fault, &mut attempts, policy).await?;
+                }
+            }
+        }
+    }
+
+    pub async fn decode(
+        &mut self,
+        topic: &str,
+        bytes: Option<&Bytes>,
+        policy: &Policy,
+    ) -> Result<SchemaAndValue, Fault> {
+        let mut attempts = Attempts::default();
+        loop {
+            match self.converter.decode(topic, bytes) {
+                Ok(data) => return Ok(data),
+                Err(fault) => self.recover(fault, &mut attempts, policy).await?,
+            }
+        }
+    }
+
+    /// Returns if another attempt follows. It is boxed, so that the futures of the usual case stay small.
+    fn recover<'a>(
+        &'a mut self,
+        fault: ConvertFault,
+        attempts: &'a mut Attempts,
+        policy: &'a Policy,
+    ) -> LocalFuture<'a, Result<(), Fault>> {
+        Box::pin(async move {
+            let first_failure = *attempts.first_failure.get_or_insert_with(Instant::now);
+            let failure = match fault {
+                ConvertFault::Failed(failure) => failure,
+                ConvertFault::MustLookUp if attempts.lookups == LOOKUPS_MAX => {
+                    Failure::fatal(format!("the converter still lacks a schema after {LOOKUPS_MAX} lookups"))
+                }
+                ConvertFault::MustLookUp => {
+                    let Err(failure) = self.converter.look_up().await else {
+                        attempts.lookups += 1;
+                        return Ok(());
+                    };
+                    failure
+                }
+            };
+            attempts.retries += 1;
+            let retried = policy.retry(failure, attempts.retries - 1, first_failure.elapsed()).await;
+            retried.map_err(|failure| Fault { stage: self.stage, failure })
+        })
+    }
+}
+
+struct Step {
+    stage: Stage,
+    transform: Box<dyn Transform>,
+    /// With the result for which the transform applies.
+    predicate: Option<(Box<dyn Predicate>, bool)>,
+}
+
+/// The transforms of a task, in their order.
+pub struct Transforms(Vec<Step>);
+
+impl Transforms {
+    /// `origin` is `None` in a source.
+    pub fn apply(&mut self, record: &mut Record, origin: Option<&Origin>) -> Result<Verdict, Fault> {
+        for Step { stage, transform, predicate } in &mut self.0 {
+            let fault = |failure| Fault { stage: *stage, failure };
+            if let Some((predicate, wanted)) = predicate
+                && predicate.test(record).map_err(fault)? != *wanted
+            {
+                continue;
+            }
+            if transform.apply(record, origin).map_err(fault)? == Verdict::Drop {
+                return Ok(Verdict::Drop);
+            }
+        }
+        Ok(Verdict::Keep)
+    }
+}
+
+/// Everything between a connector and the bytes in Kafka.
+pub struct Stages {
+    pub key: Conversion,
+    pub value: Conversion,
+    pub header: Conversion,
+    pub transforms: Transforms,
+}
+
+impl Stages {
+    /// The configuration must be valid.
+    pub fn new(config: &ConnectorConfig<'_>) -> Result<Stages, Failure> {
+        let make = |role| find_converter(config.plugins, &config.converter(role), role)?.make();
+        let steps = config.settings.list(&TRANSFORMS).into_iter().map(|alias| step(config, alias));
+        let transforms = Transforms(steps.collect::<Result<_, _>>()?);
+        Ok(Stages {
+            key: make(Role::Key)?,
+            value: make(Role::Value)?,
+            header: make(Role::Header)?,
+            transforms,
+        })
+    }
+}
+
+fn step(config: &ConnectorConfig<'_>, alias: &str) -> Result<Step, Failure> {
+    let find = |prefix: String| {
+        let settings = unchecked(config.settings.with_prefix(&prefix));
+        (find_class(config.plugins, settings.text(&TYPE)).map(|class| (class.name, class.factory)), settings)
+    };
+    let unknown =
+        || Failure::fatal(format!("the class of the transform {alias} or of its predicate is unknown"));
+    let (Some((class, Factory::Transform(make))), settings) = find(format!("transforms.{alias}.")) else {
+        return Err(unknown());
+    };
+    let predicate = match settings.optional(&PREDICATE).map(|alias| find(format!("predicates.{alias}."))) {
+        None => None,
+        Some((Some((_, Factory::Predicate(make))), own)) => Some((make(&own)?, !settings.flag(&NEGATE))),
+        Some(_) => return Err(unknown()),
+    };
+    Ok(Step { stage: Stage { name: "TRANSFORMATION", class }, transform: make(&settings)?, predicate })
+}

@@ -1,0 +1,12 @@
+//! Tests of a whole worker.
+//!
+//! - `plugins`: small plug-ins; `harness`: a worker with its events
+//! - `java`: formats and messages that Java has produced; `validation`: further rules; `lifecycle`: without a broker
+//! - `with_broker`: the tests that need one
+
+mod harness;
+mod java;
+mod lifecycle;
+mod plugins;
+mod validation;
+mod with_broker;

@@ -1,0 +1,83 @@
+//! Creates topics, and checks the internal ones (Kafka: `TopicAdmin`).
+
+use klamm_base::ErrorCode;
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
+use klamm_client_core::admin::topics::{
+    CreatableTopic, CreatableTopicConfig, create_topics, describe_topics,
+};
+use klamm_client_core::{ClientFault, Cluster};
+use klamm_connect_api::Failure;
+
+use crate::config::topic_creation::NewTopic;
+use crate::errors::kinds::of_request;
+
+/// Kafka's default.
+const PARTITIONS_PER_RESPONSE: i32 = 2000;
+
+/// `None` if the topic does not exist.
+pub async fn partition_count(cluster: &Cluster, name: &str) -> Result<Option<usize>, Failure> {
+    let described = describe_topics(cluster, &[name.to_owned()], PARTITIONS_PER_RESPONSE).await;
+    match described.and_then(|mut topics| topics.remove(name).transpose()) {
+        Ok(topic) => Ok(topic.map(|topic| topic.partitions.len())),
+        Err(fault) if fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition) => Ok(None),
+        Err(fault) => Err(of_request(&fault).context(format!("cannot describe the topic {name}"))),
+    }
+}
+
+/// Asks first, so that an existing topic needs no right to create it.
+pub async fn create_if_missing(cluster: &Cluster, topic: &NewTopic) -> Result<(), Failure> {
+    match partition_count(cluster, &topic.name).await? {
+        Some(_) => Ok(()),
+        None => create(cluster, topic).await,
+    }
+}
+
+/// It is no failure if another client has created the topic meanwhile.
+pub async fn create(cluster: &Cluster, topic: &NewTopic) -> Result<(), Failure> {
+    let config = |(name, value): (&String, &String)| CreatableTopicConfig {
+        name: name.clone(),
+        value: Some(value.clone()),
+    };
+    let request = CreatableTopic {
+        name: topic.name.clone(),
+        num_partitions: i32::try_from(topic.partitions).unwrap_or(-1),
+        replication_factor: i16::try_from(topic.replicas).unwrap_or(-1),
+        configs: topic.configs.iter().map(config).collect(),
+        ..CreatableTopic::default()
+    };
+    let created = create_topics(cluster, vec![request], false).await;
+    let Err(fault) = created.and_then(|mut topics| topics.remove(&topic.name).transpose()) else {
+        return Ok(());
+    };
+    let remedy = match fault.error_code() {
+        Some(ErrorCode::TopicAlreadyExists) => return Ok(()),
+        Some(ErrorCode::InvalidReplicationFactor) => {
+            format!(" (start more brokers, or lower {})", topic.replicas_setting)
+        }
+        _ => String::new(),
+    };
+    Err(of_request(&fault).context(format!("cannot create the topic {}{remedy}", topic.name)))
+}
+
+/// As in Java, a topic whose settings may not be read passes. `setting` has named the topic.
+pub async fn check_compacted(cluster: &Cluster, name: &str, setting: &str) -> Result<(), Failure> {
+    let resource = Resource { kind: ResourceType::Topic, name: name.to_owned() };
+    let described = describe_configs(cluster, std::slice::from_ref(&resource)).await;
+    let configs = match described.and_then(|mut found| found.remove(&resource).transpose()) {
+        Ok(configs) => configs.unwrap_or_default(),
+        Err(ClientFault::Refused { error: ErrorCode::TopicAuthorizationFailed, .. }) => return Ok(()),
+        Err(fault) => {
+            return Err(of_request(&fault).context(format!("cannot read the settings of the topic {name}")));
+        }
+    };
+    match configs.into_iter().find(|config| config.name == "cleanup.policy").and_then(|config| config.value) {
+        Some(policy) if policy.split(',').any(|entry| entry.trim() != "compact") => {
+            Err(Failure::fatal(format!(
+                "Topic '{name}' supplied via the '{setting}' property is required to have 'cleanup.policy=compact', but \
+             found the topic currently has 'cleanup.policy={policy}'. The broker would delete records that are still \
+             needed; change the topic's policy, or use another topic."
+            )))
+        }
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,193 @@
+//! Follows a compacted topic, and writes to it (Kafka: `KafkaBasedLog`).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use klamm_base::TopicPartition;
+use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
+use klamm_client_core::runtime::BoxFuture;
+use klamm_client_core::{ClientFault, Cluster, Producer};
+use klamm_connect_api::Failure;
+use tokio::runtime::Handle;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::timeout;
+
+use super::access::{Access, InternalTopic};
+pub use super::reader::OnRecord;
+use super::reader::{Reader, Waiter};
+use super::writer::{self, Write};
+use crate::config::clients::ClientProperties;
+use crate::config::worker::WorkerConfig;
+use crate::errors::kinds::{of_record, of_request, unskippable};
+
+/// Maximum time for reading a topic from its beginning, or for waiting until an open transaction has timed out.
+pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(300);
+
+/// Maximum number of calls whose records the producer does not have yet.
+const QUEUED_WRITES_MAX: usize = 10_000;
+
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+/// A compacted topic that is being read. It survives outages, and stops when its last clone is dropped.
+///
+/// Its tasks run on the runtime that has started it; its functions can be called on any other.
+#[derive(Clone)]
+pub struct Follower(Arc<Shared>);
+
+struct Shared {
+    topic: String,
+    cluster: Cluster,
+    /// For hiding secrets.
+    properties: ClientProperties,
+    runtime: Handle,
+    position: Arc<AtomicI64>,
+    waiters: mpsc::UnboundedSender<Waiter>,
+    writes: mpsc::Sender<Write>,
+}
+
+impl Follower {
+    /// Creates or checks the topic, and reads its committed records up to its end. It is created only if both `may_create` and
+    /// `internal.topics.automatic.creation.enable` allow it.
+    ///
+    /// # Errors
+    /// Transient if no broker answers; fatal if the topic is missing or unsuitable, or access is refused.
+    pub fn start(
+        config: &WorkerConfig,
+        topic: InternalTopic,
+        may_create: bool,
+        on_record: OnRecord,
+    ) -> BoxFuture<'static, Result<Follower, Failure>> {
+        let mut access = Access::new(config, topic);
+        access.may_create &= may_create;
+        let secrets = config.secrets.clone();
+        Box::pin(async move {
+            Follower::open(access, on_record).await.map_err(|failure| secrets.hide_in(failure))
+        })
+    }
+
+    pub(crate) fn open(access: Access, on_record: OnRecord) -> BoxFuture<'static, Result<Follower, Failure>> {
+        Box::pin(async move {
+            let cluster = access.admin.admin()?;
+            access.prepare(&cluster).await?;
+            let properties = access.consumer.without("group.id").with(&[
+                ("enable.auto.commit", "false"),
+                ("isolation.level", "read_committed"),
+                ("auto.offset.reset", "earliest"),
+                ("allow.auto.create.topics", "false"),
+            ]);
+            let (consumer, _) = properties.consumer()?;
+            let (connections, mut options) = access.producer.producer()?;
+            options.create_topics = false;
+            let (topic, position) = (access.topic.name, Arc::new(AtomicI64::new(0)));
+            let ((waiters, arrivals), (writes, queue)) =
+                (mpsc::unbounded_channel(), mpsc::channel(QUEUED_WRITES_MAX));
+            let reader = Reader {
+                topic: topic.clone(),
+                consumer,
+                properties: properties.clone(),
+                on_record,
+                position: position.clone(),
+                waiters: Vec::new(),
+            };
+            tokio::spawn(reader.run(arrivals));
+            tokio::spawn(writer::run(topic.clone(), Producer::start(connections, options), queue));
+            let shared =
+                Shared { topic, cluster, properties, runtime: Handle::current(), position, waiters, writes };
+            let follower = Follower(Arc::new(shared));
+            follower.read_to_end(READ_TIMEOUT).await?;
+            Ok(follower)
+        })
+    }
+
+    pub fn topic(&self) -> &str {
+        &self.0.topic
+    }
+
+    /// The offset of the next record in partition 0, also after markers of transactions.
+    pub fn position(&self) -> i64 {
+        self.0.position.load(Ordering::Acquire)
+    }
+
+    /// Waits until the callback has got all records before the current high watermarks. So it waits for open transactions.
+    ///
+    /// # Errors
+    /// Transient after `limit`; fatal if access is refused.
+    pub fn read_to_end(&self, limit: Duration) -> BoxFuture<'static, Result<(), Failure>> {
+        let (shared, own) = (self.0.clone(), self.0.clone());
+        // A connection is driven by the runtime that has opened it.
+        let reading = self.0.runtime.spawn(async move { timeout(limit, own.read_to_end()).await });
+        Box::pin(async move {
+            let late = |cause: String| {
+                Err(Failure::transient(format!("no result in {} ms{cause}", limit.as_millis())))
+            };
+            let read = match reading.await {
+                Ok(Ok(read)) => read,
+                Ok(Err(_)) => {
+                    late(shared.cluster.unreachable().map(|it| format!(": {it}")).unwrap_or_default())
+                }
+                Err(_) => Err(ended()),
+            };
+            read.map_err(|failure| shared.failed("read the end of", failure))
+        })
+    }
+
+    /// Queues keys and values at once, after those of earlier calls. The future waits for their acknowledgements, and may be
+    /// dropped.
+    ///
+    /// # Errors
+    /// Transient after the producer's `delivery.timeout.ms`, or if the queue is full; fatal if the broker refuses them.
+    pub fn write(&self, records: Vec<(Bytes, Option<Bytes>)>) -> BoxFuture<'static, Result<(), Failure>> {
+        let (shared, (done, result)) = (self.0.clone(), oneshot::channel());
+        let is_queued = shared.writes.try_send(Write { records, done }).is_ok();
+        Box::pin(async move {
+            let written = match result.await {
+                Ok(written) => written.map_err(|fault| unskippable(of_record(&fault))),
+                Err(_) if is_queued => Err(ended()),
+                Err(_) => Err(Failure::transient("too many records are waiting for a broker")),
+            };
+            written.map_err(|failure| shared.failed("write to", failure))
+        })
+    }
+
+    /// Waits until all earlier writes have a result, at most for `limit`.
+    pub fn flush(&self, limit: Duration) -> BoxFuture<'static, ()> {
+        let flushed = self.write(Vec::new());
+        Box::pin(async move { drop(timeout(limit, flushed).await) })
+    }
+}
+
+impl Shared {
+    async fn read_to_end(&self) -> Result<(), Failure> {
+        let ends = loop {
+            match self.high_watermarks().await {
+                Ok(ends) => break ends,
+                Err(fault) if fault.is_retriable() => tokio::time::sleep(RETRY_PAUSE).await,
+                Err(fault) => return Err(of_request(&fault)),
+            }
+        };
+        let (done, result) = oneshot::channel();
+        self.waiters.send(Waiter { ends, done }).map_err(|_| ended())?;
+        result.await.unwrap_or_else(|_| Err(ended()))
+    }
+
+    async fn high_watermarks(&self) -> Result<Vec<(TopicPartition, i64)>, ClientFault> {
+        let mut wanted = BTreeMap::new();
+        for leader in &self.cluster.topic(&self.topic, false).await?.partitions {
+            wanted.insert(TopicPartition::new(self.topic.as_str(), leader.index), OffsetSpec::Latest);
+        }
+        let found = list_offsets(&self.cluster, &wanted, IsolationLevel::ReadUncommitted).await;
+        found.into_iter().map(|(partition, found)| Ok((partition, found?.offset))).collect()
+    }
+
+    fn failed(&self, verb: &str, failure: Failure) -> Failure {
+        let message = self.properties.hide(&format!("cannot {verb} the topic {}: {failure}", self.topic));
+        Failure { kind: failure.kind, message }
+    }
+}
+
+fn ended() -> Failure {
+    Failure::fatal("the task that follows it has ended")
+}

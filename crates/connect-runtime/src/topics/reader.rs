@@ -1,0 +1,97 @@
+//! The task that reads a followed topic, and tells callers when it has reached their offsets.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
+
+use klamm_base::TopicPartition;
+use klamm_client_core::Consumer;
+use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, StartAt};
+use klamm_connect_api::{Failure, FailureKind};
+use tokio::sync::{mpsc, oneshot};
+
+use crate::config::clients::ClientProperties;
+use crate::errors::kinds::of_request;
+
+/// Receives the records of a topic. Those of a partition are in their order.
+pub type OnRecord = Box<dyn FnMut(ConsumedRecord) + Send>;
+
+/// Length of a poll while a caller waits: a poll does not return for the markers of transactions.
+const SHORT_POLL: Duration = Duration::from_millis(10);
+const LONG_POLL: Duration = Duration::from_secs(10);
+const PAUSE_AFTER_FAULT: Duration = Duration::from_secs(1);
+
+/// A caller that waits until the reader has passed these offsets.
+pub(super) struct Waiter {
+    pub ends: Vec<(TopicPartition, i64)>,
+    pub done: oneshot::Sender<Result<(), Failure>>,
+}
+
+pub(super) struct Reader {
+    pub topic: String,
+    pub consumer: Consumer,
+    pub properties: ClientProperties,
+    pub on_record: OnRecord,
+    /// The position in partition 0.
+    pub position: Arc<AtomicI64>,
+    pub waiters: Vec<Waiter>,
+}
+
+impl Reader {
+    /// Reads the partitions that waiters name, until the channel is closed.
+    pub async fn run(mut self, mut arrivals: mpsc::UnboundedReceiver<Waiter>) {
+        loop {
+            let timeout = if self.waiters.is_empty() { LONG_POLL } else { SHORT_POLL };
+            tokio::select! {
+                biased;
+                waiter = arrivals.recv() => match waiter {
+                    Some(waiter) => self.add(waiter),
+                    None => return,
+                },
+                polled = self.consumer.poll(timeout) => match polled {
+                    Ok(records) => records.into_iter().for_each(&mut self.on_record),
+                    Err(fault) => {
+                        self.fail(of_request(&fault));
+                        tokio::time::sleep(PAUSE_AFTER_FAULT).await;
+                    }
+                },
+            }
+            self.release_waiters();
+        }
+    }
+
+    fn add(&mut self, waiter: Waiter) {
+        let read = self.consumer.positions();
+        if waiter.ends.iter().any(|(partition, _)| !read.contains_key(partition)) {
+            let mut all: Vec<TopicPartition> =
+                waiter.ends.iter().map(|(partition, _)| partition.clone()).collect();
+            all.retain(|partition| !read.contains_key(partition));
+            all.extend(read.into_keys());
+            self.consumer
+                .assign(all.into_iter().map(|partition| (partition, StartAt::Spec(OffsetSpec::Earliest))));
+        }
+        self.waiters.push(waiter);
+    }
+
+    fn fail(&mut self, failure: Failure) {
+        let failure = failure.context(format!("cannot read the topic {}", self.topic));
+        tracing::warn!("{}", self.properties.hide(&failure.message));
+        if failure.kind != FailureKind::Transient {
+            self.waiters.drain(..).for_each(|waiter| drop(waiter.done.send(Err(failure.clone()))));
+        }
+    }
+
+    fn release_waiters(&mut self) {
+        let consumer = &self.consumer;
+        let position =
+            |partition: &TopicPartition| consumer.progress(partition).and_then(|(position, _)| position);
+        if let Some(first) = position(&TopicPartition::new(self.topic.as_str(), 0)) {
+            self.position.store(first, Ordering::Release);
+        }
+        let is_over = |waiter: &mut Waiter| {
+            waiter.done.is_closed()
+                || waiter.ends.iter().all(|(partition, end)| position(partition).unwrap_or(0) >= *end)
+        };
+        self.waiters.extract_if(.., is_over).for_each(|waiter| drop(waiter.done.send(Ok(()))));
+    }
+}

@@ -1,0 +1,133 @@
+//! Fills the rows of a validation, and removes the secrets from them.
+
+use klamm_connect_api::settings::{Kind, check, remarks};
+use klamm_connect_api::{Problem, Setting};
+
+use super::definitions::{common, listed};
+use super::report::{Definition, Validation};
+use crate::config::common::{CONNECTOR_CLASS, TASK_CLASS};
+use crate::config::connector::{ConnectorConfig, Placeholders, is_password};
+use crate::config::providers::PROVIDERS;
+use crate::config::secrets::HIDDEN;
+
+/// Properties that other parts of the validation judge.
+const JUDGED_ELSEWHERE: &[Setting] = &[
+    Setting::prefix("transforms."),
+    Setting::prefix("predicates."),
+    Setting::prefix("key.converter."),
+    Setting::prefix("value.converter."),
+    Setting::prefix("header.converter."),
+    Setting::prefix("producer.override."),
+    Setting::prefix("consumer.override."),
+    Setting::prefix("admin.override."),
+    Setting::prefix("topic.creation."),
+    Setting::prefix(PROVIDERS).no_effect("only the worker's file defines providers"),
+    TASK_CLASS,
+];
+
+pub(super) struct Checker<'a> {
+    pub config: &'a ConnectorConfig<'a>,
+    pub report: Validation,
+}
+
+impl<'a> Checker<'a> {
+    pub fn new(config: &'a ConnectorConfig<'a>) -> Checker<'a> {
+        let class = config.raw.get(CONNECTOR_CLASS.name).cloned().unwrap_or_default();
+        Checker { config, report: Validation { class, ..Validation::default() } }
+    }
+
+    pub fn add_common(&mut self) {
+        let definitions = common(self.config.kind());
+        let table: Vec<Setting> = definitions.iter().map(|definition| definition.setting).collect();
+        definitions.into_iter().for_each(|definition| self.define("", definition));
+        let properties = self.config.settings.properties();
+        self.add_errors(check(&table, properties));
+        self.report.remarks =
+            remarks(&[&table[..], JUDGED_ELSEWHERE, self.config.class.settings].concat(), properties);
+    }
+
+    /// Returns whether the settings of the class are valid.
+    pub fn add_class(&mut self) -> bool {
+        let config = self.config;
+        listed(config.class.settings).into_iter().for_each(|definition| self.define("", definition));
+        let mut table = config.class.settings.to_vec();
+        table.retain(|setting| !setting.is_internal || config.settings.is_set(setting));
+        let problems = check(&table, config.settings.properties());
+        let is_valid = problems.is_empty();
+        self.add_errors(if is_valid { (config.functions.check)(&config.settings) } else { problems });
+        is_valid
+    }
+
+    /// Adds the row of a setting below `prefix`, with its value as Java shows it.
+    pub fn define(&mut self, prefix: &str, definition: Definition) {
+        if let Some(group) = definition.group.as_ref().filter(|group| !self.report.groups.contains(group)) {
+            self.report.groups.push(group.clone());
+        }
+        let name = format!("{prefix}{}", definition.setting.name);
+        let row = self.report.row(&name);
+        row.value = match self.config.raw.get(&name) {
+            Some(value) => parsed(definition.setting.kind, value.trim()),
+            None => definition.default.clone(),
+        };
+        row.definition = Some(definition);
+    }
+
+    pub fn add_errors(&mut self, problems: Vec<Problem>) {
+        for Problem { name, message } in problems {
+            self.report.add_error(&name, message);
+        }
+    }
+
+    pub fn remark(&mut self, name: &str, reason: &str) {
+        let message = format!("{name} has no effect: {reason}");
+        self.report.remarks.push(Problem { name: name.to_owned(), message });
+    }
+
+    /// Whether settings below `prefix` have placeholders whose values are not known.
+    pub fn lacks_values(&self, prefix: &str) -> bool {
+        let mut names = self.config.raw.keys().filter(|name| name.starts_with(prefix));
+        self.config.placeholders == Placeholders::Keep && names.any(|name| self.config.has_placeholder(name))
+    }
+
+    pub fn finish(mut self, probed: Vec<Problem>) -> Validation {
+        let config = self.config;
+        self.add_errors(probed);
+        for row in &mut self.report.rows {
+            let raw = config.raw.get(&row.name);
+            if config.has_placeholder(&row.name) {
+                row.value = raw.cloned();
+                if config.placeholders == Placeholders::Keep {
+                    row.errors.clear();
+                }
+                for error in row.errors.iter_mut().filter(|error| error.starts_with("Invalid value")) {
+                    *error = format!(
+                        "Invalid value for configuration '{}': the value resolved from the config provider reference \
+                         failed validation",
+                        row.name
+                    );
+                }
+            } else if row.definition.is_none() {
+                row.value = raw
+                    .map(|raw| if is_password(config.plugins, &row.name) { HIDDEN } else { raw }.to_owned());
+            }
+            row.errors = row.errors.iter().map(|error| config.secrets.hide(error)).collect();
+        }
+        for Problem { name, message } in &config.unresolved {
+            let row = self.report.row(name);
+            (row.value, row.errors) = (config.raw.get(name).cloned(), vec![config.secrets.hide(message)]);
+        }
+        self.report
+    }
+}
+
+/// A value as Java prints it after parsing; `None` if it has another type.
+fn parsed(kind: Kind, value: &str) -> Option<String> {
+    match kind {
+        Kind::Password => Some(HIDDEN.to_owned()),
+        Kind::Boolean => value.to_ascii_lowercase().parse::<bool>().ok().map(|flag| flag.to_string()),
+        Kind::Short | Kind::Int | Kind::Long => value.parse::<i64>().ok().map(|number| number.to_string()),
+        Kind::Double => value.parse().ok().map(|number| klamm_java::JavaDouble(number).to_string()),
+        Kind::List => Some(value.split(',').map(str::trim).collect::<Vec<_>>().join(",")),
+        Kind::String | Kind::Class | Kind::Prefix => Some(value.to_owned()),
+    }
+}

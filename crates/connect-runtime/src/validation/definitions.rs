@@ -1,0 +1,90 @@
+//! The common settings in Java's groups and order, and the definitions of a class.
+
+use klamm_connect_api::plugin::{Class, Factory};
+use klamm_connect_api::settings::Kind;
+use klamm_connect_api::{Importance, Setting};
+use serde_json::Value;
+
+use super::report::Definition;
+use crate::config::classes::ConnectorType;
+use crate::config::common::*;
+
+/// A setting with its group, its place there, its width and its label.
+type Placed = (Setting, &'static str, i32, &'static str, &'static str);
+
+const COMMON: &str = "Common";
+const ERRORS: &str = "Error Handling";
+const EXACTLY_ONCE: &str = "Exactly Once Support";
+
+const OF_ALL: &[Placed] = &[
+    (NAME, COMMON, 1, "MEDIUM", "Connector name"),
+    (CONNECTOR_CLASS, COMMON, 2, "LONG", "Connector class"),
+    (
+        version("connector.plugin.version").importance(Importance::Medium),
+        COMMON,
+        3,
+        "MEDIUM",
+        "Connector version",
+    ),
+    (TASKS_MAX, COMMON, 4, "SHORT", "Tasks max"),
+    (TASKS_MAX_ENFORCE, COMMON, 5, "SHORT", "Enforce tasks max"),
+    (KEY_CONVERTER, COMMON, 6, "SHORT", "Key converter class"),
+    (version("key.converter.plugin.version"), COMMON, 7, "SHORT", "Key converter version"),
+    (VALUE_CONVERTER, COMMON, 8, "SHORT", "Value converter class"),
+    (version("value.converter.plugin.version"), COMMON, 9, "SHORT", "Value converter version"),
+    (HEADER_CONVERTER, COMMON, 10, "SHORT", "Header converter class"),
+    (version("header.converter.plugin.version"), COMMON, 11, "SHORT", "Header converter version"),
+    (TRANSFORMS, "Transforms", 12, "LONG", "Transforms"),
+    (PREDICATES, "Predicates", 13, "LONG", "Predicates"),
+    (RELOAD, COMMON, 14, "MEDIUM", "Reload Action"),
+    (RETRY_TIMEOUT, ERRORS, 1, "MEDIUM", "Retry Timeout for Errors"),
+    (RETRY_DELAY_MAX, ERRORS, 2, "MEDIUM", "Maximum Delay Between Retries for Errors"),
+    (TOLERANCE, ERRORS, 3, "SHORT", "Error Tolerance"),
+    (LOG_ERRORS, ERRORS, 4, "SHORT", "Log Errors"),
+    (LOG_RECORDS, ERRORS, 5, "SHORT", "Log Error Details"),
+];
+
+const OF_SINKS: &[Placed] = &[
+    (TOPICS, COMMON, 4, "LONG", "Topics"),
+    (TOPICS_REGEX, COMMON, 4, "LONG", "Topics regex"),
+    (DEAD_LETTER_TOPIC, ERRORS, 6, "MEDIUM", "Dead Letter Queue Topic Name"),
+    (DEAD_LETTER_REPLICAS, ERRORS, 7, "MEDIUM", "Dead Letter Queue Topic Replication Factor"),
+    (DEAD_LETTER_HEADERS, ERRORS, 8, "MEDIUM", "Enable Error Context Headers"),
+];
+
+const OF_SOURCES: &[Placed] = &[
+    (CREATION_GROUPS, "Topic Creation", 1, "LONG", "Topic Creation Groups"),
+    (EXACTLY_ONCE_SUPPORT, EXACTLY_ONCE, 2, "SHORT", "Exactly once support"),
+    (BOUNDARY, EXACTLY_ONCE, 3, "SHORT", "Transaction Boundary"),
+    (BOUNDARY_INTERVAL, EXACTLY_ONCE, 4, "SHORT", "Transaction boundary interval"),
+    (OFFSETS_TOPIC, "offsets.topic", 1, "LONG", "Offsets topic"),
+];
+
+/// The settings that all connectors of this type have.
+pub(super) fn common(kind: ConnectorType) -> Vec<Definition> {
+    let own = if kind == ConnectorType::Source { OF_SOURCES } else { OF_SINKS };
+    let definition = |&(setting, group, order, width, label): &Placed| Definition {
+        group: Some(group.to_owned()),
+        order,
+        width,
+        display_name: label.to_owned(),
+        ..Definition::plain(&setting)
+    };
+    OF_ALL.iter().chain(own).map(definition).collect()
+}
+
+/// The settings of a table that users see.
+pub(super) fn listed(table: &[Setting]) -> Vec<Definition> {
+    table.iter().filter(|it| it.kind != Kind::Prefix && !it.is_internal).map(Definition::plain).collect()
+}
+
+/// The response to `GET /connector-plugins/{class}/config`.
+pub fn definitions_json(class: &Class) -> Value {
+    let mut all = listed(class.settings);
+    if let Factory::Connector(functions) = &class.factory {
+        let mut common = common(ConnectorType::of(functions));
+        common.retain(|other| all.iter().all(|own| own.setting.name != other.setting.name));
+        all.extend(common);
+    }
+    all.iter().map(|definition| definition.to_json(definition.setting.name)).collect()
+}

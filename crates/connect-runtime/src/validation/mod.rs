@@ -1,0 +1,56 @@
+//! Validates the configuration of a connector, with the rows of Connect's REST API (Kafka: `AbstractHerder`).
+//!
+//! - `report`: the result; `definitions`: the rows of a class; `checker`: fills the rows
+//! - `stages`: transforms, predicates and converters; `rules`: what concerns several settings
+
+mod checker;
+mod definitions;
+mod report;
+mod rules;
+mod stages;
+
+use klamm_connect_api::{Failure, Plugins, Problem, Properties};
+
+pub use definitions::definitions_json;
+pub use report::{Definition, Row, Validation};
+
+use crate::config::connector::{ConnectorConfig, Placeholders};
+use crate::config::refused;
+use crate::config::worker::WorkerConfig;
+use checker::Checker;
+
+/// Validates a configuration without I/O. Values with placeholders are not judged.
+///
+/// # Errors
+/// Java's message, if `connector.class` is missing or unknown.
+pub fn check(
+    config: &WorkerConfig,
+    plugins: &Plugins,
+    connector_config: &Properties,
+) -> Result<Validation, String> {
+    let config = ConnectorConfig::new(config, plugins, connector_config, Placeholders::Keep);
+    Ok(validate(&config.map_err(|failure| failure.message)?, Vec::new()))
+}
+
+/// Validates a configuration, and adds the problems that a probe has found.
+pub(crate) fn validate(config: &ConnectorConfig<'_>, probed: Vec<Problem>) -> Validation {
+    let mut checker = Checker::new(config);
+    checker.add_common();
+    stages::add_transforms_and_predicates(&mut checker);
+    let is_valid = checker.add_class();
+    rules::check(&mut checker, is_valid);
+    stages::add_converters(&mut checker);
+    checker.finish(probed)
+}
+
+/// Returns the remarks of a valid configuration.
+///
+/// # Errors
+/// A fatal failure with all errors.
+pub(crate) fn require_valid(config: &ConnectorConfig<'_>) -> Result<Vec<Problem>, Failure> {
+    let validation = validate(config, Vec::new());
+    match validation.problems().as_slice() {
+        [] => Ok(validation.remarks),
+        problems => Err(refused(problems).context("the configuration is invalid")),
+    }
+}

@@ -1,0 +1,164 @@
+//! Rules that concern several of the common settings, or the worker's too.
+
+use klamm_connect_api::Pattern;
+use klamm_connect_api::plugin::erased::Direction;
+
+use super::checker::Checker;
+use crate::config::classes::ConnectorType;
+use crate::config::clients::{Client, remark};
+use crate::config::common::*;
+use crate::config::overrides;
+use crate::config::topic_creation::{self, TopicCreation};
+use crate::config::worker::Mode;
+use crate::config::worker_table::TOPIC_CREATION;
+
+/// `is_valid` says whether the connector's functions may read its settings.
+pub(super) fn check(checker: &mut Checker<'_>, is_valid: bool) {
+    match checker.config.functions.direction {
+        Direction::Source { supports_exactly_once, defines_transactions, .. } => {
+            let is_supported = !is_valid || supports_exactly_once(&checker.config.settings);
+            check_transactions(checker, is_supported, defines_transactions);
+            check_topic_creation(checker);
+        }
+        Direction::Sink { .. } => {
+            check_topics(checker);
+            check_dead_letters(checker);
+            check_group(checker);
+        }
+    }
+    for client in Client::ALL {
+        check_overrides(checker, client);
+    }
+}
+
+fn check_transactions(checker: &mut Checker<'_>, is_supported: bool, defines_transactions: bool) {
+    let config = checker.config;
+    let is_required = config.settings.is(&EXACTLY_ONCE_SUPPORT, "required");
+    let rules = [
+        (
+            is_required && !config.is_exactly_once(),
+            EXACTLY_ONCE_SUPPORT.name,
+            "This worker does not have exactly-once source support enabled.",
+        ),
+        (
+            is_required && !is_supported,
+            EXACTLY_ONCE_SUPPORT.name,
+            "The connector does not support exactly-once semantics with the provided configuration.",
+        ),
+        (
+            config.settings.is(&BOUNDARY, "connector") && !defines_transactions,
+            BOUNDARY.name,
+            "The connector does not support connector-defined transaction boundaries with the given configuration. \
+             Please reconfigure it to use a different transaction boundary definition.",
+        ),
+    ];
+    for (_, name, message) in rules.into_iter().filter(|(is_broken, ..)| *is_broken) {
+        checker.report.add_error(name, message.to_owned());
+    }
+    if config.settings.is_set(&BOUNDARY) && !config.is_exactly_once() {
+        checker.remark(BOUNDARY.name, "the worker's exactly.once.source.support is not enabled");
+    }
+    if config.settings.is_set(&OFFSETS_TOPIC) && config.worker.mode() == Mode::Standalone {
+        checker.remark(OFFSETS_TOPIC.name, "a standalone worker keeps offsets in its file");
+    }
+}
+
+fn check_topic_creation(checker: &mut Checker<'_>) {
+    let config = checker.config;
+    if config.worker.settings.flag(&TOPIC_CREATION) {
+        return checker.add_errors(TopicCreation::new(&config.settings).err().unwrap_or_default());
+    }
+    for name in config.raw.keys().filter(|name| name.starts_with(topic_creation::PREFIX)) {
+        checker.remark(name, "the worker's topic.creation.enable is false");
+    }
+}
+
+fn check_topics(checker: &mut Checker<'_>) {
+    let settings = &checker.config.settings;
+    let message = match (settings.list(&TOPICS).is_empty(), settings.text(&TOPICS_REGEX).is_empty()) {
+        (false, false) => "topics and topics.regex are mutually exclusive options, but both are set.",
+        (true, true) => "Must configure one of topics or topics.regex",
+        _ => return,
+    };
+    for name in [TOPICS.name, TOPICS_REGEX.name] {
+        checker.report.add_error(name, message.to_owned());
+    }
+}
+
+fn check_dead_letters(checker: &mut Checker<'_>) {
+    let settings = &checker.config.settings;
+    let (queue, topics, regex) =
+        (settings.text(&DEAD_LETTER_TOPIC), settings.list(&TOPICS), settings.text(&TOPICS_REGEX));
+    if queue.is_empty() {
+        return;
+    }
+    if topics.contains(&queue) {
+        let message = format!(
+            "The DLQ topic '{queue}' may not be included in the list of topics ('topics=[{}]') consumed by the connector",
+            topics.join(", ")
+        );
+        checker.report.add_error(TOPICS.name, message);
+    }
+    if Pattern::new(regex).and_then(|pattern| pattern.matches(queue)) == Ok(true) {
+        let message = format!(
+            "The DLQ topic '{queue}' may not be matched by the regex for the topics ('topics.regex={regex}') consumed \
+             by the connector"
+        );
+        checker.report.add_error(TOPICS_REGEX.name, message);
+    }
+    if !settings.is(&TOLERANCE, "all") {
+        checker.remark(DEAD_LETTER_TOPIC.name, "errors.tolerance is none, so a bad record stops the task");
+    }
+}
+
+fn check_group(checker: &mut Checker<'_>) {
+    const OVERRIDE: &str = "consumer.override.group.id";
+    let (config, workers) = (checker.config, checker.config.worker.group_id());
+    let (name, group) = match config.settings.properties().get(OVERRIDE) {
+        Some(group) if group == workers => (OVERRIDE, group.clone()),
+        None if workers.strip_prefix("connect-") == Some(config.name()) => {
+            (NAME.name, format!("for sink connector named {}", config.name()))
+        }
+        _ => return,
+    };
+    checker
+        .report
+        .add_error(name, format!("Consumer group {group} conflicts with Connect worker group {workers}"));
+}
+
+fn check_overrides(checker: &mut Checker<'_>, client: Client) {
+    let (config, prefix) = (checker.config, overrides::prefix(client));
+    let overrides = config.settings.with_prefix(&prefix);
+    let is_used = uses(checker, client);
+    for (name, value) in &overrides {
+        if is_used {
+            checker.report.row(&format!("{prefix}{name}"));
+            checker.report.remarks.extend(remark(&prefix, name, value));
+        } else {
+            checker.remark(&format!("{prefix}{name}"), "the connector's tasks have no such client");
+        }
+    }
+    let Some(first) = overrides.keys().next().filter(|_| is_used) else { return };
+    match config.client(client, "validation").map(|properties| properties.check(client)) {
+        Err(_) => checker.add_errors(config.forbidden_overrides(client)),
+        Ok(Err(failure)) if !checker.lacks_values(&prefix) => {
+            let name = overrides.keys().find(|name| failure.message.contains(*name)).unwrap_or(first);
+            checker.report.add_error(&format!("{prefix}{name}"), failure.message);
+        }
+        Ok(_) => {}
+    }
+}
+
+fn uses(checker: &Checker<'_>, client: Client) -> bool {
+    let (config, settings) = (checker.config, &checker.config.settings);
+    let may_own_offsets = settings.is_set(&OFFSETS_TOPIC) || config.is_exactly_once();
+    match (config.kind(), client) {
+        (ConnectorType::Source, Client::Producer)
+        | (ConnectorType::Sink, Client::Consumer | Client::Admin) => true,
+        (ConnectorType::Source, Client::Consumer) => may_own_offsets,
+        (ConnectorType::Source, Client::Admin) => {
+            may_own_offsets || !settings.with_prefix(topic_creation::PREFIX).is_empty()
+        }
+        (ConnectorType::Sink, Client::Producer) => !settings.text(&DEAD_LETTER_TOPIC).is_empty(),
+    }
+}
