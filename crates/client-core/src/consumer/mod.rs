@@ -90,6 +90,8 @@ pub struct Consumer {
     connect_failures: u64,
     /// A fault for the next poll that has no records.
     fault: Option<ReadFault>,
+    /// The last position of each partition that was reset because it did not exist.
+    missing_offsets: SortedMap<TopicPartition, i64>,
 }
 
 /// Result of a background request.
@@ -118,6 +120,7 @@ impl Consumer {
             reads: 0,
             connect_failures: 0,
             fault: None,
+            missing_offsets: SortedMap::new(),
         }
     }
 
@@ -155,6 +158,7 @@ impl Consumer {
         }
         let positions = &self.positions;
         self.buffer.retain(|partition| positions.contains_key(partition));
+        self.missing_offsets.retain(|partition, _| positions.contains_key(partition));
         self.drop_fault(|partition| old.contains_key(partition));
         let positions = &self.positions;
         if positions.keys().any(|partition| self.cluster.known_topic(&partition.topic).is_none()) {
@@ -210,6 +214,11 @@ impl Consumer {
     /// Leader epoch of the last record that a poll has returned, for a commit; `None` without such a record.
     pub fn leader_epoch(&self, partition: &TopicPartition) -> Option<i32> {
         self.positions.get(partition).and_then(Position::last_epoch)
+    }
+
+    /// The positions that were reset since the last call, because their offsets did not exist.
+    pub fn take_missing_offsets(&mut self) -> SortedMap<TopicPartition, i64> {
+        std::mem::take(&mut self.missing_offsets)
     }
 
     /// Sets the topics whose metadata is kept up to date.

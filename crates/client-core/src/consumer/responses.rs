@@ -183,6 +183,9 @@ impl Consumer {
             }
             (Some(ErrorCode::OffsetOutOfRange), Some(reset)) => {
                 tracing::warn!(%partition, offset = position.next_offset(), ?reset, "the offset does not exist; resetting it");
+                if let Some(offset) = position.next_offset() {
+                    self.missing_offsets.insert(partition.clone(), offset);
+                }
                 position.seek(StartAt::Spec(reset));
                 return Ok(());
             }
