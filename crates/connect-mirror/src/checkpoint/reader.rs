@@ -1,0 +1,82 @@
+//! Reads the only partition of an internal topic, each time up to its current end (Kafka: `KafkaBasedLog`).
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use klamm_client_core::consumer::{OffsetSpec, StartAt, list_offsets};
+use klamm_client_core::{ClientFault, Consumer, ErrorCode};
+use klamm_connect_api::TopicPartition;
+use tokio::time::Instant;
+
+use crate::requests::is_error;
+
+/// A poll does not return when only the markers of transactions have moved the position.
+const POLL_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// A consumer that begins at the first record.
+pub struct Reader {
+    consumer: Consumer,
+    partition: TopicPartition,
+}
+
+impl Reader {
+    pub fn new(mut consumer: Consumer, topic: &str) -> Reader {
+        let partition = TopicPartition::new(topic, 0);
+        consumer.assign([(partition.clone(), StartAt::Spec(OffsetSpec::Earliest))]);
+        Reader { consumer, partition }
+    }
+
+    pub fn topic(&self) -> &str {
+        &self.partition.topic
+    }
+
+    /// Passes the key and value of each new record to `apply`, which returns `None` if they are invalid. A topic that does
+    /// not exist has no records.
+    ///
+    /// # Errors
+    /// The cluster has refused a request, or has returned no records for too long.
+    pub async fn read_to_end(
+        &mut self,
+        apply: &mut dyn FnMut(&[u8], &[u8]) -> Option<()>,
+    ) -> Result<(), ClientFault> {
+        let Some(end) = self.end().await? else { return Ok(()) };
+        let (mut progressed, mut invalid) = (Instant::now(), 0);
+        // A position after the end is in a topic that was created again. The poll resets it.
+        let mut is_read = self.position() == Some(end);
+        while !is_read {
+            for record in self.consumer.poll(POLL_TIMEOUT).await? {
+                progressed = Instant::now();
+                let Some(value) = record.value else { continue };
+                invalid += u64::from(apply(&record.key.unwrap_or_default(), &value).is_none());
+            }
+            is_read = self.position().is_some_and(|position| position >= end);
+            if !is_read && progressed.elapsed() > self.consumer.cluster().options().api_timeout {
+                return Err(ClientFault::TimedOut { api: None });
+            }
+        }
+        if invalid > 0 {
+            tracing::warn!(
+                "{invalid} records of {} do not have MirrorMaker's format, and are ignored",
+                self.topic()
+            );
+        }
+        Ok(())
+    }
+
+    fn position(&self) -> Option<i64> {
+        self.consumer.progress(&self.partition)?.0
+    }
+
+    async fn end(&self) -> Result<Option<i64>, ClientFault> {
+        let cluster = self.consumer.cluster();
+        if let Err(fault) = cluster.topic(self.topic(), false).await
+            && is_error(&fault, ErrorCode::UnknownTopicOrPartition)
+        {
+            tracing::warn!("the topic {} does not exist yet", self.topic());
+            return Ok(None);
+        }
+        let wanted = BTreeMap::from([(self.partition.clone(), OffsetSpec::Latest)]);
+        let mut found = list_offsets(cluster, &wanted, self.consumer.options().isolation_level).await;
+        found.remove(&self.partition).map(|found| found.map(|found| found.offset)).transpose()
+    }
+}

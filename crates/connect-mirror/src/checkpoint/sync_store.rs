@@ -1,0 +1,130 @@
+//! Translates offsets of the source cluster with the offset syncs (Kafka: `OffsetSyncStore`).
+//!
+//! A sync says that one record was copied to one offset. All later records are copied after that offset, again after a
+//! restart, but at unknown distances: logs have gaps, and transforms drop records. So a position after a sync translates to
+//! the offset after the sync's. Adding the distance would skip records (KAFKA-12468).
+
+use klamm_base::SortedMap;
+use klamm_connect_api::TopicPartition;
+
+use crate::formats::{OffsetPair, OffsetSync};
+
+/// Number of new syncs of a partition after which old ones are dropped.
+const THINNING_STEP: usize = 16;
+
+/// Some syncs of each partition: fewer than 256, and the more the closer to the end of the log.
+#[derive(Default)]
+pub struct SyncStore(SortedMap<TopicPartition, Kept>);
+
+/// Both offsets ascend.
+#[derive(Default)]
+struct Kept {
+    syncs: Vec<OffsetPair>,
+    /// Number of syncs since the last thinning.
+    added: usize,
+}
+
+impl SyncStore {
+    /// Adds the next sync of the topic.
+    pub fn add(&mut self, sync: OffsetSync) {
+        self.0.entry(sync.partition).or_default().add(sync.offsets);
+    }
+
+    /// An offset in the copy, at or after which are all records from `upstream` on. `None` before the first sync.
+    pub fn translate(&self, partition: &TopicPartition, upstream: i64) -> Option<i64> {
+        let sync = self.0.get(partition)?.syncs.iter().rfind(|sync| sync.upstream <= upstream)?;
+        Some(sync.downstream.saturating_add((sync.upstream < upstream).into()))
+    }
+
+    /// The greatest translation.
+    pub fn end(&self, partition: &TopicPartition) -> Option<i64> {
+        Some(self.0.get(partition)?.syncs.last()?.downstream.saturating_add(1))
+    }
+
+    /// Keeps only the last sync of each partition. No earlier task can have translated beyond it.
+    pub fn forget_older(&mut self) {
+        for kept in self.0.values_mut() {
+            kept.syncs.drain(..kept.syncs.len().saturating_sub(1));
+        }
+    }
+}
+
+impl Kept {
+    fn add(&mut self, new: OffsetPair) {
+        // The copy was truncated or created again.
+        if self.syncs.last().is_some_and(|last| new.downstream <= last.downstream) {
+            self.syncs.clear();
+        }
+        // Records are copied again. The syncs before them stay valid.
+        self.syncs.truncate(self.syncs.partition_point(|old| old.upstream < new.upstream));
+        self.syncs.push(new);
+        self.added += 1;
+        if self.added == THINNING_STEP {
+            self.added = 0;
+            self.thin(new.upstream);
+        }
+    }
+
+    /// Drops a sync if the gap that it leaves is at most half the distance to the end. So a group that is translated
+    /// repeats at most half of its lag, or the records between two syncs.
+    fn thin(&mut self, end: i64) {
+        let mut count = 1;
+        for place in 1..self.syncs.len() {
+            let before = self.syncs[count - 1].upstream;
+            let after = self.syncs.get(place + 1).map(|after| after.upstream);
+            if after.is_none_or(|after| after - before > (end - after) / 2) {
+                self.syncs[count] = self.syncs[place];
+                count += 1;
+            }
+        }
+        self.syncs.truncate(count);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn partition() -> TopicPartition {
+        TopicPartition::new("t", 0)
+    }
+
+    fn store(syncs: impl IntoIterator<Item = (i64, i64)>) -> SyncStore {
+        let mut store = SyncStore::default();
+        for (upstream, downstream) in syncs {
+            store.add(OffsetSync { partition: partition(), offsets: OffsetPair { upstream, downstream } });
+        }
+        store
+    }
+
+    #[test]
+    fn a_position_after_a_sync_translates_to_the_next_offset() {
+        let mut store = store([(10, 3), (110, 50)]);
+        let translated = [9, 10, 11, 109, 110, 5000].map(|upstream| store.translate(&partition(), upstream));
+        assert_eq!(translated, [None, Some(3), Some(4), Some(4), Some(50), Some(51)]);
+        store.forget_older();
+        assert_eq!([109, 110].map(|upstream| store.translate(&partition(), upstream)), [None, Some(50)]);
+    }
+
+    #[test]
+    fn repeated_records_keep_earlier_syncs_and_a_new_copy_does_not() {
+        let repeated = store([(0, 0), (100, 100), (200, 200), (90, 201)]);
+        assert_eq!(
+            [50, 150].map(|upstream| repeated.translate(&partition(), upstream)),
+            [Some(1), Some(202)]
+        );
+        let new_copy = store([(0, 0), (100, 100), (101, 0)]);
+        assert_eq!([100, 102].map(|upstream| new_copy.translate(&partition(), upstream)), [None, Some(1)]);
+    }
+
+    #[test]
+    fn few_syncs_are_kept_and_a_group_repeats_at_most_half_of_its_lag() {
+        let (step, end) = (101, 101 * 100_000);
+        let store = store((0..=end).step_by(step).map(|offset| (offset, offset)));
+        assert!(store.0[&partition()].syncs.len() < 100);
+        for position in (0..=end).step_by(997) {
+            let repeated = position - store.translate(&partition(), position).expect("after the first sync");
+            assert!((0..=((end - position) / 2).max(101)).contains(&repeated), "{repeated} at {position}");
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! A task of the checkpoint connector.
+
+use klamm_client_core::runtime::now_ms;
+use klamm_connect_api::{
+    Batch, Connector, Context, Failure, LocalFuture, Problem, Setting, Settings, Source, SourceOffset, Tasks,
+    TopicPartition,
+};
+
+use super::plan::{is_enabled, plan};
+use super::rounds::Rounds;
+use super::settings::TABLE;
+use crate::clients::{self, ClientKind, Side};
+use crate::formats::Checkpoint;
+use crate::offsets;
+use crate::policy::Policy;
+use crate::settings::EMITS_SYNCS;
+
+/// Owns the task's state until it is over, because it may last for several polls.
+type Round = LocalFuture<'static, (Box<Rounds>, Result<Vec<Checkpoint>, Failure>)>;
+
+/// A task of the checkpoint connector.
+pub struct MirrorCheckpoint {
+    topic: String,
+    round: Round,
+}
+
+impl Connector for MirrorCheckpoint {
+    const SETTINGS: &'static [Setting] = TABLE;
+
+    fn check(settings: &Settings) -> Vec<Problem> {
+        let mut problems = clients::problems(settings, &used_clients(settings), |client| client.check());
+        if is_enabled(settings) && !settings.flag(&EMITS_SYNCS) {
+            let message = "checkpoints need emit.offset-syncs.enabled=true; to do without them, set \
+                           emit.checkpoints.enabled=false";
+            problems.push(Problem::new(&EMITS_SYNCS, message));
+        }
+        problems
+    }
+
+    async fn probe(settings: &Settings, _: &Context) -> Vec<Problem> {
+        clients::problems(settings, &used_clients(settings), |client| client.probe())
+    }
+
+    async fn alter_offsets(_: &Settings, _: &Context, changes: &[SourceOffset]) -> Result<bool, Failure> {
+        offsets::check_changes(changes, &offsets::of_checkpoints("", &TopicPartition::new("", 0)), 0)
+    }
+
+    async fn open(settings: &Settings, _: &Context) -> Result<MirrorCheckpoint, Failure> {
+        let round = next_round(Box::new(Rounds::new(settings)?));
+        Ok(MirrorCheckpoint { topic: Policy::new(settings).checkpoints_topic(), round })
+    }
+}
+
+impl Source for MirrorCheckpoint {
+    async fn plan(settings: &Settings, _: &Context, tasks: &Tasks) -> Result<(), Failure> {
+        plan(settings, tasks).await
+    }
+
+    async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        let Ok((rounds, checkpoints)) = tokio::time::timeout(Batch::WAIT, &mut self.round).await else {
+            return Ok(());
+        };
+        self.round = next_round(rounds);
+        let now_ms = now_ms();
+        for checkpoint in checkpoints? {
+            batch.push(checkpoint.encode()?.into_record(&self.topic, now_ms));
+            // A round has one checkpoint for each source partition.
+            let partition = offsets::of_checkpoints(&checkpoint.group, &checkpoint.partition);
+            batch.offsets.push(SourceOffset { partition, offset: Some(offsets::zero()) });
+        }
+        Ok(())
+    }
+}
+
+fn next_round(mut rounds: Box<Rounds>) -> Round {
+    Box::pin(async move {
+        let checkpoints = rounds.next().await;
+        (rounds, checkpoints)
+    })
+}
+
+fn used_clients(settings: &Settings) -> Vec<(Side, ClientKind)> {
+    let used = vec![
+        (Side::Source, ClientKind::Admin),
+        (Side::Target, ClientKind::Admin),
+        (Side::Target, ClientKind::Consumer),
+        (Side::of_syncs(settings), ClientKind::Consumer),
+    ];
+    if is_enabled(settings) { used } else { Vec::new() }
+}

@@ -1,0 +1,214 @@
+//! The dedicated mode: the workers and connectors that an `mm2.properties` describes (Kafka: `MirrorMakerConfig`).
+//!
+//! | Property | Is for |
+//! |---|---|
+//! | `NAME` | all connectors, if it is one of their settings; all clients, if it is about addresses, TLS or SASL |
+//! | `A.NAME` | the clients of cluster A, and the workers of the flows into A |
+//! | `A->B.NAME` | the connectors of the flow from A to B |
+
+use klamm_connect_api::settings::Kind;
+use klamm_connect_api::{Connector, Failure, Properties, Setting};
+use klamm_java::java_trim;
+
+use crate::checkpoint::MirrorCheckpoint;
+use crate::clients::{is_of_cluster, is_of_security};
+use crate::heartbeat::{EMITS_HEARTBEATS, MirrorHeartbeat};
+use crate::settings::{ENABLED, SOURCE_ALIAS, TARGET_ALIAS};
+use crate::source::MirrorSource;
+
+const CONNECTORS: [&str; 3] =
+    ["MirrorSourceConnector", "MirrorHeartbeatConnector", "MirrorCheckpointConnector"];
+const CLIENTS: [&str; 3] = ["producer", "consumer", "admin"];
+
+/// Beginnings of the properties that workers and connectors both get.
+const SHARED_PREFIXES: [&str; 2] = ["config.providers", "replication.policy"];
+const WORKER_PREFIXES: [&str; 8] = [
+    "offset.storage",
+    "config.storage",
+    "status.storage",
+    "key.converter",
+    "value.converter",
+    "header.converter",
+    "task",
+    "worker",
+];
+
+/// The settings of every connector of Kafka Connect (Kafka: `ConnectorConfig`).
+const OF_ALL_CONNECTORS: [&str; 19] = [
+    "name",
+    "connector.class",
+    "connector.plugin.version",
+    "tasks.max",
+    "tasks.max.enforce",
+    "key.converter",
+    "key.converter.plugin.version",
+    "value.converter",
+    "value.converter.plugin.version",
+    "header.converter",
+    "header.converter.plugin.version",
+    "transforms",
+    "predicates",
+    "config.action.reload",
+    "errors.retry.timeout",
+    "errors.retry.delay.max.ms",
+    "errors.tolerance",
+    "errors.log.enable",
+    "errors.log.include.messages",
+];
+
+/// One direction between two clusters. It is run by a distributed worker on the target cluster. The properties may
+/// contain secrets, so the type has no `Debug`.
+pub struct Flow {
+    pub source: String,
+    pub target: String,
+    /// The properties of the worker. Placeholders of config providers are not resolved yet.
+    pub worker: Properties,
+    /// The name and the configuration of each connector, which the leader of the workers stores.
+    pub connectors: Vec<(String, Properties)>,
+}
+
+/// Returns the flows whose target is among `clusters`, or all flows if that is empty. A flow that is not enabled exists
+/// for its heartbeats, unless these are disabled too.
+///
+/// # Errors
+/// The property `clusters` is missing, a property that selects flows has a placeholder, or there is no flow.
+pub fn flows(properties: &Properties, clusters: &[String]) -> Result<Vec<Flow>, Failure> {
+    let aliases = aliases(properties)?;
+    let is_wanted = |alias: &str| clusters.is_empty() || clusters.iter().any(|wanted| wanted == alias);
+    let mut flows = Vec::new();
+    for &source in &aliases {
+        for &target in &aliases {
+            if source != target && is_wanted(target) && has_worker(properties, source, target)? {
+                flows.push(flow(properties, source, target));
+            }
+        }
+    }
+    if flows.is_empty() {
+        return Err(Failure::fatal(
+            "No source->target replication flows. List at least two aliases in the property clusters, set \
+             SOURCE->TARGET.enabled=true, and give --clusters only the aliases of targets",
+        ));
+    }
+    Ok(flows)
+}
+
+fn aliases(properties: &Properties) -> Result<Vec<&str>, Failure> {
+    let list = literal(properties, "clusters")?.ok_or_else(|| {
+        Failure::fatal("Missing required configuration \"clusters\" which has no default value.")
+    })?;
+    let mut aliases = Vec::new();
+    for alias in list.split(',').map(java_trim) {
+        if !alias.is_empty() && !aliases.contains(&alias) {
+            aliases.push(alias);
+        }
+    }
+    Ok(aliases)
+}
+
+/// A property that is needed before any worker has providers.
+fn literal<'a>(properties: &'a Properties, name: &str) -> Result<Option<&'a str>, Failure> {
+    match properties.get(name) {
+        Some(value) if value.contains("${") => Err(Failure::fatal(format!(
+            "{name} must not contain a placeholder, because it selects the flows"
+        ))),
+        value => Ok(value.map(String::as_str)),
+    }
+}
+
+fn has_worker(properties: &Properties, source: &str, target: &str) -> Result<bool, Failure> {
+    let of_flow = |setting: &Setting| literal(properties, &format!("{source}->{target}.{}", setting.name));
+    let heartbeats = of_flow(&EMITS_HEARTBEATS)?.or(literal(properties, EMITS_HEARTBEATS.name)?);
+    let is_true = |value: &str| java_trim(value).eq_ignore_ascii_case("true");
+    Ok(of_flow(&ENABLED)?.is_some_and(is_true) || heartbeats.is_none_or(is_true))
+}
+
+fn flow(properties: &Properties, source: &str, target: &str) -> Flow {
+    let connector = |name: &str| (name.to_owned(), connector_config(properties, source, target, name));
+    Flow {
+        source: source.to_owned(),
+        target: target.to_owned(),
+        worker: worker_properties(properties, source, target),
+        connectors: CONNECTORS.into_iter().map(connector).collect(),
+    }
+}
+
+fn worker_properties(properties: &Properties, source: &str, target: &str) -> Properties {
+    let mut worker = cluster_properties(properties, target);
+    worker.extend(selected(properties, &|name| {
+        has_prefix(name, &WORKER_PREFIXES) || has_prefix(name, &SHARED_PREFIXES)
+    }));
+    set_default(&mut worker, "client.id", &format!("{source}->{target}"));
+    set_default(&mut worker, "group.id", &format!("{source}-mm2"));
+    for (store, topic) in [("offset", "offsets"), ("status", "status"), ("config", "configs")] {
+        set_default(
+            &mut worker,
+            &format!("{store}.storage.topic"),
+            &format!("mm2-{topic}.{source}.internal"),
+        );
+    }
+    for name in ["key.converter", "value.converter", "header.converter"] {
+        set_default(&mut worker, name, "org.apache.kafka.connect.converters.ByteArrayConverter");
+    }
+    worker
+}
+
+fn connector_config(properties: &Properties, source: &str, target: &str, name: &str) -> Properties {
+    let mut config =
+        selected(properties, &|name| is_of_connectors(name) || has_prefix(name, &SHARED_PREFIXES));
+    for (side, alias) in [("source", source), ("target", target)] {
+        for (name, value) in cluster_properties(properties, alias) {
+            let infix = if has_prefix(&name, &CLIENTS) { "" } else { "cluster." };
+            config.insert(format!("{side}.{infix}{name}"), value);
+        }
+    }
+    set_default(&mut config, "name", name);
+    set_default(&mut config, "connector.class", &format!("org.apache.kafka.connect.mirror.{name}"));
+    set_default(&mut config, SOURCE_ALIAS.name, source);
+    set_default(&mut config, TARGET_ALIAS.name, target);
+    config.extend(without_prefix(properties, &format!("{source}->{target}.")));
+    set_default(&mut config, ENABLED.name, "false");
+    config
+}
+
+/// The properties of a cluster. Those about its addresses, TLS and SASL are repeated for each kind of client.
+fn cluster_properties(properties: &Properties, alias: &str) -> Properties {
+    let mut cluster = without_prefix(properties, &format!("{alias}."));
+    let own = selected(&cluster, &is_of_cluster);
+    for (name, value) in own.iter().chain(&selected(properties, &is_of_cluster)) {
+        set_default(&mut cluster, name, value);
+        for client in CLIENTS {
+            set_default(&mut cluster, &format!("{client}.{name}"), value);
+        }
+    }
+    cluster
+}
+
+fn is_of_connectors(name: &str) -> bool {
+    let tables = [MirrorSource::SETTINGS, MirrorCheckpoint::SETTINGS, MirrorHeartbeat::SETTINGS];
+    // Java reads `use.defaults.from` only with the prefix of a flow.
+    let defines = |row: &Setting| row.name == name && row.kind != Kind::Prefix && name != "use.defaults.from";
+    is_of_security(name) || OF_ALL_CONNECTORS.contains(&name) || tables.into_iter().flatten().any(defines)
+}
+
+fn has_prefix(name: &str, prefixes: &[&str]) -> bool {
+    prefixes.iter().any(|prefix| name.starts_with(prefix))
+}
+
+fn selected(properties: &Properties, is_selected: &dyn Fn(&str) -> bool) -> Properties {
+    let mut selected = properties.clone();
+    selected.retain(|name, _| is_selected(name));
+    selected
+}
+
+fn without_prefix(properties: &Properties, prefix: &str) -> Properties {
+    let mut found = Properties::new();
+    for (name, value) in properties {
+        let rest = name.strip_prefix(prefix).filter(|rest| !rest.is_empty());
+        found.extend(rest.map(|rest| (rest.to_owned(), value.clone())));
+    }
+    found
+}
+
+fn set_default(properties: &mut Properties, name: &str, value: &str) {
+    properties.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+}

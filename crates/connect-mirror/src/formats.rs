@@ -1,0 +1,136 @@
+//! The records of the internal topics (Kafka: `OffsetSync`, `Checkpoint`, `Heartbeat`).
+//!
+//! | Record | Key | Value |
+//! |---|---|---|
+//! | offset sync | topic, partition i32 | upstream i64, downstream i64 |
+//! | checkpoint | group, topic, partition i32 | version i16, upstream i64, downstream i64, metadata |
+//! | heartbeat | source alias, target alias | version i16, time i64 |
+//!
+//! Numbers are big-endian. A text is its length as an i16, and UTF-8.
+
+use klamm_connect_api::{Bytes, Failure, Record, Schema, SchemaAndValue, TopicPartition, Type};
+
+const VERSION: [u8; 2] = [0, 0];
+
+/// An offset in the source cluster, and the one that corresponds to it in the target cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OffsetPair {
+    pub upstream: i64,
+    pub downstream: i64,
+}
+
+/// The key and the value of a record.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Encoded {
+    pub key: Bytes,
+    pub value: Bytes,
+}
+
+impl Encoded {
+    /// A record for the only partition of an internal topic.
+    pub fn into_record(self, topic: &str, timestamp_ms: i64) -> Record {
+        let schema = Schema::required(Type::Bytes);
+        Record {
+            partition: Some(0),
+            timestamp_ms: Some(timestamp_ms),
+            key: SchemaAndValue::new(&schema, self.key),
+            ..Record::new(topic, SchemaAndValue::new(&schema, self.value))
+        }
+    }
+}
+
+/// Says at which offset a record was copied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OffsetSync {
+    /// The partition in the source cluster.
+    pub partition: TopicPartition,
+    pub offsets: OffsetPair,
+}
+
+impl OffsetSync {
+    /// # Errors
+    /// The name of the topic is too long.
+    pub fn encode(&self) -> Result<Encoded, Failure> {
+        Ok(Encoded { key: partition_bytes(&self.partition)?.into(), value: pair_bytes(self.offsets).into() })
+    }
+
+    pub fn decode(key: &[u8], value: &[u8]) -> Option<OffsetSync> {
+        Some(OffsetSync { partition: Reader(key).partition()?, offsets: Reader(value).pair()? })
+    }
+}
+
+/// Says where a group of the source cluster continues in the target cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Checkpoint {
+    pub group: String,
+    /// The partition in the target cluster.
+    pub partition: TopicPartition,
+    pub offsets: OffsetPair,
+    /// The metadata of the group's commit.
+    pub metadata: String,
+}
+
+impl Checkpoint {
+    /// # Errors
+    /// A text is too long.
+    pub fn encode(&self) -> Result<Encoded, Failure> {
+        let key = [text_bytes(&self.group)?, partition_bytes(&self.partition)?].concat();
+        let value = [VERSION.to_vec(), pair_bytes(self.offsets), text_bytes(&self.metadata)?].concat();
+        Ok(Encoded { key: key.into(), value: value.into() })
+    }
+
+    pub fn decode(key: &[u8], value: &[u8]) -> Option<Checkpoint> {
+        let (mut key, mut value) = (Reader(key), Reader(value.strip_prefix(&VERSION)?));
+        let (group, partition) = (key.text()?.to_owned(), key.partition()?);
+        Some(Checkpoint { group, partition, offsets: value.pair()?, metadata: value.text()?.to_owned() })
+    }
+}
+
+/// # Errors
+/// An alias is too long.
+pub fn heartbeat(source: &str, target: &str, timestamp_ms: i64) -> Result<Encoded, Failure> {
+    let key = [text_bytes(source)?, text_bytes(target)?].concat();
+    Ok(Encoded { key: key.into(), value: [&VERSION[..], &timestamp_ms.to_be_bytes()].concat().into() })
+}
+
+fn text_bytes(text: &str) -> Result<Vec<u8>, Failure> {
+    let length = i16::try_from(text.len()).map_err(|_| {
+        Failure::fatal(format!("a text of {} bytes does not fit into a record of MirrorMaker", text.len()))
+    })?;
+    Ok([&length.to_be_bytes()[..], text.as_bytes()].concat())
+}
+
+fn partition_bytes(partition: &TopicPartition) -> Result<Vec<u8>, Failure> {
+    Ok([&text_bytes(&partition.topic)?[..], &partition.partition.to_be_bytes()].concat())
+}
+
+fn pair_bytes(offsets: OffsetPair) -> Vec<u8> {
+    [offsets.upstream.to_be_bytes(), offsets.downstream.to_be_bytes()].concat()
+}
+
+/// The bytes that are not read yet.
+struct Reader<'a>(&'a [u8]);
+
+impl<'a> Reader<'a> {
+    fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
+        let (array, rest) = self.0.split_first_chunk()?;
+        self.0 = rest;
+        Some(*array)
+    }
+
+    fn text(&mut self) -> Option<&'a str> {
+        let length = usize::try_from(i16::from_be_bytes(self.array()?)).ok()?;
+        let (text, rest) = self.0.split_at_checked(length)?;
+        self.0 = rest;
+        std::str::from_utf8(text).ok()
+    }
+
+    fn partition(&mut self) -> Option<TopicPartition> {
+        Some(TopicPartition::new(self.text()?, i32::from_be_bytes(self.array()?)))
+    }
+
+    fn pair(&mut self) -> Option<OffsetPair> {
+        let (upstream, downstream) = (i64::from_be_bytes(self.array()?), i64::from_be_bytes(self.array()?));
+        (upstream >= 0 && downstream >= 0).then_some(OffsetPair { upstream, downstream })
+    }
+}

@@ -1,0 +1,36 @@
+//! MirrorMaker 2: connectors that copy topics and the positions of groups to another cluster (Kafka: `connect/mirror`).
+//!
+//! - `source`: copies records, settings and ACLs of topics; `checkpoint`: translates the offsets of groups; `heartbeat`
+//! - [`dedicated`]: the workers and connectors of an `mm2.properties`
+//! - `settings`: those that the connectors share; `policy`: names of topics; `filter`: lists of patterns
+//! - `formats`: records of the internal topics; `offsets`: source partitions and their offsets
+//! - `clients`: clients of both clusters; `requests`: their faults, and internal topics
+//! - `planning`: periodic work, and its division into tasks
+
+mod checkpoint;
+mod clients;
+pub mod dedicated;
+mod filter;
+mod formats;
+mod heartbeat;
+mod offsets;
+mod planning;
+mod policy;
+mod requests;
+mod settings;
+mod source;
+#[cfg(test)]
+mod tests;
+
+use klamm_connect_api::Plugins;
+
+/// Adds the three connectors under the names of Kafka's classes.
+pub fn register(plugins: Plugins) -> Plugins {
+    plugins
+        .source::<source::MirrorSource>("org.apache.kafka.connect.mirror.MirrorSourceConnector")
+        .with_task_class("org.apache.kafka.connect.mirror.MirrorSourceTask")
+        .source::<checkpoint::MirrorCheckpoint>("org.apache.kafka.connect.mirror.MirrorCheckpointConnector")
+        .with_task_class("org.apache.kafka.connect.mirror.MirrorCheckpointTask")
+        .source::<heartbeat::MirrorHeartbeat>("org.apache.kafka.connect.mirror.MirrorHeartbeatConnector")
+        .with_task_class("org.apache.kafka.connect.mirror.MirrorHeartbeatTask")
+}

@@ -1,0 +1,70 @@
+//! Source partitions, with their fields in the order of Java's maps, and the validation of changed offsets
+//! (Kafka: `MirrorUtils`).
+
+use klamm_connect_api::{Failure, Fields, SourceOffset, TopicPartition, Value};
+
+/// The field that all offsets have.
+pub const OFFSET: &str = "offset";
+const PARTITION: &str = "partition";
+
+/// The source partition of copied records.
+pub fn of_records(source: &str, partition: &TopicPartition) -> Fields {
+    let fields = Fields::default().with("cluster", source).with(PARTITION, partition.partition);
+    fields.with("topic", partition.topic.clone())
+}
+
+/// The source partition of a group's checkpoints for a partition of the target cluster.
+pub fn of_checkpoints(group: &str, partition: &TopicPartition) -> Fields {
+    let fields =
+        Fields::default().with(PARTITION, partition.partition).with("topic", partition.topic.clone());
+    fields.with("group", group)
+}
+
+/// The source partition of heartbeats.
+pub fn of_heartbeats(source: &str, target: &str) -> Fields {
+    Fields::default().with("sourceClusterAlias", source).with("targetClusterAlias", target)
+}
+
+/// The offset of all checkpoints and heartbeats.
+pub fn zero() -> Fields {
+    Fields::default().with(OFFSET, 0_i64)
+}
+
+/// Checks that changed offsets are between 0 and `max`, and that their partitions have the fields of `example`. Any
+/// offset may be removed.
+///
+/// # Errors
+/// A field is missing or has an invalid value.
+pub fn check_changes(changes: &[SourceOffset], example: &Fields, max: i64) -> Result<bool, Failure> {
+    for SourceOffset { partition, offset } in changes {
+        let Some(offset) = offset else { continue };
+        for (name, value) in &example.0 {
+            let max = value.as_i64().map(|_| i64::from(i32::MAX));
+            check_field("partition", partition, name, max)?;
+        }
+        check_field("offset", offset, OFFSET, Some(max))?;
+    }
+    Ok(true)
+}
+
+/// Without `max`, the field must be a text.
+fn check_field(what: &str, fields: &Fields, name: &str, max: Option<i64>) -> Result<(), Failure> {
+    let reason = match (fields.get(name), max) {
+        (None, _) => format!("is missing the '{name}' key, which is required"),
+        (Some(Value::String(_)), None) => return Ok(()),
+        (Some(value), None) => {
+            format!("has an invalid value {value} for the '{name}' key, which must be a string")
+        }
+        (Some(value), Some(max)) => {
+            let rule = match value.as_i64() {
+                Some(number) if (0..=max).contains(&number) => return Ok(()),
+                Some(_) if max == 0 => "; the only accepted value is 0",
+                Some(..0) => ", which cannot be negative",
+                _ => ", which must be an integer",
+            };
+            format!("has an invalid value {value} for the '{name}' key{rule}")
+        }
+    };
+    let entries: Vec<String> = fields.0.iter().map(|(name, value)| format!("{name}={value}")).collect();
+    Err(Failure::fatal(format!("Source {what} {{{}}} {reason}", entries.join(", "))))
+}

@@ -1,0 +1,169 @@
+//! Turns the records of one partition into those of its copy, and notices when the original has lost records.
+//!
+//! A stored offset has Java's field `offset`, that of the last copied record. Java ignores two more: `topic_id` reveals a
+//! topic that was created again while the task was stopped, and `leader_epoch` a log that was truncated in that time.
+
+use std::sync::Arc;
+
+use klamm_base::Uuid;
+use klamm_client_core::consumer::{ConsumedRecord, StartAt};
+use klamm_connect_api::{
+    Batch, Bytes, Fields, Header, Record, Schema, SchemaAndValue, SourceOffset, TopicPartition, Type, Value,
+};
+
+use super::syncs::{Reason, Syncs};
+use crate::offsets::{self, OFFSET};
+use crate::policy::Policy;
+
+const TOPIC_ID: &str = "topic_id";
+const LEADER_EPOCH: &str = "leader_epoch";
+
+/// What the partitions of a task share.
+pub struct Shared {
+    pub syncs: Syncs,
+    /// `offset.lag.max`; `None` without offset syncs.
+    lag_max: Option<i64>,
+    bytes: Schema,
+    optional_bytes: Schema,
+    /// The last header key at each position. Most records have the keys of their predecessor.
+    header_keys: Vec<Arc<str>>,
+}
+
+impl Shared {
+    pub fn new(lag_max: Option<i64>) -> Shared {
+        let (bytes, optional_bytes) = (Schema::required(Type::Bytes), Schema::optional(Type::Bytes));
+        Shared { syncs: Syncs::default(), lag_max, bytes, optional_bytes, header_keys: Vec::new() }
+    }
+
+    fn value(&self, bytes: Option<Bytes>) -> SchemaAndValue {
+        SchemaAndValue::new(if bytes.is_some() { &self.bytes } else { &self.optional_bytes }, bytes)
+    }
+
+    fn headers(&mut self, headers: Vec<(Bytes, Option<Bytes>)>) -> Vec<Header> {
+        let mut converted = Vec::with_capacity(headers.len());
+        for (place, (key, value)) in headers.into_iter().enumerate() {
+            if self.header_keys.get(place).is_none_or(|known| known.as_bytes() != &key[..]) {
+                self.header_keys.truncate(place);
+                self.header_keys.push(String::from_utf8_lossy(&key).into());
+            }
+            converted.push(Header { key: self.header_keys[place].clone(), value: self.value(value) });
+        }
+        converted
+    }
+}
+
+/// The state of one partition of the source cluster.
+pub struct Copier {
+    source_partition: Fields,
+    remote_topic: Arc<str>,
+    /// The id of the topic that `last_offset` is in, if it is known.
+    topic_id: Option<Uuid>,
+    /// Offset of the last copied record.
+    last_offset: Option<i64>,
+    /// Number of records before the next periodic sync.
+    until_sync: i64,
+}
+
+impl Copier {
+    pub fn new(policy: &Policy, partition: &TopicPartition) -> Copier {
+        Copier {
+            source_partition: offsets::of_records(&policy.source, partition),
+            remote_topic: policy.remote_topic(&partition.topic).into(),
+            topic_id: None,
+            last_offset: None,
+            until_sync: 0,
+        }
+    }
+
+    pub fn source_partition(&self) -> &Fields {
+        &self.source_partition
+    }
+
+    /// Continues after a stored offset. Returns where reading begins, unless there is no such offset.
+    pub fn resume(&mut self, stored: &Fields) -> Option<StartAt> {
+        let last = stored.get(OFFSET)?.as_i64().filter(|last| *last >= 0)?;
+        self.last_offset = Some(last);
+        self.topic_id = stored.get(TOPIC_ID).and_then(Value::as_str).and_then(|id| id.parse().ok());
+        let offset = last.saturating_add(1);
+        let epoch =
+            stored.get(LEADER_EPOCH).and_then(Value::as_i64).and_then(|epoch| i32::try_from(epoch).ok());
+        Some(epoch.map_or(StartAt::Offset(offset), |leader_epoch| StartAt::Behind { offset, leader_epoch }))
+    }
+
+    /// Learns the current id of the topic. Returns whether it has had another one: then its offsets begin again.
+    pub fn is_created_again(&mut self, topic_id: Uuid) -> bool {
+        let is_new =
+            !topic_id.is_zero() && self.topic_id.replace(topic_id).is_some_and(|old| old != topic_id);
+        if is_new {
+            self.begin_again();
+        }
+        is_new
+    }
+
+    /// Returns the offset of the last copied record if the next one is not after it, because the log was truncated.
+    pub fn truncated_from(&mut self, next_offset: i64) -> Option<i64> {
+        self.last_offset.filter(|last| next_offset <= *last).inspect(|_| self.begin_again())
+    }
+
+    /// Forgets the position, so that the next record may have any offset, and gets a sync.
+    pub fn begin_again(&mut self) {
+        (self.last_offset, self.until_sync) = (None, 0);
+    }
+
+    /// Adds all records that a poll has returned for this partition, and the offset after them.
+    pub fn copy(
+        &mut self,
+        records: impl ExactSizeIterator<Item = ConsumedRecord>,
+        shared: &mut Shared,
+        batch: &mut Batch,
+    ) {
+        let (mut left, mut last) = (records.len(), None);
+        for record in records {
+            left -= 1;
+            last = Some((record.offset, record.leader_epoch));
+            let reason = shared.lag_max.and_then(|lag_max| self.reason_for_receipt(lag_max, left == 0));
+            let token = reason.map(|reason| shared.syncs.track(&record.partition, record.offset, reason));
+            let record = self.convert(record, shared);
+            match token {
+                Some(token) => batch.push_tracked(record, token),
+                None => batch.push(record),
+            }
+        }
+        if let Some((offset, leader_epoch)) = last {
+            self.last_offset = Some(offset);
+            // `Batch::set_offset` would compare it with every other partition.
+            batch.offsets.push(self.source_offset(offset, leader_epoch));
+        }
+    }
+
+    fn reason_for_receipt(&mut self, lag_max: i64, is_last: bool) -> Option<Reason> {
+        if self.until_sync <= 0 {
+            self.until_sync = lag_max;
+            return Some(Reason::Periodic);
+        }
+        self.until_sync -= 1;
+        is_last.then_some(Reason::Newest)
+    }
+
+    fn convert(&self, record: ConsumedRecord, shared: &mut Shared) -> Record {
+        Record {
+            topic: self.remote_topic.clone(),
+            partition: Some(record.partition.partition),
+            timestamp_ms: Some(record.timestamp_ms).filter(|timestamp_ms| *timestamp_ms != -1),
+            key: SchemaAndValue::new(&shared.optional_bytes, record.key),
+            value: shared.value(record.value),
+            headers: shared.headers(record.headers),
+        }
+    }
+
+    fn source_offset(&self, offset: i64, leader_epoch: i32) -> SourceOffset {
+        let mut fields = Fields::default().with(OFFSET, offset);
+        if leader_epoch >= 0 {
+            fields = fields.with(LEADER_EPOCH, leader_epoch);
+        }
+        if let Some(topic_id) = self.topic_id {
+            fields = fields.with(TOPIC_ID, topic_id.to_string());
+        }
+        SourceOffset { partition: self.source_partition.clone(), offset: Some(fields) }
+    }
+}

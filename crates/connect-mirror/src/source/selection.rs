@@ -1,0 +1,92 @@
+//! Decides which topics are copied, and with which settings and ACLs.
+
+use klamm_client_core::admin::acls::{AclBinding, Operation as AclOperation, PatternType, Permission};
+use klamm_client_core::admin::configs::{Change, DescribeConfigsResourceResult, Operation};
+use klamm_connect_api::{Failure, Settings};
+
+use super::settings::{COPIES_HEARTBEATS, DEFAULTS_FROM, EXCLUDED_CONFIGS};
+use crate::filter::{Filter, Patterns};
+use crate::policy::Policy;
+use crate::settings::{EXCLUDED_TOPICS, TOPICS};
+
+/// A setting of a topic, with the origin of its value.
+pub type TopicConfig = DescribeConfigsResourceResult;
+
+/// Values of `config_source`.
+const OF_TOPIC: i8 = 1;
+const OF_BROKER_FILE: i8 = 4;
+const DEFAULT: i8 = 5;
+
+/// The filters of a source connector.
+pub struct Selection {
+    pub policy: Policy,
+    topics: Filter,
+    copies_heartbeats: bool,
+    excluded_configs: Patterns,
+    copies_defaults: bool,
+}
+
+impl Selection {
+    /// # Errors
+    /// A regular expression is invalid.
+    pub fn new(settings: &Settings) -> Result<Selection, Failure> {
+        Ok(Selection {
+            policy: Policy::new(settings),
+            topics: Filter::new(settings, &TOPICS, &EXCLUDED_TOPICS)?,
+            copies_heartbeats: settings.flag(&COPIES_HEARTBEATS),
+            excluded_configs: Patterns::new(settings, &EXCLUDED_CONFIGS)?,
+            copies_defaults: settings.is(&DEFAULTS_FROM, "source"),
+        })
+    }
+
+    /// # Errors
+    /// A regular expression needs too much backtracking.
+    pub fn copies(&self, topic: &str) -> Result<bool, Failure> {
+        let is_wanted =
+            self.topics.selects(topic)? || (self.copies_heartbeats && self.policy.is_heartbeats(topic));
+        Ok(is_wanted && !self.policy.is_internal(topic) && !self.policy.is_cycle(topic))
+    }
+
+    /// The changes that give a copy the settings of its original. For a new copy, `copy` is empty.
+    ///
+    /// # Errors
+    /// As [`Selection::copies`].
+    pub fn config_changes(
+        &self,
+        original: &[TopicConfig],
+        copy: &[TopicConfig],
+    ) -> Result<Vec<Change>, Failure> {
+        let mut changes = Vec::new();
+        for config in original {
+            let is_local = config.read_only || config.is_sensitive || config.config_source == OF_BROKER_FILE;
+            if is_local || self.excluded_configs.matches(&config.name)? {
+                continue;
+            }
+            let wanted =
+                config.value.as_ref().filter(|_| self.copies_defaults || config.config_source != DEFAULT);
+            let own = copy.iter().find(|other| other.name == config.name && other.config_source == OF_TOPIC);
+            if wanted != own.and_then(|own| own.value.as_ref()) {
+                let operation = if wanted.is_some() { Operation::Set } else { Operation::Delete };
+                changes.push(Change { name: config.name.clone(), operation, value: wanted.cloned() });
+            }
+        }
+        Ok(changes)
+    }
+
+    /// The ACL of a copy for one of a topic. It never allows writing, because only the connector writes to copies.
+    ///
+    /// # Errors
+    /// As [`Selection::copies`].
+    pub fn remote_acl(&self, mut acl: AclBinding) -> Result<Option<AclBinding>, Failure> {
+        if acl.pattern.pattern_type != PatternType::Literal || !self.copies(&acl.pattern.name)? {
+            return Ok(None);
+        }
+        match (acl.entry.permission, acl.entry.operation) {
+            (Permission::Allow, AclOperation::Write) => return Ok(None),
+            (Permission::Allow, AclOperation::All) => acl.entry.operation = AclOperation::Read,
+            _ => {}
+        }
+        acl.pattern.name = self.policy.remote_topic(&acl.pattern.name);
+        Ok(Some(acl))
+    }
+}

@@ -1,0 +1,277 @@
+//! A task of the source connector: it reads its partitions, and reports what the source cluster has lost.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use klamm_base::SortedMap;
+use klamm_client_core::admin::groups::committed_offsets;
+use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, StartAt};
+use klamm_client_core::{ClientFault, Consumer, ErrorCode};
+use klamm_connect_api::{
+    Batch, Connector, Context, Failure, Fields, Problem, Receipt, Setting, Settings, Source, SourceOffset,
+    Tasks, TopicPartition,
+};
+use tokio::time::Instant;
+
+use super::copier::{Copier, Shared};
+use super::settings::{ASSIGNED_PARTITIONS, OFFSET_LAG_MAX, TABLE};
+use super::sync_writer::SyncWriter;
+use crate::clients::{self, ClientConfig, ClientKind, Side};
+use crate::offsets;
+use crate::planning::Periodic;
+use crate::policy::Policy;
+use crate::requests::failure;
+use crate::settings::{EMITS_SYNCS, ENABLED};
+
+/// Time between two writes of offset syncs, and between two checks of the source cluster.
+const TICK: Duration = Duration::from_secs(1);
+/// Minimum time between two warnings about missing rights.
+const WARNING_PAUSE: Duration = Duration::from_secs(60);
+const CANNOT_READ: &str = "cannot read the source cluster";
+const HOW_TO_CONTINUE: &str = "Because auto.offset.reset is none, the task stops. To continue, change that setting or the connector's offsets";
+
+/// A task of the source connector.
+pub struct MirrorSource {
+    consumer: Consumer,
+    copiers: SortedMap<TopicPartition, Copier>,
+    shared: Shared,
+    sync_writer: Option<SyncWriter>,
+    ticks: Periodic,
+    warnings: Periodic,
+    /// The last tick with a connection to the source cluster.
+    reached: Instant,
+}
+
+impl Connector for MirrorSource {
+    const SETTINGS: &'static [Setting] = TABLE;
+
+    fn check(settings: &Settings) -> Vec<Problem> {
+        let mut problems = clients::problems(settings, &used_clients(settings), |client| client.check());
+        let name = "exactly.once.support";
+        let support = settings.properties().get(name);
+        if support.is_some_and(|it| it.trim().eq_ignore_ascii_case("required"))
+            && !Self::supports_exactly_once(settings)
+        {
+            let message = "exactly.once.support=required needs source.consumer.isolation.level=read_committed, because \
+                           records of aborted transactions would be copied otherwise";
+            problems.push(Problem { name: name.to_owned(), message: message.to_owned() });
+        }
+        problems
+    }
+
+    async fn probe(settings: &Settings, _: &Context) -> Vec<Problem> {
+        clients::problems(settings, &used_clients(settings), |client| client.probe())
+    }
+
+    async fn alter_offsets(_: &Settings, _: &Context, changes: &[SourceOffset]) -> Result<bool, Failure> {
+        offsets::check_changes(changes, &offsets::of_records("", &TopicPartition::new("", 0)), i64::MAX)
+    }
+
+    async fn open(settings: &Settings, context: &Context) -> Result<MirrorSource, Failure> {
+        let (policy, has_syncs) = (Policy::new(settings), settings.flag(&EMITS_SYNCS));
+        let mut copiers = SortedMap::new();
+        for text in settings.list(&ASSIGNED_PARTITIONS) {
+            let partition = parse_partition(text)?;
+            copiers.insert(partition.clone(), Copier::new(&policy, &partition));
+        }
+        let mut task = MirrorSource {
+            consumer: clients::consumer(settings, Side::Source, "replication-consumer")?,
+            copiers,
+            shared: Shared::new(has_syncs.then(|| settings.number(&OFFSET_LAG_MAX))),
+            sync_writer: has_syncs.then(|| SyncWriter::start(settings)).transpose()?,
+            ticks: Periodic::every(TICK),
+            warnings: Periodic::every(WARNING_PAUSE),
+            reached: Instant::now(),
+        };
+        task.assign(context, consumer_config(settings).get("group.id")).await?;
+        Ok(task)
+    }
+
+    async fn close(mut self) {
+        if let Some(writer) = self.sync_writer {
+            writer.close(&mut self.shared.syncs).await;
+        }
+    }
+}
+
+impl Source for MirrorSource {
+    fn supports_exactly_once(settings: &Settings) -> bool {
+        consumer_config(settings).get("isolation.level") == Some("read_committed")
+    }
+
+    async fn plan(settings: &Settings, _: &Context, tasks: &Tasks) -> Result<(), Failure> {
+        super::plan::plan(settings, tasks).await
+    }
+
+    async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        if self.ticks.take() {
+            self.tick()?;
+        }
+        let mut records = match self.consumer.poll(Batch::WAIT).await {
+            Ok(records) => records,
+            Err(fault) => return self.cannot_read(&fault),
+        };
+        // Records of a partition that begins again will be read once more.
+        for (partition, offset) in self.consumer.take_missing_offsets() {
+            if self.missed(&partition, offset)? {
+                records.retain(|record| record.partition != partition);
+            }
+        }
+        batch.records.reserve(records.len());
+        while !records.is_empty() {
+            self.copy_first_partition(&mut records, batch)?;
+        }
+        Ok(())
+    }
+
+    async fn delivered(&mut self, receipts: &[Receipt]) -> Result<(), Failure> {
+        self.shared.syncs.delivered(receipts);
+        Ok(())
+    }
+}
+
+impl MirrorSource {
+    /// A partition begins after its stored offset, else at the offset of the consumer's group, else at the reset.
+    async fn assign(&mut self, context: &Context, group: Option<&str>) -> Result<(), Failure> {
+        let partitions: Vec<Fields> =
+            self.copiers.values().map(|copier| copier.source_partition().clone()).collect();
+        let stored = context.offsets(&partitions).await?;
+        let committed = match group {
+            Some(group) => committed_offsets(self.consumer.cluster(), group).await,
+            None => Ok(Default::default()),
+        };
+        let committed =
+            committed.map_err(|fault| failure("cannot read the offsets of the consumer's group", &fault))?;
+        let (beginning, mut starts) = (self.beginning(), Vec::new());
+        for ((partition, copier), stored) in self.copiers.iter_mut().zip(stored) {
+            let of_group = committed.get(partition).map(|committed| StartAt::Offset(committed.offset));
+            let start = stored.and_then(|stored| copier.resume(&stored)).or(of_group);
+            starts.push((partition.clone(), start.unwrap_or(beginning)));
+        }
+        self.consumer.assign(starts);
+        self.reached = Instant::now();
+        Ok(())
+    }
+
+    fn beginning(&self) -> StartAt {
+        StartAt::Spec(self.consumer.reset().unwrap_or(OffsetSpec::Earliest))
+    }
+
+    /// The records of a partition follow each other in a poll.
+    fn copy_first_partition(
+        &mut self,
+        records: &mut VecDeque<ConsumedRecord>,
+        batch: &mut Batch,
+    ) -> Result<(), Failure> {
+        let (partition, offset) = (records[0].partition.clone(), records[0].offset);
+        let count = records.iter().take_while(|record| record.partition == partition).count();
+        let own = records.drain(..count);
+        if self.restarts_in_new_topic(&partition)? {
+            return Ok(());
+        }
+        let Some(copier) = self.copiers.get_mut(&partition) else { return Ok(()) };
+        let truncated_from = copier.truncated_from(offset);
+        copier.copy(own, &mut self.shared, batch);
+        let Some(last) = truncated_from else { return Ok(()) };
+        self.report(&format!(
+            "{partition} was truncated in the source cluster: offset {offset} follows offset {last}, so the copy has \
+             records that the original has lost"
+        ))
+    }
+
+    fn tick(&mut self) -> Result<(), Failure> {
+        if let Some(writer) = &self.sync_writer {
+            writer.offer(&mut self.shared.syncs);
+        }
+        for partition in Vec::from_iter(self.copiers.keys().cloned()) {
+            self.restarts_in_new_topic(&partition)?;
+        }
+        // The consumer would try for ever, while the task's status shows nothing.
+        let cluster = self.consumer.cluster();
+        match cluster.unreachable() {
+            None => self.reached = Instant::now(),
+            Some(fault) if self.reached.elapsed() > cluster.options().api_timeout => {
+                return Err(failure(CANNOT_READ, &fault));
+            }
+            Some(_) => {}
+        }
+        Ok(())
+    }
+
+    /// Returns whether the partition's topic has a new id, so that reading begins again.
+    fn restarts_in_new_topic(&mut self, partition: &TopicPartition) -> Result<bool, Failure> {
+        let (topic, copier) =
+            (self.consumer.cluster().known_topic(&partition.topic), self.copiers.get_mut(partition));
+        if !topic.zip(copier).is_some_and(|(topic, copier)| copier.is_created_again(topic.id)) {
+            return Ok(false);
+        }
+        self.report(&format!(
+            "the topic of {partition} was deleted and created again in the source cluster, so its last records may be \
+             missing in the copy"
+        ))?;
+        self.consumer.seek(partition, self.beginning());
+        Ok(true)
+    }
+
+    /// The consumer has reset a position that does not exist. Returns whether reading begins again once more.
+    fn missed(&mut self, partition: &TopicPartition, offset: i64) -> Result<bool, Failure> {
+        if self.restarts_in_new_topic(partition)? {
+            return Ok(true);
+        }
+        if let Some(copier) = self.copiers.get_mut(partition) {
+            copier.begin_again();
+        }
+        self.report(&format!(
+            "{partition} has no offset {offset} in the source cluster: records were deleted before they were copied, or \
+             the log was truncated"
+        ))?;
+        Ok(false)
+    }
+
+    /// `auto.offset.reset` decides whether the task continues after a loss.
+    fn report(&self, loss: &str) -> Result<(), Failure> {
+        if self.consumer.reset().is_none() {
+            return Err(Failure::fatal(format!("{loss}. {HOW_TO_CONTINUE}")));
+        }
+        tracing::error!(
+            "{loss}. Copying continues; with source.consumer.auto.offset.reset=none, the task would stop"
+        );
+        Ok(())
+    }
+
+    /// A topic that the consumer may not read keeps its position, and does not stop the others.
+    fn cannot_read(&mut self, fault: &ClientFault) -> Result<(), Failure> {
+        let failure = failure(CANNOT_READ, fault);
+        match fault.error_code() {
+            Some(ErrorCode::OffsetOutOfRange) => Err(Failure::fatal(format!("{failure}. {HOW_TO_CONTINUE}"))),
+            Some(ErrorCode::TopicAuthorizationFailed) => {
+                if self.warnings.take() {
+                    tracing::error!("{failure}. Allow reading, or add the topic to topics.exclude");
+                }
+                Ok(())
+            }
+            _ => Err(failure),
+        }
+    }
+}
+
+fn consumer_config(settings: &Settings) -> ClientConfig<'_> {
+    ClientConfig::new(settings, Side::Source, ClientKind::Consumer)
+}
+
+fn used_clients(settings: &Settings) -> Vec<(Side, ClientKind)> {
+    let mut used = vec![
+        (Side::Source, ClientKind::Consumer),
+        (Side::Source, ClientKind::Admin),
+        (Side::Target, ClientKind::Admin),
+    ];
+    used.extend(settings.flag(&EMITS_SYNCS).then(|| (Side::of_syncs(settings), ClientKind::Producer)));
+    if settings.flag(&ENABLED) { used } else { Vec::new() }
+}
+
+fn parse_partition(text: &str) -> Result<TopicPartition, Failure> {
+    let parsed = text
+        .rsplit_once('-')
+        .and_then(|(topic, index)| Some(TopicPartition::new(topic, index.parse().ok()?)));
+    parsed.ok_or_else(|| Problem::invalid(&ASSIGNED_PARTITIONS, text, "expected TOPIC-PARTITION").into())
+}

@@ -1,0 +1,233 @@
+//! The requests that find topics in the source cluster, and give them copies with their settings and ACLs.
+//!
+//! A refusal that concerns one topic is logged, so that it does not hold up the others.
+
+use std::collections::BTreeMap;
+
+use klamm_base::SortedMap;
+use klamm_client_core::admin::acls::{AclFilter, ResourceType as AclResource, create_acls, describe_acls};
+use klamm_client_core::admin::configs::{Resource, ResourceType, alter_configs, describe_configs};
+use klamm_client_core::admin::topics::{
+    CreatePartitionsTopic, create_partitions, create_topics, describe_topics, list_topics,
+};
+use klamm_client_core::{Cluster, ErrorCode};
+use klamm_connect_api::{Failure, Settings};
+
+use super::selection::{Selection, TopicConfig};
+use super::settings::REPLICATION_FACTOR;
+use crate::clients::{self, Side};
+use crate::requests::{failure, is_error, new_topic};
+
+/// The number of partitions of each topic.
+pub type Sizes = SortedMap<String, i32>;
+
+/// The topics of both clusters.
+pub struct Topics {
+    source: Cluster,
+    target: Cluster,
+    selection: Selection,
+    replication_factor: i64,
+}
+
+impl Topics {
+    /// # Errors
+    /// A setting is invalid.
+    pub fn new(settings: &Settings) -> Result<Topics, Failure> {
+        Ok(Topics {
+            source: clients::admin(settings, Side::Source, "replication-source-admin")?,
+            target: clients::admin(settings, Side::Target, "replication-target-admin")?,
+            selection: Selection::new(settings)?,
+            replication_factor: settings.number(&REPLICATION_FACTOR),
+        })
+    }
+
+    /// The topics of the source cluster that are copied.
+    ///
+    /// # Errors
+    /// The cluster has not answered.
+    pub async fn originals(&self) -> Result<Sizes, Failure> {
+        let listed = list_topics(&self.source).await;
+        let mut names = Vec::new();
+        for topic in
+            listed.map_err(|fault| failure("cannot list the topics of the source cluster", &fault))?
+        {
+            if !topic.is_internal && self.selection.copies(&topic.name)? {
+                names.push(topic.name);
+            }
+        }
+        sizes(&self.source, &names, Side::Source).await
+    }
+
+    /// Creates the missing copies and partitions. Returns whether the target cluster has all of them now.
+    ///
+    /// # Errors
+    /// A cluster has not answered.
+    pub async fn create_copies(&self, originals: &Sizes) -> Result<bool, Failure> {
+        let copies = sizes(&self.target, &self.remote_topics(originals), Side::Target).await?;
+        let (mut missing, mut smaller) = (Sizes::new(), Vec::new());
+        for (topic, &count) in originals {
+            let name = self.selection.policy.remote_topic(topic);
+            match copies.get(&name) {
+                None => drop(missing.insert(topic.clone(), count)),
+                Some(&has) if has < count => {
+                    smaller.push(CreatePartitionsTopic { name, count, assignments: None })
+                }
+                Some(_) => {}
+            }
+        }
+        let has_topics = missing.is_empty() || self.add_topics(&missing).await?;
+        let has_partitions = smaller.is_empty() || self.add_partitions(smaller).await?;
+        Ok(has_topics && has_partitions)
+    }
+
+    fn remote_topics(&self, originals: &Sizes) -> Vec<String> {
+        originals.keys().map(|topic| self.selection.policy.remote_topic(topic)).collect()
+    }
+
+    async fn add_topics(&self, missing: &Sizes) -> Result<bool, Failure> {
+        let mut topics = Vec::new();
+        for (topic, original) in
+            configs(&self.source, missing.keys().cloned().collect(), Side::Source).await?
+        {
+            let changes = self.selection.config_changes(&original, &[])?;
+            let values =
+                changes.into_iter().filter_map(|change| Some((change.name, change.value?))).collect();
+            let (name, count) = (self.selection.policy.remote_topic(&topic), missing.get(&topic));
+            topics.extend(count.map(|&count| new_topic(&name, count, self.replication_factor, values)));
+        }
+        let mut is_complete = topics.len() == missing.len();
+        let results = create_topics(&self.target, topics, false).await;
+        for (topic, result) in
+            results.map_err(|fault| failure("cannot create topics in the target cluster", &fault))?
+        {
+            match result {
+                Ok(_) => tracing::info!("created the topic {topic} in the target cluster"),
+                Err(fault) => {
+                    is_complete = false;
+                    tracing::error!(
+                        "cannot create the topic {topic} in the target cluster: {fault}. Check replication.factor, \
+                         config.properties.exclude and the connector's rights"
+                    );
+                }
+            }
+        }
+        Ok(is_complete)
+    }
+
+    async fn add_partitions(&self, topics: Vec<CreatePartitionsTopic>) -> Result<bool, Failure> {
+        let results = create_partitions(&self.target, topics, false).await;
+        let results =
+            results.map_err(|fault| failure("cannot add partitions in the target cluster", &fault))?;
+        for (topic, result) in &results {
+            match result {
+                Ok(()) => tracing::info!("added partitions to the topic {topic} in the target cluster"),
+                Err(fault) => {
+                    tracing::error!("cannot add partitions to {topic} in the target cluster: {fault}")
+                }
+            }
+        }
+        Ok(results.values().all(Result::is_ok))
+    }
+
+    /// Changes the settings of copies that differ from those of their originals.
+    ///
+    /// # Errors
+    /// A cluster has not answered.
+    pub async fn sync_configs(&self, originals: &Sizes) -> Result<(), Failure> {
+        let copies = configs(&self.target, self.remote_topics(originals), Side::Target).await?;
+        let mut changes = BTreeMap::new();
+        for (topic, original) in
+            configs(&self.source, originals.keys().cloned().collect(), Side::Source).await?
+        {
+            let name = self.selection.policy.remote_topic(&topic);
+            let Some(copy) = copies.get(&name) else { continue };
+            let own = self.selection.config_changes(&original, copy)?;
+            if !own.is_empty() {
+                changes.insert(Resource { kind: ResourceType::Topic, name }, own);
+            }
+        }
+        if changes.is_empty() {
+            return Ok(());
+        }
+        let results = alter_configs(&self.target, changes, false).await;
+        let results =
+            results.map_err(|fault| failure("cannot change settings in the target cluster", &fault))?;
+        for (Resource { name, .. }, result) in results {
+            match result {
+                Ok(()) => tracing::info!("changed the settings of the topic {name} in the target cluster"),
+                Err(fault) => {
+                    tracing::warn!("cannot change the settings of {name} in the target cluster: {fault}")
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the ACLs of the originals to their copies. A source cluster without an authorizer has none.
+    ///
+    /// # Errors
+    /// A cluster has not answered, or has refused an ACL.
+    pub async fn sync_acls(&self) -> Result<(), Failure> {
+        let filter = AclFilter { resource_type: Some(AclResource::Topic), ..AclFilter::default() };
+        let originals = match describe_acls(&self.source, &filter).await {
+            Err(fault) if is_error(&fault, ErrorCode::SecurityDisabled) => return Ok(()),
+            found => found.map_err(|fault| failure("cannot read the ACLs of the source cluster", &fault))?,
+        };
+        let mut acls = Vec::new();
+        for acl in originals {
+            acls.extend(self.selection.remote_acl(acl)?);
+        }
+        if acls.is_empty() {
+            return Ok(());
+        }
+        let created =
+            create_acls(&self.target, &acls).await.and_then(|results| results.into_iter().collect());
+        created.map_err(|fault| failure("cannot create ACLs in the target cluster", &fault))
+    }
+}
+
+/// Leaves out the topics that do not exist, or that the client may not see.
+async fn sizes(cluster: &Cluster, names: &[String], side: Side) -> Result<Sizes, Failure> {
+    let (mut sizes, side) = (Sizes::new(), side.name());
+    if names.is_empty() {
+        return Ok(sizes);
+    }
+    let described = describe_topics(cluster, names, 2000).await;
+    let failed = |fault| failure(format_args!("cannot describe the topics of the {side} cluster"), &fault);
+    for (name, topic) in described.map_err(failed)? {
+        match topic {
+            Ok(topic) => drop(sizes.insert(name, topic.partitions.len() as i32)),
+            Err(fault) if is_error(&fault, ErrorCode::UnknownTopicOrPartition) => {}
+            Err(fault) if fault.is_retriable() => return Err(failed(fault)),
+            Err(fault) => tracing::warn!("cannot describe the topic {name} in the {side} cluster: {fault}"),
+        }
+    }
+    Ok(sizes)
+}
+
+/// Leaves out the topics whose settings cannot be read.
+async fn configs(
+    cluster: &Cluster,
+    names: Vec<String>,
+    side: Side,
+) -> Result<SortedMap<String, Vec<TopicConfig>>, Failure> {
+    let (mut configs, side) = (SortedMap::new(), side.name());
+    if names.is_empty() {
+        return Ok(configs);
+    }
+    let resources: Vec<_> =
+        names.into_iter().map(|name| Resource { kind: ResourceType::Topic, name }).collect();
+    let described = describe_configs(cluster, &resources).await;
+    let failed =
+        |fault| failure(format_args!("cannot read settings of topics in the {side} cluster"), &fault);
+    for (Resource { name, .. }, found) in described.map_err(failed)? {
+        match found {
+            Ok(found) => drop(configs.insert(name, found)),
+            Err(fault) if is_error(&fault, ErrorCode::UnknownTopicOrPartition) => {}
+            Err(fault) => {
+                tracing::warn!("cannot read the settings of the topic {name} in the {side} cluster: {fault}")
+            }
+        }
+    }
+    Ok(configs)
+}
