@@ -29,6 +29,8 @@ macro_rules! statuses {
 
 statuses! {
     Ok 200 "OK",
+    Created 201 "Created",
+    Accepted 202 "Accepted",
     NoContent 204 "No Content",
     NotModified 304 "Not Modified",
     BadRequest 400 "Bad Request",

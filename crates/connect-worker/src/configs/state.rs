@@ -1,0 +1,155 @@
+//! What the records of the config topic add up to (Kafka: `ClusterConfigState`).
+//!
+//! | Record | Effect |
+//! |---|---|
+//! | connector | creates it, or replaces its configuration; its tasks stay until the next commit |
+//! | connector, without a value | removes it and its tasks |
+//! | task | none until the next commit |
+//! | commit, after all of its tasks | replaces the tasks; their predecessors must be fenced |
+//! | commit, with tasks that compaction has removed | the connector has no tasks until it has planned them again |
+//! | commit, without a connector | none: the connector was deleted, or compaction has removed its earlier configuration |
+//! | fencing | the tasks may start |
+//! | target state, session key | replaces it |
+//! | restart, logger level | none; a running worker acts on it |
+
+use klamm_base::{SortedMap, SortedSet};
+use klamm_connect_api::Properties;
+
+use super::record::{ConfigRecord, SessionKey};
+use crate::job::{Job, Jobs};
+use crate::options::TargetState;
+
+/// A version is the offset after a record, as in the group's protocol.
+pub type Version = i64;
+
+/// The version of an empty topic.
+const EMPTY: Version = -1;
+
+#[derive(Default)]
+pub struct Connector {
+    pub config: Properties,
+    pub config_version: Version,
+    pub tasks: Vec<Properties>,
+    pub tasks_version: Version,
+    /// The number in the last commit. It differs from that of `tasks` if their records are incomplete.
+    pub task_count: u32,
+    /// The configuration at the last complete commit.
+    applied: Option<Properties>,
+}
+
+impl Connector {
+    /// Whether committing these tasks would change nothing. Tasks also use the connector's configuration.
+    pub fn has_tasks(&self, tasks: &[Properties]) -> bool {
+        self.tasks == tasks && self.applied.as_ref() == Some(&self.config)
+    }
+}
+
+pub struct ConfigState {
+    pub version: Version,
+    /// The version of the last change that needs a rebalance.
+    pub jobs_version: Version,
+    pub connectors: SortedMap<String, Connector>,
+    pub session_key: Option<SessionKey>,
+    targets: SortedMap<String, TargetState>,
+    uncommitted: SortedMap<Job, Properties>,
+    /// These two outlast a connector, because its producers may too.
+    producer_counts: SortedMap<String, u32>,
+    unfenced: SortedSet<String>,
+}
+
+impl Default for ConfigState {
+    fn default() -> ConfigState {
+        ConfigState {
+            version: EMPTY,
+            jobs_version: EMPTY,
+            connectors: SortedMap::new(),
+            session_key: None,
+            targets: SortedMap::new(),
+            uncommitted: SortedMap::new(),
+            producer_counts: SortedMap::new(),
+            unfenced: SortedSet::new(),
+        }
+    }
+}
+
+impl ConfigState {
+    /// Applies the record at `offset`; `None` is one that cannot be decoded.
+    pub fn replay(&mut self, offset: i64, record: Option<ConfigRecord>) {
+        self.version = offset + 1;
+        match record {
+            Some(ConfigRecord::Connector(name, Some(config))) => self.configure(name, config),
+            Some(ConfigRecord::Connector(name, None)) => self.remove(&name),
+            Some(ConfigRecord::Task(name, task, config)) => {
+                drop(self.uncommitted.insert(Job::task(&name, task), config))
+            }
+            Some(ConfigRecord::Commit(name, count)) => self.commit(name, count),
+            Some(ConfigRecord::Target(name, Some(state))) => _ = self.targets.insert(name, state),
+            Some(ConfigRecord::Target(name, None)) => _ = self.targets.remove(&name),
+            Some(ConfigRecord::Fenced(name, count)) => {
+                self.unfenced.remove(&name);
+                self.producer_counts.insert(name, count);
+            }
+            Some(ConfigRecord::SessionKey(key)) => self.session_key = Some(key),
+            Some(ConfigRecord::Restart(..) | ConfigRecord::LoggerLevel(..)) | None => {}
+        }
+    }
+
+    pub fn target(&self, connector: &str) -> TargetState {
+        self.targets.get(connector).copied().unwrap_or_default()
+    }
+
+    /// All connectors and tasks.
+    pub fn jobs(&self) -> Jobs {
+        let mut jobs = Jobs::new();
+        for (name, connector) in &self.connectors {
+            jobs.insert(Job::connector(name));
+            jobs.extend((0..connector.tasks.len() as u32).map(|task| Job::task(name, task)));
+        }
+        jobs
+    }
+
+    /// The version of a job's configuration; `None` if there is no such job.
+    pub fn version_of(&self, job: &Job) -> Option<Version> {
+        let connector = self.connectors.get(&job.connector)?;
+        match job.task {
+            None => Some(connector.config_version),
+            Some(task) => connector.tasks.get(task as usize).map(|_| connector.tasks_version),
+        }
+    }
+
+    /// The number of producers to fence before the connector's tasks may start; `None` if they may.
+    pub fn producers_to_fence(&self, name: &str) -> Option<u32> {
+        let connector = self.connectors.get(name).filter(|_| self.unfenced.contains(name))?;
+        Some(match self.producer_counts.get(name) {
+            // A single task fences its predecessor itself, because both have the same transactional id.
+            Some(1) if connector.task_count == 1 => 0,
+            count => count.copied().unwrap_or(0),
+        })
+    }
+
+    fn configure(&mut self, name: String, config: Properties) {
+        if !self.connectors.contains_key(&name) {
+            self.jobs_version = self.version;
+        }
+        let connector = self.connectors.entry(name).or_default();
+        (connector.config, connector.config_version) = (config, self.version);
+    }
+
+    fn remove(&mut self, name: &str) {
+        if self.connectors.remove(name).is_some() {
+            self.jobs_version = self.version;
+        }
+        self.uncommitted.retain(|job, _| job.connector != name);
+    }
+
+    fn commit(&mut self, name: String, count: u32) {
+        let tasks: Option<Vec<Properties>> =
+            (0..count).map(|task| self.uncommitted.remove(&Job::task(&name, task))).collect();
+        self.uncommitted.retain(|job, _| job.connector != name);
+        let Some(connector) = self.connectors.get_mut(&name) else { return };
+        connector.applied = tasks.is_some().then(|| connector.config.clone());
+        (connector.tasks, connector.task_count) = (tasks.unwrap_or_default(), count);
+        (connector.tasks_version, self.jobs_version) = (self.version, self.version);
+        self.unfenced.insert(name);
+    }
+}

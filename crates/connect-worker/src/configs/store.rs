@@ -1,0 +1,184 @@
+//! Follows and writes the config topic. In standalone mode, records are applied at once instead.
+
+use std::cell::Cell;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use klamm_base::lock::{Mutex, MutexGuard};
+use klamm_client_core::Producer;
+use klamm_client_core::producer::NewRecord;
+use klamm_connect_api::Failure;
+use klamm_connect_runtime::{ExactlyOnce, Follower, InternalTopic, OnRecord, WorkerConfig};
+use tracing::warn;
+
+use super::record::ConfigRecord;
+use super::state::ConfigState;
+use crate::changes::Changes;
+
+/// Maximum time for reading to the end of the topic before or after a write.
+const READ_TIME_MAX: Duration = Duration::from_secs(30);
+
+#[derive(Default)]
+struct Replayed {
+    state: Mutex<ConfigState>,
+    /// Restarts and logger levels that the worker has not acted on yet.
+    requests: Mutex<Vec<ConfigRecord>>,
+    changes: Changes,
+}
+
+impl Replayed {
+    fn replay(&self, offset: i64, record: Option<ConfigRecord>) {
+        if let Some(request @ (ConfigRecord::Restart(..) | ConfigRecord::LoggerLevel(..))) = &record {
+            self.requests.lock().push(request.clone());
+        }
+        self.state.lock().replay(offset, record);
+        self.changes.notify();
+    }
+}
+
+pub struct ConfigStore {
+    replayed: Arc<Replayed>,
+    topic: Option<Follower>,
+    /// The leader's transactional producer. It is taken out during a transaction, so that a failed or cancelled one drops it.
+    producer: Cell<Option<Producer>>,
+}
+
+impl ConfigStore {
+    pub fn in_memory(changes: Changes) -> ConfigStore {
+        ConfigStore {
+            replayed: Arc::new(Replayed { changes, ..Replayed::default() }),
+            topic: None,
+            producer: Cell::default(),
+        }
+    }
+
+    /// Reads the topic to its end. The requests that it has by then are ignored.
+    ///
+    /// # Errors
+    /// The topic cannot be created or read.
+    pub async fn open(
+        config: &WorkerConfig,
+        may_create: bool,
+        changes: Changes,
+    ) -> Result<ConfigStore, Failure> {
+        let mut store = ConfigStore::in_memory(changes);
+        let replayed = store.replayed.clone();
+        let on_record: OnRecord = Box::new(move |record| {
+            let key = String::from_utf8_lossy(record.key.as_deref().unwrap_or_default());
+            let decoded = ConfigRecord::decode(&key, record.value.as_deref());
+            if decoded.is_none() && record.value.is_some() {
+                warn!("ignoring the malformed record at offset {} of the config topic", record.offset);
+            }
+            replayed.replay(record.offset, decoded);
+        });
+        store.topic = Some(Follower::start(config, InternalTopic::Configs, may_create, on_record).await?);
+        store.take_requests();
+        Ok(store)
+    }
+
+    pub fn state(&self) -> MutexGuard<'_, ConfigState> {
+        self.replayed.state.lock()
+    }
+
+    pub fn take_requests(&self) -> Vec<ConfigRecord> {
+        std::mem::take(&mut self.replayed.requests.lock())
+    }
+
+    /// Reads to the end of the topic.
+    ///
+    /// # Errors
+    /// The brokers have not responded in time.
+    pub async fn refresh(&self) -> Result<(), Failure> {
+        let Some(topic) = &self.topic else { return Ok(()) };
+        topic
+            .read_to_end(READ_TIME_MAX)
+            .await
+            .map_err(|failure| failure.context("cannot read the config topic"))
+    }
+
+    /// With exactly-once support, fences the previous leader and aborts its transaction, unless that is done.
+    ///
+    /// # Errors
+    /// The transaction coordinator cannot be reached, or refuses.
+    pub async fn claim(&self, config: &WorkerConfig, client_id: &str) -> Result<(), Failure> {
+        let mut claimed = self.producer.take();
+        if claimed.is_none()
+            && self.topic.is_some()
+            && !matches!(config.exactly_once(), ExactlyOnce::Disabled)
+        {
+            let id = format!("connect-cluster-{}", config.group_id());
+            let producer =
+                claimed.insert(config.producer(&format!("{client_id}-configs-leader"), Some(&id))?);
+            let initialized = producer.init_transactions().await;
+            initialized.map_err(|fault| {
+                Failure::transient(format!("cannot use the transactional id {id}: {fault}"))
+            })?;
+        }
+        self.producer.set(claimed);
+        Ok(())
+    }
+
+    /// Undoes [`ConfigStore::claim`].
+    pub fn release(&self) {
+        self.producer.set(None);
+    }
+
+    /// Writes records directly after [`ConfigStore::claim`], and reads them back.
+    ///
+    /// # Errors
+    /// The records may or may not be written.
+    pub async fn write_as_leader(&self, records: Vec<ConfigRecord>) -> Result<(), Failure> {
+        let (Some(topic), Some(mut producer)) = (&self.topic, self.producer.take()) else {
+            return self.write(records).await;
+        };
+        commit(&mut producer, topic.topic(), &records).await.map_err(|fault| {
+            let advice = "this may be due to a transient error and the request can be safely retried";
+            Failure::transient(format!("Failed to write to config topic; {advice}: {fault}"))
+        })?;
+        self.producer.set(Some(producer));
+        self.refresh().await
+    }
+
+    /// Writes records that any worker may write, and reads them back.
+    ///
+    /// # Errors
+    /// The records may or may not be written.
+    pub async fn write(&self, records: Vec<ConfigRecord>) -> Result<(), Failure> {
+        let Some(topic) = &self.topic else {
+            for record in records {
+                let offset = self.state().version.max(0);
+                self.replayed.replay(offset, Some(record));
+            }
+            return Ok(());
+        };
+        // A commit waits for its tasks, since the broker may refuse one of them.
+        for batch in records.chunk_by(|_, next| !matches!(next, ConfigRecord::Commit(..))) {
+            topic
+                .write(batch.iter().map(encode).collect())
+                .await
+                .map_err(|failure| failure.context("cannot write to the config topic"))?;
+        }
+        self.refresh().await
+    }
+}
+
+fn encode(record: &ConfigRecord) -> (Bytes, Option<Bytes>) {
+    (record.key().into(), record.value().map(Bytes::from))
+}
+
+async fn commit(
+    producer: &mut Producer,
+    topic: &str,
+    records: &[ConfigRecord],
+) -> Result<(), Box<dyn std::error::Error>> {
+    producer.begin_transaction()?;
+    for (key, value) in records.iter().map(encode) {
+        let (topic, key) = (topic.to_owned(), Some(key));
+        let record =
+            NewRecord { topic, partition: Some(0), key, value, headers: Vec::new(), timestamp_ms: None };
+        // The commit waits for the record, and fails with it.
+        drop(producer.send(record).await?);
+    }
+    Ok(producer.commit_transaction().await?)
+}

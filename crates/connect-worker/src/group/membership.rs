@@ -1,0 +1,157 @@
+//! The jobs that the group has given to this worker, and when it must join again (Kafka: `WorkerCoordinator`).
+//!
+//! Heartbeats have their own connection, so they go on while tasks stop and while the coordinator holds a JoinGroup.
+//!
+//! | Event | Jobs | Joins again |
+//! |---|---|---|
+//! | an assignment | those of the JoinGroup, without the revoked and with the assigned | if it has failed, has a delay or revokes a job that exists |
+//! | the config topic has other jobs than the leader has seen | kept | yes |
+//! | a heartbeat succeeds | kept for another session timeout | no |
+//! | REBALANCE_IN_PROGRESS | kept for another session timeout | yes |
+//! | ILLEGAL_GENERATION for a heartbeat, while joining | kept | |
+//! | ILLEGAL_GENERATION otherwise, UNKNOWN_MEMBER_ID | lost | yes |
+//! | no response for a session timeout | lost | yes |
+
+use klamm_base::{ErrorCode, Mono};
+
+use super::protocol::{Assignment, Metadata};
+use crate::configs::{ConfigState, Version};
+use crate::job::{Job, Jobs};
+
+/// The worker that writes the config topic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Leader {
+    Unknown,
+    Local,
+    /// With its URL.
+    Remote(String),
+}
+
+#[derive(Default)]
+pub struct Membership {
+    /// Empty until the coordinator has assigned one.
+    pub member_id: String,
+    pub generation: i32,
+    /// The last assignment, in which `assigned` has all jobs of this worker. `None` while it is not in the group.
+    pub assignment: Option<Assignment>,
+    /// Number of assignments so far.
+    pub rebalances: u64,
+    session_timeout_ms: i64,
+    /// When the coordinator could have removed this member.
+    session_end: Mono,
+    rejoin_at: Mono,
+    /// While joining: the jobs that the leader is told of.
+    claimed: Option<Jobs>,
+}
+
+impl Membership {
+    pub fn new(session_timeout_ms: i64) -> Membership {
+        Membership { session_timeout_ms, ..Membership::default() }
+    }
+
+    pub fn leader(&self) -> Leader {
+        match &self.assignment {
+            None => Leader::Unknown,
+            Some(assignment) if assignment.leader_id == self.member_id => Leader::Local,
+            Some(assignment) => Leader::Remote(assignment.leader_url.clone()),
+        }
+    }
+
+    pub fn owns(&self, job: &Job) -> bool {
+        self.assignment.as_ref().is_some_and(|assignment| assignment.assigned.contains(job))
+    }
+
+    pub fn must_join(&self, configs: &ConfigState, now: Mono) -> bool {
+        let Some(assignment) = self.assignment.as_ref().filter(|_| now < self.rejoin_at) else { return true };
+        // Until then, the jobs that exist are not known.
+        configs.version >= assignment.config_version
+            && (configs.jobs_version > assignment.config_version
+                || assignment.revoked.iter().any(|job| configs.version_of(job).is_some()))
+    }
+
+    /// Whether this worker knows of no reason for a rebalance.
+    pub fn is_stable(&self, configs: &ConfigState, now: Mono) -> bool {
+        let is_read =
+            self.assignment.as_ref().is_some_and(|assignment| configs.version >= assignment.config_version);
+        is_read && self.claimed.is_none() && !self.must_join(configs, now)
+    }
+
+    /// The next time at which [`Membership::expire`] or [`Membership::must_join`] has another result.
+    pub fn deadline(&self, now: Mono) -> Option<Mono> {
+        self.assignment.as_ref()?;
+        Some(if self.rejoin_at > now { self.rejoin_at.min(self.session_end) } else { self.session_end })
+    }
+
+    /// Returns what to send with JoinGroup.
+    pub fn join(&mut self, url: &str, config_version: Version) -> Metadata {
+        let current = self.assignment.clone().map(|last| Assignment { revoked: Jobs::new(), ..last });
+        self.claimed = Some(current.as_ref().map(|current| current.assigned.clone()).unwrap_or_default());
+        self.rejoin_at = Mono::ZERO;
+        Metadata { url: url.to_owned(), config_version, current }
+    }
+
+    /// JoinGroup has succeeded. The session begins again with the response.
+    pub fn joined(&mut self, member_id: &str, generation: i32, now: Mono) {
+        (self.member_id, self.generation) = (member_id.to_owned(), generation);
+        self.session_end = now.plus_ms(self.session_timeout_ms);
+    }
+
+    /// SyncGroup has succeeded. The leader counts on the claimed jobs, even if this member has stopped them meanwhile.
+    pub fn assigned(&mut self, mut assignment: Assignment, now: Mono) {
+        let claimed = self.claimed.take().unwrap_or_default();
+        assignment.assigned.extend(claimed.difference(&assignment.revoked).cloned());
+        self.rejoin_at = match assignment.delay_ms {
+            _ if assignment.has_failed => Mono::ZERO,
+            ..=0 => Mono::NEVER,
+            delay_ms => now.plus_ms(delay_ms.into()),
+        };
+        (self.assignment, self.session_end) = (Some(assignment), now.plus_ms(self.session_timeout_ms));
+        self.rebalances += 1;
+    }
+
+    /// Applies the response to a heartbeat that was sent at `sent`. Returns false if the jobs are lost.
+    pub fn heartbeat(&mut self, (member_id, generation): (&str, i32), error: ErrorCode, sent: Mono) -> bool {
+        match error {
+            _ if member_id != self.member_id || generation != self.generation => {}
+            ErrorCode::None | ErrorCode::RebalanceInProgress => {
+                self.session_end = self.session_end.max(sent.plus_ms(self.session_timeout_ms));
+                if error == ErrorCode::RebalanceInProgress {
+                    self.rejoin_at = Mono::ZERO;
+                }
+            }
+            ErrorCode::IllegalGeneration if self.claimed.is_some() => {}
+            ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId => return !self.lose(),
+            _ => {}
+        }
+        true
+    }
+
+    /// Returns whether the jobs are lost now, because the session is over.
+    pub fn expire(&mut self, now: Mono) -> bool {
+        now >= self.session_end && self.lose()
+    }
+
+    /// Returns whether it was in the group.
+    pub fn lose(&mut self) -> bool {
+        self.assignment.take().is_some()
+    }
+
+    /// In standalone mode: this worker leads, and has all jobs. Returns whether they have changed.
+    pub fn own_all(&mut self, configs: &ConfigState) -> bool {
+        let must_join = self.must_join(configs, Mono::ZERO);
+        if must_join {
+            self.assigned(
+                Assignment {
+                    assigned: configs.jobs(),
+                    config_version: configs.version,
+                    ..Assignment::default()
+                },
+                Mono::ZERO,
+            );
+        }
+        must_join
+    }
+}
+
+#[cfg(test)]
+mod tests;

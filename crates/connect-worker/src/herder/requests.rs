@@ -1,0 +1,202 @@
+//! The changes that users ask for, with Java's messages. A change that is for another worker is refused with its URL.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use klamm_connect_api::Properties;
+use klamm_connect_runtime::{ExactlyOnce, State, Target, Validation};
+use serde_json::Value;
+use tokio::time::timeout;
+use tracing::{info, warn};
+
+use super::shared::Herder;
+use crate::configs::{ConfigRecord, Restart};
+use crate::group::Leader;
+use crate::job::Job;
+use crate::refusal::Refusal;
+
+/// Maximum time for which the response of a standalone worker waits for the tasks of a connector.
+const PLAN_TIME_MAX: Duration = Duration::from_secs(2);
+
+/// How a configuration is stored.
+#[derive(Clone, Copy)]
+pub enum Put<'a> {
+    /// With the initial state. The connector must not exist.
+    Create(Option<Target>),
+    CreateOrReplace,
+    /// The connector must still have this configuration.
+    Replace(&'a Properties),
+}
+
+impl Herder {
+    /// `nulls` are the settings whose values were null in the request. With `probe`, the other system is asked too.
+    pub async fn validate(
+        &self,
+        config: &Properties,
+        nulls: &[String],
+        probe: bool,
+    ) -> Result<Validation, Refusal> {
+        let mut validation =
+            self.worker.validate(config.clone(), probe).await.map_err(Refusal::bad_request)?;
+        nulls.iter().for_each(|name| {
+            validation
+                .add_error(name, "Null value can not be supplied as the configuration value.".to_owned())
+        });
+        Ok(validation)
+    }
+
+    /// Validates a configuration as the leader, before it is stored.
+    pub async fn approve(
+        &self,
+        name: &str,
+        config: &Properties,
+        nulls: &[String],
+        probe: bool,
+    ) -> Result<(), Refusal> {
+        self.lead().await?;
+        if name.len() > i16::MAX as usize {
+            return Err(Refusal::bad_request("The name of the connector is longer than 32767 bytes"));
+        }
+        let validation = self.validate(config, nulls, probe).await?;
+        validation.refusal().map_or(Ok(()), |message| Err(Refusal::bad_request(message)))?;
+        validation.remarks.iter().for_each(|remark| warn!("connector {name}: {}", remark.message));
+        Ok(())
+    }
+
+    /// Stores an approved configuration. Returns whether the connector is new.
+    pub async fn put(&self, name: &str, config: &Properties, put: Put<'_>) -> Result<bool, Refusal> {
+        let is_new = Cell::new(false);
+        self.decide(&|configs| {
+            let stored = configs.connectors.get(name).map(|connector| &connector.config);
+            is_new.set(stored.is_none());
+            let record = ConfigRecord::Connector(name.to_owned(), Some(config.clone()));
+            match put {
+                Put::Create(_) if stored.is_some() => Err(Refusal::conflict(format!("Connector {name} already exists"))),
+                Put::Replace(expected) if stored != Some(expected) => Err(Refusal::conflict(
+                    "Cannot complete request momentarily due to stale configuration (typically caused by a concurrent config change)",
+                )),
+                Put::Create(state @ Some(_)) => Ok(vec![ConfigRecord::Target(name.to_owned(), state), record]),
+                _ => Ok(vec![record]),
+            }
+        })
+        .await?;
+        info!("{} connector {name}", if is_new.get() { "created" } else { "changed" });
+        if self.is_standalone() {
+            let _ = timeout(PLAN_TIME_MAX, self.changes.until(&|| self.has_planned(name))).await;
+        }
+        Ok(is_new.get())
+    }
+
+    /// The configuration of a connector, after all changes so far.
+    pub async fn current_config(&self, name: &str) -> Result<Properties, Refusal> {
+        self.lead().await?;
+        self.configs.refresh().await?;
+        self.config_of(name)
+    }
+
+    pub async fn delete(&self, name: &str) -> Result<(), Refusal> {
+        let records =
+            vec![ConfigRecord::Connector(name.to_owned(), None), ConfigRecord::Target(name.to_owned(), None)];
+        self.change(name, records, Refusal::no_connector(name)).await?;
+        info!("deleted connector {name}");
+        Ok(())
+    }
+
+    /// Any worker may pause and resume; only the leader may remove the tasks.
+    pub async fn set_target(&self, name: &str, target: Target) -> Result<(), Refusal> {
+        let (record, unknown) = (
+            ConfigRecord::Target(name.to_owned(), Some(target)),
+            Refusal::not_found(format!("Unknown connector {name}")),
+        );
+        if target == Target::Stopped {
+            return self.change(name, vec![ConfigRecord::Commit(name.to_owned(), 0), record], unknown).await;
+        }
+        self.configs.refresh().await?;
+        self.config_of(name).map_err(|_| unknown)?;
+        Ok(self.configs.write(vec![record]).await?)
+    }
+
+    /// Asks all workers to restart their parts of a connector.
+    pub async fn request_restart(&self, name: &str, restart: Restart) -> Result<(), Refusal> {
+        self.change(name, vec![ConfigRecord::Restart(name.to_owned(), restart)], unknown_connector(name))
+            .await
+    }
+
+    /// Restarts one job, and waits until it has stopped. Only the leader knows where the jobs of others are.
+    pub async fn restart(&self, job: &Job) -> Result<(), Refusal> {
+        self.configs.refresh().await?;
+        self.settle().await;
+        self.config_of(&job.connector).map_err(|_| unknown_connector(&job.connector))?;
+        self.configs
+            .state()
+            .version_of(job)
+            .ok_or_else(|| Refusal::not_found(format!("Unknown task: {job}")))?;
+        if !self.membership.borrow().owns(job) {
+            let next = if let Leader::Remote(url) = self.leader() {
+                Some(url)
+            } else {
+                self.assignor.borrow().owners.get(job).cloned()
+            };
+            return Err(next.map_or_else(
+                || Refusal::conflict(format!("Cannot restart {job}, because no worker has it now")),
+                Refusal::Elsewhere,
+            ));
+        }
+        self.roster.borrow_mut().runs.get_mut(job).into_iter().for_each(|run| run.must_restart = true);
+        self.changes.notify();
+        self.changes.until(&|| self.roster.borrow().runs.get(job).is_none_or(|run| !run.must_restart)).await;
+        Ok(())
+    }
+
+    /// Changes the offsets of a stopped connector, or removes them if there is no request. Returns the response's message.
+    pub async fn modify_offsets(&self, name: &str, request: Option<Value>) -> Result<String, Refusal> {
+        let config = self.stopped_config(name).await?;
+        // Tasks commit when they stop, and their workers join only afterwards.
+        self.settle().await;
+        if self.is_source(&config) && matches!(self.worker.config().exactly_once(), ExactlyOnce::Enabled) {
+            self.fence(name).await?;
+        }
+        Ok(self.worker.modify_offsets(name, self.stopped_config(name).await?, request).await?)
+    }
+
+    async fn stopped_config(&self, name: &str) -> Result<Properties, Refusal> {
+        let config = self.current_config(name).await?;
+        let configs = self.configs.state();
+        if configs.target(name) == Target::Stopped
+            && configs.connectors.get(name).is_some_and(|connector| connector.task_count == 0)
+        {
+            return Ok(config);
+        }
+        Err(Refusal::bad_request(format!(
+            "Connectors must be in the STOPPED state before their offsets can be modified. This can be done for the specified \
+             connector by issuing a 'PUT' request to the '/connectors/{name}/stop' endpoint"
+        )))
+    }
+
+    /// Writes records if the connector exists. A standalone worker also waits for the jobs that they stop.
+    async fn change(&self, name: &str, records: Vec<ConfigRecord>, unknown: Refusal) -> Result<(), Refusal> {
+        self.decide(&|configs| {
+            if configs.connectors.contains_key(name) { Ok(records.clone()) } else { Err(unknown.clone()) }
+        })
+        .await?;
+        if self.is_standalone() {
+            self.settle().await;
+        }
+        Ok(())
+    }
+
+    /// Whether a connector on this worker has stored its tasks, or does not run.
+    fn has_planned(&self, name: &str) -> bool {
+        let (job, roster, configs) = (Job::connector(name), self.roster.borrow(), self.configs.state());
+        let Some(run) = roster.runs.get(&job).filter(|run| configs.version_of(&job) == Some(run.version))
+        else {
+            return false;
+        };
+        let is_idle = run.reported.as_ref().is_some_and(|(state, _)| *state != State::Running);
+        is_idle || (run.plan.is_some() && roster.unstored_plan(&job, &configs).is_none())
+    }
+}
+
+fn unknown_connector(name: &str) -> Refusal {
+    Refusal::not_found(format!("Unknown connector: {name}"))
+}

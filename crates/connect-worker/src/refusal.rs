@@ -1,0 +1,75 @@
+//! Why a worker does not do what a request asks for.
+
+use klamm_connect_api::Failure;
+use klamm_connect_runtime::OffsetsFault;
+use klamm_http::{Response, Status};
+use serde_json::json;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    Error(Status, String),
+    /// The worker with this URL must handle the request.
+    Elsewhere(String),
+}
+
+impl Refusal {
+    pub fn bad_request(message: impl Into<String>) -> Refusal {
+        Refusal::Error(Status::BadRequest, message.into())
+    }
+
+    pub fn not_found(message: String) -> Refusal {
+        Refusal::Error(Status::NotFound, message)
+    }
+
+    pub fn no_connector(name: &str) -> Refusal {
+        Refusal::not_found(format!("Connector {name} not found"))
+    }
+
+    pub fn conflict(message: impl Into<String>) -> Refusal {
+        Refusal::Error(Status::Conflict, message.into())
+    }
+
+    pub fn failed(message: impl Into<String>) -> Refusal {
+        Refusal::Error(Status::InternalServerError, message.into())
+    }
+
+    /// With the message that Java's framework has for this status.
+    pub fn http(status: Status) -> Refusal {
+        Refusal::Error(status, format!("HTTP {}", status.line()))
+    }
+
+    pub fn into_parts(self) -> (Status, String) {
+        match self {
+            Refusal::Error(status, message) => (status, message),
+            Refusal::Elsewhere(_) => (
+                Status::Conflict,
+                "Cannot complete request because of a conflicting operation (e.g. worker rebalance)"
+                    .to_owned(),
+            ),
+        }
+    }
+
+    pub fn into_response(self) -> Response {
+        let (status, message) = self.into_parts();
+        Response::new(
+            status,
+            "application/json",
+            json!({"error_code": status.code(), "message": message}).to_string(),
+        )
+    }
+}
+
+impl From<Failure> for Refusal {
+    fn from(failure: Failure) -> Refusal {
+        Refusal::failed(failure.message)
+    }
+}
+
+impl From<OffsetsFault> for Refusal {
+    fn from(fault: OffsetsFault) -> Refusal {
+        match fault {
+            OffsetsFault::BadRequest(message) => Refusal::bad_request(message),
+            OffsetsFault::Failed(message) => Refusal::failed(message),
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! The way of a request: its route, the client's rights, its resource, and the worker that must handle it.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use klamm_connect_api::Settings;
+use klamm_http::{Method, Request, Response, Status};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::browser::BrowserRules;
+use super::route::{Route, flag};
+use super::views::{Views, empty, respond};
+use super::{connectors, internal, plugins, server};
+use crate::herder::Herder;
+use crate::options::{Access, Rights};
+use crate::peers::{self, Call, REQUEST_TIME_MAX, encode_segment};
+use crate::refusal::Refusal;
+use crate::settings::{HEARTBEAT_INTERVAL, SESSION_TIMEOUT, SYNC_TIMEOUT};
+use crate::signature::{ALGORITHM_FIELD, SIGNATURE_FIELD};
+
+/// Pause before a request is handled again, because the worker that it was for cannot be reached.
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
+
+#[derive(Clone)]
+pub enum Phase {
+    Starting,
+    /// With the id of the Kafka cluster.
+    Ready(Rc<Herder>, Option<String>),
+    Stopping,
+}
+
+/// The resources that a listener has.
+#[derive(Clone, Copy)]
+pub struct Scope {
+    pub has_main: bool,
+    pub has_admin: bool,
+}
+
+pub struct Api {
+    pub phase: RefCell<Phase>,
+    access: Option<Rc<dyn Access>>,
+    browser: BrowserRules,
+    /// Users of MirrorMaker expect a listener only for requests between workers, so they do not protect it.
+    is_dedicated: bool,
+}
+
+impl Api {
+    /// # Errors
+    /// The message about an invalid or unsupported setting.
+    pub fn new(
+        settings: &Settings,
+        access: Option<Rc<dyn Access>>,
+        is_dedicated: bool,
+    ) -> Result<Api, String> {
+        Ok(Api {
+            phase: RefCell::new(Phase::Starting),
+            access,
+            browser: BrowserRules::new(settings)?,
+            is_dedicated,
+        })
+    }
+
+    pub async fn respond(&self, request: Request, scope: Scope) -> Response {
+        let result = timeout(REQUEST_TIME_MAX, self.admit(&request, scope)).await;
+        let mut response = result
+            .unwrap_or_else(|_| Err(Refusal::failed("Request timed out")))
+            .unwrap_or_else(Refusal::into_response);
+        self.browser.add_fields(&request.head, &mut response);
+        response
+    }
+
+    async fn admit(&self, request: &Request, scope: Scope) -> Result<Response, Refusal> {
+        let head = &request.head;
+        if self.browser.refuses(head) {
+            let message = "Pages of other sites may not change anything; see access.control.allow.origin and access.control.allow.methods";
+            return Err(Refusal::Error(Status::Forbidden, message.to_owned()));
+        } else if head.method == Method::Options {
+            return Ok(empty(Status::NoContent));
+        }
+        let route = Route::of(head.method, &head.path)?;
+        let is_served = if route.is_admin() { scope.has_admin } else { scope.has_main };
+        if !is_served || (self.is_dedicated && !route.is_open() && route != Route::Metrics) {
+            return Err(Refusal::http(Status::NotFound));
+        }
+        let rights = match self.access.as_ref().filter(|_| !route.is_open()) {
+            None => Rights::Full,
+            Some(access) => match access.check(request).await {
+                Ok(rights) => rights,
+                Err(response) => return Ok(response),
+            },
+        };
+        if rights == Rights::ReadOnly && !matches!(head.method, Method::Get | Method::Head) {
+            return Err(Refusal::Error(Status::Forbidden, "This user may only read".to_owned()));
+        }
+        let phase = self.phase.borrow().clone();
+        let (word, message) = match phase {
+            Phase::Ready(herder, cluster_id) => {
+                return handle_or_forward(
+                    Views { herder: &herder, rights },
+                    request,
+                    &route,
+                    cluster_id.as_deref(),
+                )
+                .await;
+            }
+            Phase::Starting => ("starting", "Worker is still starting up."),
+            Phase::Stopping => ("unhealthy", "Worker is shutting down."),
+        };
+        match route {
+            Route::Health => Ok(server::health_response(Status::ServiceUnavailable, word, message)),
+            _ => Err(Refusal::Error(Status::ServiceUnavailable, message.to_owned())),
+        }
+    }
+}
+
+/// A request takes at most two hops: to the leader, and from there to the owner of a job.
+async fn handle_or_forward(
+    views: Views<'_>,
+    request: &Request,
+    route: &Route,
+    cluster_id: Option<&str>,
+) -> Result<Response, Refusal> {
+    let (herder, may_forward) = (views.herder, flag(&request.head, "forward"));
+    // By then, a worker that has crashed is no longer in the group, and this one knows that.
+    let retries_end = Instant::now()
+        + herder.settings.millis(&SESSION_TIMEOUT)
+        + herder.settings.millis(&HEARTBEAT_INTERVAL) * 2;
+    loop {
+        let worker = match handle(views, request, route, cluster_id).await {
+            Err(Refusal::Elsewhere(worker)) if may_forward != Some(false) => worker,
+            result => return result,
+        };
+        match peers::call(&worker, forwarded(request, may_forward.is_none()), herder.tls.as_ref()).await {
+            Ok(response) => return Ok(relay(herder, response).await),
+            Err(unanswered) if unanswered.is_unsent && Instant::now() < retries_end => {
+                sleep(RETRY_PAUSE).await
+            }
+            Err(unanswered) => return Err(unanswered.refusal),
+        }
+    }
+}
+
+async fn handle(
+    views: Views<'_>,
+    request: &Request,
+    route: &Route,
+    cluster_id: Option<&str>,
+) -> Result<Response, Refusal> {
+    let herder = views.herder;
+    let body = match route {
+        Route::Health => return Ok(server::health(herder).await),
+        Route::Metrics => return Ok(server::metrics(herder)),
+        Route::List => return Ok(connectors::list(views, request)),
+        Route::Create => return connectors::create(views, request).await,
+        Route::Connector(name, action) => return connectors::handle(views, request, name, *action).await,
+        Route::PutTasks(name) => {
+            return internal::put_tasks(herder, request, name).await.map(|()| empty(Status::NoContent));
+        }
+        Route::Fence(name) => {
+            return internal::fence(herder, request, name).await.map(|()| empty(Status::NoContent));
+        }
+        Route::SetLogger(name) => return server::set_logger(herder, request, name).await,
+        Route::Root => server::root(cluster_id),
+        Route::Plugins => plugins::list(herder.worker.plugins(), request),
+        Route::Definitions(class) => plugins::definitions(herder.worker.plugins(), class)?,
+        Route::Validate(class) => plugins::validate(herder, request, class).await?,
+        Route::Loggers => server::loggers(herder),
+        Route::Logger(name) => server::logger(herder, name)?,
+    };
+    Ok(respond(Status::Ok, &body))
+}
+
+fn forwarded(request: &Request, may_forward_again: bool) -> Call {
+    let head = &request.head;
+    // Encoded again, so that Java finds the same connector: it drops what follows a semicolon.
+    let segments = head.path.trim_matches('/').split('/').filter_map(klamm_http::head::decode);
+    let path = segments.map(|segment| encode_segment(&segment)).collect::<Vec<_>>().join("/");
+    let mut target = format!("{path}?forward={may_forward_again}");
+    for name in ["includeTasks", "onlyFailed"] {
+        target.extend(flag(head, name).map(|value| format!("&{name}={value}")));
+    }
+    let fields = ["authorization", SIGNATURE_FIELD, ALGORITHM_FIELD].map(|name| (name, head.field(name)));
+    let fields = fields.into_iter().filter(|(_, value)| !value.is_empty()).collect();
+    Call { method: head.method, target, fields, body: request.body.clone() }
+}
+
+/// Passes on the response of another worker, when this one shows the change too.
+async fn relay(herder: &Herder, response: Response) -> Response {
+    if response.status.code() < 300 {
+        let _ = timeout(herder.settings.millis(&SYNC_TIMEOUT), herder.configs.refresh()).await;
+    }
+    let created: Option<serde_json::Value> =
+        serde_json::from_slice(&response.body).ok().filter(|_| response.status == Status::Created);
+    match created.as_ref().and_then(|info| info["name"].as_str()) {
+        Some(name) => response.with_field("location", format!("/connectors/{}", encode_segment(name))),
+        None => response,
+    }
+}

@@ -1,0 +1,146 @@
+//! The resources under `/connectors` (Kafka: `ConnectorsResource`).
+
+use klamm_connect_api::Properties;
+use klamm_connect_runtime::Target;
+use klamm_http::{Request, Response, Status};
+use serde_json::{Value, json};
+
+use super::body::{self, Config};
+use super::route::{Action, View, flag};
+use super::views::{Views, empty, respond};
+use crate::configs::Restart;
+use crate::herder::{Herder, Put};
+use crate::job::Job;
+use crate::peers::encode_segment;
+use crate::refusal::Refusal;
+use crate::settings::{RESETS_TOPICS, TRACKS_TOPICS};
+
+pub fn list(views: Views<'_>, request: &Request) -> Response {
+    let names: Vec<String> = views.herder.configs.state().connectors.keys().cloned().collect();
+    let expansions: Vec<&str> =
+        request.head.query.split('&').filter_map(|pair| pair.strip_prefix("expand=")).collect();
+    if expansions.is_empty() {
+        return respond(Status::Ok, &json!(names));
+    }
+    // As in Java, a connector without a status is left out.
+    let expand = |name: String| {
+        let mut parts = json!({});
+        if expansions.contains(&"status") {
+            parts["status"] = views.status(&name, None)?;
+        }
+        if expansions.contains(&"info") {
+            parts["info"] = views.info(&name).ok()?;
+        }
+        Some((name, parts))
+    };
+    respond(Status::Ok, &names.into_iter().filter_map(expand).collect())
+}
+
+pub async fn create(views: Views<'_>, request: &Request) -> Result<Response, Refusal> {
+    let (new, nulls) = body::creation(&body::json(request)?).map_err(Refusal::bad_request)?;
+    // Scripts create their connectors at each start, also while the other system is down.
+    let probe = !views.herder.configs.state().connectors.contains_key(&new.name);
+    views.herder.approve(&new.name, &new.config, &nulls, probe).await?;
+    store(views, &new.name, &new.config, Put::Create(new.initial_state)).await
+}
+
+pub async fn handle(
+    views: Views<'_>,
+    request: &Request,
+    name: &str,
+    action: Action,
+) -> Result<Response, Refusal> {
+    let herder = views.herder;
+    let (accepted, done) = (|()| empty(Status::Accepted), |()| empty(Status::NoContent));
+    match action {
+        Action::Show(view) => Ok(respond(Status::Ok, &show(views, name, view).await?)),
+        Action::Delete => herder.delete(name).await.map(done),
+        Action::PutConfig => put_config(views, name, body::config(request)?, Put::CreateOrReplace).await,
+        Action::PatchConfig => patch_config(views, name, body::config(request)?).await,
+        Action::Pause => herder.set_target(name, Target::Paused).await.map(accepted),
+        Action::Resume => herder.set_target(name, Target::Started).await.map(accepted),
+        Action::Stop => herder.set_target(name, Target::Stopped).await.map(done),
+        Action::Restart => restart(views, request, name).await,
+        Action::RestartTask(task) => herder.restart(&Job::task(name, task)).await.map(done),
+        Action::ResetTopics => reset_topics(herder, name).map(accepted),
+        Action::AlterOffsets => modify_offsets(herder, name, Some(body::json(request)?)).await,
+        Action::ResetOffsets => modify_offsets(herder, name, None).await,
+    }
+}
+
+async fn show(views: Views<'_>, name: &str, view: View) -> Result<Value, Refusal> {
+    match view {
+        View::Info => views.info(name),
+        View::Config => views.config(name),
+        View::Status => views
+            .status(name, None)
+            .ok_or_else(|| Refusal::not_found(format!("No status found for connector {name}"))),
+        View::Tasks => views.tasks(name),
+        View::TaskStatus(task) => views.task_status(&Job::task(name, task)),
+        View::Topics => tracks_topics(views.herder).map(|()| views.topics(name)),
+        View::Offsets => Ok(views.herder.worker.offsets(name, views.herder.config_of(name)?).await?),
+    }
+}
+
+async fn put_config(views: Views<'_>, name: &str, config: Config, put: Put<'_>) -> Result<Response, Refusal> {
+    let Config { values, nulls } = config.named(name).map_err(Refusal::bad_request)?;
+    views.herder.approve(name, &values, &nulls, true).await?;
+    store(views, name, &values, put).await
+}
+
+async fn patch_config(views: Views<'_>, name: &str, patch: Config) -> Result<Response, Refusal> {
+    let stored = views.herder.current_config(name).await?;
+    let mut values = stored.clone();
+    values.extend(patch.values);
+    values.retain(|name, _| !patch.nulls.contains(name));
+    put_config(views, name, Config { values, nulls: Vec::new() }, Put::Replace(&stored)).await
+}
+
+async fn store(views: Views<'_>, name: &str, config: &Properties, put: Put<'_>) -> Result<Response, Refusal> {
+    Ok(match views.herder.put(name, config, put).await? {
+        true => respond(Status::Created, &views.info(name)?)
+            .with_field("location", format!("/connectors/{}", encode_segment(name))),
+        false => respond(Status::Ok, &views.info(name)?),
+    })
+}
+
+async fn restart(views: Views<'_>, request: &Request, name: &str) -> Result<Response, Refusal> {
+    let is_set = |parameter| flag(&request.head, parameter) == Some(true);
+    let restart = Restart { includes_tasks: is_set("includeTasks"), is_only_failed: is_set("onlyFailed") };
+    if !restart.includes_tasks && !restart.is_only_failed {
+        return views.herder.restart(&Job::connector(name)).await.map(|()| empty(Status::NoContent));
+    }
+    // Afterwards, failed jobs may already run again.
+    let status = views.status(name, Some(restart));
+    views.herder.request_restart(name, restart).await?;
+    Ok(respond(
+        Status::Accepted,
+        &status.ok_or_else(|| Refusal::not_found(format!("Status for connector {name} not found")))?,
+    ))
+}
+
+async fn modify_offsets(herder: &Herder, name: &str, body: Option<Value>) -> Result<Response, Refusal> {
+    if body.as_ref().is_some_and(|body| body["offsets"].as_array().is_none_or(Vec::is_empty)) {
+        return Err(Refusal::bad_request(
+            "Partitions / offsets need to be provided for an alter offsets request",
+        ));
+    }
+    Ok(respond(Status::Ok, &json!({"message": herder.modify_offsets(name, body).await?})))
+}
+
+fn tracks_topics(herder: &Herder) -> Result<(), Refusal> {
+    herder
+        .settings
+        .flag(&TRACKS_TOPICS)
+        .then_some(())
+        .ok_or_else(|| Refusal::Error(Status::Forbidden, "Topic tracking is disabled.".to_owned()))
+}
+
+fn reset_topics(herder: &Herder, name: &str) -> Result<(), Refusal> {
+    tracks_topics(herder)?;
+    if !herder.settings.flag(&RESETS_TOPICS) {
+        return Err(Refusal::Error(Status::Forbidden, "Topic tracking reset is disabled.".to_owned()));
+    }
+    herder.reset_topics(name);
+    Ok(())
+}

@@ -1,0 +1,246 @@
+//! The sockets of the REST API, their TLS, and the URL that other workers use (Kafka: `RestServer`).
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::rc::Rc;
+use std::time::Duration;
+
+use klamm_client_core::security::TlsOptions;
+use klamm_config::settings::security::tls::ClientAuth;
+use klamm_connect_api::{Setting, Settings};
+use klamm_http::client::credentials;
+use klamm_http::{Method, Request};
+use klamm_transport::{TlsAcceptor, TlsConnector, java_options};
+use tokio::net::{TcpListener, lookup_host};
+use tokio::task::JoinSet;
+
+use super::api::{Api, Scope};
+use crate::fault::WorkerFault;
+use crate::peers::BODY_BYTES_MAX;
+use crate::refusal::Refusal;
+use crate::settings::{
+    ADMIN_HTTPS, ADMIN_LISTENERS, ADVERTISED_HOST, ADVERTISED_LISTENER, ADVERTISED_PORT, HTTPS, LISTENERS,
+};
+
+const METHODS: &[Method] =
+    &[Method::Get, Method::Head, Method::Post, Method::Put, Method::Patch, Method::Delete, Method::Options];
+
+struct Listener {
+    socket: TcpListener,
+    /// As configured, without brackets.
+    host: String,
+    port: u16,
+    tls: Option<TlsAcceptor>,
+    scope: Scope,
+}
+
+/// Bound sockets.
+pub struct Listeners {
+    all: Vec<Listener>,
+    advertised_host: String,
+    /// `host:port`
+    pub worker_id: String,
+    /// Without a path.
+    pub url: String,
+    /// For requests to other workers, if this one has a listener with `https`.
+    pub tls: Option<TlsConnector>,
+}
+
+impl Listeners {
+    /// # Errors
+    /// A setting is invalid, or a socket cannot be bound.
+    pub async fn bind(settings: &Settings) -> Result<Listeners, WorkerFault> {
+        let (mut all, mut connector) = (Vec::new(), None);
+        let main = Scope { has_main: true, has_admin: !settings.is_set(&ADMIN_LISTENERS) };
+        for (list, https, scope) in [
+            (&LISTENERS, &HTTPS, main),
+            (&ADMIN_LISTENERS, &ADMIN_HTTPS, Scope { has_main: false, has_admin: true }),
+        ] {
+            for text in settings.list(list) {
+                let invalid = || {
+                    WorkerFault::Settings(format!(
+                        "{}: {text} is not of the form http://host:port or https://host:port",
+                        list.name
+                    ))
+                };
+                let (is_https, host, port) = parse(text).ok_or_else(invalid)?;
+                let tls = is_https.then(|| tls(settings, https)).transpose();
+                let (tls, to_workers) =
+                    tls.map_err(|cause| WorkerFault::Settings(format!("listener {text}: {cause}")))?.unzip();
+                connector = connector.or(to_workers.filter(|_| scope.has_main));
+                let unbound = |error| {
+                    WorkerFault::Listener(format!("cannot listen on {text}: {error}; see {}", list.name))
+                };
+                let socket = bind(host, port).await.map_err(unbound)?;
+                all.push(Listener {
+                    port: socket.local_addr().map_err(unbound)?.port(),
+                    socket,
+                    host: host.to_owned(),
+                    tls,
+                    scope,
+                });
+            }
+        }
+        let (scheme, advertised_host, port) = advertised(settings, &all).await?;
+        let worker_id = if advertised_host.contains(':') {
+            format!("[{advertised_host}]:{port}")
+        } else {
+            format!("{advertised_host}:{port}")
+        };
+        Ok(Listeners {
+            all,
+            advertised_host,
+            url: format!("{scheme}://{worker_id}"),
+            worker_id,
+            tls: connector,
+        })
+    }
+
+    /// Accepts connections until the result is dropped.
+    pub fn serve(self, api: &Rc<Api>) -> JoinSet<()> {
+        let mut tasks = JoinSet::new();
+        for Listener { socket, host, tls, scope, .. } in self.all {
+            let is_loopback = socket.local_addr().is_ok_and(|address| address.ip().is_loopback());
+            let options = klamm_http::Options {
+                host_names: is_loopback.then(|| vec![self.advertised_host.clone()]),
+                tls,
+                refusal: |status, reason| Refusal::Error(status, reason.to_owned()).into_response(),
+                methods: METHODS,
+                connections_max: 256,
+                // Tokens of OAuth may have several KiB.
+                head_bytes_max: 32 << 10,
+                head_time_max: Duration::from_secs(10),
+                body_bytes_max: BODY_BYTES_MAX,
+                memory_bytes_max: 2 * BODY_BYTES_MAX,
+                body_time_max: Duration::from_secs(30),
+                send_time_max: Duration::from_secs(30),
+                idle_time_max: Some(Duration::from_secs(90)),
+                ..klamm_http::Options::new(host)
+            };
+            let api = api.clone();
+            let handler = async move |request: Request| Box::pin(api.respond(request, scope)).await;
+            tasks.spawn_local(klamm_http::serve(socket, Rc::new(options), Rc::new(handler)));
+        }
+        tasks
+    }
+}
+
+/// Whether a listener has `https`, its host and its port.
+fn parse(listener: &str) -> Option<(bool, &str, u16)> {
+    let (scheme, address) = listener.split_once("://")?;
+    let (host, port) = address.trim_end_matches('/').rsplit_once(':')?;
+    let is_https = scheme.eq_ignore_ascii_case("https");
+    (is_https || scheme.eq_ignore_ascii_case("http")).then_some((
+        is_https,
+        host.trim_matches(['[', ']']),
+        port.parse().ok()?,
+    ))
+}
+
+async fn bind(host: &str, port: u16) -> std::io::Result<TcpListener> {
+    if !host.is_empty() {
+        // Java prefers IPv4 for names such as localhost.
+        let addresses: Vec<_> = lookup_host((host, port)).await?.collect();
+        let address = addresses
+            .iter()
+            .min_by_key(|address| address.is_ipv6())
+            .ok_or(std::io::ErrorKind::AddrNotAvailable)?;
+        return TcpListener::bind(*address).await;
+    }
+    match TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).await {
+        Err(_) => TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).await,
+        bound => bound,
+    }
+}
+
+/// As in Java, the worker's own `ssl.*` settings count only if no setting has the prefix.
+fn tls(settings: &Settings, prefix: &Setting) -> Result<(TlsAcceptor, TlsConnector), String> {
+    let prefixed = settings.with_prefix(prefix.name);
+    let options =
+        TlsOptions::from_properties(if prefixed.is_empty() { settings.properties() } else { &prefixed });
+    let options = options.map_err(|fault| {
+        fault.advice().map_or_else(|| fault.to_string(), |advice| format!("{fault}; {advice}"))
+    })?;
+    // Otherwise the customers of every public authority would be admitted.
+    if options.client_auth != ClientAuth::None
+        && options.trust_store.is_none()
+        && java_options().trust_store.is_none()
+    {
+        return Err(format!(
+            "ssl.client.auth needs a trust store; set {}ssl.truststore.location",
+            prefix.name
+        ));
+    }
+    let both = credentials(&options)
+        .and_then(|credentials| Ok((TlsAcceptor::with(&credentials)?, TlsConnector::with(&credentials)?)));
+    both.map_err(|fault| format!("{fault}; see {}ssl.*", prefix.name))
+}
+
+/// Scheme, host and port.
+async fn advertised(
+    settings: &Settings,
+    all: &[Listener],
+) -> Result<(&'static str, String, u16), WorkerFault> {
+    let wanted = settings.optional(&ADVERTISED_LISTENER).map(|scheme| scheme.eq_ignore_ascii_case("https"));
+    let suitable = all.iter().filter(|listener| {
+        listener.scope.has_main && wanted.is_none_or(|is_https| is_https == listener.tls.is_some())
+    });
+    let Some(listener) = suitable.min_by_key(|listener| listener.tls.is_some()) else {
+        return Err(WorkerFault::Settings(format!(
+            "{} names a protocol that is not in {}",
+            ADVERTISED_LISTENER.name, LISTENERS.name
+        )));
+    };
+    let host = match settings.text(&ADVERTISED_HOST).trim_matches(['[', ']']) {
+        "" if listener.host.is_empty()
+            || listener.host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified()) =>
+        {
+            own_address().await
+        }
+        "" => listener.host.clone(),
+        host => host.to_owned(),
+    };
+    let port = settings.optional_number(&ADVERTISED_PORT).map_or(listener.port, |port| port as u16);
+    Ok((if listener.tls.is_some() { "https" } else { "http" }, host, port))
+}
+
+/// The address of the machine's name. In a container, other workers cannot resolve the name itself.
+async fn own_address() -> String {
+    let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
+    let addresses = lookup_host((name, 0)).await.into_iter().flatten().map(|address| address.ip());
+    addresses
+        .min_by_key(|ip| (ip.is_ipv6(), ip.is_loopback()))
+        .unwrap_or(Ipv4Addr::LOCALHOST.into())
+        .to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::TABLE;
+
+    async fn bound(pairs: &[(&str, &str)]) -> Result<Listeners, WorkerFault> {
+        Listeners::bind(&Settings::of(TABLE, pairs).unwrap()).await
+    }
+
+    #[tokio::test]
+    async fn the_url_has_the_bound_port_unless_another_one_is_advertised() {
+        let local = ("listeners", "HTTP://127.0.0.1:0");
+        let first = bound(&[local]).await.unwrap();
+        assert_eq!(
+            first.url,
+            format!("http://127.0.0.1:{}", first.all[0].socket.local_addr().unwrap().port())
+        );
+        assert!(matches!(bound(&[("listeners", &first.url)]).await, Err(WorkerFault::Listener(_))));
+        let other = bound(&[local, ("rest.advertised.host.name", "::1"), ("rest.advertised.port", "7")])
+            .await
+            .unwrap();
+        assert_eq!((&*other.url, &*other.worker_id), ("http://[::1]:7", "[::1]:7"));
+        for wrong in [
+            ("rest.advertised.listener", "https"),
+            ("admin.listeners", "127.0.0.1:0"),
+            ("admin.listeners", "https://127.0.0.1:0"),
+        ] {
+            assert!(matches!(bound(&[local, wrong]).await, Err(WorkerFault::Settings(_))), "{wrong:?}");
+        }
+    }
+}

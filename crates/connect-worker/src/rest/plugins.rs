@@ -1,0 +1,64 @@
+//! The resources under `/connector-plugins` (Kafka: `ConnectorPluginsResource`).
+
+use klamm_base::sorting;
+use klamm_connect_api::plugin::erased::Direction;
+use klamm_connect_api::plugin::{Class, Factory};
+use klamm_connect_api::{Plugins, Role};
+use klamm_connect_runtime::{definitions_json, find_class};
+use klamm_http::Request;
+use serde_json::{Value, json};
+
+use super::body;
+use super::route::flag;
+use crate::herder::{Herder, VERSION};
+use crate::refusal::Refusal;
+
+/// In the order of Java's list. The first two are connectors.
+const TYPES: [&str; 6] = ["sink", "source", "transformation", "predicate", "converter", "header_converter"];
+
+pub fn list(plugins: &Plugins, request: &Request) -> Value {
+    let types = if flag(&request.head, "connectorsOnly") == Some(false) { &TYPES[..] } else { &TYPES[..2] };
+    let mut classes: Vec<&Class> = plugins.classes().iter().collect();
+    sorting::sort_by_key(&mut classes, |class| class.name);
+    let mut list = Vec::new();
+    for kind in types {
+        let of_kind = classes.iter().filter(|class| has_type(class, kind));
+        list.extend(of_kind.map(|class| json!({"class": class.name, "type": kind, "version": VERSION})));
+    }
+    Value::Array(list)
+}
+
+pub fn definitions(plugins: &Plugins, name: &str) -> Result<Value, Refusal> {
+    find_class(plugins, name)
+        .map(definitions_json)
+        .ok_or_else(|| Refusal::not_found(format!("Unknown plugin {name}.")))
+}
+
+pub async fn validate(herder: &Herder, request: &Request, name: &str) -> Result<Value, Refusal> {
+    let config = body::config(request)?;
+    if let Some(included) =
+        config.values.get("connector.class").filter(|class| !shortened(class).ends_with(shortened(name)))
+    {
+        return Err(Refusal::bad_request(format!(
+            "Included connector type {included} does not match request type {name}"
+        )));
+    }
+    Ok(herder.validate(&config.values, &config.nulls, true).await?.to_json())
+}
+
+fn shortened(class: &str) -> &str {
+    class.strip_suffix("Connector").filter(|rest| !rest.is_empty()).unwrap_or(class)
+}
+
+fn has_type(class: &Class, kind: &str) -> bool {
+    match class.factory {
+        Factory::Connector(functions) => {
+            kind == if matches!(functions.direction, Direction::Sink { .. }) { "sink" } else { "source" }
+        }
+        Factory::Converter { roles, .. } => roles
+            .iter()
+            .any(|role| kind == if matches!(role, Role::Header) { "header_converter" } else { "converter" }),
+        Factory::Transform(_) => kind == "transformation",
+        Factory::Predicate(_) => kind == "predicate",
+    }
+}

@@ -1,0 +1,153 @@
+//! Finds the resource of a request, and reads its query.
+
+use klamm_http::Method::{Delete, Get, Head, Patch, Post, Put};
+use klamm_http::head::decode;
+use klamm_http::{Method, Status};
+
+use crate::refusal::Refusal;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Route {
+    Root,
+    Health,
+    Metrics,
+    List,
+    Create,
+    /// With the name of the connector.
+    Connector(String, Action),
+    /// A signed request of another worker, with the name of the connector.
+    PutTasks(String),
+    Fence(String),
+    Plugins,
+    /// With the name of the class.
+    Definitions(String),
+    Validate(String),
+    Loggers,
+    Logger(String),
+    SetLogger(String),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    Show(View),
+    Delete,
+    PutConfig,
+    PatchConfig,
+    Pause,
+    Resume,
+    Stop,
+    Restart,
+    RestartTask(u32),
+    ResetTopics,
+    AlterOffsets,
+    ResetOffsets,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum View {
+    Info,
+    Config,
+    Status,
+    Tasks,
+    TaskStatus(u32),
+    Topics,
+    Offsets,
+}
+
+impl Route {
+    /// # Errors
+    /// There is no such resource, or it lacks the method.
+    pub fn of(method: Method, path: &str) -> Result<Route, Refusal> {
+        let segments: Option<Vec<String>> =
+            path.trim_end_matches('/').split('/').skip(1).map(decode).collect();
+        let segments = segments.ok_or_else(|| Refusal::http(Status::BadRequest))?;
+        let segments: Vec<&str> = segments.iter().map(String::as_str).collect();
+        find(if method == Head { Get } else { method }, &segments).ok_or_else(|| {
+            let exists = [Get, Post, Put].into_iter().any(|other| find(other, &segments).is_some());
+            Refusal::http(if exists { Status::MethodNotAllowed } else { Status::NotFound })
+        })
+    }
+
+    pub fn is_admin(&self) -> bool {
+        matches!(self, Route::Loggers | Route::Logger(_) | Route::SetLogger(_))
+    }
+
+    /// Whether it needs no login.
+    pub fn is_open(&self) -> bool {
+        matches!(self, Route::Health | Route::PutTasks(_) | Route::Fence(_))
+    }
+}
+
+fn find(method: Method, segments: &[&str]) -> Option<Route> {
+    Some(match (method, segments) {
+        (Get, []) => Route::Root,
+        (Get, ["health"]) => Route::Health,
+        (Get, ["metrics"]) => Route::Metrics,
+        (Get, ["connectors"]) => Route::List,
+        (Post, ["connectors"]) => Route::Create,
+        (_, [_, "", ..]) => return None,
+        (Post, ["connectors", name, "tasks"]) => Route::PutTasks((*name).to_owned()),
+        (Put, ["connectors", name, "fence"]) => Route::Fence((*name).to_owned()),
+        (_, ["connectors", name, rest @ ..]) => Route::Connector((*name).to_owned(), action(method, rest)?),
+        (Get, ["connector-plugins"]) => Route::Plugins,
+        (Get, ["connector-plugins", class, "config"]) => Route::Definitions((*class).to_owned()),
+        (Put, ["connector-plugins", class, "config", "validate"]) => Route::Validate((*class).to_owned()),
+        (Get, ["admin", "loggers"]) => Route::Loggers,
+        (Get, ["admin", "loggers", name]) => Route::Logger((*name).to_owned()),
+        (Put, ["admin", "loggers", name]) => Route::SetLogger((*name).to_owned()),
+        _ => return None,
+    })
+}
+
+fn action(method: Method, segments: &[&str]) -> Option<Action> {
+    Some(match (method, segments) {
+        (Get, []) => Action::Show(View::Info),
+        (Get, ["config"]) => Action::Show(View::Config),
+        (Get, ["status"]) => Action::Show(View::Status),
+        (Get, ["tasks"]) => Action::Show(View::Tasks),
+        (Get, ["tasks", task, "status"]) => Action::Show(View::TaskStatus(task.parse().ok()?)),
+        (Get, ["topics"]) => Action::Show(View::Topics),
+        (Get, ["offsets"]) => Action::Show(View::Offsets),
+        (Delete, []) => Action::Delete,
+        (Put, ["config"]) => Action::PutConfig,
+        (Patch, ["config"]) => Action::PatchConfig,
+        (Put, ["pause"]) => Action::Pause,
+        (Put, ["resume"]) => Action::Resume,
+        (Put, ["stop"]) => Action::Stop,
+        (Post, ["restart"]) => Action::Restart,
+        (Post, ["tasks", task, "restart"]) => Action::RestartTask(task.parse().ok()?),
+        (Put, ["topics", "reset"]) => Action::ResetTopics,
+        (Patch, ["offsets"]) => Action::AlterOffsets,
+        (Delete, ["offsets"]) => Action::ResetOffsets,
+        _ => return None,
+    })
+}
+
+/// A parameter as Java reads booleans: only `true`, in any case, is true.
+pub fn flag(head: &klamm_http::Head, name: &str) -> Option<bool> {
+    head.parameter(name).filter(|value| !value.is_empty()).map(|value| value.eq_ignore_ascii_case("true"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_are_decoded_and_unknown_requests_have_javas_statuses() {
+        assert_eq!(
+            Route::of(Head, "/connectors/a%2Fb+%C3%A4/status/"),
+            Ok(Route::Connector("a/b+ä".into(), Action::Show(View::Status)))
+        );
+        assert_eq!(Route::of(Get, "/"), Ok(Route::Root));
+        let refused = [
+            (Get, "/connectors/a/pause", Status::MethodNotAllowed),
+            (Delete, "/connectors/", Status::MethodNotAllowed),
+            (Get, "/connectors/a/tasks/x/status", Status::NotFound),
+            (Put, "/connectors//config", Status::NotFound),
+            (Get, "/connectors/%FF", Status::BadRequest),
+        ];
+        for (method, path, status) in refused {
+            assert_eq!(Route::of(method, path), Err(Refusal::http(status)), "{path}");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Masks the secrets in configurations for users who may only read. Others get them, because tools read a configuration, change
+//! it and write it back.
+
+use klamm_connect_api::settings::Kind;
+use klamm_connect_api::{Plugins, Properties, Setting};
+use klamm_connect_runtime::find_class;
+
+const MASK: &str = "[hidden]";
+
+/// Parts of the names of secrets that no table describes, such as those of clients and of Java's plug-ins.
+const NAMES: [&str; 11] = [
+    "password",
+    "passwd",
+    "secret",
+    "token",
+    "credential",
+    "jaas.config",
+    "user.info",
+    "keystore.key",
+    "private.key",
+    "api.key",
+    "authorization",
+];
+/// Parts of values with secrets, such as the parameters of URLs.
+const VALUES: [&str; 5] = ["password=", "secret=", "token=", "key=", "signature="];
+
+/// Masks values of `config`, which is that of the connector or of one of its tasks.
+pub fn mask(plugins: &Plugins, connector: &Properties, mut config: Properties) -> Properties {
+    for (name, value) in &mut config {
+        let (lower_name, lower_value) =
+            (name.to_ascii_lowercase().replace(['_', '-'], "."), value.to_ascii_lowercase());
+        let is_secret = NAMES.iter().any(|part| lower_name.contains(part))
+            || VALUES.iter().any(|part| lower_value.contains(part));
+        if !value.is_empty() && (is_secret || has_login(value) || is_password(plugins, connector, name)) {
+            MASK.clone_into(value);
+        }
+    }
+    config
+}
+
+/// Whether a value has a URL with a user.
+fn has_login(value: &str) -> bool {
+    value.split("://").skip(1).any(|rest| rest.contains('@'))
+}
+
+/// Whether the table of the connector, or that of one of its converters, transforms or predicates, says so.
+fn is_password(plugins: &Plugins, connector: &Properties, name: &str) -> bool {
+    connector.iter().any(|(key, class)| {
+        let own_name = match key.strip_suffix("type") {
+            _ if key == "connector.class" => Some(name),
+            Some(prefix) => name.strip_prefix(prefix),
+            None => name.strip_prefix(key.as_str()).and_then(|rest| rest.strip_prefix('.')),
+        };
+        let row = own_name
+            .and_then(|own_name| Setting::find(find_class(plugins, class.trim())?.settings, own_name));
+        row.is_some_and(|row| row.kind == Kind::Password)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_connect_api::Failure;
+
+    use super::*;
+
+    #[test]
+    fn passwords_are_found_by_table_by_name_and_by_value() {
+        const TABLE: &[Setting] = &[Setting::password("pin")];
+        let plugins = Plugins::default().transform("a.Seal", TABLE, |_| Err(Failure::fatal("not used")));
+        let secrets = [
+            ("transforms.t.pin", "1"),
+            ("producer.override.sasl.jaas.config", "x"),
+            ("aws_secret_access_key", "x"),
+            ("connection.url", "jdbc:postgresql://h/d?user=u&Password=p"),
+            ("url", "https://a,https://u:p@h/"),
+        ];
+        let others = [
+            ("transforms.t.type", "a.Seal"),
+            ("transforms.u.pin", "1"),
+            ("key.converter", "x"),
+            ("store.url", "http://h/"),
+            ("password", ""),
+        ];
+        let config: Properties = secrets
+            .iter()
+            .chain(&others)
+            .map(|(name, value)| (name.to_string(), value.to_string()))
+            .collect();
+        let masked = mask(&plugins, &config, config.clone());
+        assert!(secrets.iter().all(|(name, _)| masked[*name] == MASK), "{masked:?}");
+        assert!(others.iter().all(|(name, value)| masked[*name] == *value), "{masked:?}");
+    }
+}

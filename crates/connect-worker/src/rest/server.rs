@@ -1,0 +1,104 @@
+//! The resources about the worker itself: its version, health, metrics and loggers (Kafka: `RootResource`, `LoggingResource`).
+
+use std::time::Duration;
+
+use klamm_http::{Request, Response, Status};
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::body;
+use super::views::{empty, respond};
+use crate::configs::ConfigRecord;
+use crate::group::Leader;
+use crate::herder::{Herder, VERSION};
+use crate::options::LoggerLevel;
+use crate::refusal::Refusal;
+
+/// Maximum time for which a health check waits for the worker to be in its group.
+const HEALTH_TIME_MAX: Duration = Duration::from_secs(10);
+const LEVELS: [&str; 8] = ["OFF", "FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE", "ALL"];
+
+pub fn root(cluster_id: Option<&str>) -> Value {
+    json!({"version": VERSION, "commit": concat!("klamm-", env!("CARGO_PKG_VERSION")), "kafka_cluster_id": cluster_id})
+}
+
+pub fn health_response(status: Status, word: &str, message: &str) -> Response {
+    respond(status, &json!({"status": word, "message": message}))
+}
+
+pub async fn health(herder: &Herder) -> Response {
+    match timeout(HEALTH_TIME_MAX, herder.changes.until(&|| herder.leader() != Leader::Unknown)).await {
+        Ok(()) => health_response(
+            Status::Ok,
+            "healthy",
+            "Worker has completed startup and is ready to handle requests.",
+        ),
+        Err(_) => {
+            let message = "Worker was unable to handle this request and may be unable to handle other requests. It cannot join its group.";
+            health_response(Status::InternalServerError, "unhealthy", message)
+        }
+    }
+}
+
+pub fn metrics(herder: &Herder) -> Response {
+    let mut text = herder.worker.metrics();
+    let (rebalances, generation) =
+        (herder.membership.borrow().rebalances, herder.membership.borrow().generation);
+    let rows = [
+        (
+            "completed_rebalances_total",
+            "counter",
+            "Number of assignments that this worker has received.",
+            rebalances as i64,
+        ),
+        ("epoch", "gauge", "The generation of the group.", generation.into()),
+        (
+            "rebalancing",
+            "gauge",
+            "1 while this worker waits for an assignment.",
+            (!herder.is_stable()).into(),
+        ),
+        (
+            "is_leader",
+            "gauge",
+            "1 if this worker leads its group.",
+            (herder.leader() == Leader::Local).into(),
+        ),
+    ];
+    for (name, kind, help, value) in rows.into_iter().filter(|_| !herder.is_standalone()) {
+        let name = format!("kafka_connect_worker_rebalance_{name}");
+        text += &format!("# HELP {name} {help}\n# TYPE {name} {kind}\n{name} {value}\n");
+    }
+    Response::new(Status::Ok, "text/plain; version=0.0.4; charset=utf-8", text)
+}
+
+pub fn loggers(herder: &Herder) -> Value {
+    herder.log_levels.list().iter().map(|logger| (logger.name.clone(), level_json(logger))).collect()
+}
+
+pub fn logger(herder: &Herder, name: &str) -> Result<Value, Refusal> {
+    herder
+        .log_levels
+        .get(name)
+        .as_ref()
+        .map(level_json)
+        .ok_or_else(|| Refusal::not_found(format!("Logger {name} not found.")))
+}
+
+pub async fn set_logger(herder: &Herder, request: &Request, name: &str) -> Result<Response, Refusal> {
+    let level = body::config(request)?.values.remove("level");
+    let level = level
+        .ok_or_else(|| Refusal::bad_request("Desired 'level' parameter was not specified in request."))?;
+    if !LEVELS.contains(&level.as_str()) {
+        return Err(Refusal::not_found(format!("invalid log level '{level}'.")));
+    }
+    if !request.head.parameter("scope").is_some_and(|scope| scope.eq_ignore_ascii_case("cluster")) {
+        return Ok(respond(Status::Ok, &json!(herder.log_levels.set(name, &level))));
+    }
+    herder.configs.write(vec![ConfigRecord::LoggerLevel(name.to_owned(), level)]).await?;
+    Ok(empty(Status::NoContent))
+}
+
+fn level_json(logger: &LoggerLevel) -> Value {
+    json!({"level": logger.level, "last_modified": logger.last_modified})
+}

@@ -1,0 +1,114 @@
+//! Connectors, tasks and statuses as JSON (Kafka: `rest/entities`).
+
+use klamm_connect_api::Properties;
+use klamm_connect_runtime::{State, connector_type};
+use klamm_http::{Response, Status};
+use serde_json::{Value, json};
+
+use super::secrets::mask;
+use crate::configs::Restart;
+use crate::herder::Herder;
+use crate::job::Job;
+use crate::options::Rights;
+use crate::refusal::Refusal;
+use crate::statuses;
+
+pub fn respond(status: Status, body: &Value) -> Response {
+    Response::new(status, "application/json", body.to_string())
+}
+
+pub fn empty(status: Status) -> Response {
+    Response::new(status, "application/json", "")
+}
+
+/// What one user sees.
+#[derive(Clone, Copy)]
+pub struct Views<'a> {
+    pub herder: &'a Herder,
+    pub rights: Rights,
+}
+
+impl Views<'_> {
+    pub fn config(self, name: &str) -> Result<Value, Refusal> {
+        let config = self.herder.config_of(name)?;
+        Ok(self.visible(&config, &config))
+    }
+
+    pub fn info(self, name: &str) -> Result<Value, Refusal> {
+        let configs = self.herder.configs.state();
+        let connector = configs.connectors.get(name).ok_or_else(|| Refusal::no_connector(name))?;
+        let tasks: Vec<Value> =
+            (0..connector.tasks.len()).map(|task| json!({"connector": name, "task": task})).collect();
+        let config = &connector.config;
+        Ok(
+            json!({"name": name, "config": self.visible(config, config), "tasks": tasks, "type": self.type_of(config)}),
+        )
+    }
+
+    pub fn tasks(self, name: &str) -> Result<Value, Refusal> {
+        let configs = self.herder.configs.state();
+        let connector = configs.connectors.get(name).ok_or_else(|| Refusal::no_connector(name))?;
+        let task = |(task, config)| json!({"id": {"connector": name, "task": task}, "config": self.visible(&connector.config, config)});
+        Ok(connector.tasks.iter().enumerate().map(task).collect())
+    }
+
+    /// With `restart`, the jobs that it applies to are shown as RESTARTING. `None` if the connector has no status.
+    pub fn status(self, name: &str, restart: Option<Restart>) -> Option<Value> {
+        let (configs, statuses) = (self.herder.configs.state(), self.herder.statuses.state());
+        let (config, _) = (&configs.connectors.get(name)?.config, statuses.jobs.get(&Job::connector(name))?);
+        let existing = statuses.of_connector(name).filter(|(job, _)| configs.version_of(job).is_some());
+        let mut shown = existing.map(|(job, status)| {
+            let restarts =
+                restart.is_some_and(|restart| restart.applies_to(job, status.state == State::Failed));
+            job_status(job, if restarts { State::Restarting } else { status.state }, status)
+        });
+        let connector = shown.next()?;
+        Some(
+            json!({"name": name, "connector": connector, "tasks": shown.collect::<Value>(), "type": self.type_of(config)}),
+        )
+    }
+
+    pub fn task_status(self, job: &Job) -> Result<Value, Refusal> {
+        let exists = self.herder.configs.state().version_of(job).is_some();
+        let status = self
+            .herder
+            .statuses
+            .state()
+            .jobs
+            .get(job)
+            .filter(|_| exists)
+            .map(|status| job_status(job, status.state, status));
+        status.ok_or_else(|| Refusal::not_found(format!("No status found for task {job}")))
+    }
+
+    pub fn topics(self, name: &str) -> Value {
+        let topics: Value =
+            self.herder.statuses.state().topics.get(name).into_iter().flatten().cloned().collect();
+        json!({name: {"topics": topics}})
+    }
+
+    fn visible(self, connector: &Properties, config: &Properties) -> Value {
+        match self.rights {
+            Rights::Full => json!(config),
+            Rights::ReadOnly => json!(mask(self.herder.worker.plugins(), connector, config.clone())),
+        }
+    }
+
+    fn type_of(self, config: &Properties) -> &'static str {
+        connector_type(self.herder.worker.plugins(), config).map_or("unknown", |kind| kind.name())
+    }
+}
+
+fn job_status(job: &Job, state: State, status: &statuses::Status) -> Value {
+    let mut json = json!({"state": state.name(), "worker_id": status.worker_id});
+    if let Some(task) = job.task {
+        json["id"] = task.into();
+    }
+    if let Some(trace) = status.trace.as_deref().filter(|trace| !trace.is_empty()) {
+        json["trace"] = trace.into();
+    }
+    if status.version.as_deref() != Some("undefined") {
+        json["version"] = json!(status.version);
+    }
+    json
+}

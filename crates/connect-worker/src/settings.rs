@@ -1,0 +1,121 @@
+//! The worker's settings for its group and its REST API (Kafka: `DistributedConfig`, `RestServerConfig`). The others are those of
+//! `klamm_connect_runtime`.
+
+use klamm_connect_api::settings::{Kind, Rule};
+use klamm_connect_api::{Properties, Setting, Settings};
+
+use crate::signature::ALGORITHMS;
+
+pub const LISTENERS: Setting = Setting::list("listeners").default("http://:8083").rule(Rule::NotEmpty);
+pub const ADMIN_LISTENERS: Setting = Setting::list("admin.listeners");
+pub const HTTPS: Setting = Setting::prefix("listeners.https.");
+pub const ADMIN_HTTPS: Setting = Setting::prefix("admin.listeners.https.");
+pub const ADVERTISED_HOST: Setting = Setting::string("rest.advertised.host.name");
+pub const ADVERTISED_PORT: Setting = Setting::int("rest.advertised.port").rule(Rule::Range(1, 65535));
+pub const ADVERTISED_LISTENER: Setting =
+    Setting::string("rest.advertised.listener").rule(Rule::OneOfAnyCase(&["http", "https"]));
+pub const ALLOWED_ORIGINS: Setting = Setting::list("access.control.allow.origin");
+pub const ALLOWED_METHODS: Setting = Setting::list("access.control.allow.methods");
+pub const RESPONSE_FIELDS: Setting = Setting::string("response.http.headers.config");
+pub const TRACKS_TOPICS: Setting = Setting::boolean("topic.tracking.enable", true);
+pub const RESETS_TOPICS: Setting = Setting::boolean("topic.tracking.allow.reset", true);
+
+pub const CLIENT_ID: Setting = Setting::string("client.id");
+pub const SESSION_TIMEOUT: Setting = Setting::int("session.timeout.ms").default("10000").at_least(1);
+pub const HEARTBEAT_INTERVAL: Setting = Setting::int("heartbeat.interval.ms").default("3000").at_least(1);
+pub const REBALANCE_TIMEOUT: Setting = Setting::int("rebalance.timeout.ms").default("60000").at_least(1);
+pub const SYNC_TIMEOUT: Setting = Setting::int("worker.sync.timeout.ms").default("3000").at_least(1);
+pub const REBALANCE_DELAY: Setting =
+    Setting::int("scheduled.rebalance.max.delay.ms").default("0").at_least(0);
+pub const JOINS_WITH_UNSUPPORTED: Setting = Setting::boolean("klamm.connect.join.with.unsupported", false);
+
+pub const KEY_ALGORITHM: Setting =
+    Setting::string("inter.worker.key.generation.algorithm").default("HmacSHA256").supports(ALGORITHMS);
+pub const KEY_BITS: Setting = Setting::int("inter.worker.key.size").rule(Rule::Range(40, 1 << 16));
+pub const KEY_LIFETIME: Setting = Setting::int("inter.worker.key.ttl.ms").default("3600000").at_least(0);
+pub const SIGNATURE_ALGORITHM: Setting =
+    Setting::string("inter.worker.signature.algorithm").default("HmacSHA256").supports(ALGORITHMS);
+pub const VERIFIED_ALGORITHMS: Setting = Setting::list("inter.worker.verification.algorithms")
+    .default("HmacSHA256")
+    .rule(Rule::OneOfAnyCase(ALGORITHMS));
+
+pub const TABLE: &[Setting] = &[
+    LISTENERS,
+    ADMIN_LISTENERS,
+    HTTPS,
+    ADMIN_HTTPS,
+    ADVERTISED_HOST,
+    ADVERTISED_PORT,
+    ADVERTISED_LISTENER,
+    ALLOWED_ORIGINS,
+    ALLOWED_METHODS,
+    RESPONSE_FIELDS,
+    TRACKS_TOPICS,
+    RESETS_TOPICS,
+    CLIENT_ID,
+    SESSION_TIMEOUT,
+    HEARTBEAT_INTERVAL,
+    REBALANCE_TIMEOUT,
+    SYNC_TIMEOUT,
+    REBALANCE_DELAY,
+    JOINS_WITH_UNSUPPORTED,
+    KEY_ALGORITHM,
+    KEY_BITS,
+    KEY_LIFETIME,
+    SIGNATURE_ALGORITHM,
+    VERIFIED_ALGORITHMS,
+    Setting::prefix("klamm.connect.access."),
+    Setting::string("connect.protocol").default("sessioned").supports(&["sessioned"]),
+    Setting::new("rest.extension.classes", Kind::List).rule(Rule::Custom(refuse_extensions)),
+    Setting::int("worker.unsync.backoff.ms")
+        .no_effect("a worker joins again as soon as it has read the config topic"),
+    Setting::string("rest.host.name").no_effect("as in Kafka since 3.0, listeners sets the address"),
+    Setting::string("rest.port").no_effect("as in Kafka since 3.0, listeners sets the port"),
+];
+
+/// # Errors
+/// The messages of all settings that are invalid or not supported.
+pub fn read(properties: &Properties) -> Result<Settings, String> {
+    let settings = Settings::new(TABLE, properties.clone()).map_err(|problems| {
+        problems.into_iter().map(|problem| problem.message).collect::<Vec<_>>().join("\n")
+    })?;
+    let signature = settings.text(&SIGNATURE_ALGORITHM);
+    if settings.number(&HEARTBEAT_INTERVAL) >= settings.number(&SESSION_TIMEOUT) {
+        Err(format!("{} must be less than {}", HEARTBEAT_INTERVAL.name, SESSION_TIMEOUT.name))
+    } else if !settings.list(&VERIFIED_ALGORITHMS).iter().any(|name| name.eq_ignore_ascii_case(signature)) {
+        Err(format!("{} must contain the value of {}", VERIFIED_ALGORITHMS.name, SIGNATURE_ALGORITHM.name))
+    } else {
+        Ok(settings)
+    }
+}
+
+fn refuse_extensions(classes: &str) -> Option<String> {
+    let reason = "Klamm cannot load Java's extensions, so they would not protect the API. \
+                  Remove the setting, and use klamm.connect.access.* to require logins";
+    (!classes.is_empty()).then(|| reason.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_setting_that_cannot_work_stops_the_start_with_its_name() {
+        let one = |name: &str, value: &str| read(&Properties::from([(name.to_owned(), value.to_owned())]));
+        let refused = [
+            (
+                "rest.extension.classes",
+                "org.apache.kafka.connect.rest.basic.auth.extension.BasicAuthSecurityRestExtension",
+            ),
+            ("connect.protocol", "eager"),
+            ("heartbeat.interval.ms", "10000"),
+            ("inter.worker.signature.algorithm", "HmacSHA512"),
+            ("inter.worker.key.generation.algorithm", "HmacMD5"),
+            ("listeners", ""),
+        ];
+        for (name, value) in refused {
+            assert!(one(name, value).err().is_some_and(|message| message.contains(name)), "{name}");
+        }
+        assert!(one("rest.extension.classes", "").is_ok());
+    }
+}
