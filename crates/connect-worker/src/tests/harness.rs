@@ -3,8 +3,9 @@
 use std::cell::RefCell;
 use std::time::Duration;
 
+use klamm_client_core::security::TlsOptions;
 use klamm_connect_api::{LocalFuture, Properties};
-use klamm_http::client::{Fetch, Fetched, Url};
+use klamm_http::client::{Fetch, Fetched, Url, connector};
 use klamm_http::{Method, Request, Response, Status};
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
@@ -27,6 +28,16 @@ pub fn properties(pairs: &[(&str, &str)]) -> Properties {
         ("value.converter", "test.Text"),
     ];
     common.iter().chain(pairs).map(|(name, value)| (name.to_string(), value.to_string())).collect()
+}
+
+/// A key for 127.0.0.1 and its certificate, in the folder `KLAMM_TEST_KEYS`.
+pub fn tls_settings() -> Properties {
+    let folder = std::env::var("KLAMM_TEST_KEYS").expect("KLAMM_TEST_KEYS");
+    let text = format!(
+        "ssl.keystore.type=PKCS12\nssl.keystore.location={folder}/key.p12\nssl.keystore.password=secret\n\
+         ssl.truststore.type=PEM\nssl.truststore.location={folder}/certificate.pem"
+    );
+    klamm_java::properties::parse(text.as_bytes()).unwrap()
 }
 
 #[derive(Default)]
@@ -74,6 +85,10 @@ impl Client {
             .with_body("application/json", body.to_owned());
         fetch.fields.extend(fields.iter().map(|(name, value)| (*name, value.to_string())));
         (fetch.timeout, fetch.proxy) = (PATIENCE, None);
+        fetch.tls = fetch
+            .url()
+            .is_https()
+            .then(|| connector(&TlsOptions::from_properties(&tls_settings()).unwrap()).unwrap());
         fetch.send().await.unwrap()
     }
 

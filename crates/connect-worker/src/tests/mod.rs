@@ -1,10 +1,12 @@
 //! Tests of whole workers, and of the bytes that they share with Java's.
 //!
-//! - `recorded`: Java's bytes; `standalone`: the REST API without a broker; `worker_group`: groups, with a broker
-//! - `plugins`, `harness`: their plug-ins and their client
+//! - `recorded`: Java's bytes; `standalone`: the REST API without a broker; `worker_group`, `paused_broker`: groups, with a broker
+//! - `plugins`, `harness`, `running`: their plug-ins, their client and their workers
 
 mod harness;
+mod paused_broker;
 mod plugins;
 mod recorded;
+mod running;
 mod standalone;
 mod worker_group;

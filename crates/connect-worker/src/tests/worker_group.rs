@@ -1,94 +1,17 @@
-//! Several workers in one process, with the broker whose address is in `KLAMM_TEST_BOOTSTRAP`.
+//! Groups of workers. `interop/connect/herder/run.sh` starts their broker.
 
-use std::rc::Rc;
-
+use klamm_client_core::group::classic::remove_predecessors;
 use klamm_client_core::runtime::now_ms;
-use klamm_connect_api::{Plugins, Properties};
-use serde_json::{Value, json};
-use tokio::sync::oneshot;
-use tokio::task::{JoinHandle, spawn_local};
+use klamm_connect_api::Properties;
+use klamm_connect_runtime::WorkerConfig;
+use serde_json::json;
 
-use super::harness::{Client, Levels, Users, eventually, in_local_set, properties};
+use super::harness::{eventually, in_local_set, tls_settings};
 use super::plugins::{self, journal};
-use crate::{Mode, NewConnector, Options, TargetState, WorkerFault, read_connectors, run};
+use super::running::{Running, assert_one_at_a_time, group, wait_for_shares};
+use crate::{Mode, NewConnector, TargetState, WorkerFault, read_connectors};
 
-const RUNNING: &str = "RUNNING";
 const EXACTLY_ONCE: (&str, &str) = ("exactly.once.source.support", "enabled");
-
-/// The name of the group, and the file of its workers.
-fn group(test: &str, more: &[(&str, &str)]) -> (String, Properties) {
-    let (name, broker) = (
-        format!("{test}-{}", now_ms()),
-        std::env::var("KLAMM_TEST_BOOTSTRAP").expect("KLAMM_TEST_BOOTSTRAP"),
-    );
-    let mut file = properties(
-        &[&[("bootstrap.servers", &*broker), ("group.id", &name), ("heartbeat.interval.ms", "100")], more]
-            .concat(),
-    );
-    for topic in ["config", "offset", "status"] {
-        file.insert(format!("{topic}.storage.topic"), format!("{name}-{topic}"));
-        file.insert(format!("{topic}.storage.replication.factor"), "1".to_owned());
-    }
-    (name, file)
-}
-
-struct Running {
-    client: Client,
-    stop: oneshot::Sender<()>,
-    ended: JoinHandle<Result<(), WorkerFault>>,
-}
-
-impl Running {
-    async fn try_start(mode: Mode, file: &Properties, plugins: Plugins) -> Result<Running, WorkerFault> {
-        let ((ready, url), (stop, stopped)) = (oneshot::channel(), oneshot::channel());
-        let options = Options {
-            mode,
-            properties: file.clone(),
-            plugins,
-            file_folders: Vec::new(),
-            log_levels: Rc::new(Levels::default()),
-            access: Some(Rc::new(Users)),
-            on_ready: Box::new(|url| ready.send(url).unwrap()),
-        };
-        let ended = spawn_local(run(options, Box::pin(async { stopped.await.unwrap_or_default() })));
-        match url.await {
-            Ok(url) => Ok(Running { client: Client(url.unwrap_or_default()), stop, ended }),
-            Err(_) => Err(ended.await.unwrap().unwrap_err()),
-        }
-    }
-
-    async fn start(file: &Properties) -> Running {
-        Running::try_start(Mode::Distributed, file, plugins::all()).await.unwrap()
-    }
-
-    async fn stop(self) {
-        self.stop.send(()).unwrap();
-        self.ended.await.unwrap().unwrap();
-    }
-
-    /// The number of running tasks that a status has on this worker.
-    fn share(&self, status: &Value) -> usize {
-        let is_here =
-            |task: &&Value| task["state"] == RUNNING && task["worker_id"] == self.client.0["http://".len()..];
-        status["tasks"].as_array().into_iter().flatten().filter(is_here).count()
-    }
-}
-
-async fn wait_for_shares(connector: &str, workers: &[&Running], share: usize) -> Value {
-    let is_even = |status: &Value| workers.iter().all(|worker| worker.share(status) == share);
-    workers[0].client.wait(&format!("/connectors/{connector}/status"), &is_even).await
-}
-
-/// Each start of a task has followed the end of its predecessor, and all have ended.
-fn assert_one_at_a_time(connector: &str, tasks: u32) {
-    for task in 0..tasks {
-        let steps = journal(connector, &format!("task {task} "));
-        assert!(
-            !steps.is_empty() && steps.chunks(2).all(|pair| pair == ["opened", "closed"]),
-            "task {task}: {steps:?}"
-        );
-    }
-}
 
 /// Tasks move three times while they write, and each record arrives once.
 async fn move_tasks(name: &str, file: &Properties) {
@@ -299,5 +222,53 @@ fn a_standalone_worker_continues_at_its_offsets() {
             eventually("the records", &|| journal(&format!("{name}-sink"), "got ") == expected).await;
             worker.stop().await;
         }
+    });
+}
+
+#[test]
+#[ignore = "needs a broker in KLAMM_TEST_BOOTSTRAP"]
+fn a_worker_that_the_group_has_removed_stops_its_tasks_and_joins_again() {
+    let (name, file) = group("removed", &[]);
+    in_local_set(async {
+        let worker = Running::start(&file).await;
+        worker
+            .client
+            .call(&format!("PUT /connectors/{name}/config"), json!({"connector.class": "Counter"}), 201)
+            .await;
+        wait_for_shares(&name, &[&worker], 1).await;
+        eventually("started", &|| journal(&name, "task 0 ") == ["opened"]).await;
+        let config = WorkerConfig::new(&file, klamm_connect_runtime::Mode::Distributed, Vec::new()).unwrap();
+        remove_predecessors(&config.cluster(&format!("connect-{}", worker.id())).unwrap(), &name)
+            .await
+            .unwrap();
+        eventually("restarted", &|| journal(&name, "task 0 ") == ["opened", "closed", "opened"]).await;
+        worker.stop().await;
+    });
+}
+
+#[test]
+#[ignore = "needs a broker in KLAMM_TEST_BOOTSTRAP, and key stores in KLAMM_TEST_KEYS"]
+fn workers_reach_each_other_with_https_and_certificates() {
+    let (name, mut file) = group(
+        "https",
+        &[("listeners", "https://127.0.0.1:0"), ("listeners.https.ssl.client.auth", "required")],
+    );
+    file.extend(tls_settings().into_iter().map(|(name, value)| (format!("listeners.https.{name}"), value)));
+    in_local_set(async {
+        let (first, second) = (Running::start(&file).await, Running::start(&file).await);
+        assert!(second.client.0.starts_with("https://"));
+        for name in [format!("{name}-a"), format!("{name}-b")] {
+            second
+                .client
+                .call(
+                    &format!("PUT /connectors/{name}/config"),
+                    json!({"connector.class": "Counter", "tasks.max": 2}),
+                    201,
+                )
+                .await;
+            wait_for_shares(&name, &[&first, &second], 1).await;
+        }
+        first.stop().await;
+        second.stop().await;
     });
 }
