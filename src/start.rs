@@ -109,13 +109,22 @@ fn fatal(fault: &dyn fmt::Display) -> ExitCode {
 /// Also writes the log to `server.log` if `LOG_DIR` is set. If that fails, the node starts without the file.
 fn log_to_file() {
     let Some(dir) = directory_variable(LOG_DIR).map(PathBuf::from) else { return };
-    if let Err(fault) = fs::create_dir_all(&dir).and_then(|()| logging::also_to(&dir)) {
+    if let Err(fault) = fs::create_dir_all(&dir).and_then(|()| logging::also_to(dir.join("server.log"))) {
         print_error(format_args!("klamm: cannot write server.log in {}: {fault}\n", dir.display()));
     }
 }
 
-/// Starts the same program in a group of processes of its own, which ignores SIGHUP as under `nohup`.
-fn start_daemon(StartArguments { program, name, words, .. }: &StartArguments) -> Result<(), CommandFault> {
+fn start_daemon(arguments: &StartArguments) -> Result<(), CommandFault> {
+    let klamm =
+        std::env::current_exe().map_err(|source| CommandFault::File { file: "klamm".into(), source })?;
+    detach(Command::new(klamm).arg0(SERVER_START).args(&arguments.words), arguments)
+}
+
+/// Starts a command in a group of processes of its own, which ignores SIGHUP as under `nohup`.
+pub fn detach(
+    command: &mut Command,
+    StartArguments { program, name, .. }: &StartArguments,
+) -> Result<(), CommandFault> {
     let at = |file: &Path| {
         let file = file.to_owned();
         move |source| CommandFault::File { file, source }
@@ -127,12 +136,9 @@ fn start_daemon(StartArguments { program, name, words, .. }: &StartArguments) ->
     let file = dir.join(file_name);
     let output = File::create(&file).map_err(at(&file))?;
     let errors = output.try_clone().map_err(at(&file))?;
-    let klamm = std::env::current_exe().map_err(at(Path::new("klamm")))?;
-    let mut node = Command::new(&klamm);
-    node.arg0(SERVER_START).args(words).process_group(0);
-    node.env(LOG_DIR, &dir).env(NOHUP_VARIABLE, "1");
-    node.stdin(Stdio::null()).stdout(output).stderr(errors);
-    node.spawn().map(drop).map_err(at(&klamm))
+    command.process_group(0).env(LOG_DIR, &dir).env(NOHUP_VARIABLE, "1");
+    command.stdin(Stdio::null()).stdout(output).stderr(errors);
+    command.spawn().map(drop).map_err(at(Path::new(command.get_program())))
 }
 
 fn directory_variable(name: &str) -> Option<OsString> {

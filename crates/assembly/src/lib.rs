@@ -1,7 +1,7 @@
 //! Assembles a process from a node, the server that serves it, and the services next to it. No request passes through this
 //! crate.
 //!
-//! * `boot` – the order of starting and stopping; `signals` – what stops a process; `fault` – why it does not start
+//! * `boot` – the order of starting and stopping; `fault` – why it does not start
 //! * `security` – TLS and SASL of the listeners and of connections to other nodes
 //! * `registry` – runs the Schema Registry, next to a broker or alone; `console` – runs the web console
 //! * `store` – carries out the requests of tiered storage
@@ -13,16 +13,15 @@ mod fault;
 mod http;
 mod registry;
 mod security;
-mod signals;
 mod store;
 mod thread_dump;
 
 pub use boot::{available_memory, serve};
 pub use console::check_console;
 pub use fault::ServerFault;
+pub use klamm_process::signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, forward_signals};
 pub use registry::{check_validation, registry_properties, serve_registry};
 pub use security::{check_security, properties_of_variables};
-pub use signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, forward_signals};
 pub use store::check_store;
 
 // Used by the `klamm` program, which depends on this crate and the server only.

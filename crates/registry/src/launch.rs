@@ -5,6 +5,7 @@ use std::io;
 use std::task::Poll;
 use std::time::Duration;
 
+use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_config::settings::HttpListener;
 use klamm_http::LazyListener;
 use tokio::sync::{mpsc, oneshot};
@@ -12,7 +13,6 @@ use tracing::error;
 
 use crate::handle::{Handle, Question};
 use crate::options::Options;
-use crate::repeated_fault_log::RepeatedFaultLog;
 use crate::thread::{self, Job};
 
 /// Pause before the next start after a thread or a file descriptor could not be created.

@@ -10,10 +10,9 @@
 //! * `launch` – starts and stops a registry; `thread` – runs it with its listeners
 //! * `options` – what it needs; `handle` – asks it from other threads
 //! * `node` – starts and stops the parts below; `service` – answers a request with them
-//! * `store` – reads and writes the topic; `election` – which node writes; `access` – users and their rights
-//! * `clock` – the time; `repeated_fault_log` – log lines about lasting faults
+//! * `store` – reads and writes the topic; `election` – which node writes; `rights` – the ACLs of subjects
+//! * `clock` – the time
 
-mod access;
 pub mod api;
 mod clock;
 mod election;
@@ -21,14 +20,14 @@ mod handle;
 mod launch;
 mod node;
 mod options;
-mod repeated_fault_log;
+mod rights;
 mod service;
 mod store;
 pub mod subjects;
 mod thread;
 
-pub use access::{AccessOptions, Authority, Broker, UserOfCertificate};
 pub use election::CLIENT_ID_PREFIX;
 pub use handle::Handle;
+pub use klamm_access::{AccessOptions, Authority, Broker, UserOfCertificate};
 pub use launch::Registry;
 pub use options::{ClusterAccess, Options};

@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::rc::Rc;
 use std::time::Duration;
 
+use klamm_access::{Access, AccessOptions};
 use klamm_client_core::admin::nodes::describe_cluster;
 use klamm_config::settings::RegistrySettings;
 use klamm_http::{Request, Response};
@@ -11,10 +12,10 @@ use tokio::sync::RwLock;
 use tokio::time::timeout;
 use tracing::debug;
 
-use crate::access::{Access, AccessOptions};
 use crate::election::{Election, Identity};
 use crate::handle::Question;
 use crate::options::ClusterAccess;
+use crate::rights;
 use crate::service::{Decider, Forwarder, Service};
 use crate::store::Store;
 
@@ -39,7 +40,7 @@ impl Node {
         let store = Rc::new(Store::new(cluster.client(), settings.clone()));
         let service = Service {
             election: Election::new(settings.clone(), identity),
-            access: Access::new(access, cluster.client()),
+            access: Access::new(rights::SERVICE, access, cluster.client()),
             decider: Decider::new(&settings, store.clone()),
             forwarder,
             store,

@@ -2,11 +2,10 @@
 
 use std::net::TcpListener;
 
+use klamm_access::AccessOptions;
 use klamm_client_core::{Cluster, ClusterOptions, Security};
 use klamm_config::settings::{HttpListener, RegistrySettings};
 use klamm_transport::{TlsAcceptor, TlsConnector};
-
-use crate::access::AccessOptions;
 
 pub struct Options {
     pub settings: RegistrySettings,

@@ -40,10 +40,10 @@ use crate::fault::ServerFault;
 use crate::http::{BoundHttp, Subject};
 use crate::registry::{Embedded, Lookups};
 use crate::security::NodeSecurity;
-use crate::signals::{StopSignals, StoppedBy};
 use crate::store::{self, StoreThread};
 use crate::thread_dump::{self, ThreadDumps};
 use controlled_shutdown::{LIFECYCLE_LOGGER, WAITING_LOG_DELAY, leave_cluster};
+use klamm_process::signals::{StopSignals, StoppedBy};
 pub use memory::available_memory;
 
 const LOGGER: &str = "kafka.server.KafkaRaftServer";

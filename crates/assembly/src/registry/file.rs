@@ -3,21 +3,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use klamm_access::SettingNames;
 use klamm_client_core::{Security, properties};
 use klamm_config::settings::security::tls::{ClientAuth, TlsOptions};
 use klamm_config::settings::{HttpListener, RegistrySettings};
 use klamm_config::{ConfigFault, Properties, nearest};
 use klamm_http::client::credentials;
 use klamm_java::java_trim;
-use klamm_registry::{AccessOptions, Authority, ClusterAccess};
-use klamm_security::acl::Policy;
-use klamm_security::sasl::Mechanism;
+use klamm_process::variables::service_properties;
+use klamm_registry::{AccessOptions, ClusterAccess};
 use klamm_transport::tls::PrincipalRules;
 use klamm_transport::{TlsAcceptor, TlsConnector, java_options};
-
-const VARIABLES: &str = "SCHEMA_REGISTRY_";
-/// Variables of Confluent's scripts and images, and of Kubernetes for a service of this name, that are no settings.
-const NO_SETTINGS: [&str; 7] = ["OPTS", "HEAP_OPTS", "JMX_", "JVM_", "LOG4J_", "PORT", "SERVICE_"];
 
 const STORE: &str = "kafkastore.";
 const BOOTSTRAP: &str = "kafkastore.bootstrap.servers";
@@ -27,6 +23,14 @@ const MECHANISMS: &str = "authentication.sasl.mechanisms";
 const SUBJECT_CLAIM: &str = "sasl.oauthbearer.sub.claim.name";
 const SUPER_USERS: &str = "super.users";
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
+const ACCESS: SettingNames = SettingNames {
+    method: METHOD,
+    mechanisms: MECHANISMS,
+    subject_claim: SUBJECT_CLAIM,
+    super_users: SUPER_USERS,
+    allow_everyone: ALLOW_EVERYONE,
+    client_prefix: STORE,
+};
 const CLIENT_AUTHENTICATION: &str = "ssl.client.authentication";
 const BETWEEN_NODES: [&str; 2] = ["inter.instance.protocol", "schema.registry.inter.instance.protocol"];
 /// Names that are read here, and `debug`, which every sample file has.
@@ -75,12 +79,7 @@ const PROTECTIONS: [(&str, &[&str], &str); 8] = [
 
 /// The properties that `SCHEMA_REGISTRY_*` variables set, as in Confluent's image.
 pub fn registry_properties(variables: &BTreeMap<String, String>) -> Properties {
-    let property = |(name, value): (&String, &String)| {
-        let name =
-            name.strip_prefix(VARIABLES).filter(|name| !NO_SETTINGS.iter().any(|it| name.starts_with(it)))?;
-        Some((name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_"), value.clone()))
-    };
-    variables.iter().filter_map(property).collect()
+    service_properties(variables, "SCHEMA_REGISTRY_")
 }
 
 /// Reads properties. Errors are whole lines.
@@ -190,54 +189,19 @@ impl File<'_> {
     }
 
     pub fn access(&self, settings: &RegistrySettings, security: &Security) -> Result<AccessOptions, String> {
-        let mechanisms = self.mechanisms(security)?;
+        let mechanisms = ACCESS.mechanisms(self.0, security)?;
         let client_auth =
             if settings.uses_tls() { self.tls_options()?.client_auth } else { ClientAuth::None };
         let has_certificates = client_auth != ClientAuth::None;
         let rules = PrincipalRules::parse(self.text("ssl.principal.mapping.rules").unwrap_or("DEFAULT"));
         let rules = rules.map_err(|fault| fault.to_string())?;
-        let policy = Policy {
-            super_users: self.list(SUPER_USERS, ';').map(str::to_owned).collect(),
-            allows_without_acl: self
-                .text(ALLOW_EVERYONE)
-                .is_some_and(|text| text.eq_ignore_ascii_case("true")),
-            ..Policy::default()
-        };
         Ok(AccessOptions {
             allows_anonymous: mechanisms.is_empty() || settings.allows_anonymous,
             applies_acls: settings.applies_acls && (has_certificates || !mechanisms.is_empty()),
             needs_certificates: client_auth == ClientAuth::Required,
             mechanisms,
             user_of_certificate: Box::new(move |name| rules.principal_of(name)),
-            authority: Authority::Cluster {
-                policy,
-                subject_claim: self.text(SUBJECT_CLAIM).unwrap_or("sub").to_owned(),
-            },
-        })
-    }
-
-    fn mechanisms(&self, security: &Security) -> Result<Vec<Mechanism>, String> {
-        match self.text(METHOD).unwrap_or("NONE").to_ascii_uppercase().as_str() {
-            "NONE" if self.text(MECHANISMS).is_some() => {
-                return Err(format!(
-                    "{MECHANISMS} has no effect without {METHOD}; set that to BASIC or BEARER"
-                ));
-            }
-            "NONE" => return Ok(Vec::new()),
-            "BASIC" | "BEARER" if security.protocol().starts_with("SASL") => {}
-            "BASIC" | "BEARER" => {
-                return Err(format!(
-                    "{METHOD} checks credentials by logging in to the cluster; set {STORE}security.protocol to SASL_SSL or \
-                     SASL_PLAINTEXT"
-                ));
-            }
-            _ => return Err(format!("{METHOD} is none of NONE, BASIC and BEARER")),
-        }
-        let name = if self.text(MECHANISMS).is_some() { MECHANISMS } else { "kafkastore.sasl.mechanism" };
-        let usable = |name| Mechanism::from_name(name).filter(|mechanism| *mechanism != Mechanism::Gssapi);
-        let mechanisms: Option<Vec<_>> = self.list(name, ',').map(usable).collect();
-        mechanisms.filter(|mechanisms| !mechanisms.is_empty()).ok_or_else(|| {
-            format!("set {MECHANISMS} to those of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER that the cluster has")
+            authority: ACCESS.authority(self.0),
         })
     }
 

@@ -2,19 +2,18 @@
 
 use klamm_client_core::properties::Resolved;
 use klamm_config::Properties;
-use klamm_config::jvm::{ConnectionOptions, ignored_options};
 use klamm_config::settings::security::tls::ClientAuth;
+use klamm_process::java_options;
+use klamm_process::signals::{StopSignals, StoppedBy};
 use klamm_registry::{CLIENT_ID_PREFIX, Options, Registry};
 use klamm_server::listener::machine_name;
-use klamm_transport::set_java_options;
 use tracing::{info, warn};
 
 use super::file::File;
 use super::sockets;
-use crate::security::java;
-use crate::signals::{StopSignals, StoppedBy};
 
 const LOGGER: &str = "klamm_registry";
+/// Confluent's script passes it to Java where Kafka's passes `KAFKA_OPTS`.
 const OPTIONS: &str = "SCHEMA_REGISTRY_OPTS";
 
 /// Serves until SIGTERM, SIGINT or SIGHUP. Blocks the thread.
@@ -24,25 +23,8 @@ const OPTIONS: &str = "SCHEMA_REGISTRY_OPTS";
 pub fn serve_registry(properties: &Properties) -> Result<StoppedBy, String> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(system)?;
     let resolved = Resolved::of(properties)?;
-    apply_java_options(&resolved.properties)?;
+    java_options::apply(&resolved.properties, Some(OPTIONS))?;
     runtime.block_on(run(&File(&resolved.properties))).map_err(|line| resolved.hide(&line))
-}
-
-/// Confluent's script passes `SCHEMA_REGISTRY_OPTS` to Java where Kafka's passes `KAFKA_OPTS`.
-fn apply_java_options(properties: &Properties) -> Result<(), String> {
-    let mut variables = java::variables();
-    let own = variables.get(OPTIONS).cloned().unwrap_or_default();
-    variables.entry("KAFKA_OPTS".to_owned()).or_default().extend([" ", &own]);
-    let named = |line: String| line.replace("KAFKA_OPTS", &format!("{OPTIONS} or KAFKA_OPTS"));
-    let uses_tls = properties.values().any(|value| value.contains("SSL") || value.contains("https:"));
-    if let Some(line) = java::refusals(&variables, uses_tls).pop() {
-        return Err(named(line));
-    }
-    for option in ignored_options(&variables, true) {
-        warn!(target: LOGGER, "{}", named(format!("{option}; {}", option.advice())));
-    }
-    set_java_options(ConnectionOptions::of(&variables));
-    Ok(())
 }
 
 async fn run(file: &File<'_>) -> Result<StoppedBy, String> {

@@ -4,14 +4,12 @@
 //! * `certificates` – the stores of one listener, and their replacement
 //! * `reload` – notices changed settings and `files`
 //! * `sasl` – the mechanisms of the listeners and the logins of this node; `issuer_keys` – public keys of OAuth issuers
-//! * `java` – options of Java that ask for a protection
 //! * `summary` – the log line about each listener
 //! * `variables` – stores and passwords as Kafka's container image names them
 
 mod certificates;
 mod files;
 mod issuer_keys;
-pub mod java;
 mod reload;
 mod sasl;
 mod summary;
@@ -23,6 +21,7 @@ use klamm_client_core::Security;
 use klamm_config::Settings;
 use klamm_config::settings::security::warnings::refused_stored;
 use klamm_node::{Node, Services};
+use klamm_process::java_options;
 use klamm_security::sasl::Login;
 use klamm_server::connection::handshake::TlsListener;
 use klamm_server::host::peers::Caller;
@@ -48,7 +47,7 @@ pub fn check_security(settings: &Settings) -> Vec<String> {
     let mut faults: Vec<String> =
         certificates.iter().filter_map(|loaded| loaded.as_ref().err().cloned()).collect();
     let uses_tls = !certificates.is_empty() || sasl.as_ref().is_ok_and(Sasl::has_issuers);
-    faults.extend(java::refusals(&java::variables(), uses_tls));
+    faults.extend(java_options::refusals(&java_options::variables(), uses_tls));
     match sasl {
         Ok(sasl) => faults.extend(caller(settings, &[], &sasl).err()),
         Err(fault) => faults.push(fault.to_string()),
@@ -62,7 +61,10 @@ impl NodeSecurity {
         let certificates = certificates.map_err(ServerFault::Security)?;
         let of_sasl = |fault: SaslFault| ServerFault::Security(fault.to_string());
         let sasl = Sasl::check(settings).map_err(of_sasl)?;
-        let refusals = java::refusals(&java::variables(), !certificates.is_empty() || sasl.has_issuers());
+        let refusals = java_options::refusals(
+            &java_options::variables(),
+            !certificates.is_empty() || sasl.has_issuers(),
+        );
         if !refusals.is_empty() {
             return Err(ServerFault::Security(refusals.join(". ")));
         }

@@ -9,13 +9,13 @@ use std::sync::Arc;
 
 use klamm_config::Settings;
 use klamm_config::settings::security::sasl::{ListenerSaslSettings, LoginSettings};
+use klamm_process::java_options;
 use klamm_security::sasl::oauth::{KeyEndpoint, KeySource};
 use klamm_security::sasl::{Login, LoginFile, SaslListener, SaslResources};
 use tokio::task::JoinSet;
 use tracing::warn;
 
 use crate::security::issuer_keys::IssuerKeys;
-use crate::security::java;
 pub use klamm_security::sasl::SetupFault as SaslFault;
 
 const LOGGER: &str = "org.apache.kafka.common.network.SaslChannelBuilder";
@@ -74,7 +74,7 @@ impl Sasl {
 
     fn add_listener(&mut self, settings: ListenerSaslSettings) -> Result<(), SaslFault> {
         for mechanism in &settings.mechanisms {
-            java::check_mechanism(&mechanism.login.mechanism, mechanism.jwt.jwks_url.as_deref())?;
+            java_options::check_mechanism(&mechanism.login.mechanism, mechanism.jwt.jwks_url.as_deref())?;
         }
         let issuers = &mut self.issuers;
         let mut key_source = |endpoint: KeyEndpoint| -> Arc<dyn KeySource> {
@@ -96,7 +96,7 @@ impl Sasl {
     /// `setting` names the mechanism. All nodes have the same listeners, so this node must accept its own login.
     fn login(&self, login: Option<LoginSettings>, setting: &str) -> Result<Option<Login>, SaslFault> {
         let Some(login) = login else { return Ok(None) };
-        java::check_mechanism(&login.mechanism, login.token_request.url.as_deref())?;
+        java_options::check_mechanism(&login.mechanism, login.token_request.url.as_deref())?;
         let name = login.listener.as_deref().unwrap_or_default().to_uppercase();
         if let Some((_, listener)) = self.listeners.get(&name)
             && !listener.mechanism_names().contains(&login.mechanism)
@@ -198,7 +198,7 @@ impl Sasl {
 
 /// The JAAS file that the environment names.
 fn login_file() -> Result<Option<LoginFile>, SaslFault> {
-    let Some(path) = klamm_config::jvm::login_file(&java::variables()) else { return Ok(None) };
+    let Some(path) = klamm_config::jvm::login_file(&java_options::variables()) else { return Ok(None) };
     let bytes = std::fs::read(&path).map_err(|error| {
         let cause = format!("cannot read {}: {error}", path.display());
         SaslFault::new("-Djava.security.auth.login.config", cause, "correct the path in KAFKA_OPTS")

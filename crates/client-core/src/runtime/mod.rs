@@ -1,16 +1,18 @@
 //! Time, retries and tasks, for all parts of the client.
 //!
-//! - `clock`: the time; `backoff`: pauses before retries
+//! - `clock`: the time; `backoff`: pauses before retries; `repeated_fault_log`: log lines about lasting faults
 //! - [`concurrent`]: futures on the caller's task; `background`: the library's own thread
 
 pub(crate) mod background;
 pub(crate) mod backoff;
 pub(crate) mod clock;
 pub mod concurrent;
+mod repeated_fault_log;
 
 use std::pin::Pin;
 
 pub use clock::now_ms;
+pub use repeated_fault_log::RepeatedFaultLog;
 
 /// The result of an asynchronous function that is compiled once, in this crate. An `async fn` is compiled again in each crate
 /// that awaits it, together with everything that it awaits, and with the optimisation level of that crate. Each type of future

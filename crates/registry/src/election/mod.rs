@@ -11,6 +11,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use klamm_client_core::group::classic::{Refusal, remove_member, remove_predecessors};
+use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_config::settings::RegistrySettings;
 use tokio::sync::watch;
@@ -18,7 +19,6 @@ use tokio::time::sleep;
 use tracing::info;
 
 use crate::clock;
-use crate::repeated_fault_log::RepeatedFaultLog;
 use member::Elector;
 pub use member::{CLIENT_ID_PREFIX, Writer};
 pub use protocol::Identity;

@@ -4,12 +4,13 @@ use std::cell::OnceCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use klamm_access::Rights;
 use klamm_config::settings::RegistrySettings;
 use klamm_http::Status;
 use tokio::sync::Semaphore;
 
-use crate::access::Rights;
 use crate::api::{self, Call, Context, Decision, Fault};
+use crate::rights;
 use crate::store::Store;
 use crate::subjects::{Level, State};
 
@@ -63,7 +64,7 @@ fn decide(state: &State, allowed: &Allowed, settings: &RegistrySettings, cluster
         cluster_id,
         group_id: &settings.group_id,
         allows: &|operation, subject| {
-            allowed.rights.check(operation, Some(subject).filter(|it| !it.is_empty())).is_ok()
+            rights::check(&allowed.rights, operation, Some(subject).filter(|it| !it.is_empty())).is_ok()
         },
     };
     api::decide(state, &allowed.call, &context)

@@ -20,15 +20,16 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_access::Access;
 use klamm_config::settings::RegistrySettings;
 use klamm_http::{Request, Response, Status};
 use tokio::time::{Instant, sleep, timeout_at};
 use tracing::info;
 
-use crate::access::Access;
 use crate::api::{Call, Decision, Fault, Operation};
 use crate::clock;
 use crate::election::{Election, Identity, Writer};
+use crate::rights;
 use crate::store::{Store, StoreFault};
 use decider::Allowed;
 pub use decider::Decider;
@@ -81,7 +82,7 @@ impl Service {
     async fn allowed(&self, request: &Request) -> Result<Allowed, Response> {
         let rights = self.access.rights(request, self.settings.timeout).await?;
         let call = Call::parse(request)?;
-        rights.check(call.operation(), call.subject()).map_err(|text| {
+        rights::check(&rights, call.operation(), call.subject()).map_err(|text| {
             info!("denied a request from {}: {text}", rights.address);
             Fault::forbidden(text).response()
         })?;

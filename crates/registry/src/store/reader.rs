@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use klamm_base::ErrorCode;
 use klamm_client_core::Cluster;
+use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_config::settings::RegistrySettings;
 use tracing::error;
 
@@ -12,7 +13,6 @@ use super::copy::{LocalCopy, Position};
 use super::fault::StoreFault;
 use super::partition::{Leader, START};
 use super::topic;
-use crate::repeated_fault_log::RepeatedFaultLog;
 
 /// Maximum time for which a broker waits for new records.
 const FETCH_WAIT_MS: i32 = 2_000;

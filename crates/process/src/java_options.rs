@@ -1,11 +1,15 @@
-//! Refuses options of Java that ask for a protection which Klamm cannot give.
+//! Options for Java in the environment. Those that ask for a protection which Klamm cannot give are refused.
 
 use std::collections::BTreeMap;
 
 use klamm_config::environment::text_variables;
-use klamm_config::jvm::{refused_options, system_property, system_property_or_empty};
-use klamm_config::parse_properties;
+use klamm_config::jvm::{
+    ConnectionOptions, ignored_options, refused_options, system_property, system_property_or_empty,
+};
+use klamm_config::{Properties, parse_properties};
 use klamm_security::sasl::SetupFault;
+use klamm_transport::set_java_options;
+use tracing::warn;
 
 const SECURITY_FILE: &str = "java.security.properties";
 /// Beginnings of the names in that file that ask for no protection.
@@ -14,8 +18,33 @@ const ALLOWED_MODULES: &str = "org.apache.kafka.allowed.login.modules";
 const DISALLOWED_MODULES: &str = "org.apache.kafka.disallowed.login.modules";
 const ALLOWED_URLS: &str = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
 
+/// The variables of the process.
 pub fn variables() -> BTreeMap<String, String> {
     text_variables(std::env::vars_os())
+}
+
+/// For a process that is only a client of a cluster: applies the options in `KAFKA_OPTS` and in `own_variable` to its
+/// connections, and logs those without an effect.
+///
+/// # Errors
+/// One line that says which option is refused.
+pub fn apply(properties: &Properties, own_variable: Option<&str>) -> Result<(), String> {
+    let mut variables = variables();
+    let own = own_variable.and_then(|name| variables.get(name)).cloned().unwrap_or_default();
+    variables.entry("KAFKA_OPTS".to_owned()).or_default().extend([" ", &own]);
+    let named = |line: String| match own_variable {
+        Some(name) => line.replace("KAFKA_OPTS", &format!("{name} or KAFKA_OPTS")),
+        None => line,
+    };
+    let uses_tls = properties.values().any(|value| value.contains("SSL") || value.contains("https:"));
+    if let Some(line) = refusals(&variables, uses_tls).pop() {
+        return Err(named(line));
+    }
+    for option in ignored_options(&variables, true) {
+        warn!(target: "kafka", "{}", named(format!("{option}; {}", option.advice())));
+    }
+    set_java_options(ConnectionOptions::of(&variables));
+    Ok(())
 }
 
 /// Why the process must not start, one line each.

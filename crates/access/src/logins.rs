@@ -5,12 +5,12 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
+use klamm_client_core::runtime::now_ms;
 use klamm_client_core::{AuthenticationFault, Cluster};
 use klamm_security::sasl::{BearerToken, Credentials, Identity, Login};
 use tokio::sync::Semaphore;
 
-use super::options::{AccessOptions, Authority};
-use crate::clock;
+use crate::options::{AccessOptions, Authority};
 
 /// Time for which valid credentials are not checked again.
 const REMEMBERED_MS: i64 = 30_000;
@@ -87,12 +87,12 @@ impl Logins {
 
     fn recall(&self, credentials: &Credentials) -> Option<String> {
         let remembered = self.remembered.borrow();
-        let valid = remembered.get(credentials).filter(|(_, validity)| validity.contains(&clock::wall_ms()));
+        let valid = remembered.get(credentials).filter(|(_, validity)| validity.contains(&now_ms()));
         valid.map(|(user, _)| user.clone())
     }
 
     fn remember(&self, credentials: Credentials, identity: Identity) -> String {
-        let (mut remembered, now_ms) = (self.remembered.borrow_mut(), clock::wall_ms());
+        let (mut remembered, now_ms) = (self.remembered.borrow_mut(), now_ms());
         remembered.retain(|_, (_, validity)| validity.contains(&now_ms));
         if remembered.len() < REMEMBERED_MAX {
             let end_ms = identity.expires_ms.unwrap_or(i64::MAX).min(now_ms + REMEMBERED_MS);

@@ -5,7 +5,7 @@
 //! * Clients choose parts of the text, so control characters are escaped, and the length of lines and the number of
 //!   similar lines per second are limited.
 //! * `klamm.log.format=json` makes each line a JSON object. The variable `KLAMM_LOG_FORMAT` takes precedence.
-//! * Levels come from variables until the node is open, then from the node, where clients can change them.
+//! * Levels come from variables, and after [`filter_by`] from a node or a worker, where clients can change them.
 
 mod hourly_file;
 mod levels;
@@ -17,13 +17,12 @@ mod timestamp;
 
 use std::fmt;
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
 
 use klamm_base::lock::Mutex;
 use klamm_config::settings::ObservingSettings;
-use klamm_node::{LogLevel, Loggers};
 use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
 use tracing::{Event, Metadata, Subscriber};
@@ -33,7 +32,7 @@ use line::Format;
 use recent::Recent;
 use site_limits::{SiteLimits, Suppressed};
 
-pub use levels::Levels;
+pub use levels::{Levels, parse_level};
 pub use rate_limit::RateLimit;
 pub use recent::RecentLine;
 pub use tracing::level_filters::LevelFilter as Level;
@@ -41,27 +40,8 @@ pub use tracing::level_filters::LevelFilter as Level;
 /// `text` or `json`.
 const FORMAT_VARIABLE: &str = "KLAMM_LOG_FORMAT";
 
-/// The loggers in use and some of their parents, as `AdminClient` lists them.
-const LOGGERS: [&str; 18] = [
-    "kafka",
-    "kafka.authorizer.logger",
-    "kafka.log.LogLoader",
-    "kafka.log.LogManager",
-    "kafka.network.SocketServer",
-    "kafka.raft.KafkaMetadataLog",
-    "kafka.server",
-    "kafka.server.BrokerLifecycleManager",
-    "kafka.server.DynamicBrokerConfig",
-    "kafka.server.KafkaConfig",
-    "kafka.server.KafkaRaftServer",
-    "kafka.server.KafkaRequestHandler",
-    "kafka.server.ReplicaManager",
-    "kafka.tools.StorageTool",
-    "org.apache.kafka",
-    "org.apache.kafka.common.network.Selector",
-    "org.apache.kafka.common.security.ssl.SslFactory",
-    "org.apache.kafka.image.publisher.SnapshotGenerator",
-];
+/// Returns the level of a logger.
+pub type LevelOf = Box<dyn Fn(&str) -> Level + Send + Sync>;
 
 static LOG: KafkaLog = KafkaLog::new();
 
@@ -74,12 +54,12 @@ pub fn init(levels: Levels) {
     let _ = tracing::subscriber::set_global_default(&LOG);
 }
 
-/// Writes log lines also to `server.log` in `dir`.
+/// Writes log lines also to a file, which is renamed every hour.
 ///
 /// # Errors
 /// The file cannot be written.
-pub fn also_to(dir: &Path) -> io::Result<()> {
-    *LOG.file.lock() = Some(HourlyFile::open(dir, now_ms())?);
+pub fn also_to(file: PathBuf) -> io::Result<()> {
+    *LOG.file.lock() = Some(HourlyFile::open(file, now_ms())?);
     Ok(())
 }
 
@@ -147,48 +127,20 @@ pub fn fatal(logger: &str, message: fmt::Arguments<'_>) {
     tracing::error!(target: "kafka", logger, "{message}");
 }
 
-/// Filters lines by the levels of `loggers` from now on. Their first values are those of [`init`].
-pub fn follow(loggers: &Arc<Loggers>) {
-    if let Some(levels) = LOG.started_with.get() {
-        register(loggers, levels);
-        let _ = LOG.of_node.set(loggers.clone());
-    }
+/// Filters lines by what `level_of` returns for their logger from now on. Only the first call of a process has an effect.
+pub fn filter_by(level_of: LevelOf) {
+    let _ = LOG.level_of.set(level_of);
 }
 
-fn register(loggers: &Loggers, levels: &Levels) {
-    loggers.register(LOGGERS, named(levels.root()));
-    for name in LOGGERS.into_iter().filter(|name| levels.of(name) != levels.root()) {
-        loggers.set(name, Some(named(levels.of(name))));
-    }
-}
-
-fn named(level: Level) -> LogLevel {
-    match level {
-        Level::OFF => LogLevel::Off,
-        Level::ERROR => LogLevel::Error,
-        Level::WARN => LogLevel::Warn,
-        Level::INFO => LogLevel::Info,
-        Level::DEBUG => LogLevel::Debug,
-        _ => LogLevel::Trace,
-    }
-}
-
-/// `tracing` has no FATAL; ERROR replaces it.
-fn filter(level: LogLevel) -> Level {
-    match level {
-        LogLevel::Off => Level::OFF,
-        LogLevel::Fatal | LogLevel::Error => Level::ERROR,
-        LogLevel::Warn => Level::WARN,
-        LogLevel::Info => Level::INFO,
-        LogLevel::Debug => Level::DEBUG,
-        LogLevel::Trace => Level::TRACE,
-    }
+/// The levels of [`init`], if it was called.
+pub fn initial_levels() -> Option<&'static Levels> {
+    LOG.started_with.get()
 }
 
 /// Writes each event as one line. Ignores spans.
 struct KafkaLog {
     started_with: OnceLock<Levels>,
-    of_node: OnceLock<Arc<Loggers>>,
+    level_of: OnceLock<LevelOf>,
     is_json: AtomicBool,
     file: Mutex<Option<HourlyFile>>,
     recent: OnceLock<Mutex<Recent>>,
@@ -199,7 +151,7 @@ impl KafkaLog {
     const fn new() -> KafkaLog {
         KafkaLog {
             started_with: OnceLock::new(),
-            of_node: OnceLock::new(),
+            level_of: OnceLock::new(),
             is_json: AtomicBool::new(false),
             file: Mutex::new(None),
             recent: OnceLock::new(),
@@ -208,8 +160,8 @@ impl KafkaLog {
     }
 
     fn level(&self, logger: &str) -> Level {
-        match (self.of_node.get(), self.started_with.get()) {
-            (Some(loggers), _) => filter(loggers.level(logger)),
+        match (self.level_of.get(), self.started_with.get()) {
+            (Some(level_of), _) => level_of(logger),
             (None, Some(levels)) => levels.of(logger),
             (None, None) => Level::OFF,
         }
@@ -268,29 +220,4 @@ impl Subscriber for &'static KafkaLog {
     fn enter(&self, _: &Id) {}
 
     fn exit(&self, _: &Id) {}
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_node_takes_over_the_levels_of_the_process() {
-        let levels = Levels::of_variables(|name| match name {
-            "KAFKA_LOG4J_ROOT_LOGLEVEL" => Some("WARN"),
-            "KAFKA_LOG4J_LOGGERS" => Some("kafka.network=DEBUG"),
-            _ => None,
-        });
-        let loggers = Arc::new(Loggers::default());
-        register(&loggers, &levels);
-        let log = KafkaLog { started_with: OnceLock::from(levels), ..KafkaLog::new() };
-        assert_eq!(log.level("kafka.network.SocketServer"), Level::DEBUG);
-        let _ = log.of_node.set(loggers.clone());
-        assert_eq!(log.level("kafka.network.SocketServer"), Level::DEBUG);
-        assert_eq!(log.level("kafka.log.LogManager"), Level::WARN);
-        loggers.set("kafka.log.LogManager", Some(LogLevel::Fatal));
-        loggers.set("root", Some(LogLevel::Trace));
-        assert_eq!(log.level("kafka.log.LogManager"), Level::ERROR);
-        assert_eq!(log.level("kafka.server.KafkaConfig"), Level::TRACE);
-    }
 }

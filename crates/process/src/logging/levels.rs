@@ -20,11 +20,11 @@ impl Levels {
 
     /// INFO, unless `KAFKA_LOG4J_ROOT_LOGLEVEL` (a level) or `KAFKA_LOG4J_LOGGERS` (`name=level,...`) say otherwise.
     pub fn of_variables<'a>(variable: impl Fn(&str) -> Option<&'a str>) -> Levels {
-        let root = variable("KAFKA_LOG4J_ROOT_LOGLEVEL").and_then(level).unwrap_or(Level::INFO);
+        let root = variable("KAFKA_LOG4J_ROOT_LOGLEVEL").and_then(parse_level).unwrap_or(Level::INFO);
         let loggers = variable("KAFKA_LOG4J_LOGGERS").unwrap_or_default().split(',');
         let mut loggers: Vec<_> = loggers
             .filter_map(|entry| entry.split_once('='))
-            .filter_map(|(name, text)| Some((name.trim().to_owned(), level(text)?)))
+            .filter_map(|(name, text)| Some((name.trim().to_owned(), parse_level(text)?)))
             .collect();
         sort_by_key(&mut loggers, |(name, _)| std::cmp::Reverse(name.len()));
         Levels { root, loggers }
@@ -38,6 +38,11 @@ impl Levels {
         self.loggers.iter().find(|(name, _)| is_over(name)).map_or(self.root, |(_, level)| *level)
     }
 
+    /// The loggers that have a level of their own.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.loggers.iter().map(|(name, _)| name.as_str())
+    }
+
     /// The level of all other loggers.
     pub fn root(&self) -> Level {
         self.root
@@ -45,7 +50,7 @@ impl Levels {
 }
 
 /// Parses the log4j name of a level, ignoring case.
-fn level(text: &str) -> Option<Level> {
+pub fn parse_level(text: &str) -> Option<Level> {
     Some(match text.trim().to_ascii_uppercase().as_str() {
         "OFF" => Level::OFF,
         "FATAL" | "ERROR" => Level::ERROR,

@@ -1,4 +1,4 @@
-//! `server.log`, renamed to `server.log.2026-12-20-13` at the end of its hour (Kafka: `KafkaAppender` of
+//! A file such as `server.log`, renamed to `server.log.2026-12-20-13` at the end of its hour (Kafka: `KafkaAppender` of
 //! `log4j2.yaml`). Renamed files are kept.
 
 use std::fs::{self, File};
@@ -7,8 +7,6 @@ use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use super::timestamp;
-
-const NAME: &str = "server.log";
 
 /// The file of the current hour.
 pub struct HourlyFile {
@@ -19,12 +17,11 @@ pub struct HourlyFile {
 }
 
 impl HourlyFile {
-    /// Opens the file in `dir` for appending. An existing file belongs to the hour of its last line.
+    /// Opens the file for appending. An existing file belongs to the hour of its last line.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn open(dir: &Path, now_ms: u64) -> io::Result<HourlyFile> {
-        let path = dir.join(NAME);
+    pub fn open(path: PathBuf, now_ms: u64) -> io::Result<HourlyFile> {
         let file = append_to(&path)?;
         let metadata = file.metadata()?;
         let modified = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -39,7 +36,7 @@ impl HourlyFile {
     pub fn write(&mut self, lines: &[u8], now_ms: u64) -> io::Result<()> {
         let hour = timestamp::hour(now_ms);
         if hour != self.hour {
-            let renamed = self.path.with_file_name(format!("{NAME}.{}", self.hour));
+            let renamed = self.path.with_added_extension(&self.hour);
             // When the clock is set back, an hour comes twice: the file then stays and gets the lines of both.
             // Without a file at `path`, an earlier call has renamed it and could not open the next.
             if !renamed.exists() || !self.path.exists() {
@@ -60,6 +57,8 @@ fn append_to(path: &Path) -> io::Result<File> {
 mod tests {
     use super::*;
 
+    const NAME: &str = "server.log";
+
     const HOUR_MS: u64 = 3_600_000;
 
     #[test]
@@ -68,7 +67,7 @@ mod tests {
         let start = 1_795_260_000_000;
         let read = |name: &str| fs::read_to_string(dir.path().join(name)).unwrap_or_default();
         let renamed = |ms| format!("{NAME}.{}", timestamp::hour(ms));
-        let mut file = HourlyFile::open(dir.path(), start).expect("a file");
+        let mut file = HourlyFile::open(dir.path().join(NAME), start).expect("a file");
         let mut write = |line: &str, ms| file.write(line.as_bytes(), ms).expect("room on the disk");
         write("a\n", start);
         write("b\n", start + 1);
@@ -85,7 +84,7 @@ mod tests {
     fn a_file_that_was_renamed_without_a_successor_gets_one() {
         let dir = tempfile::tempdir().expect("a directory");
         let (start, path) = (1_795_260_000_000, dir.path().join(NAME));
-        let mut file = HourlyFile::open(dir.path(), start).expect("a file");
+        let mut file = HourlyFile::open(dir.path().join(NAME), start).expect("a file");
         file.write(b"a\n", start).expect("room on the disk");
         fs::rename(&path, dir.path().join(format!("{NAME}.{}", timestamp::hour(start)))).expect("renamed");
         file.write(b"b\n", start + HOUR_MS).expect("room on the disk");
@@ -100,7 +99,7 @@ mod tests {
             fs::metadata(dir.path().join(NAME)).and_then(|found| found.modified()).expect("a time");
         let ms = modified.duration_since(UNIX_EPOCH).expect("after 1970").as_millis() as u64;
         let later = ms + 2 * HOUR_MS;
-        let mut file = HourlyFile::open(dir.path(), later).expect("a file");
+        let mut file = HourlyFile::open(dir.path().join(NAME), later).expect("a file");
         file.write(b"b\n", later).expect("room on the disk");
         let old = fs::read_to_string(dir.path().join(format!("{NAME}.{}", timestamp::hour(ms))));
         assert_eq!(old.expect("renamed"), "a\n");

@@ -1,4 +1,4 @@
-//! SIGTERM, SIGINT and SIGHUP: the first signal stops the node, the second ends the process at once.
+//! SIGTERM, SIGINT and SIGHUP: the first signal stops the process, the second ends it at once.
 //!
 //! A process started by `nohup` or `kafka-server-start -daemon` ignores SIGHUP.
 
@@ -12,14 +12,14 @@ use tokio::sync::oneshot;
 /// Variable that makes the process ignore SIGHUP.
 pub const NOHUP_VARIABLE: &str = "KLAMM_NOHUP";
 
-/// Variable that makes the end of standard input stop the node, like SIGTERM. A process that starts nodes with it stops
+/// Variable that makes the end of standard input stop the process, like SIGTERM. A process that starts nodes with it stops
 /// them even if it is killed itself.
 pub const INPUT_END_VARIABLE: &str = "KLAMM_STOP_AT_INPUT_END";
 
 /// Exit code of a process that a signal ended, minus the number of the signal.
 const SIGNAL_EXIT: i32 = 128;
 
-/// The signals that stop the node. Without a handler, a process with ID 1 (in a container) would ignore them.
+/// The signals that stop the process. Without a handler, a process with ID 1 (in a container) would ignore them.
 pub struct StopSignals {
     terminate: Signal,
     interrupt: Signal,
@@ -28,7 +28,7 @@ pub struct StopSignals {
     first: Option<SignalKind>,
 }
 
-/// The signal that stopped the node.
+/// The signal that stopped the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StoppedBy(SignalKind);
 
@@ -68,7 +68,7 @@ impl StopSignals {
         signal
     }
 
-    /// The first signal; SIGTERM when the node stopped by itself.
+    /// The first signal; SIGTERM when the process stopped by itself.
     pub fn stopped_by(&self) -> StoppedBy {
         StoppedBy(self.first.unwrap_or(SignalKind::terminate()))
     }

@@ -1,4 +1,4 @@
-//! A copy of the cluster's ACLs, for a registry in a process of its own.
+//! A copy of the cluster's ACLs, for a service in a process of its own.
 
 use std::convert::Infallible;
 use std::fmt;
@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use klamm_base::{ErrorCode, Uuid};
 use klamm_client_core::admin::acls::{AclBinding, describe_acls};
+use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_security::acl::{Acl, AclFilter, AclIndex, ResourcePattern, ResourceType};
 use tokio::sync::watch;
-
-use crate::repeated_fault_log::RepeatedFaultLog;
 
 /// Time between two requests for the ACLs.
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -22,15 +21,16 @@ type Copied = Result<Option<Arc<AclIndex>>, AclFault>;
 /// Why there is no copy of the ACLs.
 #[derive(Clone)]
 pub enum AclFault {
-    Refused(ClientFault),
+    /// The fault, and the name of the service.
+    Refused(ClientFault, &'static str),
     TimedOut,
 }
 
 impl fmt::Display for AclFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            AclFault::Refused(fault) => {
-                write!(f, "cannot read the ACLs: {fault}; allow the registry Describe on the cluster")
+            AclFault::Refused(fault, service) => {
+                write!(f, "cannot read the ACLs: {fault}; allow the {service} Describe on the cluster")
             }
             AclFault::TimedOut => f.write_str("the ACLs were not read in time"),
         }
@@ -42,7 +42,7 @@ impl fmt::Display for AclFault {
 pub struct Acls(watch::Sender<Option<Copied>>);
 
 impl Acls {
-    pub async fn follow(&self, cluster: &Cluster) -> Infallible {
+    pub async fn follow(&self, cluster: &Cluster, service: &'static str) -> Infallible {
         let mut fault_log = RepeatedFaultLog::default();
         loop {
             match read(cluster).await {
@@ -54,7 +54,7 @@ impl Acls {
                     fault_log.report(format!("cannot read the ACLs: {fault}"), false)
                 }
                 Err(fault) => {
-                    let fault = AclFault::Refused(fault);
+                    let fault = AclFault::Refused(fault, service);
                     fault_log.report(fault.to_string(), true);
                     self.0.send_replace(Some(Err(fault)));
                 }

@@ -1,4 +1,4 @@
-//! Who may use the registry, and who decides it.
+//! Who may use a service, and who decides it.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ pub type UserOfCertificate = Box<dyn Fn(&str) -> Option<String> + Send>;
 pub enum Authority {
     /// The broker in this process.
     Broker(Arc<dyn Broker>),
-    /// The cluster of the topic. The registry logs in to it with the caller's credentials, and reads its ACLs.
+    /// The cluster that the service uses. It logs in to it with the caller's credentials, and reads its ACLs.
     Cluster {
         policy: Policy,
         /// The claim of a token that names its user.
@@ -33,7 +33,7 @@ pub enum Authority {
     },
 }
 
-/// What the registry asks the broker in its process.
+/// What a service asks the broker in its process.
 pub trait Broker: Send + Sync {
     /// Authenticates a client as a listener would. May take long.
     ///

@@ -1,12 +1,4 @@
-//! Finds out who sends a request, and what they may do.
-//!
-//! - `options`: who decides; `logins`: checks passwords and tokens
-//! - `rights`: from subjects to ACLs; `acls`: the ACLs of another process
-
-mod acls;
-mod logins;
-mod options;
-mod rights;
+//! From a request to the rights of its sender.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -16,14 +8,36 @@ use klamm_http::{Request, Response};
 use klamm_security::sasl::{Credentials, Mechanism};
 use tracing::warn;
 
-use crate::api::Fault;
-use acls::Acls;
-use logins::{LoginFault, Logins};
-pub use options::{AccessOptions, Authority, Broker, UserOfCertificate};
-pub use rights::Rights;
-use rights::Source;
+use crate::acls::Acls;
+use crate::logins::{LoginFault, Logins};
+use crate::options::{AccessOptions, Authority};
+use crate::rights::{Rights, Source};
 
+/// Why a request is refused before its rights are known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    /// A page of another origin has sent a change.
+    CrossSite,
+    /// The credentials are missing or wrong.
+    Unauthorized,
+    /// The cluster cannot be asked.
+    Unavailable,
+}
+
+/// The service that is protected.
+#[derive(Clone, Copy)]
+pub struct Service {
+    /// Its name in log lines and in the realm of a login.
+    pub title: &'static str,
+    /// Its name in sentences, after "the".
+    pub noun: &'static str,
+    /// Makes its response for a refusal with this text.
+    pub refuse: fn(Refusal, &str) -> Response,
+}
+
+/// Authenticates the requests of one service.
 pub struct Access {
+    service: Service,
     options: AccessOptions,
     cluster: Cluster,
     logins: Logins,
@@ -31,8 +45,8 @@ pub struct Access {
 }
 
 impl Access {
-    pub fn new(options: AccessOptions, cluster: Cluster) -> Access {
-        Access { options, cluster, logins: Logins::new(), acls: Acls::default() }
+    pub fn new(service: Service, options: AccessOptions, cluster: Cluster) -> Access {
+        Access { service, options, cluster, logins: Logins::new(), acls: Acls::default() }
     }
 
     /// Whether some clients are refused, or have fewer rights than others.
@@ -45,7 +59,9 @@ impl Access {
     /// Keeps the copy of the ACLs up to date, if there is one.
     pub async fn follow(&self) -> Infallible {
         match self.options.authority {
-            Authority::Cluster { .. } if self.options.applies_acls => self.acls.follow(&self.cluster).await,
+            Authority::Cluster { .. } if self.options.applies_acls => {
+                self.acls.follow(&self.cluster, self.service.noun).await
+            }
             _ => std::future::pending().await,
         }
     }
@@ -53,7 +69,10 @@ impl Access {
     /// The rights of a request's sender, or the response that refuses it.
     pub async fn rights(&self, request: &Request, limit: Duration) -> Result<Rights, Response> {
         if klamm_http::is_cross_site_change(&request.head) {
-            return Err(Fault::forbidden("Pages of other origins cannot send this request").response());
+            return Err((self.service.refuse)(
+                Refusal::CrossSite,
+                "Pages of other origins cannot send this request",
+            ));
         }
         let user = self.user(request).await?;
         let source = match &self.options.authority {
@@ -64,7 +83,7 @@ impl Access {
                     .acls
                     .current(limit)
                     .await
-                    .map_err(|fault| Fault::store(fault.to_string()).response())?;
+                    .map_err(|fault| (self.service.refuse)(Refusal::Unavailable, &fault.to_string()))?;
                 acls.map_or(Source::None, |acls| Source::Copy(policy.clone(), acls))
             }
         };
@@ -75,10 +94,8 @@ impl Access {
     async fn user(&self, request: &Request) -> Result<String, Response> {
         let field = request.head.field("authorization");
         let refused = |cause: &str| {
-            warn!(
-                "Failed authentication with {} at the Schema Registry ({cause})",
-                request.peer.address.ip()
-            );
+            let (address, title) = (request.peer.address.ip(), self.service.title);
+            warn!("Failed authentication with {address} at the {title} ({cause})");
             self.unauthorized("Invalid credentials")
         };
         if !field.is_empty() && !self.options.mechanisms.is_empty() {
@@ -91,7 +108,10 @@ impl Access {
                     LoginFault::Refused(cause) => refused(&cause),
                     LoginFault::Unavailable(cause) => {
                         warn!("cannot check the credentials of a client: {cause}");
-                        Fault::store("The cluster cannot check the credentials now").response()
+                        (self.service.refuse)(
+                            Refusal::Unavailable,
+                            "The cluster cannot check the credentials now",
+                        )
                     }
                 });
         }
@@ -99,7 +119,10 @@ impl Access {
             Some(name) => (self.options.user_of_certificate)(name)
                 .ok_or_else(|| refused("no rule of ssl.principal.mapping.rules applies to its certificate")),
             None if self.options.allows_anonymous => Ok("ANONYMOUS".to_owned()),
-            None => Err(self.unauthorized("The registry needs the credentials of a user of the cluster")),
+            None => Err(self.unauthorized(&format!(
+                "The {} needs the credentials of a user of the cluster",
+                self.service.noun
+            ))),
         }
     }
 
@@ -108,8 +131,8 @@ impl Access {
         let has_passwords = mechanisms.iter().any(|it| matches!(it, Mechanism::Plain | Mechanism::Scram(_)));
         let schemes = [("Basic", has_passwords), ("Bearer", mechanisms.contains(&Mechanism::OAuthBearer))];
         let offered = schemes.into_iter().filter(|(_, is_offered)| *is_offered);
-        offered.fold(Fault::unauthorized(text).response(), |response, (scheme, _)| {
-            response.with_field("www-authenticate", format!("{scheme} realm=\"Schema Registry\""))
+        offered.fold((self.service.refuse)(Refusal::Unauthorized, text), |response, (scheme, _)| {
+            response.with_field("www-authenticate", format!("{scheme} realm=\"{}\"", self.service.title))
         })
     }
 }

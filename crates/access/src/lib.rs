@@ -1,0 +1,17 @@
+//! Finds out who sends an HTTP request, and what they may do, by the users and ACLs of a cluster. The Schema Registry and
+//! the Connect worker use it.
+//!
+//! - `access`: from a request to its rights; `options`: who decides; `settings`: the options of a process of its own
+//! - `logins`: checks passwords and tokens; `acls`: the ACLs of another process; `rights`: applies ACLs
+
+mod access;
+mod acls;
+mod logins;
+mod options;
+mod rights;
+mod settings;
+
+pub use access::{Access, Refusal, Service};
+pub use options::{AccessOptions, Authority, Broker, UserOfCertificate};
+pub use rights::{Rights, Source};
+pub use settings::SettingNames;

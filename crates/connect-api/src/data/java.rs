@@ -1,0 +1,122 @@
+//! Values as Java orders and prints them. Both show in the output of converters and transforms.
+
+use std::fmt;
+
+use klamm_java::text::java_date;
+use klamm_java::{java_array, java_string_hash};
+
+use super::Value;
+use super::number_text::{write_f32, write_f64};
+
+/// The entries as a new `HashMap` returns them after they were put into it: a repeated key keeps its last value.
+///
+/// Java hashes byte arrays, schemas and so structs by their addresses. Such keys, and decimals, keep the order of their arrival.
+pub fn in_hash_order(entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
+    let mut hashed: Vec<_> = entries.into_iter().map(|entry| (spread(hash_code(&entry.0)), entry)).collect();
+    let mut by_hash: Vec<usize> = (0..hashed.len()).collect();
+    by_hash.sort_by_key(|index| hashed[*index].0);
+    let mut is_repeated = vec![false; hashed.len()];
+    for (place, &index) in by_hash.iter().enumerate() {
+        let earlier = by_hash[..place].iter().rev().take_while(|other| hashed[**other].0 == hashed[index].0);
+        let first =
+            earlier.copied().find(|other| !is_repeated[*other] && hashed[*other].1.0 == hashed[index].1.0);
+        if let Some(first) = first {
+            hashed[first].1.1 = std::mem::take(&mut hashed[index].1.1);
+            is_repeated[index] = true;
+        }
+    }
+    let mut order: Vec<usize> = (0..hashed.len()).filter(|index| !is_repeated[*index]).collect();
+    // The table has 16 buckets, and doubles when more than three quarters of that number are used.
+    let buckets = (order.len() * 4).div_ceil(3).next_power_of_two().max(16);
+    order.sort_by_key(|index| hashed[*index].0 as usize & (buckets - 1));
+    order.into_iter().map(|index| std::mem::take(&mut hashed[index].1)).collect()
+}
+
+fn spread(hash: i32) -> u32 {
+    hash.cast_unsigned() ^ (hash.cast_unsigned() >> 16)
+}
+
+/// Java's `hashCode`.
+pub fn hash_code(value: &Value) -> i32 {
+    let of_long = |number: i64| (number ^ (number >> 32)) as i32;
+    match value {
+        Value::Null | Value::Bytes(_) | Value::Struct(_) | Value::Decimal(_) => 0,
+        Value::Boolean(true) => 1231,
+        Value::Boolean(false) => 1237,
+        Value::Int8(number) => (*number).into(),
+        Value::Int16(number) => (*number).into(),
+        Value::Int32(number) => *number,
+        Value::Int64(number) => of_long(*number),
+        Value::Float32(number) => number.to_bits().cast_signed(),
+        Value::Float64(number) => of_long(number.to_bits().cast_signed()),
+        Value::String(text) => java_string_hash(text),
+        Value::Array(values) => {
+            values.iter().fold(1, |hash, it| hash.wrapping_mul(31).wrapping_add(hash_code(it)))
+        }
+        Value::Map(entries) => {
+            entries.iter().fold(0, |hash, (key, value)| hash.wrapping_add(hash_code(key) ^ hash_code(value)))
+        }
+        Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => value.as_millis().map_or(0, of_long),
+    }
+}
+
+/// Java's `toString`, in UTC.
+impl fmt::Display for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Value::Null => f.write_str("null"),
+            Value::Boolean(flag) => write!(f, "{flag}"),
+            Value::Int8(number) => write!(f, "{number}"),
+            Value::Int16(number) => write!(f, "{number}"),
+            Value::Int32(number) => write!(f, "{number}"),
+            Value::Int64(number) => write!(f, "{number}"),
+            Value::Float32(number) => written(f, &|out| write_f32(out, *number)),
+            Value::Float64(number) => written(f, &|out| write_f64(out, *number)),
+            Value::String(text) => f.write_str(text),
+            Value::Bytes(bytes) => f.write_str(&java_array(bytes)),
+            Value::Decimal(number) => write!(f, "{number}"),
+            Value::Array(values) => write!(f, "[{}]", joined(&mut values.iter().map(Value::to_string), ", ")),
+            Value::Map(entries) => {
+                write!(
+                    f,
+                    "{{{}}}",
+                    joined(&mut entries.iter().map(|(key, value)| format!("{key}={value}")), ", ")
+                )
+            }
+            Value::Struct(fields) => {
+                let set = fields.iter().filter(|(_, value)| !value.is_null());
+                write!(
+                    f,
+                    "Struct{{{}}}",
+                    joined(&mut set.map(|(field, value)| format!("{}={value}", field.name)), ",")
+                )
+            }
+            Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
+                f.write_str(&date_text(self.as_millis().unwrap_or_default()))
+            }
+        }
+    }
+}
+
+fn written(f: &mut fmt::Formatter<'_>, write: &dyn Fn(&mut Vec<u8>)) -> fmt::Result {
+    let mut text = Vec::new();
+    write(&mut text);
+    f.write_str(&String::from_utf8_lossy(&text))
+}
+
+/// Before 15 October 1582, Java uses the Julian calendar, and counts the years before 1 backwards.
+fn date_text(millis: i64) -> String {
+    let (days, text) = (millis.div_euclid(86_400_000), java_date(millis));
+    if days >= -141_427 {
+        return text;
+    }
+    // The Julian calendar repeats after 1461 days, and equals the Gregorian one in the years 200 to 299.
+    let cycles = (days - klamm_base::calendar::days_of_date(204, 1, 1)).div_euclid(1461);
+    let (days, time) = (days - cycles * 1461, millis.rem_euclid(86_400_000));
+    let year = klamm_base::calendar::date_of_days(days).0 + 4 * cycles;
+    format!("{}{}{}", &text[..4], &java_date(days * 86_400_000 + time)[4..24], year.max(1 - year))
+}
+
+fn joined(texts: &mut dyn Iterator<Item = String>, separator: &str) -> String {
+    texts.collect::<Vec<_>>().join(separator)
+}

@@ -1,0 +1,52 @@
+//! Errors of plug-ins. Their kind tells the worker what to do.
+
+use std::fmt;
+
+/// What follows a [`Failure`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureKind {
+    /// This record can never be processed, and others can. `errors.tolerance` decides whether it is skipped.
+    /// An outage or refused credentials are never of this kind.
+    BadRecord,
+    /// The same work may succeed later. The worker restarts the task after a pause, at its committed offsets.
+    Transient,
+    /// An operator must act. The task stays FAILED until it is restarted.
+    Fatal,
+}
+
+/// An error of a plug-in. The message is logged and shown in the task's status, so it must not contain secrets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    pub kind: FailureKind,
+    pub message: String,
+}
+
+impl Failure {
+    /// See [`FailureKind::BadRecord`].
+    pub fn bad_record(message: impl fmt::Display) -> Failure {
+        Failure { kind: FailureKind::BadRecord, message: message.to_string() }
+    }
+
+    /// See [`FailureKind::Transient`].
+    pub fn transient(message: impl fmt::Display) -> Failure {
+        Failure { kind: FailureKind::Transient, message: message.to_string() }
+    }
+
+    /// See [`FailureKind::Fatal`].
+    pub fn fatal(message: impl fmt::Display) -> Failure {
+        Failure { kind: FailureKind::Fatal, message: message.to_string() }
+    }
+
+    /// Puts what was being done, or to what, before the message.
+    pub fn context(self, what: impl fmt::Display) -> Failure {
+        Failure { kind: self.kind, message: format!("{what}: {}", self.message) }
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for Failure {}

@@ -1,0 +1,31 @@
+//! What a connector, a converter or a transform of Kafka Connect is made of (Kafka: `connect/api`).
+//!
+//! - [`data`]: schemas and values; [`record`]: records; [`offsets`]: the positions of sources and sinks
+//! - [`settings`]: one table for parsing, validation and documentation; [`pattern`]: Java's regular expressions
+//! - [`failure`]: the three kinds of errors
+//! - [`plugin`]: the traits, and the list of a worker's classes
+//!
+//! Not in this crate: I/O, threads, a runtime.
+
+pub mod data;
+pub mod failure;
+pub mod offsets;
+pub mod pattern;
+pub mod plugin;
+pub mod record;
+pub mod settings;
+
+pub use bytes::Bytes;
+pub use data::{
+    Decimal, Field, Logical, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Struct, Type, Value,
+};
+pub use failure::{Failure, FailureKind};
+pub use klamm_base::TopicPartition;
+pub use offsets::{Fields, SinkOffset, SinkOffsets, SourceOffset};
+pub use pattern::Pattern;
+pub use plugin::{
+    Batch, Connector, Context, ConvertFault, Converter, LocalFuture, Plugins, Predicate, Receipt, Role, Sink,
+    Source, Tasks, Transform, Verdict,
+};
+pub use record::{Header, Origin, Record, SinkRecord};
+pub use settings::{Importance, Problem, Properties, Setting, Settings};

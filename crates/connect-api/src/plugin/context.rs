@@ -1,0 +1,83 @@
+//! What the worker does for a connector or a task (Kafka: `SourceTaskContext`, `SinkTaskContext`).
+
+use std::path::PathBuf;
+use std::pin::Pin;
+use std::rc::Rc;
+
+use crate::failure::Failure;
+use crate::offsets::{Fields, SinkOffsets};
+use crate::record::Origin;
+
+/// A future that stays on its thread.
+pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
+
+/// The worker's side of a [`Context`], whose functions describe these.
+pub trait Host {
+    fn offsets<'a>(
+        &'a self,
+        partitions: &'a [Fields],
+    ) -> LocalFuture<'a, Result<Vec<Option<Fields>>, Failure>>;
+
+    fn reject<'a>(&'a self, origin: &'a Origin, cause: Failure) -> LocalFuture<'a, Result<(), Failure>>;
+
+    fn commit<'a>(&'a self, offsets: &'a SinkOffsets) -> LocalFuture<'a, Result<(), Failure>>;
+}
+
+/// The surroundings of a connector or a task. A task may keep a clone.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Context {
+    /// The name of the connector.
+    pub connector: String,
+    /// The number of the task, from 0; `None` outside a task.
+    pub task: Option<u32>,
+    /// Whether a source's records and offsets are committed in one transaction.
+    pub is_exactly_once: bool,
+    /// The folders in which the worker allows connectors to read and write data.
+    pub file_folders: Vec<PathBuf>,
+    host: Rc<dyn Host>,
+}
+
+impl Context {
+    pub fn new(connector: &str, host: Rc<dyn Host>) -> Context {
+        Context {
+            connector: connector.to_owned(),
+            task: None,
+            is_exactly_once: false,
+            file_folders: Vec::new(),
+            host,
+        }
+    }
+
+    /// For a source: the committed offset of each of these partitions, if it has one.
+    ///
+    /// # Errors
+    /// The offsets cannot be read.
+    pub async fn offsets(&self, partitions: &[Fields]) -> Result<Vec<Option<Fields>>, Failure> {
+        self.host.offsets(partitions).await
+    }
+
+    /// Like [`Context::offsets`], for one partition.
+    ///
+    /// # Errors
+    /// The offset cannot be read.
+    pub async fn offset(&self, partition: &Fields) -> Result<Option<Fields>, Failure> {
+        Ok(self.offsets(std::slice::from_ref(partition)).await?.pop().flatten())
+    }
+
+    /// For a sink: reports a record that it can never write. The worker skips it, and writes it to the dead letter queue.
+    ///
+    /// # Errors
+    /// The task must stop, because `errors.tolerance` is `none` or `cause` is not a bad record. Return the failure.
+    pub async fn reject(&self, origin: &Origin, cause: Failure) -> Result<(), Failure> {
+        self.host.reject(origin, cause).await
+    }
+
+    /// For a sink, in `put`, `flush` or `assigned`: commits offsets now, after the dead letters before them are written.
+    ///
+    /// # Errors
+    /// The commit has failed, for instance because another task has the partitions by now. Return the failure.
+    pub async fn commit(&self, offsets: &SinkOffsets) -> Result<(), Failure> {
+        self.host.commit(offsets).await
+    }
+}

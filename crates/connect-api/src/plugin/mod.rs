@@ -1,0 +1,23 @@
+//! The traits of plug-ins, and the classes that a worker knows.
+//!
+//! - `connector`, `source`, `sink`: connectors and their tasks; `context`: what the worker does for them
+//! - `stages`: converters, transforms and predicates
+//! - `registry`: the classes; [`erased`]: their functions without their types, for the worker
+//! - `memory_host`: a worker's side for tests
+
+mod connector;
+mod context;
+pub mod erased;
+mod memory_host;
+mod registry;
+mod sink;
+mod source;
+mod stages;
+
+pub use connector::{Connector, Tasks};
+pub use context::{Context, Host, LocalFuture};
+pub use memory_host::MemoryHost;
+pub use registry::{Class, Factory, Plugins};
+pub use sink::Sink;
+pub use source::{Batch, Receipt, Source};
+pub use stages::{ConvertFault, Converter, Predicate, Role, Transform, Verdict};

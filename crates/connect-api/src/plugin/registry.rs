@@ -1,0 +1,101 @@
+//! The classes that a worker knows (Kafka: `Plugins`).
+
+use super::erased::ConnectorFunctions;
+use super::sink::Sink;
+use super::source::Source;
+use super::stages::{Converter, Predicate, Role, Transform};
+use crate::failure::Failure;
+use crate::settings::{Setting, Settings};
+
+type MakeConverter = fn(&Settings, Role) -> Result<Box<dyn Converter>, Failure>;
+type Make<T> = fn(&Settings) -> Result<Box<T>, Failure>;
+
+/// Makes the instances of a class. Those of converters, transforms and predicates do no I/O but reading files, so validation
+/// calls them too.
+#[derive(Clone, Copy)]
+pub enum Factory {
+    Connector(ConnectorFunctions),
+    /// `roles` are the parts of a record that it can convert.
+    Converter {
+        make: MakeConverter,
+        roles: &'static [Role],
+    },
+    Transform(Make<dyn Transform>),
+    Predicate(Make<dyn Predicate>),
+}
+
+/// A plug-in under the name that configurations use.
+#[derive(Clone, Copy)]
+pub struct Class {
+    pub name: &'static str,
+    /// For a connector: `task.class` in the configurations of its tasks, from which a Java worker starts them.
+    pub task_class: &'static str,
+    pub settings: &'static [Setting],
+    pub factory: Factory,
+}
+
+/// The plug-ins of a worker. A class replaces an earlier one with its name.
+#[derive(Clone, Default)]
+pub struct Plugins(Vec<Class>);
+
+impl Plugins {
+    pub fn source<T: Source>(self, class: &'static str) -> Plugins {
+        self.with(class, T::SETTINGS, Factory::Connector(ConnectorFunctions::of_source::<T>()))
+    }
+
+    pub fn sink<T: Sink>(self, class: &'static str) -> Plugins {
+        self.with(class, T::SETTINGS, Factory::Connector(ConnectorFunctions::of_sink::<T>()))
+    }
+
+    /// Names the class of the Java tasks that the connector added last replaces. By default it is the connector's name.
+    pub fn with_task_class(mut self, task_class: &'static str) -> Plugins {
+        if let Some(last) = self.0.last_mut() {
+            last.task_class = task_class;
+        }
+        self
+    }
+
+    pub fn converter(
+        self,
+        class: &'static str,
+        settings: &'static [Setting],
+        roles: &'static [Role],
+        make: MakeConverter,
+    ) -> Plugins {
+        self.with(class, settings, Factory::Converter { make, roles })
+    }
+
+    pub fn transform(
+        self,
+        class: &'static str,
+        settings: &'static [Setting],
+        make: Make<dyn Transform>,
+    ) -> Plugins {
+        self.with(class, settings, Factory::Transform(make))
+    }
+
+    pub fn predicate(
+        self,
+        class: &'static str,
+        settings: &'static [Setting],
+        make: Make<dyn Predicate>,
+    ) -> Plugins {
+        self.with(class, settings, Factory::Predicate(make))
+    }
+
+    /// All classes, in the order in which they were added.
+    pub fn classes(&self) -> &[Class] {
+        &self.0
+    }
+
+    /// The class with this whole name.
+    pub fn get(&self, name: &str) -> Option<&Class> {
+        self.0.iter().find(|class| class.name == name)
+    }
+
+    fn with(mut self, name: &'static str, settings: &'static [Setting], factory: Factory) -> Plugins {
+        self.0.retain(|class| class.name != name);
+        self.0.push(Class { name, task_class: name, settings, factory });
+        self
+    }
+}

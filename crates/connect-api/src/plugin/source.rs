@@ -1,0 +1,93 @@
+//! Connectors that write to Kafka (Kafka: `SourceConnector`, `SourceTask`).
+
+use std::time::Duration;
+
+use super::connector::{Connector, Tasks};
+use super::context::Context;
+use crate::failure::Failure;
+use crate::offsets::{Fields, SourceOffset};
+use crate::record::Record;
+use crate::settings::{Properties, Settings};
+
+/// Reads another system. After a restart, a task continues at [`Context::offset`].
+#[expect(async_fn_in_trait, reason = "the futures stay on one thread")]
+pub trait Source: Connector {
+    /// Whether it calls [`Batch::end_transaction`], so that `transaction.boundary=connector` is allowed.
+    const DEFINES_TRANSACTIONS: bool = false;
+
+    /// Whether a task that continues at an offset returns exactly the records after it.
+    fn supports_exactly_once(_settings: &Settings) -> bool {
+        false
+    }
+
+    /// Divides the work into tasks. It may go on to watch the other system and set them again, until the connector stops.
+    /// By default there is one task.
+    async fn plan(_settings: &Settings, _context: &Context, tasks: &Tasks) -> Result<(), Failure> {
+        tasks.set(vec![Properties::new()]);
+        Ok(())
+    }
+
+    /// Adds the next records to an empty batch, and the offsets after them. Without records, it returns after at most
+    /// [`Batch::WAIT`]. After a failure, the batch is dropped; a bad record is fatal here.
+    async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure>;
+
+    /// The records of [`Batch::push_tracked`] that the broker has acknowledged, in the order in which they were added. With
+    /// exactly-once delivery, their transaction is committed. Records that were filtered or skipped have no receipt.
+    async fn delivered(&mut self, _receipts: &[Receipt]) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// These offsets are stored, so the other system may discard what is before them.
+    async fn committed(&mut self, _offsets: &[SourceOffset]) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+/// The result of one poll. Its offsets are committed when its records and those of all earlier batches are acknowledged.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Batch {
+    pub records: Vec<Record>,
+    /// At most one for each partition.
+    pub offsets: Vec<SourceOffset>,
+    /// The index in `records` and the token of each record that gets a receipt.
+    pub tracked: Vec<(usize, u64)>,
+    pub ends_transaction: bool,
+}
+
+impl Batch {
+    /// Maximum time for which a poll waits for records. Commits, pausing and stopping wait for it.
+    pub const WAIT: Duration = Duration::from_millis(500);
+
+    pub fn push(&mut self, record: Record) {
+        self.records.push(record);
+    }
+
+    /// Adds a record whose place in Kafka is passed to [`Source::delivered`], with `token`.
+    pub fn push_tracked(&mut self, record: Record, token: u64) {
+        self.tracked.push((self.records.len(), token));
+        self.records.push(record);
+    }
+
+    /// Sets where a partition continues after this batch. A batch without records can have offsets too.
+    pub fn set_offset(&mut self, partition: &Fields, offset: Fields) {
+        match self.offsets.iter_mut().find(|known| known.partition == *partition) {
+            Some(known) => known.offset = Some(offset),
+            None => self.offsets.push(SourceOffset { partition: partition.clone(), offset: Some(offset) }),
+        }
+    }
+
+    /// With `transaction.boundary=connector`, commits the transaction after this batch.
+    pub fn end_transaction(&mut self) {
+        self.ends_transaction = true;
+    }
+}
+
+/// Where a record of [`Batch::push_tracked`] was written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Receipt {
+    pub token: u64,
+    pub partition: i32,
+    /// -1 if the broker has not returned it.
+    pub offset: i64,
+}

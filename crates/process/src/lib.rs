@@ -1,0 +1,10 @@
+//! What the processes of a node, a registry and a Connect worker have in common.
+//!
+//! * [`logging`] – log lines in Kafka's format or JSON
+//! * [`signals`] – what stops a process
+//! * [`java_options`] – options for Java in the environment; [`variables`] – settings in it
+
+pub mod java_options;
+pub mod logging;
+pub mod signals;
+pub mod variables;
