@@ -13,6 +13,9 @@ use crate::requests::is_error;
 /// A poll does not return when only the markers of transactions have moved the position.
 const POLL_TIMEOUT: Duration = Duration::from_millis(100);
 
+/// Gets the key and the value of a record, and returns `None` if they are invalid.
+type Apply<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Option<()>;
+
 /// A consumer that begins at the first record.
 pub struct Reader {
     consumer: Consumer,
@@ -30,15 +33,11 @@ impl Reader {
         &self.partition.topic
     }
 
-    /// Passes the key and value of each new record to `apply`, which returns `None` if they are invalid. A topic that does
-    /// not exist has no records.
+    /// Applies each new record. A topic that does not exist has none.
     ///
     /// # Errors
     /// The cluster has refused a request, or has returned no records for too long.
-    pub async fn read_to_end(
-        &mut self,
-        apply: &mut dyn FnMut(&[u8], &[u8]) -> Option<()>,
-    ) -> Result<(), ClientFault> {
+    pub async fn read_to_end(&mut self, apply: Apply<'_>) -> Result<(), ClientFault> {
         let Some(end) = self.end().await? else { return Ok(()) };
         let (mut progressed, mut invalid) = (Instant::now(), 0);
         // A position after the end is in a topic that was created again. The poll resets it.

@@ -180,6 +180,30 @@ async fn lost_records_stop_a_task_only_without_an_offset_reset() {
 
 #[tokio::test]
 #[ignore = "needs the brokers that KLAMM_TEST_BOOTSTRAP and KLAMM_TEST_BOOTSTRAP_OTHER name"]
+async fn a_truncated_log_is_continued_where_it_differs() {
+    let worker = Worker::new("truncated");
+    let (topic, copy) = worker.topic("t");
+    worker.source.create(&topic, 1, &[]).await;
+    worker.source.write(&topic, 0..5).await;
+    worker.copy(&mut worker.start::<MirrorSource>(&[]).await, 5).await;
+    // As if the task had also copied records that the log has lost since.
+    let mut stored = worker.host.source_offsets.take().pop().expect("an offset");
+    stored.offset.as_mut().expect("not removed").0[0].1 = 9000_i64.into();
+    worker.host.source_offsets.replace(vec![stored]);
+    let mut strict: MirrorSource = worker.start(&[("consumer.auto.offset.reset", "none")]).await;
+    let failure = eventually("a failure", async || worker.step(&mut strict).await.err()).await;
+    assert!(failure.message.contains("truncated to offset 5"), "{failure}");
+    let mut task: MirrorSource = worker.start(&[]).await;
+    let next = async || {
+        worker.source.write(&topic, 5..6).await;
+        worker.step(&mut task).await.expect("a poll").pop()
+    };
+    eventually("a new record", next).await;
+    assert_eq!(worker.target.numbers(&copy).await[..6], [0, 1, 2, 3, 4, 5]);
+}
+
+#[tokio::test]
+#[ignore = "needs the brokers that KLAMM_TEST_BOOTSTRAP and KLAMM_TEST_BOOTSTRAP_OTHER name"]
 async fn a_partition_without_a_stored_offset_begins_at_that_of_the_consumers_group() {
     let worker = Worker::new("group");
     let (topic, copy) = worker.topic("t");

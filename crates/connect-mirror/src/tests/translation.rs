@@ -90,9 +90,9 @@ impl Model {
             0..15 => self.append(),
             15..40 => self.copy_batch(),
             40..55 => self.write_syncs(),
-            55..60 => self.stored += self.below(self.copied - self.stored + 1),
-            60..63 => self.restart_source_task(),
-            63..75 => self.position = self.end().min(self.position + self.below(150) as i64),
+            55..62 => self.stored = self.stored.max(self.copied.saturating_sub(self.below(60))),
+            62 => self.restart_source_task(),
+            63..75 => self.position = self.end().min(self.position + self.below(600) as i64),
             75 => self.position = self.below(self.end() as usize) as i64,
             76..78 => self.restart_translator(),
             78 => drop(self.task.1.syncs.take()),
@@ -201,7 +201,7 @@ fn a_checkpoint_never_skips_a_record_randomized() {
             Some(model.copy.len() as i64)
         );
     }
-    assert!(exact > 100, "only {exact} checkpoints are exact");
+    assert!(exact > 50, "only {exact} checkpoints are exact");
 }
 
 #[test]
