@@ -42,6 +42,11 @@ impl Target {
         }
     }
 
+    /// The schema that the id in the prefix stands for.
+    pub fn schema(&self) -> &Schema {
+        &self.schema
+    }
+
     /// Appends what `encode` appends for the schema that it is given.
     pub fn append(
         &self,

@@ -1,0 +1,114 @@
+//! How the values of a schema are encoded in Avro. It is derived once, and used for writing and for reading.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use klamm_connect_api::{Failure, Schema, Type};
+
+/// Maximum number of types in a schema. A named type counts at each use.
+const TYPES_MAX: usize = 100_000;
+/// Maximum number of types around a type.
+const DEPTH_MAX: usize = 100;
+
+pub(super) struct Layout {
+    pub schema: Schema,
+    pub form: Form,
+}
+
+impl Layout {
+    /// `schema` differs only in its attributes.
+    pub fn with_schema(self, schema: &Schema) -> Layout {
+        let form = match self.form {
+            Form::Optional { null, other } => {
+                Form::Optional { null, other: Box::new(other.with_schema(schema)) }
+            }
+            Form::Single(branch) => Form::Single(Box::new(branch.with_schema(schema))),
+            form => form,
+        };
+        Layout { schema: schema.clone(), form }
+    }
+
+    /// Whether the Avro type, or a branch of it, has a name.
+    pub fn is_named(&self) -> bool {
+        match &self.form {
+            Form::Optional { other, .. } => other.is_named(),
+            Form::Union { others, .. } => others.iter().any(Layout::is_named),
+            form => matches!(form, Form::Record(_) | Form::Enum(_) | Form::Fixed(_)),
+        }
+    }
+
+    /// Whether the Avro type is `bytes`.
+    pub fn is_only_bytes(&self) -> bool {
+        matches!((&self.form, &self.schema.kind), (Form::Primitive, Type::Bytes))
+    }
+}
+
+pub(super) enum Form {
+    /// The primitive type that corresponds to the schema's.
+    Primitive,
+    Fixed(usize),
+    Enum(Symbols),
+    Array(Box<Layout>),
+    Map(Box<Layout>),
+    /// A map as an array of records with two fields.
+    Entries {
+        fields: Box<[Layout; 2]>,
+        is_key_first: bool,
+    },
+    Record(Vec<Layout>),
+    /// A union of null and one type. `null` is the position of its branch.
+    Optional {
+        null: usize,
+        other: Box<Layout>,
+    },
+    /// A union with one branch, which is read as that branch. It is never written.
+    Single(Box<Layout>),
+    /// Any other union, which is a struct with a field for each branch but null.
+    Union {
+        null: Option<usize>,
+        others: Vec<Layout>,
+    },
+}
+
+pub(super) struct Symbols {
+    pub list: Vec<Arc<str>>,
+    pub positions: HashMap<Arc<str>, usize>,
+}
+
+impl Symbols {
+    pub fn new(list: Vec<Arc<str>>) -> Symbols {
+        Symbols { positions: list.iter().cloned().zip(0..).collect(), list }
+    }
+}
+
+/// Bounds the conversion of a schema, whose shared parts can make it exponentially larger than its text.
+#[derive(Default)]
+pub(super) struct Size {
+    types: usize,
+    depth: usize,
+}
+
+impl Size {
+    pub fn enter(&mut self) -> Result<(), Failure> {
+        self.depth += 1;
+        if self.depth > DEPTH_MAX {
+            return Err(Failure::bad_record(format!(
+                "the schema is nested more than {DEPTH_MAX} levels deep"
+            )));
+        }
+        self.add(1)
+    }
+
+    /// Counts what is copied at each use of a type, in units of about 100 bytes.
+    pub fn add(&mut self, count: usize) -> Result<(), Failure> {
+        self.types += count;
+        match self.types {
+            0..=TYPES_MAX => Ok(()),
+            _ => Err(Failure::bad_record(format!("the schema has more than {TYPES_MAX} parts"))),
+        }
+    }
+
+    pub fn leave(&mut self) {
+        self.depth -= 1;
+    }
+}

@@ -1,0 +1,111 @@
+//! Reads keys or values with the schemas that their ids name.
+
+use std::collections::HashMap;
+
+use klamm_client_core::registry::{
+    Cause, Format, Framed, Registry, RegistryFault, SchemaId, SchemaText, Strategy,
+};
+use klamm_connect_api::{ConvertFault, Failure, SchemaAndValue};
+
+use super::decoder::Decoder;
+use super::options::Options;
+use super::settings::registry_failure;
+
+/// Maximum number of pairs of a topic and an id. A cache that has them begins again.
+const SCHEMAS_MAX: usize = 10_000;
+
+pub(super) struct Reading {
+    registry: Registry,
+    strategy: Strategy,
+    options: Options,
+    is_key: bool,
+    /// By topic, because the version of a schema depends on the subject. Schemas that cannot be used are kept too.
+    decoders: HashMap<String, HashMap<SchemaId, Result<Decoder, Failure>>>,
+    count: usize,
+    /// An id that the registry does not have. Only one call reports it, because the id may be registered later.
+    unknown: Option<(SchemaId, Failure)>,
+    /// What the last call has lacked.
+    pub pending: Option<(String, SchemaId)>,
+}
+
+impl Reading {
+    pub fn new(registry: Registry, strategy: Strategy, options: Options, is_key: bool) -> Reading {
+        Reading {
+            registry,
+            strategy,
+            options,
+            is_key,
+            decoders: HashMap::new(),
+            count: 0,
+            unknown: None,
+            pending: None,
+        }
+    }
+
+    pub fn decode(&mut self, topic: &str, bytes: &[u8]) -> Result<SchemaAndValue, ConvertFault> {
+        let framed = Framed::read(bytes, None).map_err(Failure::bad_record)?;
+        if let Some(decoder) = self.decoders.get(topic).and_then(|by_id| by_id.get(&framed.id)) {
+            let decoded = decoder.as_ref().map_err(Failure::clone)?.decode(&framed.payload);
+            return Ok(decoded.map_err(|failure| Failure::bad_record(framed.mismatch(failure)))?);
+        }
+        if let Some((_, failure)) = self.unknown.take_if(|(id, _)| *id == framed.id) {
+            return Err(failure.into());
+        }
+        self.pending = Some((topic.to_owned(), framed.id));
+        Err(ConvertFault::MustLookUp)
+    }
+
+    /// Its failures are never bad records: the next `decode` returns those.
+    pub async fn look_up(&mut self, topic: String, id: SchemaId) -> Result<(), Failure> {
+        let text = match self.registry.schema(id).await {
+            Err(fault) if is_unknown(id, &fault) => {
+                self.unknown = Some((id, Failure::bad_record(fault)));
+                return Ok(());
+            }
+            found => found.map_err(registry_failure)?,
+        };
+        let decoder = self.decoder(&topic, &text).await.map_err(registry_failure)?;
+        if self.count == SCHEMAS_MAX {
+            (self.decoders, self.count) = (HashMap::new(), 0);
+        }
+        self.count += 1;
+        self.decoders
+            .entry(topic)
+            .or_default()
+            .insert(id, decoder.map_err(|it| it.context(format_args!("schema id {id}"))));
+        Ok(())
+    }
+
+    async fn decoder(
+        &self,
+        topic: &str,
+        text: &SchemaText,
+    ) -> Result<Result<Decoder, Failure>, RegistryFault> {
+        if text.format != Format::Avro {
+            return Ok(Err(Failure::bad_record(format!(
+                "the schema is {}, and the converter reads Avro",
+                text.format
+            ))));
+        }
+        let avro = self.registry.parse(text).await?;
+        let version = match self.strategy.subject(topic, self.is_key, avro.name().as_deref()) {
+            Some(subject) => self.version(&subject, text).await?,
+            None => None,
+        };
+        Ok(Decoder::new(&avro, version, self.options))
+    }
+
+    /// `None` if the subject lacks the schema, as after records were copied from another topic.
+    async fn version(&self, subject: &str, text: &SchemaText) -> Result<Option<i32>, RegistryFault> {
+        match self.registry.look_up(subject, text).await {
+            Err(fault) if fault.cause == Cause::Status(404) && fault.code.is_some() => Ok(None),
+            found => found.map(|found| Some(found.version)),
+        }
+    }
+}
+
+/// Other data can look like a GUID or a negative id, for which not all registries have a resource.
+fn is_unknown(id: SchemaId, fault: &RegistryFault) -> bool {
+    fault.is_of_record()
+        || (!matches!(id, SchemaId::Number(0..)) && fault.cause == Cause::Status(404) && fault.code.is_some())
+}

@@ -1,0 +1,138 @@
+//! The settings of `AvroConverter`: those of the conversion, and those of the registry's client.
+
+use klamm_client_core::registry::{Cause, RegistryFault, Strategy, is_setting};
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{Failure, Properties, Role, Setting, Settings};
+
+use super::options::Options;
+
+const METADATA: Setting = Setting::boolean("connect.meta.data", true)
+    .doc("Whether Avro schemas keep Connect's names, versions, defaults and parameters.");
+const ENHANCED: Setting = Setting::boolean("enhanced.avro.schema.support", false)
+    .doc("Whether enums are written as enums, and the fields for branches of unions have full names.");
+const SCRUB: Setting = Setting::boolean("scrub.invalid.names", false)
+    .doc("Whether characters that Avro does not allow in names are replaced.");
+const KEEP_NULL: Setting = Setting::boolean("ignore.default.for.nullables", false)
+    .doc("Whether null is written for a field that has a default.");
+const FLATTEN: Setting = Setting::boolean("flatten.singleton.unions", true)
+    .doc("Whether a union with one branch is read as that branch.");
+const AUTO_REGISTER: Setting =
+    Setting::boolean("auto.register.schemas", true).doc("Whether schemas are registered when they are used.");
+
+const fn strategy_setting(name: &'static str) -> Setting {
+    const SUPPORTED: &str =
+        "Klamm supports only TopicNameStrategy, RecordNameStrategy, TopicRecordNameStrategy";
+    Setting::string(name)
+        .default("io.confluent.kafka.serializers.subject.TopicNameStrategy")
+        .rule(Rule::Custom(|class| Strategy::from_class(class).is_none().then(|| SUPPORTED.to_owned())))
+        .doc("The class that names the subject of a schema.")
+}
+
+const KEY_STRATEGY: Setting = strategy_setting("key.subject.name.strategy");
+const VALUE_STRATEGY: Setting = strategy_setting("value.subject.name.strategy");
+const NO_CACHE_SIZE: &str = "the number of cached schemas is fixed";
+const NO_REFERENCES: &str = "schemas that are made from Connect's have no references";
+
+pub(crate) const SETTINGS: &[Setting] = &[
+    Setting::list("schema.registry.url").required().doc("The URLs of the Schema Registry."),
+    METADATA,
+    ENHANCED,
+    SCRUB,
+    KEEP_NULL,
+    FLATTEN,
+    AUTO_REGISTER,
+    KEY_STRATEGY,
+    VALUE_STRATEGY,
+    Setting::boolean("use.latest.version", false)
+        .doc("Without registering: write with the latest version of the subject."),
+    Setting::int("use.schema.id")
+        .default("-1")
+        .doc("Without registering: write with the schema that has this id."),
+    Setting::boolean("latest.compatibility.strict", true)
+        .doc("Whether the latest version must be able to read the record's schema."),
+    Setting::boolean("id.compatibility.strict", true)
+        .doc("Whether use.schema.id must be able to read the record's schema."),
+    Setting::int("latest.cache.ttl.sec")
+        .default("-1")
+        .doc("Seconds after which the latest version is requested again."),
+    Setting::boolean("normalize.schemas", false).doc("Whether the registry normalizes schemas."),
+    Setting::int("max.schemas.per.subject")
+        .default("1000")
+        .at_least(0)
+        .doc("Maximum number of topics whose ids are kept for a schema."),
+    Setting::string("basic.auth.credentials.source")
+        .supports(&["URL", "USER_INFO"])
+        .doc("Where user and password are."),
+    Setting::password("basic.auth.user.info").doc("user:password"),
+    Setting::password("schema.registry.basic.auth.user.info")
+        .doc("The earlier name of basic.auth.user.info."),
+    Setting::string("bearer.auth.credentials.source").supports(&["STATIC_TOKEN"]).doc("Where the token is."),
+    Setting::password("bearer.auth.token").doc("A token for the registry."),
+    Setting::string("bearer.auth.logical.cluster").doc("The header target-sr-cluster."),
+    Setting::string("bearer.auth.identity.pool.id").doc("The header Confluent-Identity-Pool-Id."),
+    Setting::prefix("schema.registry.ssl.").doc("TLS, with the settings of Kafka's clients."),
+    Setting::password("schema.registry.ssl.key.password").doc("The password of the client's key."),
+    Setting::password("schema.registry.ssl.keystore.key").doc("The client's key in PEM."),
+    Setting::password("schema.registry.ssl.keystore.password").doc("The password of the key store."),
+    Setting::password("schema.registry.ssl.truststore.password").doc("The password of the trust store."),
+    Setting::int("http.connect.timeout.ms").at_least(1).doc("Maximum time to connect to the registry."),
+    Setting::int("http.read.timeout.ms").at_least(1).doc("Maximum time of a request."),
+    Setting::int("max.retries").at_least(0).doc("Maximum number of repetitions of a request."),
+    Setting::int("retries.wait.ms").at_least(0).doc("The pause before the first repetition."),
+    Setting::int("retries.max.wait.ms").at_least(0).doc("Maximum pause between repetitions."),
+    Setting::int("schemas.cache.config").no_effect(NO_CACHE_SIZE),
+    Setting::boolean("schema.registry.url.randomize", false).no_effect("the URLs are tried in their order"),
+    Setting::int("latest.cache.size").no_effect(NO_CACHE_SIZE),
+    Setting::string("reference.subject.name.strategy").no_effect(NO_REFERENCES),
+    Setting::boolean("generalized.sum.type.support", false).unsupported(),
+    Setting::boolean("discard.type.doc.default", false).unsupported(),
+    Setting::boolean("allow.optional.map.keys", false).unsupported(),
+    Setting::boolean("schema.reflection", false).unsupported(),
+    Setting::boolean("schema.backup.enabled", false).unsupported(),
+    Setting::boolean("propagate.schema.tags", false).unsupported(),
+    Setting::string("schema.format").unsupported(),
+    Setting::string("use.schema.guid").unsupported(),
+    Setting::string("use.latest.with.metadata").unsupported(),
+    Setting::string("context.name.strategy").unsupported(),
+    Setting::string("subject.name.strategy.type").unsupported(),
+    Setting::prefix("avro.").unsupported(),
+    Setting::prefix("specific.avro.").unsupported(),
+    Setting::prefix("key.schema.id.").unsupported(),
+    Setting::prefix("value.schema.id.").unsupported(),
+    Setting::prefix("bearer.auth.").unsupported(),
+    Setting::prefix("request.header.").unsupported(),
+    Setting::prefix("proxy.").unsupported(),
+    Setting::prefix("rule.").unsupported(),
+    Setting::prefix("validation.rules.").unsupported(),
+    Setting::string("execution.environment").unsupported(),
+];
+
+pub(super) fn options(settings: &Settings) -> Options {
+    Options {
+        has_connect_metadata: settings.flag(&METADATA),
+        is_enhanced: settings.flag(&ENHANCED),
+        scrubs_names: settings.flag(&SCRUB),
+        keeps_null: settings.flag(&KEEP_NULL),
+        flattens_single_branch: settings.flag(&FLATTEN),
+    }
+}
+
+pub(super) fn strategy(settings: &Settings, role: Role) -> Strategy {
+    Strategy::from_class(settings.text(if role == Role::Key { &KEY_STRATEGY } else { &VALUE_STRATEGY }))
+        .unwrap_or_default()
+}
+
+/// The properties for the registry's client. They name no config providers, because only the worker may choose those.
+pub(super) fn of_client(settings: &Settings) -> Properties {
+    let mut properties = settings.properties().clone();
+    properties.retain(|name, _| is_setting(name));
+    // Without the property, the client would not register if a schema is selected. Confluent's does.
+    properties.insert(AUTO_REGISTER.name.to_owned(), settings.text(&AUTO_REGISTER).to_owned());
+    properties
+}
+
+/// For a fault that is not caused by the record: waiting helps, or an operator must act.
+pub(super) fn registry_failure(fault: RegistryFault) -> Failure {
+    let may_pass = fault.is_retriable() || matches!(fault.cause, Cause::Malformed | Cause::Status(500..));
+    if may_pass { Failure::transient(fault) } else { Failure::fatal(fault) }
+}

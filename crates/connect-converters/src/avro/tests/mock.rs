@@ -1,0 +1,96 @@
+//! A Schema Registry on loopback, with the resources that the converter uses.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use serde_json::{Value as Json, json};
+
+#[derive(Default)]
+pub struct State {
+    /// Subject and text. The id is the position, from 1.
+    pub schemas: Vec<(String, String)>,
+    /// The status of all responses; with 0, connections are closed without one.
+    pub refusal: Option<u16>,
+    /// The heads of all requests.
+    pub requests: Vec<String>,
+}
+
+pub struct MockRegistry {
+    pub url: String,
+    state: Arc<Mutex<State>>,
+}
+
+impl MockRegistry {
+    /// Its thread ends with the process.
+    pub fn start() -> MockRegistry {
+        let (listener, state) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::<Mutex<State>>::default());
+        let registry =
+            MockRegistry { url: format!("http://{}", listener.local_addr().unwrap()), state: state.clone() };
+        std::thread::spawn(move || listener.incoming().for_each(|stream| serve(&stream.unwrap(), &state)));
+        registry
+    }
+
+    pub fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap()
+    }
+}
+
+fn serve(mut stream: &TcpStream, state: &Mutex<State>) {
+    let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    while !head.ends_with("\r\n\r\n") && reader.read_line(&mut head).unwrap() > 0 {}
+    let length = head
+        .to_ascii_lowercase()
+        .lines()
+        .find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+    let mut body = vec![0; length.unwrap_or(0)];
+    reader.read_exact(&mut body).unwrap();
+    let (status, response) =
+        state.lock().unwrap().respond(&head, &serde_json::from_slice(&body).unwrap_or_default());
+    if status != 0 {
+        let response = response.to_string();
+        write!(
+            stream,
+            "HTTP/1.1 {status} X\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{response}",
+            response.len()
+        )
+        .unwrap();
+    }
+}
+
+impl State {
+    fn respond(&mut self, head: &str, body: &Json) -> (u16, Json) {
+        self.requests.push(head.to_owned());
+        if let Some(status) = self.refusal {
+            return (status, json!({"error_code": status, "message": "refused"}));
+        }
+        let path: Vec<&str> = head.split([' ', '?']).nth(1).unwrap().split('/').skip(1).collect();
+        let given = |subject: &str| (subject.to_owned(), body["schema"].as_str().unwrap().to_owned());
+        if let ["subjects", subject, "versions"] = path[..]
+            && !self.schemas.contains(&given(subject))
+        {
+            self.schemas.push(given(subject));
+        }
+        let place = match path[..] {
+            ["schemas", "ids", id] => id
+                .parse::<usize>()
+                .ok()
+                .and_then(|id| id.checked_sub(1))
+                .filter(|at| *at < self.schemas.len()),
+            ["subjects", subject, "versions", "latest"] => {
+                self.schemas.iter().rposition(|(own, _)| own == subject)
+            }
+            ["subjects", subject, ..] => self.schemas.iter().position(|entry| *entry == given(subject)),
+            _ => None,
+        };
+        place.map_or((404, json!({"error_code": 40403, "message": "Schema not found"})), |place| {
+            (200, self.entry(place))
+        })
+    }
+
+    fn entry(&self, place: usize) -> Json {
+        let (subject, text) = &self.schemas[place];
+        let version = self.schemas[..=place].iter().filter(|(own, _)| own == subject).count();
+        json!({"id": place + 1, "subject": subject, "version": version, "schema": text})
+    }
+}

@@ -1,0 +1,104 @@
+//! Schemas that Avro or Connect cannot express, and limits.
+
+use klamm_connect_api::{Bytes, Decimal, Field, Schema, SchemaBuilder, Struct, Type, Value};
+
+use super::decoder;
+use crate::avro::{Encoder, Options};
+
+fn record(name: &str, fields: Vec<Field>) -> Schema {
+    SchemaBuilder::new(Type::Struct(fields)).named(name).build()
+}
+
+fn refusal(schema: &Schema) -> String {
+    Encoder::new(Some(schema), &Options::default()).err().unwrap().message
+}
+
+fn refusal_of_text(text: &str) -> String {
+    decoder(text, Options::default()).err().unwrap().message
+}
+
+#[test]
+fn invalid_names_are_refused_or_scrubbed() {
+    let schema = record("my-db.1st", vec![Field::new("a b/é", Schema::required(Type::Boolean))]);
+    assert!(refusal(&schema).contains("scrub.invalid.names=true"));
+    let options = Options { scrubs_names: true, has_connect_metadata: false, ..Options::default() };
+    let expected = r#"{"type":"record","name":"x1st","namespace":"my_db","fields":[{"name":"a_b_2F_C3_A9","type":"boolean"}]}"#;
+    assert_eq!(Encoder::new(Some(&schema), &options).unwrap().schema_text(), expected);
+}
+
+#[test]
+fn different_types_with_one_name_are_refused() {
+    let part = |name, kind| Field::new(name, record("Part", vec![Field::new("x", Schema::required(kind))]));
+    assert!(
+        refusal(&record("Whole", vec![part("a", Type::Int32), part("b", Type::String)]))
+            .contains("two different types")
+    );
+}
+
+#[test]
+fn fixed_decimals_of_a_second_size_are_bytes() {
+    let fixed =
+        |name, size| Field::new(name, SchemaBuilder::decimal(2).with_parameter("connect.fixed.size", size));
+    let (schema, mut out) = (record("Prices", vec![fixed("a", "2"), fixed("b", "3")]), Vec::new());
+    let prices = Struct::new(schema.clone(), vec![Decimal::new(7, 2).into(); 2]);
+    Encoder::new(Some(&schema), &Options::default()).unwrap().encode(&mut out, &prices.into()).unwrap();
+    assert_eq!(out, [0, 7, 2, 7]);
+}
+
+#[test]
+fn a_recursive_record_is_refused() {
+    let list = r#"{"type":"record","name":"a.List","fields":[{"name":"next","type":["null","List"]}]}"#;
+    assert_eq!(
+        refusal_of_text(list),
+        "field next: the record a.List contains itself, which Klamm does not support"
+    );
+}
+
+#[test]
+fn shared_parts_cannot_make_a_schema_arbitrarily_large() {
+    let double = |inner, level| {
+        format!(
+            r#"{{"type":"record","name":"R{}","fields":[{{"name":"a","type":{inner}}},{{"name":"b","type":"R{level}"}}]}}"#,
+            level + 1
+        )
+    };
+    let text = (0..40).fold(r#"{"type":"fixed","name":"R0","size":0}"#.to_owned(), double);
+    assert!(refusal_of_text(&text).contains("more than 100000 parts"));
+    let deep = (0..101).fold(Schema::required(Type::Int8), |inner, _| Schema::required(Type::Array(inner)));
+    assert!(refusal(&deep).contains("100 levels"));
+}
+
+#[test]
+fn a_few_bytes_cannot_be_arbitrarily_many_values() {
+    let empty = decoder(
+        r#"{"type":"array","items":{"type":"record","name":"Empty","fields":[]}}"#,
+        Options::default(),
+    )
+    .unwrap();
+    assert!(empty.decode(b"\xfe\xff\xff\xff\x0f\0").unwrap_err().message.contains("values for each byte"));
+    let anything =
+        decoder(Encoder::new(None, &Options::default()).unwrap().schema_text(), Options::default()).unwrap();
+    assert!(
+        anything
+            .decode(&b"\0\0\0\0\0\0\0\x02\x02".repeat(10_000))
+            .unwrap_err()
+            .message
+            .contains("100 levels")
+    );
+}
+
+#[test]
+fn a_decimal_of_a_fixed_size_is_read_and_extended_by_its_sign() {
+    let money = decoder(
+        r#"{"type":"fixed","name":"Money","size":3,"logicalType":"decimal","precision":6,"scale":2}"#,
+        Options::default(),
+    );
+    let data = money.unwrap().decode(b"\xff\xff\xfe").unwrap();
+    assert_eq!(data.value, Value::Decimal(Decimal::new(-2, 2)));
+    let fixed = data.schema.unwrap();
+    let (encoder, mut out) = (Encoder::new(Some(&fixed), &Options::default()).unwrap(), Vec::new());
+    encoder.encode(&mut out, &data.value).unwrap();
+    assert_eq!(out, b"\xff\xff\xfe");
+    assert!(encoder.encode(&mut out, &Decimal::new(1 << 30, 2).into()).is_err());
+    assert!(encoder.encode(&mut out, &Bytes::from_static(b"abc").into()).is_err());
+}

@@ -1,0 +1,83 @@
+//! The converters for bytes, booleans and numbers. Numbers are big-endian.
+
+use klamm_connect_api::{
+    Bytes, ConvertFault, Converter, Failure, Schema, SchemaAndValue, Setting, Type, Value,
+};
+
+use crate::logical::{is_scalar_of, mismatch};
+
+pub(crate) const CONVERTER_TYPE: Setting = Setting::string("converter.type")
+    .no_effect("the worker decides which part of a record a converter is for");
+
+pub(crate) const SETTINGS: &[Setting] = &[CONVERTER_TYPE];
+
+/// Converts the values of its schema.
+struct BinaryConverter(Schema);
+
+pub(crate) fn binary(kind: Type) -> Result<Box<dyn Converter>, Failure> {
+    Ok(Box::new(BinaryConverter(Schema::optional(kind))))
+}
+
+impl Converter for BinaryConverter {
+    fn encode(&mut self, _: &str, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<bool, ConvertFault> {
+        let kind = &self.0.kind;
+        // Java's converters for numbers ignore the schema.
+        if let (Type::Bytes | Type::Boolean, Some(schema)) = (kind, &data.schema)
+            && schema.kind != *kind
+        {
+            let message = format!(
+                "the schema has the type {}, and the converter writes {}",
+                schema.kind.name(),
+                kind.name()
+            );
+            return Err(Failure::bad_record(message).into());
+        }
+        match &data.value {
+            Value::Null => return Ok(false),
+            value if !is_scalar_of(kind, value) => return Err(mismatch(&self.0, value).into()),
+            value => write(out, value),
+        }
+        Ok(true)
+    }
+
+    fn decode(&mut self, _: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
+        let kind = &self.0.kind;
+        let Some(bytes) = bytes else { return Ok(SchemaAndValue::new(&self.0, Value::Null)) };
+        let refused = || {
+            Failure::bad_record(format!(
+                "these {} bytes are not a value of the type {}",
+                bytes.len(),
+                kind.name()
+            ))
+        };
+        Ok(SchemaAndValue::new(&self.0, read(kind, bytes).ok_or_else(refused)?))
+    }
+}
+
+fn write(out: &mut Vec<u8>, value: &Value) {
+    match value {
+        Value::Bytes(bytes) => out.extend_from_slice(bytes),
+        Value::Boolean(flag) => out.push((*flag).into()),
+        Value::Int16(number) => out.extend(number.to_be_bytes()),
+        Value::Int32(number) => out.extend(number.to_be_bytes()),
+        Value::Int64(number) => out.extend(number.to_be_bytes()),
+        Value::Float32(number) => out.extend(number.to_be_bytes()),
+        // Kafka writes every NaN of this size with the same bits.
+        Value::Float64(number) if number.is_nan() => out.extend((0x7ff8_u64 << 48).to_be_bytes()),
+        Value::Float64(number) => out.extend(number.to_be_bytes()),
+        _ => {}
+    }
+}
+
+fn read(kind: &Type, bytes: &Bytes) -> Option<Value> {
+    Some(match (kind, &bytes[..]) {
+        (Type::Bytes, _) => Value::Bytes(bytes.clone()),
+        (Type::Boolean, [flag @ (0 | 1)]) => Value::Boolean(*flag == 1),
+        (Type::Int16, bytes) => i16::from_be_bytes(bytes.try_into().ok()?).into(),
+        (Type::Int32, bytes) => i32::from_be_bytes(bytes.try_into().ok()?).into(),
+        (Type::Int64, bytes) => i64::from_be_bytes(bytes.try_into().ok()?).into(),
+        (Type::Float32, bytes) => f32::from_be_bytes(bytes.try_into().ok()?).into(),
+        (Type::Float64, bytes) => f64::from_be_bytes(bytes.try_into().ok()?).into(),
+        _ => return None,
+    })
+}

@@ -1,0 +1,130 @@
+//! Kafka's `JsonConverter`.
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{
+    Bytes, ConvertFault, Converter, Failure, Importance, Role, Schema, SchemaAndValue, SchemaCache, Setting,
+    Settings,
+};
+
+use super::encodings::in_utf8;
+use super::known_schemas::{ENVELOPE_START, KnownSchemas};
+use super::node::Node;
+use super::options::{DecimalFormat, Options};
+use super::read::{Reader, schemaless};
+use super::schema_read::read_schema;
+use super::schema_text::schema_text;
+use super::tokens::Tokens;
+use super::write::{Writer, write_value};
+use crate::binary::CONVERTER_TYPE;
+
+const SCHEMAS_ENABLE: Setting = Setting::boolean("schemas.enable", true)
+    .importance(Importance::High)
+    .doc("Whether each text is an object with the members schema and payload.");
+const CACHE_SIZE: Setting =
+    Setting::int("schemas.cache.size").default("1000").doc("Maximum number of parsed schemas that are kept.");
+const SCHEMA_CONTENT: Setting = Setting::string("schema.content").doc(
+    "The schema, in JSON, of records that are read and have only a payload. It needs schemas.enable=true.",
+);
+const DECIMAL_FORMAT: Setting = Setting::string("decimal.format")
+    .default("BASE64")
+    .rule(Rule::OneOfAnyCase(&["BASE64", "NUMERIC"]))
+    .importance(Importance::Low)
+    .doc("How decimals are written. Both forms are read.");
+const REPLACE_NULL: Setting = Setting::boolean("replace.null.with.default", true)
+    .importance(Importance::Low)
+    .doc("Whether null becomes the default of its schema.");
+
+pub(crate) const SETTINGS: &[Setting] =
+    &[SCHEMAS_ENABLE, CACHE_SIZE, SCHEMA_CONTENT, DECIMAL_FORMAT, REPLACE_NULL, CONVERTER_TYPE];
+
+const NO_ENVELOPE: &str = "JsonConverter with schemas.enable requires \"schema\" and \"payload\" fields and may not contain \
+    additional fields. If you are trying to deserialize plain JSON data, set schemas.enable=false in your converter configuration.";
+
+struct JsonConverter {
+    options: Options,
+    has_schemas: bool,
+    /// `schema.content`
+    configured: Option<Schema>,
+    texts: SchemaCache<Vec<u8>>,
+    known: KnownSchemas,
+    tokens: Tokens,
+}
+
+pub(crate) fn make(settings: &Settings, _: Role) -> Result<Box<dyn Converter>, Failure> {
+    let decimal_format =
+        if settings.is(&DECIMAL_FORMAT, "NUMERIC") { DecimalFormat::Numeric } else { DecimalFormat::Base64 };
+    let options = Options { decimal_format, replaces_null_with_default: settings.flag(&REPLACE_NULL) };
+    let configured = configured_schema(settings.text(&SCHEMA_CONTENT).as_bytes(), options);
+    Ok(Box::new(JsonConverter {
+        options,
+        has_schemas: settings.flag(&SCHEMAS_ENABLE),
+        configured: configured
+            .map_err(|failure| Failure::fatal(format!("schema.content is invalid: {failure}")))?,
+        texts: SchemaCache::default(),
+        known: KnownSchemas::new(settings.number(&CACHE_SIZE).try_into().unwrap_or(0)),
+        tokens: Tokens::default(),
+    }))
+}
+
+fn configured_schema(bytes: &[u8], options: Options) -> Result<Option<Schema>, Failure> {
+    if bytes.is_empty() {
+        return Ok(None);
+    }
+    read_schema(Node { bytes, tokens: Tokens::default().scan(bytes, None)? }, options)
+}
+
+impl Converter for JsonConverter {
+    fn encode(&mut self, _: &str, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<bool, ConvertFault> {
+        if data.schema.is_none() && data.value.is_null() {
+            return Ok(false);
+        }
+        if !self.has_schemas {
+            write_value(out, data, &self.options)?;
+            return Ok(true);
+        }
+        out.extend_from_slice(ENVELOPE_START);
+        match &data.schema {
+            Some(schema) => {
+                out.extend_from_slice(self.texts.get_or_derive(schema, || schema_text(schema, self.options))?)
+            }
+            None => out.extend_from_slice(b"null"),
+        }
+        out.extend_from_slice(b",\"payload\":");
+        Writer { out, options: self.options, depth: 1 }.value(data.schema.as_ref(), &data.value)?;
+        out.push(b'}');
+        Ok(true)
+    }
+
+    fn decode(&mut self, _: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
+        let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
+        let bytes =
+            &*in_utf8(bytes).ok_or_else(|| Failure::bad_record("the bytes are not a text in JSON"))?;
+        let root = Node { bytes, tokens: self.tokens.scan(bytes, self.known.recognize(bytes))? };
+        let (schema, payload) = match &self.configured {
+            _ if !self.has_schemas => (None, root),
+            Some(schema) => (Some(schema.clone()), root),
+            None => {
+                let (schema, payload) = envelope(root).ok_or_else(|| Failure::bad_record(NO_ENVELOPE))?;
+                (self.known.get(schema, self.options)?, payload)
+            }
+        };
+        let reader =
+            Reader { replaces_null_with_default: self.options.replaces_null_with_default, is_checked: false };
+        let value =
+            schema.as_ref().map_or_else(|| Ok(schemaless(payload)), |it| reader.value(it, Some(payload)))?;
+        Ok(SchemaAndValue { schema, value })
+    }
+}
+
+/// The schema and the payload of an object that has nothing else.
+fn envelope(root: Node<'_>) -> Option<(Node<'_>, Node<'_>)> {
+    let (mut schema, mut payload) = (None, None);
+    for (name, value) in root.members() {
+        match &*name.text()? {
+            "schema" => schema = Some(value),
+            "payload" => payload = Some(value),
+            _ => return None,
+        }
+    }
+    schema.zip(payload)
+}

@@ -1,0 +1,24 @@
+//! JSON as Kafka's `JsonConverter` writes and reads it.
+//!
+//! - `converter`: the converter and its settings; `options`: those that affect values
+//! - `write`: values as text; `text`: strings and bytes as text
+//! - `encodings`: input as UTF-8; `tokens`: its syntax; `strings`: its escapes; `node`: access to its parts
+//! - `read`: values from it; `schema_text`, `schema_read`: schemas as text, and from it; `known_schemas`: their cache
+
+mod converter;
+mod encodings;
+mod known_schemas;
+mod node;
+mod options;
+mod read;
+mod schema_read;
+mod schema_text;
+mod strings;
+mod text;
+mod tokens;
+mod write;
+
+pub(crate) use converter::{SETTINGS, make};
+pub use options::{DecimalFormat, Options};
+pub use text::write_string;
+pub use write::write_value;

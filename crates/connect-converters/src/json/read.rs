@@ -1,0 +1,201 @@
+//! Values from JSON (Kafka: `JsonConverter.convertToConnect`).
+//!
+//! As in Java, a scalar of another type becomes zero, false or null, and an integer that is too large loses its highest bits.
+
+use klamm_connect_api::data::in_hash_order;
+use klamm_connect_api::{Failure, Field, Logical, Schema, Struct, Type, Value};
+
+use super::node::Node;
+use super::strings::from_base64;
+use super::tokens::Kind;
+use crate::logical;
+
+/// Integers have 64 bits, other numbers are `FLOAT64`, and objects are maps.
+pub(super) fn schemaless(node: Node<'_>) -> Value {
+    match node.kind() {
+        Kind::Array => Value::Array(schemaless_array(node)),
+        Kind::Object => Value::Map(schemaless_map(node)),
+        _ => schemaless_scalar(node),
+    }
+}
+
+fn schemaless_array(node: Node<'_>) -> Vec<Value> {
+    let mut values = Vec::with_capacity(node.children().count());
+    for child in node.children() {
+        values.push(schemaless(child));
+    }
+    values
+}
+
+fn schemaless_map(node: Node<'_>) -> Vec<(Value, Value)> {
+    let mut entries = Vec::with_capacity(node.members().count());
+    for (name, value) in node.members() {
+        entries.push((string(name), schemaless(value)));
+    }
+    in_hash_order(entries)
+}
+
+fn schemaless_scalar(node: Node<'_>) -> Value {
+    match node.kind() {
+        Kind::True | Kind::False => Value::Boolean(node.kind() == Kind::True),
+        Kind::Integer => Value::Int64(node.wrapping_i64()),
+        Kind::Fraction => Value::Float64(node.floating().parse().unwrap_or_default()),
+        _ => string(node),
+    }
+}
+
+fn string(node: Node<'_>) -> Value {
+    node.text().map_or(Value::Null, |text| Value::from(&*text))
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Reader {
+    pub replaces_null_with_default: bool,
+    /// Java checks only fields and defaults for a null that a scalar of another type has become.
+    pub is_checked: bool,
+}
+
+type Read = Result<Value, Failure>;
+
+impl Reader {
+    /// `node` is `None` for a missing field.
+    pub fn value(self, schema: &Schema, node: Option<Node<'_>>) -> Read {
+        let Some(node) = node.filter(|node| node.kind() != Kind::Null) else { return self.null(schema) };
+        match (schema.logical(), &schema.kind) {
+            (Some(logical), _) => logical_value(schema, logical, node),
+            (_, Type::Array(element)) => self.array(element, node),
+            (_, Type::Map(keys, values)) if matches!(keys.kind, Type::String) => self.object(values, node),
+            (_, Type::Map(keys, values)) => self.pairs(keys, values, node),
+            (_, Type::Struct(fields)) => self.fields(schema, fields, node),
+            _ => self.scalar(schema, node),
+        }
+    }
+
+    fn null(self, schema: &Schema) -> Read {
+        match &schema.default {
+            Some(default) if self.replaces_null_with_default => Ok(default.clone()),
+            _ if schema.is_optional => Ok(Value::Null),
+            _ => Err(Failure::bad_record(format!(
+                "Invalid null value for required {} field",
+                schema.kind.name()
+            ))),
+        }
+    }
+
+    fn scalar(self, schema: &Schema, node: Node<'_>) -> Read {
+        let value = match schema.kind {
+            Type::Boolean => Value::Boolean(node.kind() == Kind::True),
+            Type::Int8 => Value::Int8(node.wrapping_i64() as i8),
+            Type::Int16 => Value::Int16(node.wrapping_i64() as i16),
+            Type::Int32 => Value::Int32(node.wrapping_i64() as i32),
+            Type::Int64 => Value::Int64(node.wrapping_i64()),
+            Type::Float32 => Value::Float32(node.floating().parse().unwrap_or_default()),
+            Type::Float64 => Value::Float64(node.floating().parse().unwrap_or_default()),
+            Type::Bytes => bytes(node)?.map_or(Value::Null, |bytes| Value::Bytes(bytes.into())),
+            _ => string(node),
+        };
+        if value.is_null() && self.is_checked && !schema.is_optional {
+            Err(unexpected(node, "a string"))
+        } else {
+            Ok(value)
+        }
+    }
+
+    /// Java also takes the values of an object as elements.
+    fn array(self, element: &Schema, node: Node<'_>) -> Read {
+        let mut values = Vec::new();
+        if node.kind() == Kind::Object {
+            for (_, child) in node.unique_members() {
+                values.push(self.value(element, Some(child))?);
+            }
+        } else {
+            values.reserve_exact(node.children().count());
+            for child in node.children() {
+                values.push(self.value(element, Some(child))?);
+            }
+        }
+        Ok(Value::Array(values))
+    }
+
+    fn object(self, values: &Schema, node: Node<'_>) -> Read {
+        if node.kind() != Kind::Object {
+            return Err(unexpected(node, "an object for a map with strings as keys"));
+        }
+        let mut entries = Vec::new();
+        for (name, value) in node.unique_members() {
+            entries.push((Value::from(&*name), self.value(values, Some(value))?));
+        }
+        Ok(Value::Map(in_hash_order(entries)))
+    }
+
+    fn pairs(self, keys: &Schema, values: &Schema, node: Node<'_>) -> Read {
+        let is_pair = |pair: Node<'_>| pair.kind() == Kind::Array && pair.children().count() == 2;
+        if node.kind() != Kind::Array || !node.children().all(is_pair) {
+            return Err(Failure::bad_record("a map whose keys are not strings must be an array of pairs"));
+        }
+        let mut entries = Vec::new();
+        for pair in node.children() {
+            let mut parts = pair.children();
+            entries.push((self.value(keys, parts.next())?, self.value(values, parts.next())?));
+        }
+        Ok(Value::Map(in_hash_order(entries)))
+    }
+
+    fn fields(self, schema: &Schema, fields: &[Field], node: Node<'_>) -> Read {
+        if node.kind() != Kind::Object {
+            return Err(unexpected(node, "an object for a struct"));
+        }
+        let (reader, mut values) = (Reader { is_checked: true, ..self }, Vec::with_capacity(fields.len()));
+        let (by_field, mut in_order) =
+            (unordered_members(fields, node), node.members().map(|(_, value)| value));
+        for (index, field) in fields.iter().enumerate() {
+            let member = by_field.as_ref().map_or_else(|| in_order.next(), |members| members[index]);
+            values.push(
+                reader.value(&field.schema, member).map_err(|failure| logical::in_field(failure, field))?,
+            );
+        }
+        Ok(Value::Struct(Struct::new(schema.clone(), values)))
+    }
+}
+
+/// The value of each field; `None` in the usual case that the members are the first fields in their order.
+fn unordered_members<'a>(fields: &[Field], node: Node<'a>) -> Option<Vec<Option<Node<'a>>>> {
+    let mut names = fields.iter();
+    if node.members().all(|(name, _)| names.next().is_some_and(|field| name.is(&field.name))) {
+        return None;
+    }
+    let (mut members, mut next) = (vec![None; fields.len()], 0);
+    for (name, value) in node.members() {
+        let name = name.text().unwrap_or_default();
+        if let Some(index) = (next..fields.len()).chain(0..next).find(|index| *fields[*index].name == *name) {
+            (members[index], next) = (Some(value), index + 1);
+        }
+    }
+    Some(members)
+}
+
+fn logical_value(schema: &Schema, logical: Logical, node: Node<'_>) -> Read {
+    match logical {
+        Logical::Decimal => match (node.decimal(), bytes(node)?) {
+            (Some(number), _) => Ok(Value::Decimal(number)),
+            (_, Some(unscaled)) => logical::decimal(schema, &unscaled),
+            _ => Err(unexpected(node, "a number or a string for a Decimal")),
+        },
+        Logical::Timestamp if node.kind() == Kind::Integer => Ok(Value::Timestamp(node.wrapping_i64())),
+        Logical::Timestamp => Err(unexpected(node, "an integer for a Timestamp")),
+        Logical::Date | Logical::Time => match node.number().and_then(|text| text.parse().ok()) {
+            Some(number) => logical::restored(schema, Value::Int32(number)),
+            None => Err(unexpected(node, "an integer of 32 bits for a Date or Time")),
+        },
+    }
+}
+
+/// `None` if the value is not a string.
+fn bytes(node: Node<'_>) -> Result<Option<Vec<u8>>, Failure> {
+    node.text().map(|text| from_base64(&text).ok_or_else(|| unexpected(node, "bytes in base64"))).transpose()
+}
+
+#[cold]
+fn unexpected(node: Node<'_>, expected: &str) -> Failure {
+    Failure::bad_record(format!("expected {expected}, found {}", node.description()))
+}

@@ -1,0 +1,116 @@
+//! Schemas from JSON (Kafka: `JsonConverter.asConnectSchema`).
+
+use std::collections::HashSet;
+
+use klamm_connect_api::{Failure, Field, Schema, SchemaBuilder, Type, Value};
+
+use super::node::Node;
+use super::options::Options;
+use super::read::Reader;
+use super::schema_text::type_name;
+use super::tokens::Kind;
+
+/// Maximum number of schemas around a schema. All stages of a task recurse over them on the stack of its thread.
+const SCHEMA_DEPTH_MAX: usize = 100;
+
+const SCALARS: [Type; 9] = [
+    Type::String,
+    Type::Int32,
+    Type::Int64,
+    Type::Boolean,
+    Type::Bytes,
+    Type::Float64,
+    Type::Float32,
+    Type::Int16,
+    Type::Int8,
+];
+
+/// `None` for null.
+pub(super) fn read_schema(node: Node<'_>, options: Options) -> Result<Option<Schema>, Failure> {
+    let defaults =
+        Reader { replaces_null_with_default: options.replaces_null_with_default, is_checked: true };
+    (node.kind() != Kind::Null).then(|| SchemaReader { defaults, depth: 0 }.schema(node)).transpose()
+}
+
+#[derive(Clone, Copy)]
+struct SchemaReader {
+    defaults: Reader,
+    depth: usize,
+}
+
+impl SchemaReader {
+    fn schema(self, node: Node<'_>) -> Result<Schema, Failure> {
+        if self.depth > SCHEMA_DEPTH_MAX {
+            return Err(Failure::bad_record(format!(
+                "the schema is nested more than {SCHEMA_DEPTH_MAX} levels deep"
+            )));
+        }
+        let kind = SchemaReader { depth: self.depth + 1, ..self }.kind(node)?;
+        let schema = attributes(kind, node)?.build();
+        let Some(default) = node.get("default") else { return Ok(schema) };
+        match self
+            .defaults
+            .value(&schema, Some(default))
+            .map_err(|failure| failure.context("Invalid default value"))?
+        {
+            Value::Struct(_) => Err(Failure::bad_record("Invalid default value: a struct cannot have one")),
+            default => Ok(schema.to_builder().with_default(default).build()),
+        }
+    }
+
+    fn kind(self, node: Node<'_>) -> Result<Type, Failure> {
+        let name =
+            text(node, "type").ok_or_else(|| Failure::bad_record("Schema must contain 'type' field"))?;
+        let part = |key: &str| match node.get(key) {
+            Some(part) => self.schema(part),
+            None => Err(Failure::bad_record(format!("a schema of the type {name} must contain '{key}'"))),
+        };
+        match name.as_str() {
+            "array" => Ok(Type::Array(part("items")?)),
+            "map" => Ok(Type::Map(part("keys")?, part("values")?)),
+            "struct" => self.fields(node).map(Type::Struct),
+            _ => (SCALARS.into_iter().find(|kind| type_name(kind) == name))
+                .ok_or_else(|| Failure::bad_record(format!("Unknown schema type: {name:.100}"))),
+        }
+    }
+
+    fn fields(self, node: Node<'_>) -> Result<Vec<Field>, Failure> {
+        let list = node.get("fields").filter(|list| list.kind() == Kind::Array);
+        let list = list
+            .ok_or_else(|| Failure::bad_record("the schema of a struct must contain the array 'fields'"))?;
+        let (mut fields, mut names) = (Vec::new(), HashSet::new());
+        for field in list.children() {
+            let name = text(field, "field").filter(|name| !name.is_empty() && names.insert(name.clone()));
+            let name = name
+                .ok_or_else(|| Failure::bad_record("each field of a struct needs its own name in 'field'"))?;
+            fields.push(Field::new(name, self.schema(field)?));
+        }
+        Ok(fields)
+    }
+}
+
+/// An attribute of another type counts as missing.
+fn attributes(kind: Type, node: Node<'_>) -> Result<SchemaBuilder, Failure> {
+    let mut parameters = Vec::new();
+    for (name, value) in node.get("parameters").map(Node::unique_members).unwrap_or_default() {
+        let value =
+            value.text().ok_or_else(|| Failure::bad_record("Schema parameters must have string values."))?;
+        parameters.push((name.into_owned(), value.into_owned()));
+    }
+    Ok(SchemaBuilder {
+        kind,
+        is_optional: node.get("optional").is_some_and(|flag| flag.kind() == Kind::True),
+        default: None,
+        name: text(node, "name"),
+        version: node
+            .get("version")
+            .filter(|it| it.kind() == Kind::Integer)
+            .map(|it| it.wrapping_i64() as i32),
+        doc: text(node, "doc"),
+        parameters,
+    })
+}
+
+fn text(node: Node<'_>, name: &str) -> Option<String> {
+    Some(node.get(name)?.text()?.into_owned())
+}

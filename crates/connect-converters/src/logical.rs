@@ -1,0 +1,87 @@
+//! Values and their schemas: how decimals and times are stored, and messages for values that do not fit.
+
+use klamm_connect_api::{Decimal, Failure, Field, Logical, Schema, SchemaBuilder, Type, Value};
+
+pub(crate) const DAY_MS: i64 = 86_400_000;
+
+/// The bytes or the integer that represent a value of a logical type (Kafka: `fromLogical`).
+///
+/// Java has one class for dates, times and timestamps, so each of them is accepted for the others if it is in their range.
+pub(crate) fn stored(schema: &Schema, value: &Value) -> Result<Value, Failure> {
+    match (schema.logical(), value, value.as_millis()) {
+        (Some(Logical::Decimal), Value::Decimal(number), _) => match scale(schema)? {
+            scale if scale == number.scale() => Ok(Value::Bytes(number.to_bytes().into())),
+            scale => Err(Failure::bad_record(format!(
+                "the schema of a Decimal has the scale {scale}, and its value has the scale {}",
+                number.scale()
+            ))),
+        },
+        (Some(Logical::Date), _, Some(millis)) if millis % DAY_MS == 0 => {
+            Ok(Value::Int32((millis / DAY_MS) as i32))
+        }
+        (Some(Logical::Date), _, Some(_)) => Err(Failure::bad_record("a Date must not have a time of day")),
+        (Some(Logical::Time), _, Some(millis)) => time_of_day(millis).map(Value::Int32),
+        (Some(Logical::Timestamp), _, Some(millis)) => Ok(Value::Int64(millis)),
+        _ => Err(mismatch(schema, value)),
+    }
+}
+
+/// The value of a logical type from what represents it (Kafka: `toLogical`). Values of other types stay as they are.
+pub(crate) fn restored(schema: &Schema, stored: Value) -> Result<Value, Failure> {
+    match (schema.logical(), stored) {
+        (None, value) => Ok(value),
+        (Some(Logical::Decimal), Value::Bytes(bytes)) => decimal(schema, &bytes),
+        (Some(Logical::Date), Value::Int32(days)) => Ok(Value::Date(days)),
+        (Some(Logical::Time), Value::Int32(millis)) => time_of_day(millis.into()).map(Value::Time),
+        (Some(Logical::Timestamp), Value::Int64(millis)) => Ok(Value::Timestamp(millis)),
+        (_, other) => Err(mismatch(schema, &other)),
+    }
+}
+
+pub(crate) fn decimal(schema: &Schema, unscaled: &[u8]) -> Result<Value, Failure> {
+    let number = Decimal::from_bytes(unscaled, scale(schema)?);
+    number.map(Value::Decimal).ok_or_else(|| Failure::bad_record("a Decimal must have from 1 to 65536 bytes"))
+}
+
+pub(crate) fn scale(schema: &SchemaBuilder) -> Result<i32, Failure> {
+    let scale = schema.parameter("scale").and_then(|text| text.parse().ok());
+    scale
+        .ok_or_else(|| Failure::bad_record("the schema of a Decimal needs an integer as its parameter scale"))
+}
+
+pub(crate) fn time_of_day(millis: i64) -> Result<i32, Failure> {
+    match millis {
+        0..=DAY_MS => Ok(millis as i32),
+        _ => Err(Failure::bad_record(format!("a Time must be from 0 to {DAY_MS} milliseconds"))),
+    }
+}
+
+pub(crate) fn is_decimal(schema: &Schema) -> bool {
+    schema.logical() == Some(Logical::Decimal)
+}
+
+/// Whether the value has this type, and the type has no parts.
+pub(crate) fn is_scalar_of(kind: &Type, value: &Value) -> bool {
+    matches!(
+        (kind, value),
+        (Type::Boolean, Value::Boolean(_))
+            | (Type::Int8, Value::Int8(_))
+            | (Type::Int16, Value::Int16(_))
+            | (Type::Int32, Value::Int32(_))
+            | (Type::Int64, Value::Int64(_))
+            | (Type::Float32, Value::Float32(_))
+            | (Type::Float64, Value::Float64(_))
+            | (Type::String, Value::String(_))
+            | (Type::Bytes, Value::Bytes(_))
+    )
+}
+
+#[cold]
+pub(crate) fn mismatch(schema: &Schema, value: &Value) -> Failure {
+    Failure::bad_record(format!("{} used instead of {}", value.type_name(), schema.type_name()))
+}
+
+#[cold]
+pub(crate) fn in_field(failure: Failure, field: &Field) -> Failure {
+    failure.context(format_args!("field {}", field.name))
+}

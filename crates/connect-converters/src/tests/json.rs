@@ -1,0 +1,112 @@
+//! Settings, caches and limits of `JsonConverter`.
+
+use klamm_connect_api::{FailureKind, Role, SchemaAndValue, Value};
+
+use super::{converter, converter_for, decode, encode};
+use crate::json::{Options, write_value};
+
+const SCHEMALESS: &[(&str, &str)] = &[("schemas.enable", "false")];
+
+fn envelope(name: usize, payload: &str) -> String {
+    let schema = format!(
+        r#"{{"type":"struct","fields":[{{"type":"int32","optional":false,"field":"f{name}"}}],"optional":false}}"#
+    );
+    format!(r#"{{"schema":{schema},"payload":{payload}}}"#)
+}
+
+#[test]
+fn records_keep_their_schemas_when_more_alternate_than_are_cached() {
+    for size in ["0", "3", "1000"] {
+        let json = &mut *converter("JsonConverter", &[("schemas.cache.size", size)]);
+        for name in (0..200).map(|step| step * step % 41) {
+            let text = envelope(name, &format!(r#"{{"f{name}":{name}}}"#));
+            let data = decode(json, &text).unwrap();
+            assert_eq!(encode(json, &data), Ok(Some(text.into_bytes())));
+        }
+    }
+}
+
+#[test]
+fn records_with_one_text_of_a_schema_share_it() {
+    let json = &mut *converter("JsonConverter", &[]);
+    let [first, _, again] =
+        [1, 2, 1].map(|name| decode(json, envelope(name, r#"{"f1":1,"f2":2}"#)).unwrap().schema.unwrap());
+    assert!(std::ptr::eq(&*first, &*again));
+}
+
+#[test]
+fn what_follows_a_known_schema_is_still_checked() {
+    let json = &mut *converter("JsonConverter", &[]);
+    decode(json, envelope(1, r#"{"f1":1}"#)).unwrap();
+    assert!(decode(json, envelope(1, "{")).unwrap_err().starts_with("invalid JSON at byte"));
+    assert!(decode(json, envelope(1, r#"{},"other":1"#)).unwrap_err().contains("set schemas.enable=false"));
+    assert_eq!(
+        decode(json, envelope(1, "{}")).unwrap_err(),
+        "field f1: Invalid null value for required INT32 field"
+    );
+    assert_eq!(decode(json, envelope(1, r#"7,"schema":null"#)), Ok(SchemaAndValue::schemaless(7_i64)));
+}
+
+#[test]
+fn values_have_at_most_1000_levels() {
+    let json = &mut *converter("JsonConverter", SCHEMALESS);
+    for (open, close) in [("[", "]"), (r#"{"a":"#, "}")] {
+        let nested = |depth: usize| format!("{}1{}", open.repeat(depth), close.repeat(depth));
+        let data = decode(json, nested(1000)).unwrap();
+        assert_eq!(encode(json, &data), Ok(Some(nested(1000).into_bytes())));
+        assert!(
+            encode(json, &SchemaAndValue::schemaless(Value::Array(vec![data.value])))
+                .unwrap_err()
+                .contains("1000 levels")
+        );
+        for depth in [1001, 100_000] {
+            assert!(decode(json, nested(depth)).unwrap_err().contains("1000 levels"));
+        }
+    }
+}
+
+#[test]
+fn schemas_have_at_most_100_levels() {
+    let json = &mut *converter("JsonConverter", &[]);
+    let nested = |depth: usize| {
+        let schema = format!(
+            r#"{}{{"type":"int8"}}{}"#,
+            r#"{"type":"array","items":"#.repeat(depth),
+            "}".repeat(depth)
+        );
+        format!(r#"{{"schema":{schema},"payload":{}1{}}}"#, "[".repeat(depth), "]".repeat(depth))
+    };
+    let data = decode(json, nested(100)).unwrap();
+    let written = encode(json, &data).unwrap().unwrap();
+    assert_eq!(decode(json, written), Ok(data));
+    assert!(decode(json, nested(101)).unwrap_err().contains("100 levels"));
+}
+
+#[test]
+fn an_invalid_configured_schema_is_fatal() {
+    for text in ["{", r#"{"type":"int"}"#] {
+        let failure = converter_for(Role::Value, "JsonConverter", &[("schema.content", text)]).err().unwrap();
+        assert!(
+            failure.kind == FailureKind::Fatal && failure.message.starts_with("schema.content is invalid"),
+            "{failure}"
+        );
+    }
+}
+
+#[test]
+fn numbers_have_the_digits_of_java() {
+    let numbers = [
+        (1_048_576_f32 + 0.25).into(),
+        f32::from_bits(1).into(),
+        f64::from_bits(1).into(),
+        2e23_f64.into(),
+        0.001_f64.into(),
+        1e7_f64.into(),
+        100_f64.into(),
+        Value::Null,
+    ];
+    let mut out = Vec::new();
+    write_value(&mut out, &SchemaAndValue::schemaless(Value::Array(numbers.into())), &Options::default())
+        .unwrap();
+    assert_eq!(str::from_utf8(&out), Ok("[1048576.2,1.4E-45,4.9E-324,2.0E23,0.001,1.0E7,100.0,null]"));
+}
