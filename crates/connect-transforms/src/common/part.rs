@@ -1,0 +1,44 @@
+//! The part of a record that a class with the suffix `$Key` or `$Value` works on.
+
+use klamm_connect_api::{Failure, Origin, Record, SchemaAndValue, Transform, Verdict};
+
+/// A new transform, or why its settings do not fit together.
+pub type Made = Result<Box<dyn Transform>, Failure>;
+
+#[derive(Clone, Copy)]
+pub enum Part {
+    Key,
+    Value,
+}
+
+/// A transform that needs nothing of a record but one part.
+pub trait Change {
+    /// # Errors
+    /// A bad record.
+    fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure>;
+}
+
+impl Part {
+    pub fn of(self, record: &mut Record) -> &mut SchemaAndValue {
+        match self {
+            Part::Key => &mut record.key,
+            Part::Value => &mut record.value,
+        }
+    }
+
+    /// The transform that applies `change` to this part.
+    pub fn changed_by(self, change: Box<dyn Change>) -> Box<dyn Transform> {
+        Box::new(Changing { part: self, change })
+    }
+}
+
+struct Changing {
+    part: Part,
+    change: Box<dyn Change>,
+}
+
+impl Transform for Changing {
+    fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
+        self.change.change(self.part.of(record)).map(|()| Verdict::Keep)
+    }
+}

@@ -1,0 +1,133 @@
+//! Structs and their schemas, with the checks of Java's `Struct.put` and `SchemaBuilder`.
+
+use klamm_connect_api::{
+    Failure, Field, Schema, SchemaAndValue, SchemaBuilder, Setting, Struct, Type, Value,
+};
+
+pub const USES_DEFAULTS: Setting = Setting::boolean("replace.null.with.default", true)
+    .doc("Whether a field that is null gets the default of its schema.");
+
+/// Takes the struct out of a value that has `schema`.
+///
+/// # Errors
+/// A bad record, if it is no struct with the fields of the schema.
+pub fn take(value: &mut Value, schema: &Schema, purpose: &str) -> Result<Struct, Failure> {
+    match std::mem::take(value) {
+        Value::Struct(found) if found.schema() == schema || found.schema().kind == schema.kind => Ok(found),
+        Value::Struct(_) => Err(Failure::bad_record("the struct does not have the fields of its schema")),
+        other => Err(no_struct(other.type_name(), purpose)),
+    }
+}
+
+pub fn no_struct(found: &str, purpose: &str) -> Failure {
+    Failure::bad_record(format!("Only Struct objects supported for [{purpose}], found: {found}"))
+}
+
+/// # Errors
+/// A bad record, if the schema is not that of a struct.
+pub fn fields_of<'a>(schema: &'a Schema, purpose: &str) -> Result<&'a [Field], Failure> {
+    match &schema.kind {
+        Type::Struct(fields) => Ok(fields),
+        _ => Err(no_struct(schema.type_name(), purpose)),
+    }
+}
+
+/// # Errors
+/// A bad record, if the schema has no such field.
+pub fn index_of(schema: &Schema, name: &str) -> Result<usize, Failure> {
+    schema.index_of(name).ok_or_else(|| Failure::bad_record(format!("{name} is not a valid field name")))
+}
+
+/// The type of a struct.
+///
+/// # Errors
+/// A bad record, if a name is empty or repeated.
+pub fn type_of(fields: Vec<Field>) -> Result<Type, Failure> {
+    let mut names = std::collections::HashSet::new();
+    match fields.iter().find(|field| field.name.is_empty() || !names.insert(field.name.clone())) {
+        Some(field) if field.name.is_empty() => Err(Failure::bad_record("a field would have an empty name")),
+        Some(field) => Err(Failure::bad_record(format!("two fields would have the name {}", field.name))),
+        None => Ok(Type::Struct(fields)),
+    }
+}
+
+/// A required schema without a default, with the name, version, description and parameters of `source`.
+pub fn like(source: &Schema, kind: Type) -> SchemaBuilder {
+    SchemaBuilder {
+        name: source.name.clone(),
+        version: source.version,
+        doc: source.doc.clone(),
+        parameters: source.parameters.clone(),
+        ..SchemaBuilder::new(kind)
+    }
+}
+
+/// Replaces a null with the field's default, if `uses_defaults`.
+pub fn fill(field: &Field, value: &mut Value, uses_defaults: bool) {
+    if let (true, Value::Null, Some(default)) = (uses_defaults, &*value, &field.schema.default) {
+        *value = default.clone();
+    }
+}
+
+/// Checks a value that has the field's type. What it contains was checked by its converter or connector.
+///
+/// # Errors
+/// A bad record, if the field is required and null, or the value is a struct with another schema, as every default is.
+pub fn check(field: &Field, value: &Value) -> Result<(), Failure> {
+    match value {
+        Value::Null if !field.schema.is_optional => Err(Failure::bad_record(format!(
+            "Invalid value: null used for required field: \"{}\"",
+            field.name
+        ))),
+        Value::Struct(nested) if *nested.schema() != field.schema => {
+            Err(Failure::bad_record(format!("the struct in the field {} has another schema", field.name)))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The values of a struct, for another one with the same fields.
+///
+/// # Errors
+/// As [`check`].
+pub fn copied(source: Struct, uses_defaults: bool) -> Result<Vec<Value>, Failure> {
+    let schema = source.schema().clone();
+    let mut values = source.into_values();
+    for (field, value) in schema.fields().iter().zip(&mut values) {
+        fill(field, value, uses_defaults);
+        check(field, value)?;
+    }
+    Ok(values)
+}
+
+/// A struct with its schema.
+pub fn data(schema: &Schema, values: Vec<Value>) -> SchemaAndValue {
+    SchemaAndValue::new(schema, Struct::new(schema.clone(), values))
+}
+
+/// Makes a struct from some fields of another one.
+pub struct Selection {
+    pub schema: Schema,
+    /// For each field of `schema`, the position of its value in the other struct. None is repeated.
+    pub sources: Vec<usize>,
+}
+
+impl Selection {
+    /// # Errors
+    /// A bad record, if a value does not fit its new field.
+    pub fn apply(&self, source: Struct, uses_defaults: bool) -> Result<SchemaAndValue, Failure> {
+        let schema = source.schema().clone();
+        let mut old = source.into_values();
+        let mut values = Vec::with_capacity(self.sources.len());
+        for (field, &at) in self.schema.fields().iter().zip(&self.sources) {
+            let (from, mut value) = (&schema.fields()[at], std::mem::take(&mut old[at]));
+            fill(from, &mut value, uses_defaults);
+            match from.schema == field.schema {
+                true => check(field, &value)?,
+                false => field.schema.validate(&value).map_err(|failure| failure.context(&field.name))?,
+            }
+            values.push(value);
+        }
+        Ok(data(&self.schema, values))
+    }
+}

@@ -1,0 +1,200 @@
+//! `ExtractNewRecordState`: replaces a change event with its row.
+
+use std::sync::Arc;
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{
+    Failure, Header, Origin, Record, Schema, SchemaAndValue, SchemaCache, Setting, Settings, Struct,
+    Transform, Type, Value, Verdict,
+};
+
+use super::dropped_fields::{self, DroppedFields};
+use super::envelope::{self, AFTER, BEFORE};
+use super::metadata::Metadata;
+use crate::common::{Made, structs};
+use crate::fields::insert::InsertField;
+
+const MODE: Setting = Setting::string("delete.tombstone.handling.mode")
+    .default("tombstone")
+    .rule(Rule::OneOfAnyCase(&["drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"]))
+    .doc("Whether a delete is dropped, becomes a tombstone, or is rewritten to the old row with the field __deleted.");
+const ROUTE: Setting =
+    Setting::string("route.by.field").default("").doc("A field of the row whose text is the new topic.");
+const FIELDS: Setting = Setting::list("add.fields")
+    .default("")
+    .doc("Fields of the event that are added to the row, such as op or source.lsn:position.");
+const FIELDS_PREFIX: Setting =
+    Setting::string("add.fields.prefix").default("__").doc("The beginning of the names of added fields.");
+const HEADERS: Setting =
+    Setting::list("add.headers").default("").doc("Fields of the event that are added as headers.");
+const HEADERS_PREFIX: Setting =
+    Setting::string("add.headers.prefix").default("__").doc("The beginning of the names of added headers.");
+const USES_DEFAULTS: Setting = structs::USES_DEFAULTS
+    .doc("In the modes that rewrite, whether a field that is null gets the default of its schema.");
+/// Debezium 2 had this setting and the next.
+const OLD_DELETE_MODE: Setting = Setting::string("delete.handling.mode")
+    .no_effect("as in Debezium 3.7, only delete.tombstone.handling.mode decides");
+const OLD_DROPS_TOMBSTONES: Setting = Setting::string("drop.tombstones")
+    .no_effect("as in Debezium 3.7, only delete.tombstone.handling.mode decides");
+pub const SETTINGS: &[Setting] = &[
+    MODE,
+    ROUTE,
+    FIELDS,
+    FIELDS_PREFIX,
+    HEADERS,
+    HEADERS_PREFIX,
+    USES_DEFAULTS,
+    dropped_fields::HEADER,
+    dropped_fields::FROM_KEY,
+    dropped_fields::KEEPS_REQUIRED,
+    OLD_DELETE_MODE,
+    OLD_DROPS_TOMBSTONES,
+];
+const PURPOSE: &str = "extracting the row";
+
+/// What a delete becomes.
+#[derive(Clone, Copy, PartialEq)]
+enum Deletes {
+    Dropped,
+    NullWithSchema,
+    NullWithoutSchema,
+    OldRow,
+}
+
+struct ExtractNewRecordState {
+    deletes: Deletes,
+    keeps_tombstones: bool,
+    /// Add `__deleted` with the value false or true.
+    markers: [InsertField; 2],
+    route: String,
+    fields: Metadata,
+    headers: Metadata,
+    dropped: DroppedFields,
+    /// The operation of a tombstone.
+    deletion: SchemaAndValue,
+    /// The schema with the added fields, by those of the envelope and the row.
+    schemas: SchemaCache<SchemaCache<Schema>>,
+}
+
+pub fn make(settings: &Settings) -> Made {
+    Ok(Box::new(ExtractNewRecordState {
+        deletes: match settings.text(&MODE).to_ascii_lowercase().as_str() {
+            "drop" => Deletes::Dropped,
+            "tombstone" => Deletes::NullWithSchema,
+            "delete-to-tombstone" => Deletes::NullWithoutSchema,
+            _ => Deletes::OldRow,
+        },
+        keeps_tombstones: settings.is(&MODE, "rewrite-with-tombstone"),
+        markers: ["false", "true"]
+            .map(|text| InsertField::constant("__deleted", text, settings.flag(&USES_DEFAULTS))),
+        route: settings.text(&ROUTE).to_owned(),
+        fields: Metadata::new(settings.text(&FIELDS), settings.text(&FIELDS_PREFIX))?,
+        headers: Metadata::new(settings.text(&HEADERS), settings.text(&HEADERS_PREFIX))?,
+        dropped: DroppedFields::new(settings),
+        deletion: SchemaAndValue::new(&Schema::required(Type::String), "d"),
+        schemas: SchemaCache::default(),
+    }))
+}
+
+impl Transform for ExtractNewRecordState {
+    fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
+        if record.value.value.is_null() {
+            let names = self.headers.names_of_operation();
+            record
+                .headers
+                .extend(names.map(|name| Header { key: Arc::clone(name), value: self.deletion.clone() }));
+            return Ok(if self.keeps_tombstones { Verdict::Keep } else { Verdict::Drop });
+        }
+        let Some(schema) = envelope::schema_of(&record.value) else { return Ok(Verdict::Keep) };
+        let event = structs::take(&mut record.value.value, &schema, PURPOSE)?;
+        for located in self.headers.locate(&schema)? {
+            let value = SchemaAndValue::new(&located.field.schema, located.value_in(&event));
+            record.headers.push(Header { key: Arc::clone(&located.field.name), value });
+        }
+        let after = structs::index_of(&schema, AFTER)?;
+        let is_delete = event.values()[after].is_null();
+        let row = if is_delete { structs::index_of(&schema, BEFORE)? } else { after };
+        // A truncation has no row.
+        if event.values()[row].is_null() || (is_delete && self.deletes == Deletes::Dropped) {
+            return Ok(Verdict::Drop);
+        }
+        if is_delete {
+            self.route(&event.values()[row], &mut record.topic)?;
+        }
+        self.extract(event, row, after, record).map(|()| Verdict::Keep)
+    }
+}
+
+impl ExtractNewRecordState {
+    /// Replaces `topic` with the text of the row's field `route.by.field`, unless that is null or blank.
+    fn route(&self, row: &Value, topic: &mut Arc<str>) -> Result<(), Failure> {
+        if self.route.is_empty() {
+            return Ok(());
+        }
+        let Value::Struct(row) = row else { return Err(structs::no_struct(row.type_name(), PURPOSE)) };
+        let at = structs::index_of(row.schema(), &self.route)?;
+        match (&row.schema().fields()[at].schema.kind, &row.values()[at]) {
+            (_, Value::String(text)) if !text.trim().is_empty() => *topic = Arc::clone(text),
+            (Type::String, _) => {}
+            _ => return Err(Failure::bad_record(format!("Field '{}' is not of type STRING", self.route))),
+        }
+        Ok(())
+    }
+
+    /// `row` and `after` are positions in the event, which differ for a delete.
+    fn extract(
+        &mut self,
+        mut event: Struct,
+        row: usize,
+        after: usize,
+        record: &mut Record,
+    ) -> Result<(), Failure> {
+        let (schema, is_delete) = (event.schema().clone(), row != after);
+        if is_delete && self.deletes != Deletes::OldRow {
+            let schema =
+                (self.deletes == Deletes::NullWithSchema).then(|| schema.fields()[after].schema.clone());
+            record.value = SchemaAndValue { schema, value: Value::Null };
+            return self.dropped.apply(record);
+        }
+        let added: Vec<Value> =
+            self.fields.locate(&schema)?.iter().map(|located| located.value_in(&event)).collect();
+        let value = std::mem::take(&mut event.values_mut()[row]);
+        record.value = SchemaAndValue::new(&schema.fields()[row].schema, value);
+        if self.deletes == Deletes::OldRow {
+            self.markers[usize::from(is_delete)].apply(record, None)?;
+        }
+        // Debezium removes fields from a delete before it adds others, and from other events afterwards.
+        if is_delete {
+            self.dropped.apply(record)?;
+            return self.add_fields(&schema, added, &mut record.value);
+        }
+        self.route(&record.value.value, &mut record.topic)?;
+        self.add_fields(&schema, added, &mut record.value)?;
+        self.dropped.apply(record)
+    }
+
+    fn add_fields(
+        &mut self,
+        envelope: &Schema,
+        added: Vec<Value>,
+        data: &mut SchemaAndValue,
+    ) -> Result<(), Failure> {
+        let row = match std::mem::take(&mut data.value) {
+            Value::Struct(row) => row,
+            other => return Err(structs::no_struct(other.type_name(), PURPOSE)),
+        };
+        let (old, located) = (row.schema().clone(), self.fields.locate(envelope)?);
+        let schema = self.schemas.get_or_derive(envelope, || Ok(SchemaCache::default()))?.get_or_derive(
+            &old,
+            || {
+                let fields = old.fields().iter().chain(located.iter().map(|located| &located.field));
+                Ok(structs::like(&old, structs::type_of(fields.cloned().collect())?).build())
+            },
+        )?;
+        located.iter().zip(&added).try_for_each(|(located, value)| structs::check(&located.field, value))?;
+        let mut values = structs::copied(row, false)?;
+        values.extend(added);
+        *data = structs::data(schema, values);
+        Ok(())
+    }
+}

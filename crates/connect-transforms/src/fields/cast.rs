@@ -1,0 +1,138 @@
+//! `Cast`: changes the type of fields, or of the whole key or value.
+
+use std::sync::Arc;
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{
+    Failure, Field, Problem, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Setting, Settings, Type,
+};
+use klamm_java::{JavaHashMap, java_trim};
+
+use super::conversion::{TARGETS, cast};
+use crate::common::maps::{self, HashedMap};
+use crate::common::structs::{self, USES_DEFAULTS};
+use crate::common::{Change, Made, Part, lists};
+
+const SPEC: Setting = Setting::list("spec")
+    .required()
+    .rule(Rule::Custom(|spec| parse(spec).err()))
+    .doc("Entries field:type, or one type for the whole key or value: int8 to int64, float32, float64, boolean or string.");
+pub const SETTINGS: &[Setting] = &[SPEC, USES_DEFAULTS];
+const PURPOSE: &str = "cast types";
+
+enum Spec {
+    Whole(Type),
+    /// In the order of a `HashMap`, in which missing fields are added to a map.
+    Fields(Vec<(Arc<str>, Type)>),
+}
+
+pub fn make(settings: &Settings, part: Part) -> Made {
+    let spec = settings.text(&SPEC);
+    Ok(part.changed_by(match parse(spec).map_err(|reason| Problem::invalid(&SPEC, spec, reason))? {
+        Spec::Whole(target) => Box::new(CastWhole { target, schemas: SchemaCache::default() }),
+        Spec::Fields(targets) => Box::new(CastFields {
+            targets,
+            uses_defaults: settings.flag(&USES_DEFAULTS),
+            plans: SchemaCache::default(),
+        }),
+    }))
+}
+
+fn parse(spec: &str) -> Result<Spec, String> {
+    let (entries, mut targets) = (lists::entries(spec), JavaHashMap::<String, Type>::default());
+    for entry in &entries {
+        match lists::split(entry, ':')[..] {
+            [target] if entries.len() == 1 => return type_named(target).map(Spec::Whole),
+            [field, target] => targets.insert(java_trim(field).to_owned(), type_named(target)?),
+            _ => {
+                return Err(format!(
+                    "\"{entry}\" must have the form field:type, unless it is the only entry"
+                ));
+            }
+        }
+    }
+    match targets.is_empty() {
+        true => Err("Must specify at least one field to cast.".to_owned()),
+        false => {
+            Ok(Spec::Fields(targets.into_iter().map(|(field, target)| (field.into(), target)).collect()))
+        }
+    }
+}
+
+fn type_named(name: &str) -> Result<Type, String> {
+    let found = TARGETS.into_iter().find(|target| target.name().eq_ignore_ascii_case(java_trim(name)));
+    found.ok_or_else(|| format!("Invalid type found in casting spec: {name}"))
+}
+
+/// Completes `new` with the optionality of `old` and the cast of its default.
+fn with_default_of(old: &Schema, new: SchemaBuilder) -> Result<Schema, Failure> {
+    let default = old.default.as_ref().map(|default| cast(default, &new.kind, true)).transpose()?;
+    let schema = SchemaBuilder { is_optional: old.is_optional, default, ..new }.build();
+    schema.default.iter().try_for_each(|default| schema.validate(default))?;
+    Ok(schema)
+}
+
+struct CastWhole {
+    target: Type,
+    schemas: SchemaCache<Schema>,
+}
+
+impl Change for CastWhole {
+    fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
+        if data.value.is_null() {
+            return Ok(());
+        }
+        data.value = cast(&data.value, &self.target, data.schema.is_some())?;
+        if let Some(old) = data.schema.take() {
+            let derive = || with_default_of(&old, structs::like(&old, self.target.clone()));
+            data.schema = Some(self.schemas.get_or_derive(&old, derive)?.clone());
+        }
+        Ok(())
+    }
+}
+
+struct CastFields {
+    targets: Vec<(Arc<str>, Type)>,
+    uses_defaults: bool,
+    /// The new schema, and the positions of the fields that are cast.
+    plans: SchemaCache<(Schema, Vec<usize>)>,
+}
+
+impl Change for CastFields {
+    fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
+        if data.value.is_null() {
+            return Ok(());
+        }
+        let Some(old) = &data.schema else {
+            let mut map = HashedMap::copy_of(maps::take(&mut data.value, PURPOSE)?);
+            for (name, target) in &self.targets {
+                let value = map.entry(name);
+                *value = cast(value, target, false).map_err(|failure| failure.context(name))?;
+            }
+            data.value = map.into_value();
+            return Ok(());
+        };
+        let mut values = structs::copied(structs::take(&mut data.value, old, PURPOSE)?, self.uses_defaults)?;
+        let (schema, positions) = self.plans.get_or_derive(old, || plan(old, &self.targets))?;
+        for &at in positions.iter() {
+            let field = &schema.fields()[at];
+            values[at] = cast(&values[at], &field.schema.kind, true)
+                .map_err(|failure| failure.context(&field.name))?;
+        }
+        *data = structs::data(schema, values);
+        Ok(())
+    }
+}
+
+fn plan(old: &Schema, targets: &[(Arc<str>, Type)]) -> Result<(Schema, Vec<usize>), Failure> {
+    let (mut fields, mut positions) = (old.fields().to_vec(), Vec::new());
+    for (name, target) in targets {
+        let Some(at) = old.index_of(name) else { continue };
+        fields[at] = Field::new(
+            Arc::clone(name),
+            with_default_of(&fields[at].schema, SchemaBuilder::new(target.clone()))?,
+        );
+        positions.push(at);
+    }
+    Ok((with_default_of(old, structs::like(old, Type::Struct(fields)))?, positions))
+}

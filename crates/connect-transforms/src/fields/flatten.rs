@@ -1,0 +1,155 @@
+//! `Flatten`: moves the fields of nested structs or maps to the top, with joined names.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use klamm_connect_api::{
+    Failure, Field, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Setting, Settings, Struct, Type,
+    Value,
+};
+
+use crate::common::{Change, Made, Part, maps, structs};
+
+const DELIMITER: Setting =
+    Setting::string("delimiter").default(".").doc("The text between the names of nested fields.");
+pub const SETTINGS: &[Setting] = &[DELIMITER];
+const PURPOSE: &str = "flattening";
+
+struct Flatten {
+    names: Names,
+    schemas: SchemaCache<Schema>,
+}
+
+/// Joins the names of nested fields.
+struct Names {
+    delimiter: String,
+    /// The position of each name in the map that is being built.
+    positions: HashMap<Arc<str>, usize>,
+}
+
+pub fn make(settings: &Settings, part: Part) -> Made {
+    let names = Names { delimiter: settings.text(&DELIMITER).to_owned(), positions: HashMap::new() };
+    Ok(part.changed_by(Box::new(Flatten { names, schemas: SchemaCache::default() })))
+}
+
+impl Change for Flatten {
+    fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
+        if data.value.is_null() {
+            return Ok(());
+        }
+        let Some(old) = &data.schema else {
+            let mut flat = Vec::new();
+            self.names.positions.clear();
+            self.names.add_entries(maps::take(&mut data.value, PURPOSE)?, "", &mut flat)?;
+            data.value = Value::Map(flat);
+            return Ok(());
+        };
+        let nested = structs::take(&mut data.value, old, PURPOSE)?;
+        let schema = self.schemas.get_or_derive(old, || {
+            let mut flat = Vec::new();
+            self.names.add_fields(old, "", old.is_optional, old.default.as_ref(), &mut flat)?;
+            Ok(structs::like(old, structs::type_of(flat)?).build())
+        })?;
+        let mut values = Vec::with_capacity(schema.fields().len());
+        add_values(nested, schema.fields(), &mut values)?;
+        *data = structs::data(schema, values);
+        Ok(())
+    }
+}
+
+impl Names {
+    fn joined(&self, prefix: &str, name: Arc<str>) -> Arc<str> {
+        if prefix.is_empty() { name } else { [prefix, &*self.delimiter, &*name].concat().into() }
+    }
+
+    /// Of two entries with the same joined name, the first gives the position and the last the value.
+    fn add_entries(
+        &mut self,
+        entries: Vec<(Value, Value)>,
+        prefix: &str,
+        flat: &mut Vec<(Value, Value)>,
+    ) -> Result<(), Failure> {
+        for (key, value) in entries {
+            let name = self.joined(prefix, maps::name_of(key)?);
+            match value {
+                Value::Map(nested) => self.add_entries(nested, &name, flat)?,
+                Value::Struct(_)
+                | Value::Decimal(_)
+                | Value::Date(_)
+                | Value::Time(_)
+                | Value::Timestamp(_) => {
+                    return Err(unsupported(value.type_name(), "without", &name));
+                }
+                _ => match *self.positions.entry(Arc::clone(&name)).or_insert(flat.len()) {
+                    at if at < flat.len() => flat[at].1 = value,
+                    _ => flat.push((Value::String(name), value)),
+                },
+            }
+        }
+        Ok(())
+    }
+
+    /// A field is optional if a struct around it is. Without a default of its own, it has its value in the default of that struct.
+    fn add_fields(
+        &self,
+        schema: &Schema,
+        prefix: &str,
+        is_optional: bool,
+        default: Option<&Value>,
+        flat: &mut Vec<Field>,
+    ) -> Result<(), Failure> {
+        for field in schema.fields() {
+            let name = self.joined(prefix, Arc::clone(&field.name));
+            let is_optional = is_optional || field.schema.is_optional;
+            let default = field
+                .schema
+                .default
+                .as_ref()
+                .or_else(|| default?.get(&field.name))
+                .filter(|it| !it.is_null());
+            match field.schema.kind {
+                Type::Struct(_) => self.add_fields(&field.schema, &name, is_optional, default, flat)?,
+                Type::Map(..) => return Err(unsupported("MAP", "with", &name)),
+                _ => flat.push(Field::new(
+                    name,
+                    SchemaBuilder { is_optional, default: default.cloned(), ..field.schema.to_builder() },
+                )),
+            }
+        }
+        Ok(())
+    }
+}
+
+fn add_values(nested: Struct, flat: &[Field], values: &mut Vec<Value>) -> Result<(), Failure> {
+    let schema = nested.schema().clone();
+    for (field, mut value) in schema.fields().iter().zip(nested.into_values()) {
+        match (&field.schema.kind, &value) {
+            (Type::Struct(_), Value::Null) => {
+                values.resize(values.len() + leaves(&field.schema), Value::Null)
+            }
+            (Type::Struct(_), _) => {
+                add_values(structs::take(&mut value, &field.schema, PURPOSE)?, flat, values)?
+            }
+            _ => {
+                structs::fill(field, &mut value, true);
+                structs::check(&flat[values.len()], &value)?;
+                values.push(value);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Number of fields that a schema has after flattening.
+fn leaves(schema: &Schema) -> usize {
+    match &schema.kind {
+        Type::Struct(fields) => fields.iter().map(|field| leaves(&field.schema)).sum(),
+        _ => 1,
+    }
+}
+
+fn unsupported(kind: &str, with: &str, field: &str) -> Failure {
+    Failure::bad_record(format!(
+        "Flatten transformation does not support {kind} for record {with} schemas (for field {field})."
+    ))
+}

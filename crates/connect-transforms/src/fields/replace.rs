@@ -1,0 +1,130 @@
+//! `ReplaceField`: removes and renames fields.
+
+use std::sync::Arc;
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{
+    Failure, Field, Problem, Schema, SchemaAndValue, SchemaCache, Setting, Settings, Value,
+};
+use klamm_java::JavaHashMap;
+
+use crate::common::maps::{self, HashedMap};
+use crate::common::structs::{self, Selection, USES_DEFAULTS};
+use crate::common::{Change, Made, Part, lists};
+
+const EXCLUDE: Setting = Setting::list("exclude")
+    .default("")
+    .rule(lists::NAMES)
+    .doc("The fields that are removed, even if include has them.");
+const INCLUDE: Setting = Setting::list("include")
+    .default("")
+    .rule(lists::NAMES)
+    .doc("If it is not empty, the only fields that are kept.");
+const RENAMES: Setting = Setting::list("renames")
+    .default("")
+    .rule(Rule::Custom(|list| parse_renames(list).err()))
+    .doc("Entries old:new with the names of fields.");
+pub const SETTINGS: &[Setting] = &[EXCLUDE, INCLUDE, RENAMES, USES_DEFAULTS];
+const PURPOSE: &str = "field replacement";
+
+/// Old and new names, in the order of a `HashMap`.
+type Renames = Vec<(Arc<str>, Arc<str>)>;
+
+pub struct ReplaceField {
+    rules: Rules,
+    uses_defaults: bool,
+    selections: SchemaCache<Selection>,
+}
+
+#[derive(Default)]
+struct Rules {
+    excluded: Vec<Arc<str>>,
+    included: Vec<Arc<str>>,
+    renames: Renames,
+}
+
+pub fn make(settings: &Settings, part: Part) -> Made {
+    let renames = settings.text(&RENAMES);
+    let rules = Rules {
+        excluded: lists::distinct(settings.text(&EXCLUDE)),
+        included: lists::distinct(settings.text(&INCLUDE)),
+        renames: parse_renames(renames).map_err(|reason| Problem::invalid(&RENAMES, renames, reason))?,
+    };
+    let uses_defaults = settings.flag(&USES_DEFAULTS);
+    Ok(part.changed_by(Box::new(ReplaceField { rules, uses_defaults, selections: SchemaCache::default() })))
+}
+
+fn parse_renames(list: &str) -> Result<Renames, String> {
+    let mut renames = JavaHashMap::<String, &str>::default();
+    for entry in lists::entries(list) {
+        let [old, new] = lists::split(entry, ':')[..] else {
+            return Err(format!("Invalid rename mapping: {entry}"));
+        };
+        renames.insert(old.to_owned(), new);
+    }
+    Ok(renames.into_iter().map(|(old, new)| (old.into(), new.into())).collect())
+}
+
+impl ReplaceField {
+    pub fn excluding(excluded: Vec<Arc<str>>) -> ReplaceField {
+        ReplaceField {
+            rules: Rules { excluded, ..Rules::default() },
+            uses_defaults: true,
+            selections: SchemaCache::default(),
+        }
+    }
+}
+
+impl Change for ReplaceField {
+    fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
+        match &data.schema {
+            _ if data.value.is_null() => {}
+            None => data.value = self.rules.apply_to_map(maps::take(&mut data.value, PURPOSE)?)?,
+            Some(old) => {
+                let source = structs::take(&mut data.value, old, PURPOSE)?;
+                let selection = self.selections.get_or_derive(old, || self.rules.selection(old))?;
+                *data = selection.apply(source, self.uses_defaults)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Rules {
+    /// `None` if the field is removed.
+    fn new_name(&self, name: &Arc<str>) -> Option<Arc<str>> {
+        let is_kept =
+            !self.excluded.contains(name) && (self.included.is_empty() || self.included.contains(name));
+        is_kept.then(|| {
+            Arc::clone(self.renames.iter().find(|(old, _)| old == name).map_or(name, |(_, new)| new))
+        })
+    }
+
+    /// The last old name that is renamed to `name`.
+    fn renamed_to(&self, name: &str) -> Option<&str> {
+        self.renames.iter().rfind(|(_, new)| **new == *name).map(|(old, _)| &**old)
+    }
+
+    fn apply_to_map(&self, entries: Vec<(Value, Value)>) -> Result<Value, Failure> {
+        let mut map = HashedMap::with_capacity(entries.len());
+        for (key, value) in entries {
+            match self.new_name(&maps::name_of(key)?) {
+                Some(name) if self.renamed_to(&name).is_some() => *map.entry(&name) = value,
+                Some(name) => map.add(name, value),
+                None => {}
+            }
+        }
+        Ok(map.into_value())
+    }
+
+    /// As in Java, a field with the new name of a rule takes the value of the old name, even if the struct lacks that one.
+    fn selection(&self, old: &Schema) -> Result<Selection, Failure> {
+        let (mut fields, mut sources) = (Vec::new(), Vec::new());
+        for field in old.fields() {
+            let Some(name) = self.new_name(&field.name) else { continue };
+            sources.push(structs::index_of(old, self.renamed_to(&name).unwrap_or(&name))?);
+            fields.push(Field::new(name, field.schema.clone()));
+        }
+        Ok(Selection { schema: structs::like(old, structs::type_of(fields)?).build(), sources })
+    }
+}

@@ -1,0 +1,152 @@
+//! `DropHeaders`, `InsertHeader` and `HeaderFrom`.
+
+use std::sync::Arc;
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{
+    Failure, Header, Origin, Record, Schema, SchemaAndValue, SchemaCache, Setting, Settings, Transform, Type,
+    Value, Verdict,
+};
+
+use crate::common::maps::{self, HashedMap};
+use crate::common::structs::{self, Selection, USES_DEFAULTS};
+use crate::common::{Made, Part, lists};
+use crate::literal;
+
+const DROPPED: Setting =
+    Setting::list("headers").required().rule(lists::SOME_NAMES).doc("The headers that are removed.");
+pub const DROP_SETTINGS: &[Setting] = &[DROPPED];
+
+struct DropHeaders(Vec<Arc<str>>);
+
+pub fn dropping(settings: &Settings) -> Made {
+    Ok(Box::new(DropHeaders(lists::distinct(settings.text(&DROPPED)))))
+}
+
+impl Transform for DropHeaders {
+    fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
+        record.headers.retain(|header| !self.0.contains(&header.key));
+        Ok(Verdict::Keep)
+    }
+}
+
+const HEADER: Setting = Setting::string("header").required().doc("The name of the header that is added.");
+const LITERAL: Setting =
+    Setting::string("value.literal").required().doc("Its value, whose type is derived from the text.");
+pub const INSERT_SETTINGS: &[Setting] = &[HEADER, LITERAL];
+
+struct InsertHeader(Header);
+
+pub fn inserting(settings: &Settings) -> Made {
+    let value = literal::parse(settings.text(&LITERAL))?;
+    Ok(Box::new(InsertHeader(Header { key: settings.text(&HEADER).into(), value })))
+}
+
+impl Transform for InsertHeader {
+    fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
+        record.headers.push(self.0.clone());
+        Ok(Verdict::Keep)
+    }
+}
+
+const FIELDS: Setting =
+    Setting::list("fields").required().rule(Rule::NotEmpty).doc("The fields that become headers.");
+const HEADERS: Setting =
+    Setting::list("headers").required().rule(Rule::NotEmpty).doc("The name of the header for each field.");
+const OPERATION: Setting = Setting::string("operation")
+    .required()
+    .rule(Rule::OneOf(&["move", "copy"]))
+    .doc("With move, the fields are removed from the key or value.");
+pub const FROM_SETTINGS: &[Setting] = &[FIELDS, HEADERS, OPERATION, USES_DEFAULTS];
+const PURPOSE: &str = "header from field";
+
+struct HeaderFrom {
+    part: Part,
+    fields: Vec<Arc<str>>,
+    headers: Vec<Arc<str>>,
+    moves: bool,
+    uses_defaults: bool,
+    /// The fields that remain after a move.
+    selections: SchemaCache<Selection>,
+}
+
+pub fn from_fields(settings: &Settings, part: Part) -> Made {
+    let names = |setting: &Setting| {
+        lists::entries(settings.text(setting)).into_iter().map(Arc::from).collect::<Vec<Arc<str>>>()
+    };
+    let (fields, headers) = (names(&FIELDS), names(&HEADERS));
+    if fields.len() != headers.len() {
+        return Err(Failure::fatal(
+            "'fields' config must have the same number of elements as 'headers' config.",
+        ));
+    }
+    let (moves, uses_defaults) = (settings.is(&OPERATION, "move"), settings.flag(&USES_DEFAULTS));
+    Ok(Box::new(HeaderFrom {
+        part,
+        fields,
+        headers,
+        moves,
+        uses_defaults,
+        selections: SchemaCache::default(),
+    }))
+}
+
+impl HeaderFrom {
+    fn apply_to_map(&self, value: &mut Value, headers: &mut Vec<Header>) -> Result<(), Failure> {
+        for (field, header) in self.fields.iter().zip(&self.headers) {
+            let value = value.get(field).cloned().unwrap_or_default();
+            headers.push(Header { key: Arc::clone(header), value: SchemaAndValue::schemaless(value) });
+        }
+        let mut map = HashedMap::copy_of(maps::take(value, PURPOSE)?);
+        if self.moves {
+            map.remove_all(&self.fields);
+        }
+        *value = map.into_value();
+        Ok(())
+    }
+
+    fn apply_to_struct(
+        &mut self,
+        old: &Schema,
+        value: &mut Value,
+        headers: &mut Vec<Header>,
+    ) -> Result<SchemaAndValue, Failure> {
+        let source = structs::take(value, old, PURPOSE)?;
+        for (name, header) in self.fields.iter().zip(&self.headers) {
+            let at = structs::index_of(old, name)?;
+            let (field, mut value) = (&old.fields()[at], source.values()[at].clone());
+            structs::fill(field, &mut value, self.uses_defaults);
+            if value.is_null() {
+                structs::check(field, &value)?;
+            }
+            headers
+                .push(Header { key: Arc::clone(header), value: SchemaAndValue::new(&field.schema, value) });
+        }
+        if !self.moves {
+            return Ok(SchemaAndValue::new(old, source));
+        }
+        let selection = self.selections.get_or_derive(old, || {
+            let kept = old
+                .fields()
+                .iter()
+                .cloned()
+                .enumerate()
+                .filter(|(_, field)| !self.fields.contains(&field.name));
+            let (sources, fields) = kept.unzip();
+            Ok(Selection { schema: structs::like(old, Type::Struct(fields)).build(), sources })
+        })?;
+        selection.apply(source, self.uses_defaults)
+    }
+}
+
+impl Transform for HeaderFrom {
+    fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
+        let mut data = std::mem::take(self.part.of(record));
+        match data.schema.take() {
+            Some(old) => data = self.apply_to_struct(&old, &mut data.value, &mut record.headers)?,
+            None => self.apply_to_map(&mut data.value, &mut record.headers)?,
+        }
+        *self.part.of(record) = data;
+        Ok(Verdict::Keep)
+    }
+}

@@ -1,0 +1,79 @@
+//! `RegexRouter` and `TimestampRouter`, which change the topic of a record.
+
+use std::sync::Arc;
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{Failure, Origin, Record, Setting, Settings, Transform, Verdict};
+
+use crate::common::{Made, Replacement, TopicCache};
+use crate::date_pattern::DatePattern;
+
+const REGEX: Setting = Setting::string("regex")
+    .required()
+    .rule(Rule::Pattern)
+    .doc("A regular expression. Topics that it does not match as a whole stay unchanged.");
+const REPLACEMENT: Setting = Setting::string("replacement")
+    .required()
+    .doc("The new topic, in which $1 or ${name} is a group of the expression.");
+pub const REGEX_SETTINGS: &[Setting] = &[REGEX, REPLACEMENT];
+
+struct RegexRouter {
+    replacement: Replacement,
+    topics: TopicCache<Option<Arc<str>>>,
+}
+
+pub fn by_regex(settings: &Settings) -> Made {
+    let replacement = Replacement::new(settings.text(&REGEX), settings.text(&REPLACEMENT))?;
+    Ok(Box::new(RegexRouter { replacement, topics: TopicCache::new() }))
+}
+
+impl Transform for RegexRouter {
+    fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
+        if let Some(topic) =
+            self.topics.get_or_derive(&record.topic, || self.replacement.apply(&record.topic))?
+        {
+            record.topic = Arc::clone(topic);
+        }
+        Ok(Verdict::Keep)
+    }
+}
+
+const TOPIC_FORMAT: Setting = Setting::string("topic.format")
+    .default("${topic}-${timestamp}")
+    .doc("The new topic, in which ${topic} is the old one, and ${timestamp} the record's time.");
+const TIMESTAMP_FORMAT: Setting = Setting::string("timestamp.format")
+    .default("yyyyMMdd")
+    .rule(DatePattern::RULE)
+    .doc("The pattern of ${timestamp} in UTC, in the syntax of Java's SimpleDateFormat.");
+pub const TIMESTAMP_SETTINGS: &[Setting] = &[TOPIC_FORMAT, TIMESTAMP_FORMAT];
+
+struct TimestampRouter {
+    template: String,
+    pattern: DatePattern,
+    /// The text of the current record's time.
+    time: String,
+    /// For each old topic, the last text of a time and the new topic for it.
+    last: TopicCache<Option<(String, Arc<str>)>>,
+}
+
+pub fn by_timestamp(settings: &Settings) -> Made {
+    let (template, pattern) =
+        (settings.text(&TOPIC_FORMAT).to_owned(), DatePattern::new(settings.text(&TIMESTAMP_FORMAT))?);
+    Ok(Box::new(TimestampRouter { template, pattern, time: String::new(), last: TopicCache::new() }))
+}
+
+impl Transform for TimestampRouter {
+    fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
+        let millis = record.timestamp_ms.ok_or_else(|| Failure::bad_record("Timestamp missing on record"))?;
+        self.time.clear();
+        self.pattern.append(millis, &mut self.time);
+        let last = self.last.get_or_derive(&record.topic, || Ok(None))?;
+        last.take_if(|(time, _)| *time != self.time);
+        let (_, topic) = last.get_or_insert_with(|| {
+            let topic = self.template.replace("${topic}", &record.topic).replace("${timestamp}", &self.time);
+            (self.time.clone(), topic.into())
+        });
+        record.topic = Arc::clone(topic);
+        Ok(Verdict::Keep)
+    }
+}

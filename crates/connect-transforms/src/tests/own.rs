@@ -1,0 +1,67 @@
+//! What the recorded cases cannot show: messages, caches, and the documented differences from Java.
+
+use super::read::Words;
+use super::replay::{Instance, instance};
+
+fn refusal(line: &str) -> String {
+    instance(line).err().expect(line)
+}
+
+fn answer(line: &str, input: &str) -> String {
+    instance(line).ok().expect(line).answer(input)
+}
+
+#[test]
+fn invalid_date_patterns_fail_validation_with_the_setting() {
+    assert_eq!(
+        refusal("TimestampRouter timestamp.format=yyyyQQ"),
+        "Invalid value yyyyQQ for configuration timestamp.format: QQ has no meaning; put literal text in single quotes"
+    );
+    assert!(
+        refusal("TimestampConverter$Value target.type=string format='T").contains("format: a single quote")
+    );
+}
+
+#[test]
+fn literals_without_a_common_schema_fail_validation() {
+    for literal in ["[]", "[1,true]", "[[1]]", "{\"a\":1,\"b\":\"c\"}", "[1"] {
+        assert!(
+            refusal(&format!("InsertHeader header=h value.literal={literal}")).contains("value.literal"),
+            "{literal}"
+        );
+    }
+}
+
+#[test]
+fn names_of_zones_other_than_utc_are_refused() {
+    assert_eq!(answer("SimpleDateFormat pattern=Hz", "s1UTC"), "t3600000");
+    assert_eq!(answer("SimpleDateFormat pattern=Hz", "s1PST"), "refused");
+}
+
+#[test]
+fn a_date_beyond_the_range_of_its_type_is_refused() {
+    let line = "TimestampConverter$Value target.type=Date";
+    assert_eq!(answer(line, "- t - - - _ - l1700000000000000000"), "refused");
+}
+
+#[test]
+fn records_with_equal_schemas_share_the_derived_one() {
+    for line in [
+        "Cast$Value spec=a:string",
+        "Flatten$Value",
+        "HeaderFrom$Value fields=a headers=h operation=move",
+        "HoistField$Value field=f",
+        "InsertField$Value topic.field=t",
+        "ReplaceField$Value renames=a:b",
+        "SetSchemaMetadata$Value schema.name=n",
+        "TimestampConverter$Value field=a target.type=Date",
+    ] {
+        let Ok(Instance::Transform(mut transform)) = instance(line) else { panic!("{line}") };
+        let [first, second] = [1, 2].map(|number| {
+            let (_, mut record) = Words::new(&format!("- t - - - _ STRUCT a INT64 ; ( l{number}")).record();
+            transform.apply(&mut record, None).unwrap();
+            record.value.schema.unwrap()
+        });
+        assert!(std::ptr::eq(&*first, &*second), "{line}");
+    }
+}

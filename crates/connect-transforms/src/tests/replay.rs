@@ -1,0 +1,137 @@
+//! Runs the cases that Java has recorded, and compares the results.
+
+use klamm_connect_api::plugin::Factory;
+use klamm_connect_api::{
+    FailureKind, Origin, Plugins, Predicate, Settings, TopicPartition, Transform, Verdict,
+};
+
+use super::read::{Words, text};
+use super::write;
+use crate::date_pattern::DatePattern;
+
+/// Noon of 15 June 2025, from which the generator counts years with two digits.
+const NOW_MS: i64 = 1_749_988_800_000;
+
+pub enum Instance {
+    Transform(Box<dyn Transform>),
+    Predicate(Box<dyn Predicate>),
+    Pattern(DatePattern),
+}
+
+/// `line` has the class, and its settings as `name=value`. The error is the reason why they are refused.
+pub fn instance(line: &str) -> Result<Instance, String> {
+    let (name, pairs) = line.split_once(' ').unwrap_or((line, ""));
+    let pairs: Vec<_> = pairs
+        .split(' ')
+        .filter_map(|pair| pair.split_once('='))
+        .map(|(name, value)| (name, text(value)))
+        .collect();
+    if name == "SimpleDateFormat" {
+        return DatePattern::new(&pairs[0].1).map(Instance::Pattern).map_err(|failure| failure.message);
+    }
+    let plugins = crate::register(Plugins::default());
+    let packages = ["org.apache.kafka.connect.transforms.", "io.debezium.transforms."];
+    let class = packages.iter().find_map(|package| plugins.get(&format!("{package}{name}"))).expect(name);
+    let pairs: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let settings = Settings::of(class.settings, &pairs).map_err(|problems| problems[0].message.clone())?;
+    let made = match class.factory {
+        Factory::Transform(make) => make(&settings).map(Instance::Transform),
+        Factory::Predicate(make) => make(&settings).map(Instance::Predicate),
+        _ => panic!("{name} is neither a transform nor a predicate"),
+    };
+    made.map_err(|failure| failure.message)
+}
+
+impl Instance {
+    /// The result for one input, in the notation of the cases.
+    pub fn answer(&mut self, input: &str) -> String {
+        match self {
+            Instance::Transform(transform) => transformed(&mut **transform, input),
+            Instance::Predicate(predicate) => {
+                predicate.test(&Words::new(input).record().1).unwrap().to_string()
+            }
+            Instance::Pattern(pattern) => match input.split_at(1) {
+                ("t", millis) => format!("s{}", write::word(&pattern.format(millis.parse().unwrap()))),
+                (_, word) => pattern
+                    .parse(&text(word), NOW_MS)
+                    .map_or("refused".to_owned(), |millis| format!("t{millis}")),
+            },
+        }
+    }
+}
+
+fn transformed(transform: &mut dyn Transform, input: &str) -> String {
+    let (offset, before) = Words::new(input).record();
+    let partition = TopicPartition::new("original", 0);
+    let origin = offset.map(|offset| Origin {
+        partition,
+        offset,
+        timestamp_ms: None,
+        key: None,
+        value: None,
+        headers: Vec::new(),
+    });
+    let mut record = before.clone();
+    match transform.apply(&mut record, origin.as_ref()) {
+        Ok(Verdict::Keep) => write::result(&record, &before),
+        Ok(Verdict::Drop) => "dropped".to_owned(),
+        Err(failure) if failure.kind == FailureKind::BadRecord => "refused".to_owned(),
+        Err(failure) => failure.message,
+    }
+}
+
+/// Returns the number of results that were compared.
+fn replay(cases: &str) -> usize {
+    let (mut case, mut input, mut current) = ("", "", Err::<Instance, _>(String::new()));
+    let (mut count, mut differences) = (0, Vec::new());
+    for line in cases.lines().filter(|line| !line.starts_with('#')) {
+        let (expected, actual) = match line.split_once(' ').unwrap() {
+            ("in", rest) => {
+                input = rest;
+                continue;
+            }
+            ("out", _) if current.is_err() => continue,
+            ("out", expected) => (expected, current.as_mut().unwrap().answer(input)),
+            (validity, rest) => {
+                (case, input, current) = (rest, "", instance(rest));
+                (validity, if current.is_ok() { "valid" } else { "invalid" }.to_owned())
+            }
+        };
+        count += 1;
+        if expected != actual {
+            differences.push(format!("{case}\n  input: {input}\n   Java: {expected}\n  Klamm: {actual}"));
+        }
+    }
+    differences.sort_by_key(String::len);
+    assert!(
+        differences.is_empty(),
+        "{} of {count} differ:\n{}",
+        differences.len(),
+        differences[..differences.len().min(30)].join("\n")
+    );
+    count
+}
+
+const RECORDED: &str = include_str!("recorded.txt");
+
+#[test]
+fn results_equal_those_recorded_from_java() {
+    assert!(replay(RECORDED) > 500);
+}
+
+#[test]
+fn every_class_has_recorded_cases() {
+    for class in crate::register(Plugins::default()).classes() {
+        let (_, name) = class.name.split_once("transforms.").unwrap();
+        assert!(RECORDED.contains(&format!("\nvalid {name}")), "{name}");
+    }
+}
+
+#[test]
+#[ignore = "needs the cases in the file that KLAMM_TEST_TRANSFORM_CASES names"]
+fn fresh_transform_cases_have_javas_results() {
+    let file = std::env::var("KLAMM_TEST_TRANSFORM_CASES").expect("KLAMM_TEST_TRANSFORM_CASES is set");
+    let count = replay(&std::fs::read_to_string(file).unwrap());
+    println!("{count} results are equal");
+    assert!(count > 0);
+}
