@@ -1,0 +1,112 @@
+//! The value of a record as the bytes that an object has for it.
+
+use klamm_connect_api::{Failure, Problem, Schema, SchemaAndValue, SchemaCache, Settings, Value};
+use klamm_connect_converters::{avro, json};
+
+use crate::settings::{AVRO, DECIMALS, FORMAT, HAS_METADATA, IS_ENHANCED, JSON, SCRUBS_NAMES, SEPARATOR};
+
+pub enum Format {
+    /// One line for each record.
+    Json(json::Options),
+    /// With the text after each record.
+    Bytes(String),
+    Avro(Encoders),
+}
+
+pub struct Encoders {
+    options: avro::Options,
+    by_schema: SchemaCache<avro::Encoder>,
+    schemaless: Option<avro::Encoder>,
+}
+
+impl Format {
+    /// # Errors
+    /// The separator has an invalid escape.
+    pub fn new(settings: &Settings) -> Result<Format, Problem> {
+        if settings.is(&FORMAT, JSON) {
+            let is_numeric = settings.is(&DECIMALS, "NUMERIC");
+            let decimal_format =
+                if is_numeric { json::DecimalFormat::Numeric } else { json::DecimalFormat::Base64 };
+            return Ok(Format::Json(json::Options { decimal_format, ..json::Options::default() }));
+        }
+        if settings.is(&FORMAT, AVRO) {
+            let (has_connect_metadata, is_enhanced) =
+                (settings.flag(&HAS_METADATA), settings.flag(&IS_ENHANCED));
+            let options = avro::Options {
+                has_connect_metadata,
+                is_enhanced,
+                scrubs_names: settings.flag(&SCRUBS_NAMES),
+                ..avro::Options::default()
+            };
+            return Ok(Format::Avro(Encoders {
+                options,
+                by_schema: SchemaCache::default(),
+                schemaless: None,
+            }));
+        }
+        // Without trimming, because a separator is often a space or a line end.
+        let separator =
+            settings.properties().get(SEPARATOR.name).map_or(settings.text(&SEPARATOR), String::as_str);
+        let reason =
+            "after a backslash, Klamm supports n, r, t, b, f, a quote, a backslash, and u with four digits";
+        unescaped(separator).map(Format::Bytes).ok_or_else(|| Problem::invalid(&SEPARATOR, separator, reason))
+    }
+
+    /// Replaces `out` with the bytes of a value.
+    ///
+    /// # Errors
+    /// A bad record, if the format cannot hold it.
+    pub fn encode(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<(), Failure> {
+        out.clear();
+        match (self, &data.value) {
+            (Format::Json(options), _) => json::write_value(out, data, options).map(|()| out.push(b'\n'))?,
+            (Format::Avro(encoders), value) => encoders.get(data.schema.as_ref())?.encode(out, value)?,
+            (Format::Bytes(separator), Value::Bytes(bytes)) => {
+                out.extend_from_slice(bytes);
+                out.extend_from_slice(separator.as_bytes());
+            }
+            (Format::Bytes(_), other) => {
+                let found = other.type_name();
+                return Err(Failure::bad_record(format!(
+                    "ByteArrayFormat needs bytes, not {found}; use ByteArrayConverter"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// The schema as an object's head has it; empty if the format has no head.
+    ///
+    /// # Errors
+    /// As [`Format::encode`].
+    pub fn schema_text(&mut self, schema: Option<&Schema>) -> Result<&str, Failure> {
+        match self {
+            Format::Avro(encoders) => Ok(encoders.get(schema)?.schema_text()),
+            _ => Ok(""),
+        }
+    }
+}
+
+impl Encoders {
+    fn get(&mut self, schema: Option<&Schema>) -> Result<&avro::Encoder, Failure> {
+        let new = || avro::Encoder::new(schema, &self.options);
+        Ok(match (schema, &mut self.schemaless) {
+            (Some(schema), _) => self.by_schema.get_or_derive(schema, new)?,
+            (None, Some(encoder)) => encoder,
+            (None, missing) => missing.insert(new()?),
+        })
+    }
+}
+
+fn unescaped(mut text: &str) -> Option<String> {
+    let mut plain = String::new();
+    while let Some((before, escape)) = text.split_once('\\') {
+        let (c, len) = match escape.chars().next()? {
+            'u' => (char::from_u32(u32::from_str_radix(escape.get(1..5)?, 16).ok()?)?, 5),
+            letter => (char::from(b"\n\r\t\x08\x0c\"'\\"["nrtbf\"'\\".find(letter)?]), 1),
+        };
+        plain.extend(before.chars().chain([c]));
+        text = &escape[len..];
+    }
+    Some(plain + text)
+}

@@ -1,0 +1,29 @@
+//! The sink for S3, with the class name, settings and object names of Confluent's `S3SinkConnector`.
+//!
+//! - `settings`: its table; `sink`: the task, which commits offsets and uploads
+//! - `writer`: decides which records form which objects; `window`: those of one partition; `plan`: their range in an offset
+//! - `layout`: the names of objects; `times`: the times of records; `zone`: time zones
+//! - `format`: records as bytes; `object`: the content of an object; `container`: Avro's files
+
+mod container;
+mod format;
+mod layout;
+mod object;
+mod plan;
+mod settings;
+mod sink;
+#[cfg(test)]
+mod tests;
+mod times;
+mod window;
+mod writer;
+mod zone;
+
+use klamm_connect_api::Plugins;
+
+/// Adds the sink.
+pub fn register(plugins: Plugins) -> Plugins {
+    plugins
+        .sink::<sink::S3Sink>("io.confluent.connect.s3.S3SinkConnector")
+        .with_task_class("io.confluent.connect.s3.S3SinkTask")
+}

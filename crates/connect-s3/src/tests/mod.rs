@@ -1,0 +1,10 @@
+//! - `objects`: names and contents; `rotation`: when objects end; `crashes`: repeated uploads; `validation`: settings
+//! - `task`: the sink with a directory as its store; `real_server`: with a bucket; `fixtures`: what they share
+
+mod crashes;
+mod fixtures;
+mod objects;
+mod real_server;
+mod rotation;
+mod task;
+mod validation;

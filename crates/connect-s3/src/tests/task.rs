@@ -1,0 +1,71 @@
+//! The sink between a worker in memory and a directory as its store.
+
+use std::path::Path;
+use std::rc::Rc;
+
+use klamm_config::settings::remote::Backend;
+use klamm_connect_api::plugin::MemoryHost;
+use klamm_connect_api::{Context, FailureKind, SchemaAndValue, Sink};
+use klamm_store::Environment;
+
+use super::fixtures::{numbered, partition, position, record_in, settings};
+use crate::sink::S3Sink;
+
+async fn open(host: &Rc<MemoryHost>, folder: &Path, flush_size: &str) -> S3Sink {
+    let (context, backend) = (Context::new("c", host.clone()), Backend::Directory(folder.to_owned()));
+    let mut sink =
+        S3Sink::new(&settings(&[("flush.size", flush_size)]), &context, &backend, Environment::default())
+            .unwrap();
+    let mut committed = host.sink_offsets.borrow().clone();
+    sink.assigned(&[partition(0)], &mut committed).await.unwrap();
+    sink
+}
+
+fn first_object(folder: &Path) -> String {
+    std::fs::read_to_string(folder.join("topics/t/partition=0/t+0+0000000000.json")).unwrap()
+}
+
+#[tokio::test]
+async fn a_successor_completes_the_upload_that_an_outage_has_interrupted() {
+    let (host, parent) = (Rc::new(MemoryHost::default()), tempfile::tempdir().unwrap());
+    host.skips_bad_records.set(true);
+    let folder = parent.path().join("missing");
+    let mut sink = open(&host, &folder, "2").await;
+    assert_eq!(sink.put((0..3).map(numbered).collect()).await.unwrap_err().kind, FailureKind::Transient);
+    let mut offsets = position(3);
+    sink.flush(&mut offsets).await.unwrap();
+    assert!(offsets.is_empty() && host.rejected.borrow().is_empty());
+    assert_eq!(host.sink_offsets.borrow()[&partition(0)].metadata, "klamm-s3:2:0");
+
+    std::fs::create_dir(&folder).unwrap();
+    let (mut sink, mut offsets) = (open(&host, &folder, "100").await, position(3));
+    sink.put((0..3).map(numbered).collect()).await.unwrap();
+    sink.flush(&mut offsets).await.unwrap();
+    assert_eq!((first_object(&folder), offsets), ("0\n1\n".to_owned(), position(2)));
+    assert_eq!(*host.sink_offsets.borrow(), position(2));
+}
+
+#[tokio::test]
+async fn a_bad_record_is_skipped_or_stops_the_task() {
+    let (host, folder) = (Rc::new(MemoryHost::default()), tempfile::tempdir().unwrap());
+    let records = || vec![numbered(0), record_in(0, 1, SchemaAndValue::NULL), numbered(2)];
+    assert_eq!(
+        open(&host, folder.path(), "2").await.put(records()).await.unwrap_err().kind,
+        FailureKind::BadRecord
+    );
+    assert!(host.sink_offsets.borrow().is_empty());
+    host.skips_bad_records.set(true);
+    open(&host, folder.path(), "2").await.put(records()).await.unwrap();
+    assert_eq!((first_object(folder.path()), host.rejected.borrow()[0].0.offset), ("0\n2\n".to_owned(), 1));
+}
+
+#[tokio::test]
+async fn the_records_of_a_revoked_partition_are_dropped() {
+    let (host, folder) = (Rc::new(MemoryHost::default()), tempfile::tempdir().unwrap());
+    let mut sink = open(&host, folder.path(), "2").await;
+    sink.put(vec![numbered(0)]).await.unwrap();
+    sink.revoked(&[partition(0)]).await.unwrap();
+    sink.assigned(&[partition(0)], &mut position(0)).await.unwrap();
+    sink.put(vec![numbered(0), numbered(1)]).await.unwrap();
+    assert_eq!(first_object(folder.path()), "0\n1\n");
+}

@@ -1,0 +1,57 @@
+//! Settings that are refused.
+
+use klamm_connect_api::Connector;
+
+use super::fixtures::{Pairs, checked};
+use crate::settings::{BY_DAY, BY_FIELDS, BY_TIME, BYTES};
+use crate::sink::S3Sink;
+
+fn refused(pairs: Pairs) -> Vec<String> {
+    let problems = checked(pairs).map_or_else(|problems| problems, |settings| S3Sink::check(&settings));
+    problems.into_iter().map(|problem| problem.name).collect()
+}
+
+#[test]
+fn unsupported_settings_are_named() {
+    for pair in [
+        ("format.class", "io.confluent.connect.s3.format.parquet.ParquetFormat"),
+        ("partitioner.class", "com.example.Partitioner"),
+        ("schema.compatibility", "BACKWARD"),
+        ("store.kafka.keys", "true"),
+        ("behavior.on.null.values", "write"),
+        ("avro.codec", "bzip2"),
+        ("s3.ssea.name", "AES256"),
+        ("s3.credentials.provider.sts.role.arn", "role"),
+        ("aws.access.key.id", "without-secret"),
+        ("topics.dir", "a/../b"),
+    ] {
+        assert_eq!(refused(&[pair]), [pair.0]);
+    }
+    assert!(
+        refused(&[("storage.class", "io.confluent.connect.s3.storage.S3Storage"), ("s3.ssea.name", "")])
+            .is_empty()
+    );
+    assert_eq!(
+        refused(&[("format.class", BYTES), ("format.bytearray.separator", "\\q")]),
+        ["format.bytearray.separator"]
+    );
+}
+
+#[test]
+fn partitioners_and_the_schedule_need_their_settings() {
+    assert_eq!(refused(&[("partitioner.class", BY_FIELDS)]), ["partition.field.name"]);
+    assert_eq!(refused(&[("partitioner.class", BY_TIME)]), ["partition.duration.ms"]);
+    assert_eq!(refused(&[("rotate.schedule.interval.ms", "1000")]), ["timezone"]);
+    for zone in ["", "Nowhere/Town", "../zoneinfo/UTC", "+24:00"] {
+        assert_eq!(refused(&[("partitioner.class", BY_DAY), ("timezone", zone)]), ["timezone"]);
+    }
+    for format in ["", "xxxx-ww", "YYYY-ww", "MMM"] {
+        let pairs = [
+            ("partitioner.class", BY_TIME),
+            ("partition.duration.ms", "1"),
+            ("path.format", format),
+            ("locale", "fr"),
+        ];
+        assert_eq!(refused(&pairs), ["path.format"]);
+    }
+}
