@@ -1,5 +1,5 @@
-//! A worker of Kafka Connect: its group, its config and status topics, and its REST API. `klamm_connect_runtime` runs the connectors
-//! and tasks that it gets.
+//! A worker of Kafka Connect: its group, its config and status topics, and its REST API. `klamm_connect_runtime` runs
+//! the connectors and tasks that it gets.
 //!
 //! - `options`, `settings`, `fault`: what a program passes and gets; `worker`: the start
 //! - `configs`, `statuses`: the two topics; `group`: the protocol and the assignor; `job`: what is assigned

@@ -83,7 +83,8 @@ impl Herder {
                     let (generation, gained, lost, version) =
                         (member.generation_id(), assigned.len(), revoked.len(), *config_version);
                     info!(
-                        "joined generation {generation} with leader {leader_url}: {gained} connectors and tasks assigned, {lost} revoked"
+                        "joined generation {generation} with leader {leader_url}: \
+                         {gained} connectors and tasks assigned, {lost} revoked"
                     );
                     self.membership.borrow_mut().assigned(assignment, self.now());
                     return Ok(Some(version));

@@ -1,4 +1,5 @@
-//! What a leader does without being asked: it fences its predecessor, renews the session key, and stores MirrorMaker's connectors.
+//! What a leader does without being asked: it fences its predecessor, renews the session key, and
+//! stores MirrorMaker's connectors.
 
 use std::convert::Infallible;
 use std::time::Duration;

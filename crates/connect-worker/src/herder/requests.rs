@@ -71,11 +71,16 @@ impl Herder {
             is_new.set(stored.is_none());
             let record = ConfigRecord::Connector(name.to_owned(), Some(config.clone()));
             match put {
-                Put::Create(_) if stored.is_some() => Err(Refusal::conflict(format!("Connector {name} already exists"))),
+                Put::Create(_) if stored.is_some() => {
+                    Err(Refusal::conflict(format!("Connector {name} already exists")))
+                }
                 Put::Replace(expected) if stored != Some(expected) => Err(Refusal::conflict(
-                    "Cannot complete request momentarily due to stale configuration (typically caused by a concurrent config change)",
+                    "Cannot complete request momentarily due to stale configuration \
+                     (typically caused by a concurrent config change)",
                 )),
-                Put::Create(state @ Some(_)) => Ok(vec![ConfigRecord::Target(name.to_owned(), state), record]),
+                Put::Create(state @ Some(_)) => {
+                    Ok(vec![ConfigRecord::Target(name.to_owned(), state), record])
+                }
                 _ => Ok(vec![record]),
             }
         })

@@ -15,7 +15,7 @@ use super::shared::Herder;
 use crate::fault::WorkerFault;
 use crate::options::NewConnector;
 
-/// Maximum time for writing the last statuses.
+/// Maximum time for the last write to the config topic, and for the last statuses.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(3);
 
 impl Herder {
@@ -34,6 +34,12 @@ impl Herder {
             .config()
             .cluster(&self.client_id())
             .map_err(|failure| WorkerFault::Settings(failure.message))?;
+        let serving = async {
+            let result = serving.await;
+            // An open transaction would delay the next start until its timeout.
+            let _ = timeout(FLUSH_TIME_MAX, self.writing.lock()).await;
+            result
+        };
         let work = async {
             let result = tokio::select! {
                 result = serving => result,

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use klamm_base::{Mono, SortedMap};
 use klamm_connect_api::{Properties, Settings};
 use klamm_connect_runtime::{ConnectorType, Mode, Worker, connector_type};
-use klamm_http::Method;
+use klamm_http::{Method, Status};
 use klamm_transport::TlsConnector;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -52,7 +52,7 @@ pub struct Herder {
     pub(super) roster: RefCell<Roster>,
     pub(super) is_stopping: Cell<bool>,
     /// Held from a decision until its records are read back.
-    writing: Mutex<()>,
+    pub(super) writing: Mutex<()>,
     /// For each connector whose producers are being fenced, a lock.
     pub(super) fencings: RefCell<SortedMap<String, Rc<Mutex<()>>>>,
 }
@@ -151,6 +151,22 @@ impl Herder {
 
     /// Sends a signed request about a connector to the leader, and reads what it has written.
     pub(super) async fn ask_leader(
+        &self,
+        leader: &str,
+        request: (Method, &str, &str),
+        body: String,
+    ) -> Result<(), Refusal> {
+        match self.send_signed(leader, request, body.clone()).await {
+            // The leader may just have written another key.
+            Err(Refusal::Error(Status::Forbidden, _)) => {
+                self.configs.refresh().await?;
+                self.send_signed(leader, request, body).await
+            }
+            result => result,
+        }
+    }
+
+    async fn send_signed(
         &self,
         leader: &str,
         (method, connector, resource): (Method, &str, &str),

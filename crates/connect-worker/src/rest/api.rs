@@ -73,7 +73,8 @@ impl Api {
     async fn admit(&self, request: &Request, scope: Scope) -> Result<Response, Refusal> {
         let head = &request.head;
         if self.browser.refuses(head) {
-            let message = "Pages of other sites may not change anything; see access.control.allow.origin and access.control.allow.methods";
+            let message = "Pages of other sites may not change anything; \
+                           see access.control.allow.origin and access.control.allow.methods";
             return Err(Refusal::Error(Status::Forbidden, message.to_owned()));
         } else if head.method == Method::Options {
             return Ok(empty(Status::NoContent));

@@ -34,7 +34,8 @@ pub async fn health(herder: &Herder) -> Response {
             "Worker has completed startup and is ready to handle requests.",
         ),
         Err(_) => {
-            let message = "Worker was unable to handle this request and may be unable to handle other requests. It cannot join its group.";
+            let message = "Worker was unable to handle this request and may be unable to handle other requests. \
+                           It cannot join its group.";
             health_response(Status::InternalServerError, "unhealthy", message)
         }
     }

@@ -48,7 +48,10 @@ impl Views<'_> {
     pub fn tasks(self, name: &str) -> Result<Value, Refusal> {
         let configs = self.herder.configs.state();
         let connector = configs.connectors.get(name).ok_or_else(|| Refusal::no_connector(name))?;
-        let task = |(task, config)| json!({"id": {"connector": name, "task": task}, "config": self.visible(&connector.config, config)});
+        let task = |(task, config)| {
+            let config = self.visible(&connector.config, config);
+            json!({"id": {"connector": name, "task": task}, "config": config})
+        };
         Ok(connector.tasks.iter().enumerate().map(task).collect())
     }
 

@@ -44,7 +44,10 @@ impl StatusRecord {
         let value = match self {
             StatusRecord::Job(_, status) => {
                 let Status { state, trace, worker_id, generation, version } = status.as_ref()?;
-                json!({"state": state.name(), "trace": trace, "worker_id": worker_id, "generation": generation, "version": version})
+                json!({
+                    "state": state.name(), "trace": trace, "worker_id": worker_id,
+                    "generation": generation, "version": version,
+                })
             }
             StatusRecord::Topic { connector, topic, found } => {
                 let (task, time_ms) = (*found)?;

@@ -74,7 +74,8 @@ fn a_connector_is_created_changed_and_deleted() {
             json!({"id": 1, "state": RUNNING, "worker_id": "w:1", "version": "4.4.0"})
         );
         let config = json!({"connector.class": "Counter", "tasks.max": "2", "name": "a/b"});
-        let info = json!({"name": "a/b", "config": config, "type": "source", "tasks": [{"connector": "a/b", "task": 0}, {"connector": "a/b", "task": 1}]});
+        let tasks = json!([{"connector": "a/b", "task": 0}, {"connector": "a/b", "task": 1}]);
+        let info = json!({"name": "a/b", "config": config, "type": "source", "tasks": tasks});
         assert_eq!(
             client.send("GET /connectors?expand=info&expand=status", 200).await,
             json!({"a/b": {"info": info, "status": status}})
