@@ -1,7 +1,7 @@
 //! The converters for bytes, booleans and numbers. Numbers are big-endian.
 
 use klamm_connect_api::{
-    Bytes, ConvertFault, Converter, Failure, Schema, SchemaAndValue, Setting, Type, Value,
+    Bytes, ConvertFault, Converter, Failure, Role, Schema, SchemaAndValue, Setting, Settings, Type, Value,
 };
 
 use crate::logical::{is_scalar_of, mismatch};
@@ -11,10 +11,22 @@ pub(crate) const CONVERTER_TYPE: Setting = Setting::string("converter.type")
 
 pub(crate) const SETTINGS: &[Setting] = &[CONVERTER_TYPE];
 
+type Make = fn(&Settings, Role) -> Result<Box<dyn Converter>, Failure>;
+
+pub(crate) const CLASSES: [(&str, Make); 7] = [
+    ("org.apache.kafka.connect.converters.ByteArrayConverter", |_, _| binary(Type::Bytes)),
+    ("org.apache.kafka.connect.converters.BooleanConverter", |_, _| binary(Type::Boolean)),
+    ("org.apache.kafka.connect.converters.ShortConverter", |_, _| binary(Type::Int16)),
+    ("org.apache.kafka.connect.converters.IntegerConverter", |_, _| binary(Type::Int32)),
+    ("org.apache.kafka.connect.converters.LongConverter", |_, _| binary(Type::Int64)),
+    ("org.apache.kafka.connect.converters.FloatConverter", |_, _| binary(Type::Float32)),
+    ("org.apache.kafka.connect.converters.DoubleConverter", |_, _| binary(Type::Float64)),
+];
+
 /// Converts the values of its schema.
 struct BinaryConverter(Schema);
 
-pub(crate) fn binary(kind: Type) -> Result<Box<dyn Converter>, Failure> {
+fn binary(kind: Type) -> Result<Box<dyn Converter>, Failure> {
     Ok(Box::new(BinaryConverter(Schema::optional(kind))))
 }
 

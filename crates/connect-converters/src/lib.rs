@@ -15,74 +15,21 @@ mod string;
 #[cfg(test)]
 mod tests;
 
-use klamm_connect_api::{Plugins, Role, Type};
-
-use crate::binary::binary;
+use klamm_connect_api::{Plugins, Role};
 
 const ALL_ROLES: &[Role] = &[Role::Key, Role::Value, Role::Header];
 
 /// Adds all converters under the names of their Java classes.
 pub fn register(plugins: Plugins) -> Plugins {
-    plugins
-        .converter("org.apache.kafka.connect.json.JsonConverter", json::SETTINGS, ALL_ROLES, json::make)
-        .converter(
-            "org.apache.kafka.connect.storage.StringConverter",
-            string::SETTINGS,
-            ALL_ROLES,
-            string::make,
-        )
-        .converter(
-            "org.apache.kafka.connect.storage.SimpleHeaderConverter",
-            &[],
-            &[Role::Header],
-            header::make,
-        )
-        .converter(
-            "org.apache.kafka.connect.converters.ByteArrayConverter",
-            binary::SETTINGS,
-            ALL_ROLES,
-            |_, _| binary(Type::Bytes),
-        )
-        .converter(
-            "org.apache.kafka.connect.converters.BooleanConverter",
-            binary::SETTINGS,
-            ALL_ROLES,
-            |_, _| binary(Type::Boolean),
-        )
-        .converter(
-            "org.apache.kafka.connect.converters.ShortConverter",
-            binary::SETTINGS,
-            ALL_ROLES,
-            |_, _| binary(Type::Int16),
-        )
-        .converter(
-            "org.apache.kafka.connect.converters.IntegerConverter",
-            binary::SETTINGS,
-            ALL_ROLES,
-            |_, _| binary(Type::Int32),
-        )
-        .converter(
-            "org.apache.kafka.connect.converters.LongConverter",
-            binary::SETTINGS,
-            ALL_ROLES,
-            |_, _| binary(Type::Int64),
-        )
-        .converter(
-            "org.apache.kafka.connect.converters.FloatConverter",
-            binary::SETTINGS,
-            ALL_ROLES,
-            |_, _| binary(Type::Float32),
-        )
-        .converter(
-            "org.apache.kafka.connect.converters.DoubleConverter",
-            binary::SETTINGS,
-            ALL_ROLES,
-            |_, _| binary(Type::Float64),
-        )
-        .converter(
-            "io.confluent.connect.avro.AvroConverter",
-            avro::SETTINGS,
-            &[Role::Key, Role::Value],
-            avro::make,
-        )
+    let (json, string) =
+        ("org.apache.kafka.connect.json.JsonConverter", "org.apache.kafka.connect.storage.StringConverter");
+    let header = "org.apache.kafka.connect.storage.SimpleHeaderConverter";
+    let avro = "io.confluent.connect.avro.AvroConverter";
+    let plugins = plugins
+        .converter(json, json::SETTINGS, ALL_ROLES, json::make)
+        .converter(string, string::SETTINGS, ALL_ROLES, string::make)
+        .converter(header, &[], &[Role::Header], header::make)
+        .converter(avro, avro::SETTINGS, &[Role::Key, Role::Value], avro::make);
+    let add = |plugins: Plugins, (class, make)| plugins.converter(class, binary::SETTINGS, ALL_ROLES, make);
+    binary::CLASSES.into_iter().fold(plugins, add)
 }

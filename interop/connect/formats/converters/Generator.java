@@ -79,7 +79,9 @@ class Generator {
         if (builder.version() == null && oneIn(10)) builder.version(below(5));
         if (oneIn(12)) builder.doc(text());
         for (int left = oneIn(10) ? 1 + below(3) : 0; left > 0; left--) builder.parameter(text(), text());
-        if (builder.type() != Schema.Type.STRUCT && oneIn(6)) builder.defaultValue(present(builder));
+        Object fallback = builder.type() != Schema.Type.STRUCT && oneIn(6) ? present(builder) : null;
+        // In Klamm, schemas that differ only in the sign of a zero are equal, and share an entry in a cache.
+        if (fallback != null && !fallback.toString().matches("(?s).*-0\\.0(?![0-9]).*")) builder.defaultValue(fallback);
         return builder.build();
     }
 
