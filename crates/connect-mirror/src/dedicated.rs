@@ -7,14 +7,13 @@
 //! | `A->B.NAME` | the connectors of the flow from A to B |
 
 use klamm_connect_api::settings::Kind;
-use klamm_connect_api::{Connector, Failure, Properties, Setting};
+use klamm_connect_api::{Failure, Properties, Setting};
 use klamm_java::java_trim;
 
-use crate::checkpoint::MirrorCheckpoint;
 use crate::clients::{is_of_cluster, is_of_security};
-use crate::heartbeat::{EMITS_HEARTBEATS, MirrorHeartbeat};
-use crate::settings::{ENABLED, SOURCE_ALIAS, TARGET_ALIAS};
-use crate::source::MirrorSource;
+use crate::settings::heartbeat::EMITS_HEARTBEATS;
+use crate::settings::source::DEFAULTS_FROM;
+use crate::settings::{ENABLED, SOURCE_ALIAS, SOURCE_TABLE, TARGET_ALIAS};
 
 const CONNECTORS: [&str; 3] =
     ["MirrorSourceConnector", "MirrorHeartbeatConnector", "MirrorCheckpointConnector"];
@@ -183,11 +182,11 @@ fn cluster_properties(properties: &Properties, alias: &str) -> Properties {
     cluster
 }
 
+/// The table of one connector also has the settings of the others.
 fn is_of_connectors(name: &str) -> bool {
-    let tables = [MirrorSource::SETTINGS, MirrorCheckpoint::SETTINGS, MirrorHeartbeat::SETTINGS];
     // Java reads `use.defaults.from` only with the prefix of a flow.
-    let defines = |row: &Setting| row.name == name && row.kind != Kind::Prefix && name != "use.defaults.from";
-    is_of_security(name) || OF_ALL_CONNECTORS.contains(&name) || tables.into_iter().flatten().any(defines)
+    let defines = |row: &Setting| row.name == name && row.kind != Kind::Prefix && name != DEFAULTS_FROM.name;
+    is_of_security(name) || OF_ALL_CONNECTORS.contains(&name) || SOURCE_TABLE.iter().any(defines)
 }
 
 fn has_prefix(name: &str, prefixes: &[&str]) -> bool {

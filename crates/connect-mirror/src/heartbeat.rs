@@ -10,15 +10,10 @@ use crate::clients::{self, ClientKind, Side};
 use crate::planning::{Periodic, wait_for_any};
 use crate::policy::{HEARTBEATS, Policy};
 use crate::requests::create_internal_topic;
-use crate::settings::{COMMON, joined, replication_factor};
+use crate::settings::HEARTBEAT_TABLE;
+use crate::settings::heartbeat::{EMITS_HEARTBEATS, INTERVAL, REPLICATION_FACTOR};
 use crate::{formats, offsets};
 
-pub const EMITS_HEARTBEATS: Setting =
-    Setting::boolean("emit.heartbeats.enabled", true).doc("Whether heartbeats are written.");
-const INTERVAL: Setting =
-    Setting::long("emit.heartbeats.interval.seconds").default("1").doc("Time between two heartbeats.");
-const REPLICATION_FACTOR: Setting = replication_factor("heartbeats.topic.replication.factor");
-const OWN: &[Setting] = &[EMITS_HEARTBEATS, INTERVAL, REPLICATION_FACTOR];
 const CLIENTS: &[(Side, ClientKind)] = &[(Side::Target, ClientKind::Admin)];
 
 /// The task of the heartbeat connector.
@@ -28,7 +23,7 @@ pub struct MirrorHeartbeat {
 }
 
 impl Connector for MirrorHeartbeat {
-    const SETTINGS: &'static [Setting] = &joined::<{ COMMON.len() + OWN.len() }>(&[COMMON, OWN]);
+    const SETTINGS: &'static [Setting] = HEARTBEAT_TABLE;
 
     fn check(settings: &Settings) -> Vec<Problem> {
         clients::problems(settings, CLIENTS, |client| client.check())

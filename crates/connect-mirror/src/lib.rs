@@ -2,7 +2,7 @@
 //!
 //! - `source`: copies records, settings and ACLs of topics; `checkpoint`: translates the offsets of groups; `heartbeat`
 //! - [`dedicated`]: the workers and connectors of an `mm2.properties`
-//! - `settings`: those that the connectors share; `policy`: names of topics; `filter`: lists of patterns
+//! - `settings`: their tables; `policy`: names of topics; `filter`: lists of patterns
 //! - `formats`: records of the internal topics; `offsets`: source partitions and their offsets
 //! - `clients`: clients of both clusters; `requests`: their faults, and internal topics
 //! - `planning`: periodic work, and its division into tasks

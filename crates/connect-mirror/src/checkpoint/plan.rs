@@ -6,15 +6,15 @@ use klamm_client_core::group::Committed;
 use klamm_client_core::{Cluster, ErrorCode, sorting};
 use klamm_connect_api::{Failure, Settings, Tasks, TopicPartition};
 
-use super::settings::{
-    ASSIGNED_GROUPS, CHECKPOINTS_INTERVAL, EMITS_CHECKPOINTS, EXCLUDED_GROUPS, GROUPS, REFRESH_INTERVAL,
-    REFRESHES_GROUPS, REPLICATION_FACTOR,
-};
 use crate::clients::{self, Side};
 use crate::filter::Filter;
 use crate::planning::{Periodic, divide, wait_for_any};
 use crate::policy::Policy;
 use crate::requests::{create_internal_topic, failure, is_error};
+use crate::settings::checkpoint::{
+    ASSIGNED_GROUPS, CHECKPOINTS_INTERVAL, EMITS_CHECKPOINTS, EXCLUDED_GROUPS, GROUPS, REFRESH_INTERVAL,
+    REFRESHES_GROUPS, REPLICATION_FACTOR,
+};
 use crate::settings::{ENABLED, EXCLUDED_TOPICS, TOPICS};
 
 /// The groups of the source cluster.

@@ -11,15 +11,15 @@ use klamm_connect_api::{Failure, Settings};
 use super::history::History;
 use super::plan::SourceGroups;
 use super::reader::Reader;
-use super::settings::{
-    ASSIGNED_GROUPS, CHECKPOINTS_INTERVAL, EMITS_CHECKPOINTS, OFFSETS_INTERVAL, SYNCS_OFFSETS,
-};
 use super::sync_store::SyncStore;
 use crate::clients::{self, Side};
 use crate::formats::{Checkpoint, OffsetSync};
 use crate::planning::{Periodic, wait_for_any};
 use crate::policy::Policy;
 use crate::requests::{failure, is_error};
+use crate::settings::checkpoint::{
+    ASSIGNED_GROUPS, CHECKPOINTS_INTERVAL, EMITS_CHECKPOINTS, OFFSETS_INTERVAL, SYNCS_OFFSETS,
+};
 
 /// The state of a checkpoint task.
 pub struct Rounds {

@@ -8,11 +8,11 @@ use klamm_connect_api::{
 
 use super::plan::{is_enabled, plan};
 use super::rounds::Rounds;
-use super::settings::TABLE;
 use crate::clients::{self, ClientKind, Side};
 use crate::formats::Checkpoint;
 use crate::offsets;
 use crate::policy::Policy;
+use crate::settings::CHECKPOINT_TABLE;
 use crate::settings::EMITS_SYNCS;
 
 /// Owns the task's state until it is over, because it may last for several polls.
@@ -25,7 +25,7 @@ pub struct MirrorCheckpoint {
 }
 
 impl Connector for MirrorCheckpoint {
-    const SETTINGS: &'static [Setting] = TABLE;
+    const SETTINGS: &'static [Setting] = CHECKPOINT_TABLE;
 
     fn check(settings: &Settings) -> Vec<Problem> {
         let mut problems = clients::problems(settings, &used_clients(settings), |client| client.check());

@@ -1,6 +1,6 @@
 //! Copies topics to the target cluster (Kafka: `MirrorSourceConnector`, `MirrorSourceTask`).
 //!
-//! - `settings`: the table; `selection`: which topics, settings and ACLs are copied
+//! - `selection`: which topics, settings and ACLs are copied
 //! - `plan`: the connector's periodic work; `topics`: its requests
 //! - `task`: reads the source cluster; `copier`: the records and offsets of one partition
 //! - `syncs`: selects offset syncs; `sync_writer`: sends them
@@ -8,7 +8,6 @@
 pub mod copier;
 mod plan;
 pub mod selection;
-mod settings;
 mod sync_writer;
 pub mod syncs;
 mod task;

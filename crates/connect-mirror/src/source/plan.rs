@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use klamm_connect_api::{Failure, Settings, Tasks};
 
-use super::settings::{
-    ACLS_INTERVAL, ASSIGNED_PARTITIONS, CONFIGS_INTERVAL, REFRESH_INTERVAL, REFRESHES_TOPICS, SYNCS_ACLS,
-    SYNCS_CONFIGS, SYNCS_REPLICATION_FACTOR,
-};
 use super::topics::{Sizes, Topics};
 use crate::clients::{self, Side};
 use crate::planning::{Periodic, divide, wait_for_any};
 use crate::policy::Policy;
 use crate::requests::create_internal_topic;
+use crate::settings::source::{
+    ACLS_INTERVAL, ASSIGNED_PARTITIONS, CONFIGS_INTERVAL, REFRESH_INTERVAL, REFRESHES_TOPICS, SYNCS_ACLS,
+    SYNCS_CONFIGS, SYNCS_REPLICATION_FACTOR,
+};
 use crate::settings::{EMITS_SYNCS, ENABLED};
 
 /// Maximum time until the next refresh after one that was incomplete.

@@ -4,9 +4,9 @@ use klamm_client_core::admin::acls::{AclBinding, Operation as AclOperation, Patt
 use klamm_client_core::admin::configs::{Change, DescribeConfigsResourceResult, Operation};
 use klamm_connect_api::{Failure, Settings};
 
-use super::settings::{COPIES_HEARTBEATS, DEFAULTS_FROM, EXCLUDED_CONFIGS};
 use crate::filter::{Filter, Patterns};
 use crate::policy::Policy;
+use crate::settings::source::{COPIES_HEARTBEATS, DEFAULTS_FROM, EXCLUDED_CONFIGS};
 use crate::settings::{EXCLUDED_TOPICS, TOPICS};
 
 /// A setting of a topic, with the origin of its value.

@@ -14,13 +14,14 @@ use klamm_connect_api::{
 use tokio::time::Instant;
 
 use super::copier::{Copier, Shared};
-use super::settings::{ASSIGNED_PARTITIONS, OFFSET_LAG_MAX, TABLE};
 use super::sync_writer::SyncWriter;
 use crate::clients::{self, ClientConfig, ClientKind, Side};
 use crate::offsets;
 use crate::planning::Periodic;
 use crate::policy::Policy;
 use crate::requests::failure;
+use crate::settings::SOURCE_TABLE;
+use crate::settings::source::{ASSIGNED_PARTITIONS, OFFSET_LAG_MAX};
 use crate::settings::{EMITS_SYNCS, ENABLED};
 
 /// Time between two writes of offset syncs, and between two checks of the source cluster.
@@ -43,7 +44,7 @@ pub struct MirrorSource {
 }
 
 impl Connector for MirrorSource {
-    const SETTINGS: &'static [Setting] = TABLE;
+    const SETTINGS: &'static [Setting] = SOURCE_TABLE;
 
     fn check(settings: &Settings) -> Vec<Problem> {
         let mut problems = clients::problems(settings, &used_clients(settings), |client| client.check());

@@ -14,9 +14,9 @@ use klamm_client_core::{Cluster, ErrorCode};
 use klamm_connect_api::{Failure, Settings};
 
 use super::selection::{Selection, TopicConfig};
-use super::settings::REPLICATION_FACTOR;
 use crate::clients::{self, Side};
 use crate::requests::{failure, is_error, new_topic};
+use crate::settings::source::REPLICATION_FACTOR;
 
 /// The number of partitions of each topic.
 pub type Sizes = SortedMap<String, i32>;

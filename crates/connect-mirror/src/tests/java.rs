@@ -86,6 +86,7 @@ fn every_setting_of_java_has_its_type_and_default() {
         let words: Vec<&str> = line.split(' ').collect();
         let class = plugins.get(&format!("org.apache.kafka.connect.mirror.{}", words[0])).expect("a class");
         let row = Setting::find(class.settings, words[1]).expect(line);
+        assert!(!row.is_internal, "{line}");
         let default =
             row.default.unwrap_or(if row.is_required { "required" } else { "null" }).replace(", ", ",");
         assert_eq!(format!("{} {} {} {default}", words[0], row.name, row.kind.name()), line);

@@ -3,7 +3,7 @@
 use klamm_connect_api::Setting;
 use klamm_connect_api::settings::Rule;
 
-use crate::settings::{COMMON, OF_TOPICS, java_class, joined, patterns, removed, replication_factor};
+use super::rows::{java_class, patterns, removed, replication_factor};
 
 pub const EXCLUDED_CONFIGS: Setting = patterns(
     "config.properties.exclude",
@@ -44,7 +44,7 @@ pub const ACLS_INTERVAL: Setting = Setting::long("sync.topic.acls.interval.secon
     .doc("Time between two copies of the ACLs.");
 pub const ASSIGNED_PARTITIONS: Setting = Setting::list("task.assigned.partitions").internal();
 
-const OWN: &[Setting] = &[
+pub const OWN: &[Setting] = &[
     EXCLUDED_CONFIGS,
     DEFAULTS_FROM,
     REPLICATION_FACTOR,
@@ -61,6 +61,3 @@ const OWN: &[Setting] = &[
     java_class("config.property.filter.class", "org.apache.kafka.connect.mirror.DefaultConfigPropertyFilter"),
     removed("config.properties.blacklist"),
 ];
-
-pub const TABLE: &[Setting] =
-    &joined::<{ COMMON.len() + OF_TOPICS.len() + OWN.len() }>(&[COMMON, OF_TOPICS, OWN]);

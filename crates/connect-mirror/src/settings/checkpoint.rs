@@ -2,7 +2,7 @@
 
 use klamm_connect_api::Setting;
 
-use crate::settings::{COMMON, OF_TOPICS, java_class, joined, patterns, removed, replication_factor};
+use super::rows::{java_class, patterns, removed, replication_factor};
 
 pub const GROUPS: Setting =
     patterns("groups", ".*").doc("Regular expressions for the groups whose offsets are translated.");
@@ -26,7 +26,7 @@ pub const OFFSETS_INTERVAL: Setting = Setting::long("sync.group.offsets.interval
 pub const REPLICATION_FACTOR: Setting = replication_factor("checkpoints.topic.replication.factor");
 pub const ASSIGNED_GROUPS: Setting = Setting::list("task.assigned.groups").internal();
 
-const OWN: &[Setting] = &[
+pub const OWN: &[Setting] = &[
     GROUPS,
     EXCLUDED_GROUPS,
     REFRESHES_GROUPS,
@@ -40,6 +40,3 @@ const OWN: &[Setting] = &[
     java_class("group.filter.class", "org.apache.kafka.connect.mirror.DefaultGroupFilter"),
     removed("groups.blacklist"),
 ];
-
-pub const TABLE: &[Setting] =
-    &joined::<{ COMMON.len() + OF_TOPICS.len() + OWN.len() }>(&[COMMON, OF_TOPICS, OWN]);

@@ -3,10 +3,13 @@
 use klamm_connect_api::settings::{Kind, Rule};
 use klamm_connect_api::{Importance, Setting};
 
+use super::rows::{java_class, patterns, removed};
+
 const DEFAULT_POLICY: &str = "org.apache.kafka.connect.mirror.DefaultReplicationPolicy";
 pub const IDENTITY_POLICY: &str = "org.apache.kafka.connect.mirror.IdentityReplicationPolicy";
 const ONLY_FOR_CLUSTERS: &str =
-    "clients use it only with a prefix, such as source.cluster. or target.cluster.";
+    "clients use only its copies after source.cluster. and target.cluster., which the dedicated mode adds";
+const WORKER_PROVIDERS: &str = "only the providers in the worker's properties resolve placeholders";
 const WORKER_METRICS: &str = "the worker has the metrics of all tasks";
 
 pub const ENABLED: Setting = Setting::boolean("enabled", true)
@@ -59,8 +62,8 @@ pub const COMMON: &[Setting] = &[
     Setting::list("metric.reporters")
         .default("org.apache.kafka.common.metrics.JmxReporter")
         .no_effect(WORKER_METRICS),
-    Setting::list("config.providers").default("").no_effect("the worker's providers resolve placeholders"),
-    Setting::prefix("config.providers.").no_effect("the worker's providers resolve placeholders"),
+    Setting::list("config.providers").default("").no_effect(WORKER_PROVIDERS),
+    Setting::prefix("config.providers.").no_effect(WORKER_PROVIDERS),
     Setting::string("security.protocol").default("PLAINTEXT").no_effect(ONLY_FOR_CLUSTERS),
     Setting::prefix("ssl.").no_effect(ONLY_FOR_CLUSTERS),
     Setting::prefix("sasl.").no_effect(ONLY_FOR_CLUSTERS),
@@ -91,40 +94,3 @@ pub const OF_TOPICS: &[Setting] = &[
         .no_effect("a poll returns as soon as there are records"),
     Setting::list("metric.names.formats").default("legacy").no_effect(WORKER_METRICS),
 ];
-
-/// A list of regular expressions.
-pub const fn patterns(name: &'static str, default: &'static str) -> Setting {
-    Setting::list(name).default(default).rule(Rule::Pattern).importance(Importance::High)
-}
-
-/// A plug-in of which only Kafka's default is built in.
-pub const fn java_class(name: &'static str, default: &'static str) -> Setting {
-    Setting::new(name, Kind::Class).default(default).unsupported().doc("Only the default class is built in.")
-}
-
-/// A filter of Kafka 3. Ignoring it, as Kafka 4 does, would copy what it excludes.
-pub const fn removed(name: &'static str) -> Setting {
-    Setting::list(name).unsupported().internal()
-}
-
-/// The replication factor of an internal topic.
-pub const fn replication_factor(name: &'static str) -> Setting {
-    Setting::new(name, Kind::Short)
-        .default("3")
-        .doc("Replication factor of this internal topic; -1 is the cluster's default.")
-}
-
-/// The rows of several tables. `N` must be their number.
-pub const fn joined<const N: usize>(tables: &[&[Setting]]) -> [Setting; N] {
-    let (mut rows, mut count, mut table) = ([ENABLED; N], 0, 0);
-    while table < tables.len() {
-        let mut row = 0;
-        while row < tables[table].len() {
-            rows[count] = tables[table][row];
-            (count, row) = (count + 1, row + 1);
-        }
-        table += 1;
-    }
-    assert!(count == N, "the tables have fewer rows");
-    rows
-}
