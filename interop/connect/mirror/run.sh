@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# MirrorMaker 2 between two brokers.
+#
+#   run.sh               both of the following
+#   run.sh --connectors  the ignored tests of klamm-connect-mirror
+#   run.sh --handover    klamm-connect and Kafka's MirrorMaker take turns; see handover.py
+#   run.sh --record      writes the crate's golden files again, with Kafka's classes
+source "$(dirname "$0")/../../lib/env.sh"
+
+suite=$interop/connect/mirror
+export MIRROR_MAKER=$INTEROP_WORK/mirror-maker
+export KLAMM_CONNECT_BIN=${KLAMM_CONNECT_BIN:-$repo/target/release/klamm-connect}
+
+record() {
+  local classes=$INTEROP_WORK/mirror-golden
+  need_jars "$suite/pom.xml" "$MIRROR_MAKER"
+  javac -encoding UTF-8 -cp "$MIRROR_MAKER/*" -d "$classes" "$suite/Golden.java"
+  java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp "$classes:$MIRROR_MAKER/*" \
+    org.apache.kafka.connect.mirror.Golden "$repo/crates/connect-mirror/src/tests/golden"
+}
+
+connectors() {
+  need_python
+  need_klamm
+  (cd "$repo" && python "$suite/with_brokers.py" cargo test --workspace --lib -- --ignored tests::between_brokers::)
+}
+
+handover() {
+  need_python
+  need_klamm
+  need_jars "$suite/pom.xml" "$MIRROR_MAKER"
+  [[ -x $KLAMM_CONNECT_BIN ]] || (cd "$repo" && cargo build --release --package klamm-connect)
+  python "$suite/handover.py"
+}
+
+case ${1:-} in
+--record) record ;;
+--connectors) connectors ;;
+--handover) handover ;;
+"")
+  connectors
+  handover
+  ;;
+*)
+  echo "usage: run.sh [--connectors | --handover | --record]" >&2
+  exit 2
+  ;;
+esac
