@@ -8,7 +8,7 @@
 //! - `worker`: starts and stops; `event`: what it reports; `requests`: its calls of connectors that are not started
 //! - `instance`: threads, commands and restarts; `setup`: what they start with; `metrics`: their counters
 //! - `planner`: a connector; `task`: a task; `source`, `sink`: its two kinds; `stages`: its converters and transforms
-//! - `errors`: bad records and their dead letters; `offsets`: the positions of sources; `topics`: compacted topics
+//! - `errors`: bad records and retries; `offsets`: the positions of sources; `topics`: compacted topics
 //!
 //! Not in this crate: plug-ins, the group of workers, the topics of configurations and statuses, HTTP.
 

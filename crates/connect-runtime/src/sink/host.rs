@@ -9,9 +9,9 @@ use klamm_connect_api::plugin::Host;
 use klamm_connect_api::plugin::erased::Attempt;
 use klamm_connect_api::{Failure, Fields, Origin, SinkOffsets};
 
+use super::dead_letters::DeadLetters;
 use super::member::Member;
 use crate::config::connector::ConnectorConfig;
-use crate::errors::dead_letters::DeadLetters;
 use crate::errors::kinds::of_request;
 use crate::errors::policy::{Fault, Policy, Stage};
 use crate::event::TaskId;

@@ -2,8 +2,9 @@
 //!
 //! A listener of rebalances must be `Send`, and a sink is not. So the listener only interrupts the poll. The session then
 //! flushes and commits with the whole consumer, and polls again; the consumer repeats the call, which now returns.
+//! That may take several polls, for instance while a pattern waits for metadata. Until then the partitions are paused.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
 use std::sync::Arc;
@@ -17,12 +18,16 @@ use klamm_client_core::group::{
 };
 use klamm_connect_api::{Failure, Pattern, SinkOffset, SinkOffsets};
 use tokio::sync::{Mutex, mpsc};
+use tokio::time::Instant;
 
 use crate::config::clients::Client;
 use crate::config::common::{TOPICS, TOPICS_REGEX};
 use crate::config::connector::ConnectorConfig;
 use crate::errors::kinds::of_request;
 use crate::event::TaskId;
+
+/// If the consumer still has released partitions after this time, the group has changed its plan, and the sink gets them again.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The partitions that the sink has been given.
 type Held = Arc<lock::Mutex<SortedSet<TopicPartition>>>;
@@ -74,6 +79,7 @@ pub struct Member {
     consumer: Mutex<GroupConsumer>,
     revocations: Mutex<mpsc::UnboundedReceiver<Arrival>>,
     held: Held,
+    released_at: Cell<Instant>,
     /// The offsets that the group has for the held partitions.
     pub committed: RefCell<SinkOffsets>,
 }
@@ -101,6 +107,7 @@ impl Member {
             consumer: Mutex::new(consumer),
             revocations: Mutex::new(revocations),
             held,
+            released_at: Cell::new(Instant::now()),
             committed: RefCell::default(),
         })
     }
@@ -117,8 +124,12 @@ impl Member {
             })?,
         };
         let held = self.held.lock();
+        let is_leaving = |partition| {
+            consumer.consumer().paused().contains(partition)
+                && self.released_at.get().elapsed() < RELEASE_TIMEOUT
+        };
         let new: Vec<_> =
-            consumer.owned().iter().filter(|partition| !held.contains(*partition)).cloned().collect();
+            consumer.owned().iter().filter(|it| !held.contains(*it) && !is_leaving(*it)).cloned().collect();
         if !new.is_empty() {
             return Ok(Arrival::Assigned(new));
         }
@@ -161,8 +172,12 @@ impl Member {
         }
     }
 
-    pub fn release(&self, partitions: &[TopicPartition]) {
+    /// The consumer resumes a partition when it gives it up.
+    pub async fn release(&self, partitions: &[TopicPartition]) {
+        let mut consumer = self.consumer.lock().await;
+        self.released_at.set(Instant::now());
         for partition in partitions {
+            consumer.set_paused(partition, true);
             self.held.lock().remove(partition);
             self.committed.borrow_mut().remove(partition);
         }

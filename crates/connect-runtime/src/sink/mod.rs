@@ -5,9 +5,10 @@
 //! ```
 //!
 //! - `session`: the loop; `member`: the consumer and its rebalances; `host`: rejected records and commits
-//! - `commits`: which offsets are committed
+//! - `commits`: which offsets are committed; `dead_letters`: the topic of skipped records
 
 mod commits;
+mod dead_letters;
 mod host;
 mod member;
 mod session;

@@ -144,7 +144,7 @@ impl Session<'_> {
         if !are_lost {
             self.commit().await?;
         }
-        self.host.member.release(&partitions);
+        self.host.member.release(&partitions).await;
         self.instance.counters.partitions.set(self.host.member.held().len() as u64);
         if partitions.is_empty() { Ok(()) } else { self.task.revoked(&partitions).await }
     }

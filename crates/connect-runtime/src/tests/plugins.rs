@@ -273,6 +273,10 @@ impl Sink for Collect {
     }
 
     async fn revoked(&mut self, partitions: &[TopicPartition]) -> Result<(), Failure> {
+        if happens(&self.settings, &self.context, "slow@revoked") {
+            // Afterwards the idle `put` is overdue, so the next polls do not wait.
+            tokio::time::sleep(Duration::from_millis(1100)).await;
+        }
         self.kept.retain(|record| !partitions.contains(&record.origin.partition));
         Ok(())
     }

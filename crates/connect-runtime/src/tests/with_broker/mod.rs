@@ -1,4 +1,5 @@
-//! Tests with the broker whose address is in `KLAMM_TEST_BOOTSTRAP`. Each run uses new names.
+//! Tests with the broker whose address is in `KLAMM_TEST_BOOTSTRAP`. Each run uses new names. For TLS or SASL,
+//! `KLAMM_TEST_CLIENT_PROPERTIES` names a file with the properties of a client that has all rights.
 //!
 //! - `follower`: compacted topics; `sources`, `sinks`: their tasks; `site`: what these tests share
 

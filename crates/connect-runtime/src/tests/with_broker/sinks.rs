@@ -110,8 +110,9 @@ async fn rebalances_flush_and_commit_with_each_protocol() {
     let run = async |test: &str, protocol: String| {
         let site = Site::new(test);
         let (name, harness) = (&site.name, site.worker("offset.flush.interval.ms=600000").await);
-        let config =
-            properties(&format!("connector.class=Collect\ntopics.regex={name}|other\\d\n{protocol}"));
+        let config = properties(&format!(
+            "connector.class=Collect\nscript=slow@revoked\ntopics.regex={name}|other\\d\n{protocol}"
+        ));
         site.create(name, 4).await;
         let deliver = async |first: i32| {
             site.write(4, &numbers(first..first + 8)).await;

@@ -5,12 +5,13 @@ use std::time::Duration;
 use klamm_base::TopicPartition;
 use klamm_client_core::consumer::{ConsumedRecord, IsolationLevel, StartAt};
 use klamm_client_core::producer::NewRecord;
+use klamm_client_core::properties::parse_properties;
 use klamm_client_core::{Consumer, ConsumerOptions};
 use klamm_connect_api::Properties;
 
 use crate::config::topic_creation::NewTopic;
 use crate::tests::harness::{Harness, PATIENCE, worker_config};
-use crate::topics::admin::create;
+use crate::topics::admin::{create, partition_count};
 use crate::{Mode, WorkerConfig};
 
 pub struct Site {
@@ -31,7 +32,7 @@ impl Site {
         let topics = ["config", "offset", "status"].map(topic).concat();
         let base =
             format!("bootstrap.servers={address}\ngroup.id={name}\noffset.storage.partitions=3\n{topics}");
-        worker_config(Mode::Distributed, &(base + lines))
+        worker_config(Mode::Distributed, &(base + &login() + lines))
     }
 
     pub async fn worker(&self, lines: &str) -> Harness {
@@ -41,7 +42,10 @@ impl Site {
     pub async fn create(&self, topic: &str, partitions: i64) {
         let (name, replicas_setting, configs) = (topic.to_owned(), String::new(), Properties::new());
         let topic = NewTopic { name, partitions, replicas: 1, replicas_setting, configs };
-        create(&self.config("").cluster("test").unwrap(), &topic).await.unwrap();
+        let cluster = self.config("").cluster("test").unwrap();
+        create(&cluster, &topic).await.unwrap();
+        // The controller answers before the broker knows the topic.
+        while partition_count(&cluster, &topic.name).await.unwrap().is_none() {}
     }
 
     /// Writes to the test's topic, to its first `partitions` in turn.
@@ -75,6 +79,15 @@ impl Site {
     pub async fn values(&self, topic: &str, last: &str) -> Vec<String> {
         self.read(topic, last).await.iter().map(value).collect()
     }
+}
+
+/// The properties for TLS and SASL, also with the prefixes for tasks.
+fn login() -> String {
+    let Ok(path) = std::env::var("KLAMM_TEST_CLIENT_PROPERTIES") else { return String::new() };
+    let properties = parse_properties(&std::fs::read(path).unwrap()).unwrap();
+    let with_prefix =
+        |prefix| properties.iter().map(move |(name, value)| format!("{prefix}{name}={value}\n"));
+    ["", "producer.", "consumer."].into_iter().flat_map(with_prefix).collect()
 }
 
 pub fn value(record: &ConsumedRecord) -> String {

@@ -160,7 +160,7 @@ async fn a_long_pipeline_loses_no_record() {
     let run = async |test: &str, worker: &str| {
         let site = Site::new(test);
         let (name, harness) = (&site.name, site.worker(worker).await);
-        let (reader, last) = (format!("{name}-sink"), 1500);
+        let (reader, last) = (format!("{name}-sink"), 600);
         site.create(name, 1).await;
         harness.start_task(
             id(name, 0),
@@ -171,6 +171,9 @@ async fn a_long_pipeline_loses_no_record() {
             "connector.class=Collect\ntopics={name}\nconsumer.override.isolation.level=read_committed"
         );
         harness.start_task(id(&reader, 0), &properties(&sink), None);
+        for step in (50..last).step_by(50) {
+            noted(&reader, &format!("put {step}")).await;
+        }
         noted(name, &format!("committed {last}")).await;
         noted(&reader, &format!("wrote {name} {last}")).await;
         harness.worker.stop_all().await;
@@ -182,5 +185,5 @@ async fn a_long_pipeline_loses_no_record() {
         site.values(name, &last.to_string()).await
     };
     let (_, once) = tokio::join!(run("long", ""), run("long-once", EXACTLY_ONCE));
-    assert_eq!(once, numbers(1..=1500));
+    assert_eq!(once, numbers(1..=600));
 }

@@ -7,12 +7,12 @@ use klamm_client_core::{HeaderRef, Producer};
 use klamm_connect_api::{Failure, Origin, Properties};
 use tokio::sync::Mutex;
 
-use super::kinds::{of_record, unskippable};
-use super::policy::Fault;
 use crate::config::clients::Client;
 use crate::config::common::{DEAD_LETTER_HEADERS, DEAD_LETTER_REPLICAS, DEAD_LETTER_TOPIC};
 use crate::config::connector::ConnectorConfig;
 use crate::config::topic_creation::NewTopic;
+use crate::errors::kinds::{of_record, unskippable};
+use crate::errors::policy::Fault;
 use crate::event::TaskId;
 use crate::instance::Instance;
 use crate::topics::admin::create_if_missing;
