@@ -1,0 +1,121 @@
+//! Queries of the system catalogs.
+
+use std::time::Duration;
+
+use klamm_connect_api::Failure;
+use klamm_connect_postgres::connection::{Connection, Row, quote_identifier};
+
+use crate::events::{Description, Relation};
+use crate::settings::Options;
+
+const VISIBILITY_PAUSE: Duration = Duration::from_millis(10);
+const VISIBILITY_ATTEMPTS: usize = 300;
+
+const IS_RUNNING: &str =
+    "SELECT FROM pg_locks WHERE locktype = 'transactionid' AND transactionid = $1::xid LIMIT 1";
+
+const TABLES: &str = "
+    SELECT c.oid, n.nspname, c.relname, c.relpersistence = 'p', has_any_column_privilege(c.oid, 'SELECT')
+    FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+    WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't'
+    ORDER BY n.nspname || '.' || c.relname COLLATE \"C\"";
+
+/// The key is the primary key, or else the unique index without expressions that JDBC lists first.
+const COLUMNS: &str = "
+    WITH key AS (
+        SELECT i.* FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
+        WHERE i.indrelid = $1 AND i.indisunique AND i.indexprs IS NULL
+        ORDER BY i.indisprimary DESC, i.indisclustered DESC, c.relname LIMIT 1)
+    SELECT a.attname, a.atttypid, a.atttypmod, a.attnotnull OR t.typnotnull, pg_get_expr(d.adbin, d.adrelid),
+        (SELECT min(place) FROM key, unnest(key.indkey::int2[]) WITH ORDINALITY AS k(number, place)
+         WHERE number = a.attnum AND (place <= key.indnkeyatts OR NOT key.indisprimary))
+    FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid
+        LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
+    WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";
+
+/// The given types, those of the table's columns, and the types that they are made of.
+const TYPES: &str = "
+    WITH RECURSIVE used(oid) AS (
+        SELECT unnest($2::oid[] || ARRAY(SELECT atttypid FROM pg_attribute WHERE attrelid = $1 AND attnum > 0))
+        UNION SELECT unnest(ARRAY[t.typbasetype, t.typelem]) FROM pg_type t JOIN used ON used.oid = t.oid)
+    SELECT t.oid, t.typname, t.typbasetype, t.typtypmod,
+        CASE WHEN t.typinput = 'pg_catalog.array_in'::regproc THEN t.typelem END,
+        CASE WHEN t.typtype = 'e'
+            THEN ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder) END
+    FROM pg_type t JOIN used ON used.oid = t.oid ORDER BY t.oid";
+
+/// A table that the filters include.
+pub struct Listed {
+    /// Without columns.
+    pub relation: Relation,
+    /// The name in SQL.
+    pub quoted: String,
+    pub is_logged: bool,
+    pub is_readable: bool,
+}
+
+/// The tables that the filters include, in the order of `table.include.list` and then of their names.
+pub async fn captured_tables(connection: &mut Connection, options: &Options) -> Result<Vec<Listed>, Failure> {
+    let mut tables = Vec::new();
+    for row in connection.query(TABLES).await? {
+        let (oid, schema, name) = (row.text(0).parse().unwrap_or_default(), row.text(1), row.text(2));
+        if options.captures(schema, name)? {
+            let relation =
+                Relation { oid, schema: schema.to_owned(), name: name.to_owned(), columns: Vec::new() };
+            let quoted = format!("{}.{}", quote_identifier(schema), quote_identifier(name));
+            let place = options.tables.included.position(&format!("{schema}.{name}"))?;
+            tables.push((
+                place,
+                Listed { relation, quoted, is_logged: row.is_true(3), is_readable: row.is_true(4) },
+            ));
+        }
+    }
+    klamm_base::sorting::sort_by_key(&mut tables, |(place, _)| *place);
+    Ok(tables.into_iter().map(|(_, table)| table).collect())
+}
+
+/// Those of [`captured_tables`] that a snapshot copies.
+pub async fn snapshot_tables(connection: &mut Connection, options: &Options) -> Result<Vec<Listed>, Failure> {
+    let mut tables = Vec::new();
+    for table in captured_tables(connection, options).await? {
+        let (allow, Relation { schema, name, .. }) =
+            (|id: &str| options.snapshot_tables.allow(id), &table.relation);
+        if allow(&format!("{schema}.{name}"))? || allow(&table.quoted)? {
+            tables.push(table);
+        }
+    }
+    Ok(tables)
+}
+
+/// PostgreSQL sends a transaction when its commit is in the log, which is before other sessions see its changes of the
+/// catalog. The wait is limited, because a commit can wait for a synchronous standby for any time.
+pub async fn await_visibility(connection: &mut Connection, tx_id: i64) -> Result<(), Failure> {
+    for _ in 0..VISIBILITY_ATTEMPTS {
+        if connection.query_with(IS_RUNNING, &[&tx_id.to_string()]).await?.rows.is_empty() {
+            break;
+        }
+        tokio::time::sleep(VISIBILITY_PAUSE).await;
+    }
+    Ok(())
+}
+
+pub async fn describe(connection: &mut Connection, relation: &Relation) -> Result<Description, Failure> {
+    let [columns, types] = description_rows(connection, relation).await?;
+    Ok(Description::new(&columns, &types))
+}
+
+/// The arguments of [`Description::new`].
+pub async fn description_rows(
+    connection: &mut Connection,
+    relation: &Relation,
+) -> Result<[Vec<Row>; 2], Failure> {
+    let oids: Vec<String> = relation.columns.iter().map(|column| column.type_oid.to_string()).collect();
+    let (table, types) = (relation.oid.to_string(), format!("{{{}}}", oids.join(",")));
+    let columns = connection.query_with(COLUMNS, &[&table]).await?.rows;
+    Ok([columns, connection.query_with(TYPES, &[&table, &types]).await?.rows])
+}
+
+/// The first row of a query's result, or an empty one.
+pub async fn first_row(connection: &mut Connection, sql: &str) -> Result<Row, Failure> {
+    Ok(connection.query(sql).await?.into_iter().next().unwrap_or(Row(Vec::new())))
+}

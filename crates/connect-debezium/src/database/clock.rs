@@ -1,0 +1,15 @@
+//! The time, and random ids.
+
+use std::hash::{BuildHasher, RandomState};
+use std::time::SystemTime;
+
+/// Nanoseconds since 1970.
+pub fn now_ns() -> i64 {
+    SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_nanos() as i64)
+}
+
+/// Bits that differ between calls and processes. They are no secret.
+pub fn random_bits() -> u128 {
+    let half = || u128::from(RandomState::new().hash_one(now_ns()));
+    half() << 64 | half()
+}

@@ -1,0 +1,72 @@
+//! The publication, which selects the tables whose changes PostgreSQL sends.
+
+use klamm_connect_api::Failure;
+use klamm_connect_postgres::connection::{Connection, Row, quote_identifier};
+
+use super::catalog::{Listed, captured_tables};
+use crate::settings::supported::{PUBLICATION, SKIPPED, VIA_ROOT};
+use crate::settings::{Options, PublicationMode};
+
+/// One row for each table of the publication, and one if it has none.
+const STATE: &str = "
+    SELECT p.puballtables, r.prrelid FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid
+    WHERE p.pubname = $1";
+
+/// Creates or updates the publication as `publication.autocreate.mode` says. It must exist before the slot.
+pub async fn prepare(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
+    let name = options.text(&PUBLICATION);
+    apply(connection, options, name).await.map_err(|failure| failure.context(format!("publication {name}")))
+}
+
+async fn apply(connection: &mut Connection, options: &Options, name: &str) -> Result<(), Failure> {
+    let state = connection.query_with(STATE, &[name]).await?.rows;
+    let mut tables = Vec::new();
+    if options.publication_mode == PublicationMode::Filtered {
+        tables = captured_tables(connection, options).await?;
+        tables.retain(|table| table.is_logged);
+    }
+    if let Some(sql) = statement(options, &state, &tables)? {
+        connection.query(&sql).await?;
+    }
+    Ok(())
+}
+
+fn statement(options: &Options, state: &[Row], tables: &[Listed]) -> Result<Option<String>, Failure> {
+    let name = quote_identifier(options.text(&PUBLICATION));
+    let list = tables.iter().map(|table| table.quoted.as_str()).collect::<Vec<_>>().join(", ");
+    let is_listed = |table: &Listed| state.iter().any(|row| row.text(1).parse() == Ok(table.relation.oid));
+    let create = |tables: &str| Ok(Some(format!("CREATE PUBLICATION {name}{tables}{}", parameters(options))));
+    match (options.publication_mode, state.first()) {
+        (PublicationMode::Disabled, None) => {
+            Err(Failure::fatal("it does not exist; create it, or change publication.autocreate.mode"))
+        }
+        (PublicationMode::AllTables, None) => create(" FOR ALL TABLES"),
+        (PublicationMode::NoTables, None) => create(""),
+        (PublicationMode::Filtered, None) if tables.is_empty() => {
+            Err(Failure::fatal("the filters match no table; check table.include.list"))
+        }
+        (PublicationMode::Filtered, None) => create(&format!(" FOR TABLE {list}")),
+        (PublicationMode::Filtered, Some(row)) if row.is_true(0) => Err(Failure::fatal(
+            "it is for all tables, and cannot be filtered; set publication.autocreate.mode=all_tables",
+        )),
+        (PublicationMode::Filtered, Some(_)) if !tables.is_empty() => {
+            let is_current = state.len() == tables.len() && tables.iter().all(is_listed);
+            Ok((!is_current).then(|| format!("ALTER PUBLICATION {name} SET TABLE {list}")))
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Operations that the user skips are not published, so that tables without a replica identity can still be changed.
+fn parameters(options: &Options) -> String {
+    let mut parameters = Vec::new();
+    if options.settings.flag(&VIA_ROOT) {
+        parameters.push("publish_via_partition_root = true".to_owned());
+    }
+    if options.settings.is_set(&SKIPPED) {
+        let all = [(b'c', "insert"), (b'u', "update"), (b'd', "delete"), (b't', "truncate")];
+        let published = all.iter().filter(|(code, _)| !options.skipped.contains(code)).map(|(_, name)| *name);
+        parameters.push(format!("publish = '{}'", published.collect::<Vec<_>>().join(",")));
+    }
+    if parameters.is_empty() { String::new() } else { format!(" WITH ({})", parameters.join(", ")) }
+}

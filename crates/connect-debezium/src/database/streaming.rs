@@ -1,0 +1,122 @@
+//! Batches of records from a replication stream.
+
+use std::rc::Rc;
+
+use klamm_connect_api::{Batch, Failure, Fields, Record};
+use klamm_connect_postgres::connection::Connection;
+use tokio::time::Instant;
+
+use super::catalog::{await_visibility, describe};
+use super::clock::now_ns;
+use super::replication::Replication;
+use super::slot;
+use crate::events::{Events, Relation};
+use crate::offset::Offset;
+use crate::settings::Options;
+use crate::settings::supported::{HEARTBEAT_INTERVAL, HEARTBEAT_QUERY};
+use crate::stream::{Capture, Frame, Message};
+
+pub struct Streaming {
+    options: Rc<Options>,
+    /// For the catalog and `heartbeat.action.query`.
+    connection: Connection,
+    replication: Replication,
+    capture: Capture,
+    next_heartbeat: Option<Instant>,
+}
+
+impl Streaming {
+    pub async fn start(
+        connection: Connection,
+        options: Rc<Options>,
+        events: Events,
+        start: Offset,
+    ) -> Result<Streaming, Failure> {
+        let replication =
+            Replication::start(&options, start.start()).await.map_err(|it| slot::named(&options, it))?;
+        let next_heartbeat = (options.settings.number(&HEARTBEAT_INTERVAL) > 0).then(Instant::now);
+        let capture = Capture::new(options.clone(), events, start);
+        Ok(Streaming { options, connection, replication, capture, next_heartbeat })
+    }
+
+    /// Sets `records`, and returns the offset after them if it has changed.
+    pub async fn poll(&mut self, records: &mut Vec<Record>) -> Result<Option<Fields>, Failure> {
+        if !self.read().await? {
+            return Ok(None);
+        }
+        std::mem::swap(records, &mut self.capture.records);
+        self.capture.records.reserve(records.len());
+        records.extend(self.heartbeat().await?);
+        Ok(self.capture.take_offset())
+    }
+
+    /// Reads until a batch is full, all that has arrived is read, or the time is over. Returns whether a batch may end there.
+    async fn read(&mut self) -> Result<bool, Failure> {
+        let (deadline, mut bytes, mut time_ns) = (Instant::now() + Batch::WAIT, 0, now_ns());
+        let deadline = self.next_heartbeat.map_or(deadline, |heartbeat| heartbeat.min(deadline));
+        let mut has_waited = false;
+        loop {
+            let (records, may_end) = (self.capture.records.len(), self.capture.position.may_end_batch());
+            if may_end && self.options.is_batch_full(records, bytes) {
+                return Ok(true);
+            }
+            if let Some(frame) = self.replication.frames.pop_front() {
+                bytes += frame.len();
+                self.handle(&frame, time_ns).await?;
+            } else if (may_end && records > 0) || (has_waited && Instant::now() >= deadline) {
+                return Ok(may_end);
+            } else {
+                self.replication.receive(deadline).await?;
+                (has_waited, time_ns) = (true, now_ns());
+            }
+        }
+    }
+
+    async fn handle(&mut self, frame: &[u8], now_ns: i64) -> Result<(), Failure> {
+        match Frame::decode(frame)? {
+            Frame::Data { lsn, message } => {
+                let message = Message::decode(message)?;
+                if let Some(relation) = self.capture.needs_description(&message)? {
+                    Box::pin(self.describe(relation)).await?;
+                }
+                self.capture.handle(lsn, message, now_ns)
+            }
+            Frame::Keepalive { end, wants_reply } => {
+                self.capture.position.keepalive(end);
+                if wants_reply { self.replication.reply().await } else { Ok(()) }
+            }
+        }
+    }
+
+    async fn describe(&mut self, relation: Relation) -> Result<(), Failure> {
+        if let Some(transaction) = self.capture.position.transaction() {
+            await_visibility(&mut self.connection, transaction.id).await?;
+        }
+        let description = describe(&mut self.connection, &relation).await?;
+        self.capture.describe(relation, &description)
+    }
+
+    async fn heartbeat(&mut self) -> Result<Option<Record>, Failure> {
+        if self.next_heartbeat.is_none_or(|time| Instant::now() < time) {
+            return Ok(None);
+        }
+        let sql = self.options.text(&HEARTBEAT_QUERY);
+        if !sql.is_empty() {
+            self.connection
+                .query(sql)
+                .await
+                .map_err(|error| Failure::from(error).context(HEARTBEAT_QUERY.name))?;
+        }
+        self.next_heartbeat = Some(Instant::now() + self.options.settings.millis(&HEARTBEAT_INTERVAL));
+        Ok(Some(self.capture.events.heartbeat(now_ns())))
+    }
+
+    pub async fn committed(&self, offset: Offset) -> Result<(), Failure> {
+        self.replication.confirm(offset.commit.unwrap_or(offset.lsn)).await
+    }
+
+    pub async fn close(self) {
+        self.replication.close().await;
+        self.connection.close().await;
+    }
+}

@@ -1,0 +1,211 @@
+//! The records of changed rows (Debezium: `RelationalChangeRecordEmitter`, `EventDispatcher`).
+
+use std::rc::Rc;
+
+use klamm_connect_api::{
+    Failure, Field, Fields, Header, Record, Schema, SchemaAndValue, Struct, Type, Value,
+};
+
+use super::column::Cell;
+use super::description::{Description, Relation};
+use super::notices::Notices;
+use super::source::{SourceBlock, Stamp};
+use super::table::Table;
+use super::transactions::Transactions;
+use crate::offset::Lsn;
+use crate::settings::Options;
+use crate::settings::supported::{HEADERS, TOPIC_PREFIX};
+
+/// The position of the field `source` in an envelope.
+pub const SOURCE_INDEX: usize = 2;
+/// The position of the field `transaction` in an envelope.
+const TRANSACTION_INDEX: usize = 3;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Operation {
+    Read,
+    Create,
+    Update,
+    Delete,
+    Truncate,
+}
+
+/// In the order of [`Operation`].
+const CODES: [&str; 5] = ["r", "c", "u", "d", "t"];
+
+/// A record without the parts that all have.
+struct Change {
+    operation: Operation,
+    key: SchemaAndValue,
+    before: Value,
+    after: Value,
+    header: Option<Header>,
+}
+
+impl Change {
+    fn new(operation: Operation, key: SchemaAndValue, before: Value, after: Value) -> Change {
+        Change { operation, key, before, after, header: None }
+    }
+
+    fn with_header(self, key: &str, value: SchemaAndValue) -> Change {
+        Change { header: Some(Header { key: key.into(), value }), ..self }
+    }
+}
+
+/// Makes all records of a task.
+pub struct Events {
+    options: Rc<Options>,
+    source: SourceBlock,
+    transactions: Transactions,
+    notices: Notices,
+    headers: Vec<Header>,
+    codes: [Value; 5],
+}
+
+impl Events {
+    /// `run_id` identifies this start of the task.
+    pub fn new(options: Rc<Options>, run_id: &str) -> Events {
+        let (source, transactions) = (SourceBlock::new(&options), Transactions::new(&options));
+        let notices = Notices::new(&options, blocks(&source, &transactions));
+        let header = |(name, value): (&str, &str)| Header {
+            key: format!("__debezium.context.{name}").into(),
+            value: SchemaAndValue::new(&Schema::required(Type::String), value),
+        };
+        let prefix = options.text(&TOPIC_PREFIX);
+        let context = [
+            ("connectorLogicalName", prefix),
+            ("taskId", "0"),
+            ("connectorName", "postgresql"),
+            ("runId", run_id),
+        ];
+        let headers = if options.settings.flag(&HEADERS) { context.map(header).into() } else { Vec::new() };
+        Events { options, source, transactions, notices, headers, codes: CODES.map(Value::from) }
+    }
+
+    pub fn table(&self, relation: Relation, description: &Description) -> Result<Table, Failure> {
+        Table::new(relation, description, &self.options, blocks(&self.source, &self.transactions))
+    }
+
+    /// The record of a row of a snapshot.
+    pub fn read(&mut self, table: &Table, row: &[Cell<'_>], stamp: &Stamp) -> Result<Record, Failure> {
+        let (key, after) = table.read(row, None)?;
+        Ok(self.record(table, Change::new(Operation::Read, key, Value::Null, after), stamp))
+    }
+
+    /// Adds the records of an insert, update or delete. Returns 2 if the key has changed, and otherwise 1.
+    pub fn change(
+        &mut self,
+        table: &Table,
+        old: Option<&[Cell<'_>]>,
+        new: Option<&[Cell<'_>]>,
+        is_update: bool,
+        stamp: &Stamp,
+        out: &mut Vec<Record>,
+    ) -> Result<u64, Failure> {
+        let before = old.map(|row| table.read(row, None)).transpose()?;
+        let change = match (before, new.map(|row| table.read(row, old)).transpose()?) {
+            (None, Some((key, after))) if is_update => {
+                Change::new(Operation::Update, key, Value::Null, after)
+            }
+            (None, Some((key, after))) => Change::new(Operation::Create, key, Value::Null, after),
+            (Some((key, before)), None) => Change::new(Operation::Delete, key, before, Value::Null),
+            (Some((old_key, before)), Some((key, after))) if old_key != key => {
+                let delete = Change::new(Operation::Delete, old_key.clone(), before, Value::Null);
+                self.push(table, delete.with_header("__debezium.newkey", key.clone()), stamp, out);
+                let create = Change::new(Operation::Create, key, Value::Null, after);
+                self.push(table, create.with_header("__debezium.oldkey", old_key), stamp, out);
+                return Ok(2);
+            }
+            (Some((_, before)), Some((key, after))) if !self.options.skips_unchanged || before != after => {
+                Change::new(Operation::Update, key, before, after)
+            }
+            _ => return Ok(1),
+        };
+        self.push(table, change, stamp, out);
+        Ok(1)
+    }
+
+    pub fn truncate(&mut self, table: &Table, stamp: &Stamp, out: &mut Vec<Record>) {
+        self.push(
+            table,
+            Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null),
+            stamp,
+            out,
+        );
+    }
+
+    fn push(&mut self, table: &Table, change: Change, stamp: &Stamp, out: &mut Vec<Record>) {
+        let operation = change.operation;
+        if self.options.skipped.contains(&CODES[operation as usize].as_bytes()[0]) {
+            return;
+        }
+        let mut record = self.record(table, change, stamp);
+        if let Value::Struct(envelope) = &mut record.value.value {
+            envelope.values_mut()[TRANSACTION_INDEX] = self.transactions.count(&table.id, stamp.lsn);
+        }
+        let tombstone = (operation == Operation::Delete && self.options.has_tombstones).then(|| Record {
+            key: record.key.clone(),
+            headers: record.headers.clone(),
+            ..Record::new(table.topic.clone(), SchemaAndValue::NULL)
+        });
+        out.push(record);
+        out.extend(tombstone);
+    }
+
+    fn record(&mut self, table: &Table, change: Change, stamp: &Stamp) -> Record {
+        let values = vec![
+            change.before,
+            change.after,
+            self.source.value(&table.names, stamp),
+            Value::Null,
+            self.codes[change.operation as usize].clone(),
+            (stamp.now_ns / 1_000_000).into(),
+            (stamp.now_ns / 1000).into(),
+            stamp.now_ns.into(),
+        ];
+        let value = SchemaAndValue::new(&table.envelope, Struct::new(table.envelope.clone(), values));
+        let headers = change.header.into_iter().chain(self.headers.iter().cloned()).collect();
+        Record { key: change.key, headers, ..Record::new(table.topic.clone(), value) }
+    }
+
+    pub fn begin(&mut self, tx_id: i64, lsn: Lsn, time_us: i64, out: &mut Vec<Record>) {
+        out.extend(self.transactions.begin(tx_id, lsn, time_us));
+    }
+
+    pub fn commit(&mut self, lsn: Lsn, time_us: i64, out: &mut Vec<Record>) {
+        out.extend(self.transactions.end(lsn, time_us));
+    }
+
+    /// Adds what Debezium needs to continue the metadata of a transaction.
+    pub fn with_transaction_counts(&self, offset: Fields) -> Fields {
+        self.transactions.with_counts(offset)
+    }
+
+    pub fn logical_message(
+        &mut self,
+        prefix: &str,
+        content: &[u8],
+        stamp: &Stamp,
+        out: &mut Vec<Record>,
+    ) -> Result<(), Failure> {
+        if self.options.messages.allows(prefix)? {
+            let source = self.source.value(&["".into(), "".into()], stamp);
+            let blocks = [source, self.transactions.count(&"LOGICAL_DECODING_MESSAGE".into(), stamp.lsn)];
+            out.push(self.notices.message(
+                prefix,
+                self.options.modes.binary.value(content.into()),
+                blocks,
+                stamp.now_ns,
+            ));
+        }
+        Ok(())
+    }
+
+    pub fn heartbeat(&self, now_ns: i64) -> Record {
+        self.notices.heartbeat(now_ns)
+    }
+}
+
+fn blocks(source: &SourceBlock, transactions: &Transactions) -> [Field; 2] {
+    [Field::new("source", source.schema.clone()), Field::new("transaction", transactions.block.clone())]
+}

@@ -1,0 +1,77 @@
+//! What PostgreSQL says about a table.
+
+use klamm_connect_postgres::connection::Row;
+
+use crate::types::{TypeInfo, array_elements};
+
+/// A table with the columns that its rows had when they were written.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Relation {
+    pub oid: u32,
+    pub schema: String,
+    pub name: String,
+    pub columns: Vec<RelationColumn>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct RelationColumn {
+    pub name: String,
+    pub type_oid: u32,
+    pub modifier: i32,
+    /// Whether it is in the index that is the replica identity.
+    pub is_identity: bool,
+}
+
+/// What the catalog says at present. It lacks tables, columns and types that have been dropped since a change.
+pub struct Description {
+    pub columns: Vec<CatalogColumn>,
+    pub types: Vec<TypeInfo>,
+}
+
+pub struct CatalogColumn {
+    pub column: RelationColumn,
+    pub is_required: bool,
+    pub default: Option<String>,
+    /// Its place in the primary key, or else in the first unique index.
+    pub key_place: Option<u32>,
+}
+
+impl Description {
+    /// From the results of the queries in `database::catalog`.
+    pub fn new(columns: &[Row], types: &[Row]) -> Description {
+        Description {
+            columns: columns.iter().map(column).collect(),
+            types: types.iter().map(type_info).collect(),
+        }
+    }
+
+    pub fn column(&self, name: &str) -> Option<&CatalogColumn> {
+        self.columns.iter().find(|it| it.column.name == name)
+    }
+}
+
+fn oid(row: &Row, column: usize) -> u32 {
+    row.text(column).parse().unwrap_or_default()
+}
+
+fn column(row: &Row) -> CatalogColumn {
+    let (name, modifier) = (row.text(0).to_owned(), row.text(2).parse().unwrap_or(-1));
+    CatalogColumn {
+        column: RelationColumn { name, type_oid: oid(row, 1), modifier, is_identity: false },
+        is_required: row.is_true(3),
+        default: row.get(4).map(str::to_owned),
+        key_place: row.text(5).parse().ok(),
+    }
+}
+
+fn type_info(row: &Row) -> TypeInfo {
+    let labels = row.get(5).and_then(|labels| array_elements(labels, ','));
+    TypeInfo {
+        oid: oid(row, 0),
+        name: row.text(1).to_owned(),
+        base: oid(row, 2),
+        modifier: row.text(3).parse().unwrap_or(-1),
+        element: oid(row, 4),
+        labels: labels.map(|labels| labels.into_iter().flatten().map(Into::into).collect()),
+    }
+}

@@ -1,0 +1,179 @@
+//! The offset as Debezium stores it (`PostgresOffsetContext`).
+
+use klamm_connect_api::{Failure, Fields, Value};
+
+/// A position in the write-ahead log.
+pub type Lsn = u64;
+
+/// The form `16/B374D848`.
+pub fn lsn_text(lsn: Lsn) -> String {
+    format!("{:X}/{:X}", lsn >> 32, lsn as u32)
+}
+
+pub fn parse_lsn(text: &str) -> Option<Lsn> {
+    let (high, low) = text.split_once('/')?;
+    Some(u64::from(u32::from_str_radix(high, 16).ok()?) << 32 | u64::from(u32::from_str_radix(low, 16).ok()?))
+}
+
+/// The partition of the only offset.
+pub fn partition(topic_prefix: &str) -> Fields {
+    Fields::default().with("server", topic_prefix)
+}
+
+/// What an offset follows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum After {
+    /// Nothing has been streamed.
+    Start,
+    PartOfSnapshot,
+    Snapshot,
+    Begin,
+    Commit,
+    Insert,
+    Update,
+    Delete,
+    Truncate,
+    Message,
+}
+
+const MESSAGE_TYPES: [(After, &str); 7] = [
+    (After::Begin, "BEGIN"),
+    (After::Commit, "COMMIT"),
+    (After::Insert, "INSERT"),
+    (After::Update, "UPDATE"),
+    (After::Delete, "DELETE"),
+    (After::Truncate, "TRUNCATE"),
+    (After::Message, "MESSAGE"),
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Offset {
+    pub after: After,
+    /// Of the last message. Within a transaction it can be below `commit`, because transactions arrive in the order of their
+    /// commits.
+    pub lsn: Lsn,
+    /// All transactions whose commits begin before this position have been read.
+    pub commit: Option<Lsn>,
+    /// Number of events with `lsn`; see `stream::position`.
+    pub events: u64,
+    pub tx_id: Option<i64>,
+    pub time_us: i64,
+}
+
+impl Offset {
+    /// The offset from which streaming begins at `lsn`.
+    pub fn at(lsn: Lsn) -> Offset {
+        Offset { after: After::Start, lsn, commit: None, events: 0, tx_id: None, time_us: 0 }
+    }
+
+    /// Where replication continues. The transaction of the last message commits at or after it, unless that was its commit.
+    pub fn start(&self) -> Lsn {
+        self.lsn.max(self.commit.unwrap_or_default())
+    }
+
+    /// Whether the rest of the transaction `tx_id` is still to be read.
+    pub fn is_in_transaction(&self) -> bool {
+        use After::*;
+        self.tx_id.is_some() && matches!(self.after, Begin | Insert | Update | Delete | Truncate | Message)
+    }
+
+    pub fn from_fields(fields: &Fields) -> Result<Offset, Failure> {
+        let processed = number(fields, "lsn_proc")?;
+        let lsn =
+            processed.or(number(fields, "lsn")?).ok_or_else(|| Failure::fatal("the offset has no lsn"))?;
+        let after = after(fields, processed.is_some())?;
+        let events = match after {
+            After::Insert | After::Update | After::Delete | After::Truncate => {
+                number(fields, "lsn_events_processed")?.unwrap_or(1)
+            }
+            _ => 0,
+        };
+        Ok(Offset {
+            after,
+            lsn: lsn.cast_unsigned(),
+            commit: number(fields, "lsn_commit")?.map(i64::cast_unsigned),
+            events: events.cast_unsigned(),
+            tx_id: number(fields, "txId")?,
+            time_us: number(fields, "ts_usec")?.unwrap_or_default(),
+        })
+    }
+
+    pub fn to_fields(self) -> Fields {
+        let message_type =
+            MESSAGE_TYPES.iter().find(|(after, _)| *after == self.after).map(|(_, name)| *name);
+        let is_snapshot = matches!(self.after, After::PartOfSnapshot | After::Snapshot);
+        let is_complete = Value::from(is_snapshot.then_some(self.after == After::Snapshot));
+        let entries = [
+            ("lsn", self.lsn.cast_signed().into()),
+            ("lsn_proc", message_type.map(|_| self.lsn.cast_signed()).into()),
+            ("lsn_commit", self.commit.map(u64::cast_signed).into()),
+            ("lsn_events_processed", (self.events > 0).then_some(self.events.cast_signed()).into()),
+            ("messageType", message_type.into()),
+            ("txId", self.tx_id.into()),
+            ("ts_usec", self.time_us.into()),
+            ("snapshot", is_snapshot.then_some("INITIAL").into()),
+            ("last_snapshot_record", is_complete.clone()),
+            ("snapshot_completed", is_complete),
+        ];
+        Fields(
+            entries
+                .into_iter()
+                .filter(|(_, value)| !value.is_null())
+                .map(|(name, it)| (name.into(), it))
+                .collect(),
+        )
+    }
+}
+
+fn number(fields: &Fields, name: &str) -> Result<Option<i64>, Failure> {
+    let Some(value) = fields.get(name).filter(|value| !value.is_null()) else { return Ok(None) };
+    let number = value.as_i64().filter(|number| *number >= 0);
+    number
+        .map(Some)
+        .ok_or_else(|| Failure::fatal(format!("{name} of the offset is {value}, not a whole number from 0")))
+}
+
+fn after(fields: &Fields, has_streamed: bool) -> Result<After, Failure> {
+    let is_true = |name| fields.get(name) == Some(&Value::Boolean(true));
+    // Older versions of Debezium store `true` instead of the kind of the snapshot.
+    if is_true("snapshot") || fields.get("snapshot").and_then(Value::as_str) == Some("INITIAL") {
+        let is_complete = is_true("snapshot_completed") || is_true("last_snapshot_record");
+        return Ok(if is_complete { After::Snapshot } else { After::PartOfSnapshot });
+    }
+    let Some(name) = fields.get("messageType").filter(|name| has_streamed && !name.is_null()) else {
+        return Ok(After::Start);
+    };
+    let known = MESSAGE_TYPES.iter().find(|(_, known)| name.as_str() == Some(known));
+    known
+        .map(|(after, _)| *after)
+        .ok_or_else(|| Failure::fatal(format!("the offset has the unknown messageType {name}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_kind_of_offset_is_loaded_as_it_was_stored() {
+        let kinds = MESSAGE_TYPES.iter().map(|(after, _)| *after);
+        for after in kinds.chain([After::Start, After::PartOfSnapshot, After::Snapshot]) {
+            let events =
+                u64::from(matches!(after, After::Insert | After::Update | After::Delete | After::Truncate));
+            let offset =
+                Offset { after, lsn: 7, commit: Some(9), events: events * 3, tx_id: Some(5), time_us: 1 };
+            assert_eq!(Offset::from_fields(&offset.to_fields()), Ok(offset));
+        }
+        assert_eq!(parse_lsn(&lsn_text(0x16_0000_00a0)), Some(0x16_0000_00a0));
+    }
+
+    #[test]
+    fn offsets_without_a_valid_position_are_refused() {
+        let lsn = |value: Value| Fields::default().with("lsn", value);
+        let unknown_type = lsn(1.into()).with("lsn_proc", 1).with("messageType", "MERGE");
+        for fields in [Fields::default(), lsn("0/1".into()), lsn((-1).into()), lsn(1.5.into()), unknown_type]
+        {
+            assert!(Offset::from_fields(&fields).is_err(), "{fields:?}");
+        }
+        assert_eq!(Offset::from_fields(&lsn(8.into())), Ok(Offset::at(8)));
+    }
+}

@@ -1,0 +1,82 @@
+//! Which tables, columns and messages are captured, and which columns are keys.
+
+use klamm_connect_api::{Failure, Pattern, Problem, Setting, Settings};
+
+/// Regular expressions that ignore case, and of which one must match a whole name.
+#[derive(Default)]
+pub struct Patterns(Vec<Pattern>);
+
+impl Patterns {
+    /// Commas separate the expressions; `\,` is a comma within one.
+    pub fn parse(list: &str) -> Result<Patterns, Failure> {
+        let list = list.replace("\\,", "\0");
+        let entries = list.split(',').map(str::trim).filter(|entry| !entry.is_empty());
+        entries
+            .map(|entry| Pattern::ignoring_case(&entry.replace('\0', ",")))
+            .collect::<Result<_, _>>()
+            .map(Patterns)
+    }
+
+    /// The position of the first expression that matches.
+    pub fn position(&self, name: &str) -> Result<Option<usize>, Failure> {
+        for (index, pattern) in self.0.iter().enumerate() {
+            if pattern.matches(name)? {
+                return Ok(Some(index));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Whether an expression matches, or there is none.
+    pub fn allow(&self, name: &str) -> Result<bool, Failure> {
+        Ok(self.0.is_empty() || self.position(name)?.is_some())
+    }
+}
+
+/// An include list and an exclude list.
+pub struct Filter {
+    pub included: Patterns,
+    excluded: Patterns,
+}
+
+impl Filter {
+    pub fn new(settings: &Settings, [included, excluded]: &[Setting; 2]) -> Result<Filter, Failure> {
+        let (included, excluded) = (settings.text(included), settings.text(excluded));
+        Ok(Filter { included: Patterns::parse(included)?, excluded: Patterns::parse(excluded)? })
+    }
+
+    pub fn allows(&self, name: &str) -> Result<bool, Failure> {
+        Ok(self.included.allow(name)? && self.excluded.position(name)?.is_none())
+    }
+}
+
+/// A problem for each pair of an include list and an exclude list that are both set.
+pub fn conflicts(settings: &Settings, pairs: &[[Setting; 2]]) -> Vec<Problem> {
+    let both = pairs.iter().filter(|pair| pair.iter().all(|list| !settings.text(list).is_empty()));
+    both.map(|[first, second]| {
+        Problem::new(second, format!("set only one of {} and {}", first.name, second.name))
+    })
+    .collect()
+}
+
+/// The expressions of `message.key.columns`, each for `schema.table.column`, in the order of the keys' fields.
+pub fn key_columns(text: &str) -> Result<Vec<Pattern>, Failure> {
+    let mut patterns = Vec::new();
+    for entry in text.split(';').map(str::trim).filter(|entry| !entry.is_empty()) {
+        let parts = entry.split_once(':').filter(|(table, columns)| !table.is_empty() && !columns.is_empty());
+        let (table, columns) = parts
+            .ok_or_else(|| Failure::fatal(format!("{entry} does not have the form schema.table:columns")))?;
+        for column in columns.split(',') {
+            patterns.push(Pattern::ignoring_case(&format!("{table}.{}", column.trim()))?);
+        }
+    }
+    Ok(patterns)
+}
+
+pub fn invalid_patterns(list: &str) -> Option<String> {
+    Patterns::parse(list).err().map(|failure| failure.message)
+}
+
+pub fn invalid_key_columns(text: &str) -> Option<String> {
+    key_columns(text).err().map(|failure| failure.message)
+}

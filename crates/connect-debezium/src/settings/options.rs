@@ -1,0 +1,166 @@
+//! The parsed values of the settings.
+
+use std::time::Duration;
+
+use klamm_connect_api::settings::Rule;
+use klamm_connect_api::{Failure, Pattern, Setting, Settings};
+use klamm_connect_postgres::connection::{self, Password, SslMode, SslOptions};
+
+use super::filters::{Filter, Patterns, key_columns};
+use super::names::{Adjustment, topic_name};
+use super::supported::*;
+use crate::types::{BinaryMode, DecimalMode, Modes, TimeMode, from_hex};
+
+/// Size of the rows after which a batch ends.
+const BATCH_BYTES: usize = 4 << 20;
+const ONE_DAY: Duration = Duration::from_secs(86_400);
+/// The text forms that `types` reads, and no timeout that would end a long snapshot.
+const SESSION: [(&str, &str); 8] = [
+    ("application_name", "Klamm change data capture"),
+    ("DateStyle", "ISO"),
+    ("TimeZone", "UTC"),
+    ("IntervalStyle", "postgres"),
+    ("extra_float_digits", "3"),
+    ("bytea_output", "hex"),
+    ("statement_timeout", "0"),
+    ("idle_in_transaction_session_timeout", "0"),
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SnapshotMode {
+    Initial,
+    NoData,
+    InitialOnly,
+    Always,
+    WhenNeeded,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PublicationMode {
+    AllTables,
+    Filtered,
+    NoTables,
+    Disabled,
+}
+
+/// The settings. Those that need parsing, or that are read for each row, also have fields.
+pub struct Options {
+    pub settings: Settings,
+    pub snapshot_mode: SnapshotMode,
+    pub publication_mode: PublicationMode,
+    pub modes: Modes,
+    pub schema_names: Adjustment,
+    pub field_names: Adjustment,
+    schemas: Filter,
+    pub tables: Filter,
+    pub columns: Filter,
+    pub messages: Filter,
+    pub snapshot_tables: Patterns,
+    pub key_columns: Vec<Pattern>,
+    /// The codes of the operations without records.
+    pub skipped: Vec<u8>,
+    pub skips_unchanged: bool,
+    pub has_tombstones: bool,
+    batch_size: usize,
+}
+
+impl Options {
+    pub fn new(settings: &Settings) -> Result<Options, Failure> {
+        use {PublicationMode as P, SnapshotMode as S};
+        let adjustments = [Adjustment::None, Adjustment::Avro, Adjustment::AvroUnicode];
+        let snapshot_modes = [S::Initial, S::NoData, S::InitialOnly, S::Always, S::WhenNeeded];
+        let publication_modes = [P::AllTables, P::Filtered, P::NoTables, P::Disabled];
+        let codes = settings.list(&SKIPPED).into_iter().filter(|code| *code != "none");
+        Ok(Options {
+            settings: settings.clone(),
+            snapshot_mode: snapshot_modes[chosen(settings, &SNAPSHOT_MODE)],
+            publication_mode: publication_modes[chosen(settings, &PUBLICATION_MODE)],
+            modes: modes(settings),
+            schema_names: adjustments[chosen(settings, &SCHEMA_NAMES)],
+            field_names: adjustments[chosen(settings, &FIELD_NAMES)],
+            schemas: Filter::new(settings, &SCHEMAS)?,
+            tables: Filter::new(settings, &TABLES)?,
+            columns: Filter::new(settings, &COLUMNS)?,
+            messages: Filter::new(settings, &MESSAGES)?,
+            snapshot_tables: Patterns::parse(settings.text(&SNAPSHOT_TABLES))?,
+            key_columns: key_columns(settings.text(&KEY_COLUMNS))?,
+            skipped: codes.flat_map(str::bytes).collect(),
+            skips_unchanged: settings.flag(&SKIP_UNCHANGED),
+            has_tombstones: settings.flag(&TOMBSTONES),
+            batch_size: settings.number(&BATCH_SIZE) as usize,
+        })
+    }
+
+    pub fn text(&self, setting: &Setting) -> &str {
+        self.settings.text(setting)
+    }
+
+    /// Whether the filters include a table. Those of the system and of PostGIS are never captured.
+    pub fn captures(&self, schema: &str, table: &str) -> Result<bool, Failure> {
+        let is_built_in = ["pg_catalog", "information_schema"].contains(&schema)
+            || schema.starts_with("pg_temp")
+            || table.eq_ignore_ascii_case("spatial_ref_sys");
+        Ok(!is_built_in
+            && self.schemas.allows(schema)?
+            && self.tables.allows(&format!("{schema}.{table}"))?)
+    }
+
+    /// Whether a batch ends after this number of records, whose rows had this size.
+    pub fn is_batch_full(&self, records: usize, bytes: usize) -> bool {
+        records >= self.batch_size || bytes >= BATCH_BYTES
+    }
+
+    /// The topic with these parts.
+    pub fn topic(&self, parts: &[&str]) -> String {
+        topic_name(&parts.join(self.text(&TOPIC_DELIMITER)))
+    }
+
+    pub fn connection(&self) -> connection::Options {
+        let settings = &self.settings;
+        let given = |setting| settings.optional(setting).filter(|value| !value.is_empty());
+        let port = settings.number(&PORT) as u16;
+        let mut options =
+            connection::Options::new(self.text(&HOSTNAME), port, self.text(&USER), self.text(&DATABASE));
+        options.password = given(&PASSWORD).map(Password::new);
+        options.parameters =
+            SESSION.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
+        options.ssl = SslOptions {
+            mode: SslMode::parse(self.text(&SSL_MODE)).unwrap_or(SslMode::VerifyFull),
+            root_certificate: given(&SSL_ROOT_CERT).map(Into::into),
+            certificate: given(&SSL_CERT).map(Into::into),
+            key: given(&SSL_KEY).map(Into::into),
+            key_password: given(&SSL_PASSWORD).map(Password::new),
+        };
+        options.timeout =
+            Some(settings.millis(&QUERY_TIMEOUT)).filter(|time| !time.is_zero()).unwrap_or(ONE_DAY);
+        options.keepalive = settings.flag(&TCP_KEEPALIVE);
+        options
+    }
+}
+
+/// The position of a setting's value among its choices.
+fn chosen(settings: &Settings, setting: &Setting) -> usize {
+    let Rule::OneOfAnyCase(choices) = setting.rule else { return 0 };
+    choices.iter().position(|choice| settings.is(setting, choice)).unwrap_or_default()
+}
+
+fn modes(settings: &Settings) -> Modes {
+    use {BinaryMode as B, DecimalMode as D, TimeMode as T};
+    let times =
+        [T::Adaptive, T::AdaptiveTimeMicroseconds, T::Connect, T::IsoString, T::Microseconds, T::Nanoseconds];
+    let placeholder = settings.text(&PLACEHOLDER);
+    Modes {
+        decimal: [D::Precise, D::Double, D::Text][chosen(settings, &DECIMAL_MODE)],
+        time: times[chosen(settings, &TIME_MODE)],
+        binary: [B::Bytes, B::Base64, B::Base64UrlSafe, B::Hex][chosen(settings, &BINARY_MODE)],
+        interval_is_text: settings.is(&INTERVAL_MODE, "string"),
+        hstore_is_map: settings.is(&HSTORE_MODE, "map"),
+        includes_unknown: settings.flag(&UNKNOWN_TYPES),
+        money_scale: settings.number(&MONEY_DIGITS) as i32,
+        placeholder: placeholder
+            .strip_prefix("hex:")
+            .and_then(from_hex)
+            .unwrap_or_else(|| placeholder.into())
+            .into(),
+    }
+}

@@ -1,0 +1,133 @@
+//! What a task does first, from its offset and the state of its slot.
+//!
+//! | Offset | Slot | Start |
+//! |---|---|---|
+//! | none | missing | create the slot, copy its snapshot |
+//! | none, or unfinished snapshot | exists | copy the present rows, then stream from the slot's position |
+//! | any | missing, or ahead of it | fatal, unless `snapshot.mode=when_needed` copies the rows again |
+//! | finished | at or behind it | stream from the offset |
+//!
+//! A repeated snapshot is followed by all changes since the first attempt: a row that was written to Kafka then may have been
+//! deleted since.
+
+use klamm_connect_api::Failure;
+
+use crate::offset::{After, Lsn, Offset, lsn_text};
+use crate::settings::SnapshotMode;
+
+/// What is known before a task that streams begins.
+#[derive(Clone, Copy, Debug)]
+pub struct Situation {
+    pub mode: SnapshotMode,
+    pub stored: Option<Offset>,
+    /// The confirmed position of the slot, if it exists.
+    pub slot: Option<Lsn>,
+    pub end_of_log: Lsn,
+    /// `offset.mismatch.strategy=trust_greater_lsn`.
+    pub trusts_slot: bool,
+    pub is_exactly_once: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Start {
+    /// Creates the slot, and streams from its first position.
+    NewSlot,
+    /// Creates the slot, and copies the snapshot that it exports.
+    NewSlotAndSnapshot,
+    /// Copies the snapshot that a temporary slot exports, and streams from its position, so that no change appears twice.
+    ExactSnapshot,
+    /// Copies the present rows, and streams from this earlier position.
+    Snapshot(Lsn),
+    Stream(Offset),
+}
+
+const REMEDY: &str = "Delete the connector's offsets to begin again, or set snapshot.mode=when_needed";
+
+impl Situation {
+    /// The message of a failure follows the name of the slot.
+    pub fn start(&self) -> Result<Start, Failure> {
+        let copies = self.mode != SnapshotMode::NoData;
+        match (self.stored, self.slot) {
+            (None, None) if copies => Ok(Start::NewSlotAndSnapshot),
+            (None, None) => Ok(Start::NewSlot),
+            // With transactions, no record is visible unless an offset is stored.
+            (None, Some(_)) if copies && self.is_exactly_once => Ok(Start::ExactSnapshot),
+            (None, Some(slot)) if copies => Ok(Start::Snapshot(slot)),
+            (None, Some(slot)) => Ok(Start::Stream(Offset::at(slot))),
+            (Some(_), None) if self.mode == SnapshotMode::WhenNeeded => Ok(Start::NewSlotAndSnapshot),
+            (Some(_), None) => Err(Failure::fatal(format!(
+                "it does not exist, but an offset is stored; a new slot would skip the changes since then. {REMEDY}"
+            ))),
+            (Some(stored), Some(slot)) => self.resume(stored, slot),
+        }
+    }
+
+    fn resume(&self, stored: Offset, slot: Lsn) -> Result<Start, Failure> {
+        let (is_lost, is_foreign) =
+            (slot > stored.start() && !self.trusts_slot, stored.start() > self.end_of_log);
+        let (offset, confirmed) = (lsn_text(stored.start()), lsn_text(slot));
+        match (self.mode, stored.after) {
+            (SnapshotMode::WhenNeeded, _) if is_lost || is_foreign => Ok(Start::Snapshot(slot)),
+            _ if is_lost => Err(Failure::fatal(format!(
+                "it has advanced to {confirmed}, beyond the stored offset {offset}, so changes may be missing; another \
+                 client may use it. {REMEDY}, or accept the gap with offset.mismatch.strategy=trust_greater_lsn"
+            ))),
+            _ if is_foreign => Err(Failure::fatal(format!(
+                "the stored offset {offset} is beyond the end of the log, so it is from another server. {REMEDY}"
+            ))),
+            (SnapshotMode::NoData, After::PartOfSnapshot) => Err(Failure::fatal(
+                "its snapshot is unfinished. Set snapshot.mode=initial, or delete the connector's offsets",
+            )),
+            (_, After::PartOfSnapshot) => Ok(Start::Snapshot(slot)),
+            (SnapshotMode::Always, _) => Ok(Start::Snapshot(stored.start().max(slot))),
+            _ if slot > stored.start() => Ok(Start::Stream(Offset { commit: Some(slot), ..stored })),
+            _ => Ok(Start::Stream(stored)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use SnapshotMode::*;
+
+    use super::*;
+
+    fn situation(mode: SnapshotMode, after: Option<After>, slot: Option<Lsn>) -> Situation {
+        let stored = after.map(|after| Offset { after, ..Offset::at(50) });
+        Situation { mode, stored, slot, end_of_log: 100, trusts_slot: false, is_exactly_once: false }
+    }
+
+    #[test]
+    fn no_start_skips_a_change() {
+        let streamed = Offset { after: After::Commit, ..Offset::at(50) };
+        for (mode, after, slot, expected) in [
+            (Initial, None, None, Some(Start::NewSlotAndSnapshot)),
+            (NoData, None, None, Some(Start::NewSlot)),
+            (Initial, None, Some(40), Some(Start::Snapshot(40))),
+            (NoData, None, Some(40), Some(Start::Stream(Offset::at(40)))),
+            (Initial, Some(After::PartOfSnapshot), Some(40), Some(Start::Snapshot(40))),
+            (NoData, Some(After::PartOfSnapshot), Some(40), None),
+            (Initial, Some(After::PartOfSnapshot), None, None),
+            (Initial, Some(After::Commit), Some(50), Some(Start::Stream(streamed))),
+            (Always, Some(After::Commit), Some(40), Some(Start::Snapshot(50))),
+            (Initial, Some(After::Commit), None, None),
+            (Initial, Some(After::Commit), Some(51), None),
+            (WhenNeeded, Some(After::Commit), None, Some(Start::NewSlotAndSnapshot)),
+            (WhenNeeded, Some(After::Commit), Some(51), Some(Start::Snapshot(51))),
+        ] {
+            assert_eq!(situation(mode, after, slot).start().ok(), expected, "{mode:?} {after:?} {slot:?}");
+        }
+    }
+
+    #[test]
+    fn an_offset_beyond_the_log_is_refused_and_a_gap_can_be_accepted() {
+        let usual = situation(Initial, Some(After::Commit), Some(40));
+        assert!(Situation { end_of_log: 49, ..usual }.start().is_err());
+        let accepted = Situation { slot: Some(60), trusts_slot: true, ..usual }.start();
+        assert!(matches!(accepted, Ok(Start::Stream(offset)) if offset.start() == 60));
+        assert_eq!(
+            Situation { stored: None, is_exactly_once: true, ..usual }.start(),
+            Ok(Start::ExactSnapshot)
+        );
+    }
+}

@@ -1,0 +1,209 @@
+//! The connector and its only task.
+//!
+//! | Phase | Next phase |
+//! |---|---|
+//! | `Snapshot` | after its last batch `Streaming`, or `Finished` with `snapshot.mode=initial_only` |
+//! | `Streaming`, `Finished` | |
+
+use std::rc::Rc;
+
+use klamm_connect_api::{
+    Batch, Connector, Context, Failure, Fields, Problem, Setting, Settings, Source, SourceOffset,
+};
+use klamm_connect_postgres::connection::Connection;
+use tracing::info;
+
+use crate::database::{Snapshot, Streaming, clock, probe, publication, slot};
+use crate::events::Events;
+use crate::offset::{After, Offset, lsn_text, partition};
+use crate::settings::supported::{COLUMNS, MESSAGES, MISMATCH, SCHEMAS, SNAPSHOT_MODE, TABLES, TOPIC_PREFIX};
+use crate::settings::{Options, SETTINGS, SnapshotMode, conflicts};
+use crate::start::{Situation, Start};
+use crate::types::uuid_text;
+
+/// Replaces `io.debezium.connector.postgresql.PostgresConnector`.
+pub struct PostgresSource {
+    options: Rc<Options>,
+    partition: Fields,
+    phase: Phase,
+}
+
+enum Phase {
+    Snapshot(Box<(Snapshot, Events)>),
+    Streaming(Box<Streaming>),
+    Finished,
+}
+
+impl Connector for PostgresSource {
+    const SETTINGS: &'static [Setting] = SETTINGS;
+
+    fn check(settings: &Settings) -> Vec<Problem> {
+        conflicts(settings, &[SCHEMAS, TABLES, COLUMNS, MESSAGES])
+    }
+
+    async fn probe(settings: &Settings, _context: &Context) -> Vec<Problem> {
+        // Validation has already reported invalid filters.
+        let Ok(options) = Options::new(settings) else { return Vec::new() };
+        Box::pin(probe::check(&options)).await.err().into_iter().collect()
+    }
+
+    async fn alter_offsets(
+        settings: &Settings,
+        _context: &Context,
+        changes: &[SourceOffset],
+    ) -> Result<bool, Failure> {
+        let prefix = settings.text(&TOPIC_PREFIX);
+        // Offsets of other partitions, such as those of an earlier prefix, can only be deleted.
+        for change in changes {
+            let Some(offset) = &change.offset else { continue };
+            if change.partition != partition(prefix) {
+                return Err(Failure::fatal(format!(r#"the partition must be {{"server":"{prefix}"}}"#)));
+            }
+            Offset::from_fields(offset)?;
+        }
+        Ok(true)
+    }
+
+    async fn open(settings: &Settings, context: &Context) -> Result<PostgresSource, Failure> {
+        let (options, partition) =
+            (Rc::new(Options::new(settings)?), partition(settings.text(&TOPIC_PREFIX)));
+        let mut source = PostgresSource { options, partition, phase: Phase::Finished };
+        source.phase = match source.options.snapshot_mode {
+            SnapshotMode::InitialOnly => Box::pin(source.only_snapshot(context)).await?,
+            _ => Box::pin(source.first_phase(context)).await?,
+        };
+        Ok(source)
+    }
+
+    async fn close(self) {
+        if let Phase::Streaming(streaming) = self.phase {
+            streaming.close().await;
+        }
+    }
+}
+
+impl Source for PostgresSource {
+    /// As in Debezium, this concerns changes: an unfinished snapshot is repeated.
+    fn supports_exactly_once(settings: &Settings) -> bool {
+        !settings.is(&SNAPSHOT_MODE, "always")
+    }
+
+    async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        let offset = match &mut self.phase {
+            Phase::Streaming(streaming) => streaming.poll(&mut batch.records).await?,
+            Phase::Snapshot(phase) if phase.0.offset.after == After::PartOfSnapshot => {
+                let (snapshot, events) = &mut **phase;
+                snapshot.poll(events, &mut batch.records).await?;
+                (!batch.records.is_empty() || snapshot.offset.after == After::Snapshot)
+                    .then(|| snapshot.offset.to_fields())
+            }
+            Phase::Snapshot(_) => return Box::pin(self.end_snapshot()).await,
+            Phase::Finished => {
+                tokio::time::sleep(Batch::WAIT).await;
+                None
+            }
+        };
+        if let Some(offset) = offset {
+            batch.set_offset(&self.partition, offset);
+        }
+        Ok(())
+    }
+
+    async fn committed(&mut self, offsets: &[SourceOffset]) -> Result<(), Failure> {
+        let stored =
+            offsets.iter().rfind(|it| it.partition == self.partition).and_then(|it| it.offset.as_ref());
+        match (&self.phase, stored) {
+            (Phase::Streaming(streaming), Some(fields)) => {
+                streaming.committed(Offset::from_fields(fields)?).await
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl PostgresSource {
+    async fn stored(&self, context: &Context) -> Result<Option<Offset>, Failure> {
+        context.offset(&self.partition).await?.as_ref().map(Offset::from_fields).transpose()
+    }
+
+    fn events(&self) -> Events {
+        Events::new(self.options.clone(), &uuid_text(clock::random_bits(), 4))
+    }
+
+    /// Needs neither a slot nor a publication.
+    async fn only_snapshot(&self, context: &Context) -> Result<Phase, Failure> {
+        if self.stored(context).await?.is_some_and(|offset| offset.after != After::PartOfSnapshot) {
+            return Ok(Phase::Finished);
+        }
+        let mut connection = Connection::open(&self.options.connection()).await?;
+        let lsn = slot::end_of_log(&mut connection).await?;
+        self.snapshot(connection, lsn, None).await
+    }
+
+    async fn first_phase(&self, context: &Context) -> Result<Phase, Failure> {
+        let options = &*self.options;
+        let mut connection = Connection::open(&options.connection()).await?;
+        probe::check_wal_level(&mut connection).await?;
+        // The slot is read first: a task that still uses it could commit a later offset.
+        let situation = Situation {
+            mode: options.snapshot_mode,
+            slot: slot::confirmed(&mut connection, options).await?,
+            stored: self.stored(context).await?,
+            end_of_log: slot::end_of_log(&mut connection).await?,
+            trusts_slot: options.settings.is(&MISMATCH, "trust_greater_lsn"),
+            is_exactly_once: context.is_exactly_once,
+        };
+        let start = situation.start().map_err(|failure| slot::named(options, failure))?;
+        publication::prepare(&mut connection, options).await?;
+        let temporary = match start {
+            Start::Stream(offset) => return self.streaming(connection, self.events(), offset).await,
+            Start::Snapshot(lsn) => return self.snapshot(connection, lsn, None).await,
+            Start::ExactSnapshot => Some(format!("klamm_{:032x}", clock::random_bits())),
+            Start::NewSlot | Start::NewSlotAndSnapshot => None,
+        };
+        let created = slot::create(options, temporary.as_deref()).await?;
+        let phase = match start {
+            Start::NewSlot => self.streaming(connection, self.events(), Offset::at(created.lsn)).await,
+            _ => self.snapshot(connection, created.lsn, Some(&created.snapshot)).await,
+        };
+        created.connection.close().await;
+        phase
+    }
+
+    async fn snapshot(
+        &self,
+        connection: Connection,
+        lsn: u64,
+        exported: Option<&str>,
+    ) -> Result<Phase, Failure> {
+        info!("Starting a snapshot for {}", self.options.text(&TOPIC_PREFIX));
+        let snapshot = Snapshot::begin(connection, &self.options, lsn, exported).await?;
+        Ok(Phase::Snapshot(Box::new((snapshot, self.events()))))
+    }
+
+    async fn streaming(
+        &self,
+        connection: Connection,
+        events: Events,
+        start: Offset,
+    ) -> Result<Phase, Failure> {
+        info!("Streaming changes for {} from {}", self.options.text(&TOPIC_PREFIX), lsn_text(start.start()));
+        Ok(Phase::Streaming(Box::new(
+            Streaming::start(connection, self.options.clone(), events, start).await?,
+        )))
+    }
+
+    async fn end_snapshot(&mut self) -> Result<(), Failure> {
+        let Phase::Snapshot(phase) = std::mem::replace(&mut self.phase, Phase::Finished) else {
+            return Ok(());
+        };
+        let (snapshot, events) = *phase;
+        let (start, connection) = (snapshot.offset, snapshot.into_connection());
+        info!("The snapshot for {} is complete", self.options.text(&TOPIC_PREFIX));
+        match self.options.snapshot_mode {
+            SnapshotMode::InitialOnly => connection.close().await,
+            _ => self.phase = self.streaming(connection, events, start).await?,
+        }
+        Ok(())
+    }
+}

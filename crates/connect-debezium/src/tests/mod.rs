@@ -1,0 +1,15 @@
+//! Tests of the whole connector.
+//!
+//! - `golden`: recorded messages give Debezium's records; `settings`: validation
+//! - `real_postgres`, `real_debezium`, `handover`: tests with a server, and with Debezium next to it
+//! - `scenario`: the SQL of the comparisons; `render`: records as JSON; `server`, `judge`: the two connectors
+
+mod golden;
+mod handover;
+mod judge;
+mod real_debezium;
+mod real_postgres;
+mod render;
+mod scenario;
+mod server;
+mod settings;

@@ -1,0 +1,6 @@
+//! The task with a real server.
+//!
+//! - `restarts`: at random offsets; `operation`: the slot, snapshots, publications and rights
+
+mod operation;
+mod restarts;

@@ -1,0 +1,150 @@
+//! PostgreSQL's geometric types and those of PostGIS, as structs with well-known binary (WKB).
+
+use klamm_connect_api::{Field, Schema, SchemaBuilder, Struct, Type, Value};
+
+use super::literals::from_hex;
+use super::schemas::{documented, optional, required};
+
+/// In PostGIS's extended WKB, this bit of the type says that the id of a reference system follows.
+const HAS_SRID: u32 = 0x2000_0000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shape {
+    Point,
+    Box,
+    Segment,
+    Path,
+    Polygon,
+    Circle,
+    Line,
+    Geometry,
+    Geography,
+}
+
+impl Shape {
+    pub fn built_in(name: &str) -> Option<Shape> {
+        Some(match name {
+            "point" => Shape::Point,
+            "box" => Shape::Box,
+            "lseg" => Shape::Segment,
+            "path" => Shape::Path,
+            "polygon" => Shape::Polygon,
+            "circle" => Shape::Circle,
+            "line" => Shape::Line,
+            _ => return None,
+        })
+    }
+
+    /// What separates the elements of an array.
+    pub fn delimiter(self) -> char {
+        match self {
+            Shape::Box => ';',
+            Shape::Geometry | Shape::Geography => ':',
+            _ => ',',
+        }
+    }
+
+    /// The text of the value that replaces a missing one.
+    pub fn zero(self) -> &'static str {
+        match self {
+            Shape::Point => "(0,0)",
+            Shape::Box => "(0,0),(1,1)",
+            Shape::Segment | Shape::Path => "0,0,1,0",
+            Shape::Polygon => "((0,0),(1,0),(0,1))",
+            Shape::Circle => "<(0,0),0>",
+            Shape::Line => "{0,1,0}",
+            Shape::Geometry | Shape::Geography => "010700000000000000",
+        }
+    }
+
+    pub fn schema(self) -> SchemaBuilder {
+        let named = |name: &str, doc, fields| documented(&format!("data.geometry.{name}"), doc, fields);
+        let number = |name| required(name, Type::Float64);
+        let (wkb, srid) = (required("wkb", Type::Bytes), optional("srid", Type::Int32));
+        match self {
+            Shape::Point => named(
+                "Point",
+                "Geometry (POINT)",
+                vec![number("x"), number("y"), optional("wkb", Type::Bytes), srid],
+            ),
+            Shape::Circle => {
+                let fields = vec![Field::new("center", Shape::Point.schema()), number("radius")];
+                named("Circle", "Geometry (CIRCLE)", fields).optional()
+            }
+            Shape::Line => named("Line", "Geometry (LINE)", ["a", "b", "c"].map(number).into()).optional(),
+            Shape::Geography => named("Geography", "Geography", vec![wkb, srid]),
+            _ => {
+                let texts = Type::Map(Schema::required(Type::String), Schema::required(Type::String));
+                let fields = vec![wkb, srid, optional("extensions", texts)];
+                named("Geometry", "Geometry", fields).with_version(2).optional()
+            }
+        }
+    }
+
+    pub fn read(self, text: &str, schema: &Schema) -> Option<Value> {
+        let mut values = match self {
+            Shape::Geometry | Shape::Geography => extended_wkb(text)?,
+            _ => self.fields(text, schema)?,
+        };
+        values.resize(schema.fields().len(), Value::Null);
+        Some(Struct::new(schema.clone(), values).into())
+    }
+
+    fn fields(self, text: &str, schema: &Schema) -> Option<Vec<Value>> {
+        let words = text.split(|character| "()[]{}<>,".contains(character)).filter(|word| !word.is_empty());
+        let numbers: Vec<f64> = words.map(|word| word.parse().ok()).collect::<Option<_>>()?;
+        let count = numbers.len() as u32 / 2;
+        Some(match (self, &numbers[..]) {
+            (Shape::Point, &[x, y]) => point(x, y),
+            (Shape::Circle, &[x, y, radius]) => {
+                vec![Struct::new(schema.fields().first()?.schema.clone(), point(x, y)).into(), radius.into()]
+            }
+            (Shape::Line, &[a, b, c]) => vec![a.into(), b.into(), c.into()],
+            (Shape::Box, &[x1, y1, x2, y2]) => {
+                figure(wkb(&[3, 1, 5], &[x1, y1, x1, y2, x2, y2, x2, y1, x1, y1]), &[("type", "box")])
+            }
+            (Shape::Segment, _) => figure(wkb(&[2, count], &numbers), &[("type", "lseg")]),
+            // Only the text of `zero` has no brackets.
+            (Shape::Path, _) if !text.starts_with(['(', '[']) => {
+                figure(wkb(&[2, count], &numbers), &[("type", "path")])
+            }
+            (Shape::Path, _) => {
+                let is_closed = if text.starts_with('(') { "true" } else { "false" };
+                figure(wkb(&[2, count], &numbers), &[("type", "path"), ("closed", is_closed)])
+            }
+            (Shape::Polygon, &[x, y, ..]) => {
+                let ring = if numbers.ends_with(&[x, y]) { numbers } else { [numbers, vec![x, y]].concat() };
+                figure(wkb(&[3, 1, ring.len() as u32 / 2], &ring), &[("type", "polygon")])
+            }
+            _ => return None,
+        })
+    }
+}
+
+fn point(x: f64, y: f64) -> Vec<Value> {
+    vec![x.into(), y.into(), wkb(&[1], &[x, y]), Value::Null]
+}
+
+fn figure(wkb: Value, extensions: &[(&str, &str)]) -> Vec<Value> {
+    vec![
+        wkb,
+        Value::Null,
+        Value::Map(extensions.iter().map(|&(key, text)| (key.into(), text.into())).collect()),
+    ]
+}
+
+/// `head` is the type and the counts.
+fn wkb(head: &[u32], coordinates: &[f64]) -> Value {
+    let mut bytes = vec![1];
+    bytes.extend(head.iter().flat_map(|number| number.to_le_bytes()));
+    bytes.extend(coordinates.iter().flat_map(|number| number.to_le_bytes()));
+    Value::Bytes(bytes.into())
+}
+
+fn extended_wkb(text: &str) -> Option<Vec<Value>> {
+    let bytes = from_hex(text)?;
+    let read = if *bytes.first()? == 0 { u32::from_be_bytes } else { u32::from_le_bytes };
+    let number = |start: usize| bytes.get(start..)?.first_chunk().copied().map(read);
+    let srid = (number(1)? & HAS_SRID != 0).then_some(number(5)?.cast_signed());
+    Some(vec![Value::Bytes(bytes.into()), srid.into()])
+}

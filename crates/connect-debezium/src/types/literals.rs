@@ -1,0 +1,101 @@
+//! The text forms of arrays, `hstore`, `bytea` and bit strings.
+
+use std::borrow::Cow;
+
+use klamm_connect_api::Value;
+use klamm_connect_api::data::in_hash_order;
+
+/// The elements of `{a,"b c",NULL}`, also with bounds before it. `None` for an array of several dimensions.
+pub fn array_elements(text: &str, delimiter: char) -> Option<Vec<Option<Cow<'_, str>>>> {
+    let text = if text.starts_with('[') { text.split_once('=')?.1 } else { text };
+    let mut rest = text.strip_prefix('{')?.strip_suffix('}').filter(|rest| !rest.starts_with('{'))?;
+    let mut elements = Vec::new();
+    while !rest.is_empty() {
+        elements.push(item(&mut rest, delimiter)?);
+        rest = if rest.is_empty() { rest } else { rest.strip_prefix(delimiter)? };
+    }
+    Some(elements)
+}
+
+/// The entries of `"a"=>"1", "b"=>NULL`, in the order of Java's `HashMap`.
+pub fn hstore(mut rest: &str) -> Option<Vec<(Value, Value)>> {
+    let mut entries = Vec::new();
+    while !rest.is_empty() {
+        let key = item(&mut rest, '=')??;
+        rest = rest.strip_prefix("=>")?;
+        entries.push((Value::from(&*key), item(&mut rest, ',')?.as_deref().into()));
+        rest = if rest.is_empty() { rest } else { rest.strip_prefix(", ")? };
+    }
+    Some(in_hash_order(entries))
+}
+
+/// Removes a quoted text, a word or NULL from the beginning of `rest`.
+fn item<'a>(rest: &mut &'a str, delimiter: char) -> Option<Option<Cow<'a, str>>> {
+    let Some(mut quoted) = rest.strip_prefix('"') else {
+        let word;
+        (word, *rest) = rest.split_at(rest.find(delimiter).unwrap_or(rest.len()));
+        return Some((word != "NULL").then_some(word.into()));
+    };
+    let mut text = Cow::Borrowed("");
+    loop {
+        let (plain, special) = quoted.split_at(quoted.find(['"', '\\'])?);
+        text += plain;
+        let mut after = special[1..].chars();
+        if special.starts_with('"') {
+            *rest = after.as_str();
+            return Some(Some(text));
+        }
+        text.to_mut().push(after.next()?);
+        quoted = after.as_str();
+    }
+}
+
+/// Strings and nulls as a JSON object, with Jackson's escapes.
+pub fn json_object(entries: &[(Value, Value)]) -> String {
+    let members: Vec<_> =
+        entries.iter().map(|(key, value)| format!("{}:{}", json(key), json(value))).collect();
+    format!("{{{}}}", members.join(","))
+}
+
+fn json(value: &Value) -> String {
+    let Some(text) = value.as_str() else { return "null".to_owned() };
+    let mut quoted = String::from('"');
+    for character in text.chars() {
+        match "\"\\\u{8}\t\n\u{c}\r".find(character) {
+            Some(index) => quoted.extend(['\\', char::from(b"\"\\btnfr"[index])]),
+            None if character < ' ' => quoted += &format!("\\u{:04X}", u32::from(character)),
+            None => quoted.push(character),
+        }
+    }
+    quoted + "\""
+}
+
+/// The bytes of pairs of hexadecimal digits.
+pub fn from_hex(text: &str) -> Option<Vec<u8>> {
+    let digit = |byte: &u8| char::from(*byte).to_digit(16);
+    let mut bytes = Vec::with_capacity(text.len() / 2);
+    for pair in text.as_bytes().chunks(2) {
+        bytes.push((digit(pair.first()?)? << 4 | digit(pair.get(1)?)?) as u8);
+    }
+    Some(bytes)
+}
+
+/// A bit string as a number with the lowest byte first, without zeros at the end.
+pub fn bits(text: &str) -> Vec<u8> {
+    let bytes = text.trim_start_matches('0').as_bytes().rchunks(8);
+    bytes.map(|bits| bits.iter().fold(0, |byte, bit| byte << 1 | bit & 1)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn arrays_with_bounds_are_read_and_damaged_or_nested_ones_are_refused() {
+        let elements = array_elements(r#"[0:2]={"NULL",NULL,"a\"\\,"}"#, ',');
+        assert_eq!(elements, Some(vec![Some("NULL".into()), None, Some("a\"\\,".into())]));
+        for text in ["{{1},{2}}", "{\"a}", "{\"a\"b}", "{\"a\\}", "1,2"] {
+            assert_eq!(array_elements(text, ','), None, "{text}");
+        }
+    }
+}

@@ -1,0 +1,23 @@
+//! Column types: their schemas, and their values from PostgreSQL's text forms (Debezium: `PostgresValueConverter`).
+//!
+//! - `modes`: the settings that select a form; `form`: how a type is represented; `mapping`: the form of a type
+//! - `codec`: values; `substitutes`: defaults, and values for what PostgreSQL does not send
+//! - `numeric`, `temporal`, `literals`, `geometry`: the text forms; `schemas`: short ways to write schemas
+
+mod codec;
+mod form;
+mod geometry;
+mod literals;
+mod mapping;
+mod modes;
+mod numeric;
+mod schemas;
+mod substitutes;
+mod temporal;
+
+pub use codec::Codec;
+pub use literals::{array_elements, from_hex};
+pub use mapping::{TypeInfo, form_of};
+pub use modes::{BinaryMode, DecimalMode, Modes, TimeMode};
+pub use schemas::{optional, required, semantic};
+pub use substitutes::{default_of, placeholder_of, uuid_text, zero_of};
