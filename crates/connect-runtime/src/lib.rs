@@ -32,6 +32,7 @@ mod validation;
 mod worker;
 
 pub use config::classes::{ConnectorType, connector_type, find_class};
+pub use config::secrets::hide_secrets;
 pub use config::worker::{ExactlyOnce, Mode, WorkerConfig};
 pub use config::worker_table::WORKER_SETTINGS;
 pub use event::{Event, State, Target, TaskId};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use klamm_connect_api::{Failure, Plugins, Problem, Properties};
 
 use crate::config::connector::{ConnectorConfig, Placeholders};
+use crate::config::secrets::hide_on_this_thread;
 use crate::config::worker::WorkerConfig;
 use crate::config::worker_table::TOPIC_TRACKING;
 use crate::instance::Instance;
@@ -19,9 +20,11 @@ pub struct Environment {
 }
 
 impl Environment {
-    /// Reads the values of the placeholders.
+    /// Reads the values of the placeholders. The calling thread must belong to this connector, whose secrets it then hides.
     pub fn resolve<'a>(&'a self, raw: &'a Properties) -> Result<ConnectorConfig<'a>, Failure> {
-        ConnectorConfig::new(&self.config, &self.plugins, raw, Placeholders::Resolve)
+        let config = ConnectorConfig::new(&self.config, &self.plugins, raw, Placeholders::Resolve)?;
+        hide_on_this_thread(config.secrets.clone());
+        Ok(config)
     }
 }
 

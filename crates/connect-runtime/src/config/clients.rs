@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use klamm_client_core::group::GroupOptions;
 use klamm_client_core::properties::{self, Effect, PropertiesFault};
-use klamm_client_core::{Cluster, ClusterOptions, Consumer, OnUnreachable, ProducerOptions, Security};
+use klamm_client_core::{Cluster, Consumer, ProducerOptions, Security};
 use klamm_connect_api::{Failure, Problem, Properties};
 
 use super::providers::PROVIDERS;
@@ -87,32 +87,27 @@ impl ClientProperties {
     pub fn admin(&self) -> Result<Cluster, Failure> {
         let (security, plain) = self.split()?;
         let settings = properties::admin(&plain).map_err(|fault| self.refused(&fault))?;
-        Ok(self.cluster(settings.cluster, security))
+        Ok(Cluster::with_security(settings.cluster, security))
     }
 
     pub fn producer(&self) -> Result<(Cluster, ProducerOptions), Failure> {
         let (security, plain) = self.split()?;
         let settings = properties::producer(&plain).map_err(|fault| self.refused(&fault))?;
-        Ok((self.cluster(settings.cluster, security), settings.producer))
+        Ok((Cluster::with_security(settings.cluster, security), settings.producer))
     }
 
     pub fn consumer(&self) -> Result<(Consumer, Option<GroupOptions>), Failure> {
         let (security, plain) = self.split()?;
         let settings = properties::consumer(&plain).map_err(|fault| self.refused(&fault))?;
-        Ok((Consumer::new(self.cluster(settings.cluster, security), settings.consumer), settings.group))
+        Ok((
+            Consumer::new(Cluster::with_security(settings.cluster, security), settings.consumer),
+            settings.group,
+        ))
     }
 
     fn split(&self) -> Result<(Security, Properties), Failure> {
         let mut plain = self.properties.clone();
         Ok((Security::take(&mut plain).map_err(|fault| self.refused(&fault))?, plain))
-    }
-
-    fn cluster(&self, mut options: ClusterOptions, security: Security) -> Cluster {
-        let (client_id, secrets) = (options.connection.client_id.clone(), self.secrets.clone());
-        options.on_unreachable = OnUnreachable::new(move |_, fault| {
-            tracing::warn!("{}", secrets.hide(&format!("{client_id} waits for a broker: {fault}")));
-        });
-        Cluster::with_security(options, security)
     }
 
     fn refused(&self, fault: &PropertiesFault) -> Failure {

@@ -1,5 +1,8 @@
 //! Removes passwords and the values of placeholders from messages.
 
+use std::cell::RefCell;
+use std::sync::Arc;
+
 use klamm_connect_api::{Failure, Properties};
 
 /// What is shown instead of a password, as in Java.
@@ -10,6 +13,25 @@ const ANYWHERE_BYTES_MIN: usize = 9;
 
 /// Maximum length of a message, so that a status or a dead letter fits into a record.
 const MESSAGE_BYTES_MAX: usize = 16 * 1024;
+
+thread_local! {
+    /// The secrets of the connector, task or request that owns this thread.
+    static OF_THREAD: RefCell<Option<Arc<Secrets>>> = const { RefCell::new(None) };
+}
+
+/// Hides the secrets of the connector, task or request whose thread calls it, and cuts the message after 16 KiB. On other
+/// threads, it returns the message unchanged. It takes no lock, so a logger may call it.
+pub fn hide_secrets(message: String) -> String {
+    match OF_THREAD.try_with(|secrets| secrets.borrow().clone()) {
+        Ok(Some(secrets)) => secrets.hide(&message),
+        _ => message,
+    }
+}
+
+/// Lets [`hide_secrets`] hide these secrets on the calling thread, instead of the earlier ones.
+pub fn hide_on_this_thread(secrets: Arc<Secrets>) {
+    OF_THREAD.set(Some(secrets));
+}
 
 /// Each secret with the text that replaces it, the longest first.
 #[derive(Clone, Default)]

@@ -3,8 +3,8 @@
 use std::fmt::Write;
 
 use bytes::Bytes;
+use klamm_connect_api::data::{write_f32, write_f64};
 use klamm_connect_api::{Failure, Fields, Value};
-use klamm_java::{JavaDouble, JavaFloat};
 use serde_json::Value as Json;
 
 /// A key with its value; `None` removes it.
@@ -86,8 +86,8 @@ fn push_fields(text: &mut String, fields: &Fields) -> Result<(), Failure> {
             Value::Boolean(flag) => text.push_str(if *flag { "true" } else { "false" }),
             Value::String(string) => push_string(text, string),
             Value::Bytes(bytes) => push_string(text, &klamm_base::base64::encode(bytes)),
-            Value::Float32(number) => push_float(text, &JavaFloat(*number).to_string(), number.is_finite()),
-            Value::Float64(number) => push_float(text, &JavaDouble(*number).to_string(), number.is_finite()),
+            Value::Float32(number) => push_float(text, number.is_finite(), &|out| write_f32(out, *number)),
+            Value::Float64(number) => push_float(text, number.is_finite(), &|out| write_f64(out, *number)),
             _ => {
                 text.push_str(&value.as_i64().ok_or_else(|| not_primitive(name, "another type"))?.to_string())
             }
@@ -97,8 +97,11 @@ fn push_fields(text: &mut String, fields: &Fields) -> Result<(), Failure> {
     Ok(())
 }
 
-fn push_float(text: &mut String, number: &str, is_finite: bool) {
-    if is_finite { text.push_str(number) } else { push_string(text, number) }
+fn push_float(text: &mut String, is_finite: bool, write: &dyn Fn(&mut Vec<u8>)) {
+    let mut bytes = Vec::new();
+    write(&mut bytes);
+    let number = String::from_utf8_lossy(&bytes);
+    if is_finite { text.push_str(&number) } else { push_string(text, &number) }
 }
 
 /// Unlike serde_json, Jackson writes escapes in upper case, and escapes the characters that need two units of UTF-16.

@@ -218,3 +218,15 @@ async fn a_conversion_is_repeated_and_then_restarts_the_task_even_with_tolerance
     assert!(is_zero("total_records_skipped") && !is_zero("total_retries"), "{metrics}");
     assert_eq!(harness.offsets("outage", &source("")).await, "[]");
 }
+
+#[tokio::test]
+async fn log_lines_of_tasks_and_requests_show_no_secret() {
+    let site = Site::new();
+    let (harness, placeholder) = (site.worker("").await, site.placeholder());
+    let config = source(&format!("name=logged\npin={placeholder}"));
+    harness.worker.validate(config.clone(), true).await.unwrap();
+    harness.start_task(id("logged", 0), &config, None);
+    noted("logged", "committed 3").await;
+    assert_eq!(journal("logged", "log"), [placeholder.as_str(); 2]);
+    assert_eq!(hide_secrets("s3cret".to_owned()), "s3cret");
+}

@@ -122,11 +122,17 @@ fn partition() -> Fields {
     Fields::default().with("table", "t").with("id", 1)
 }
 
+/// Notes a line as a logger would show it.
+fn log(settings: &Settings, context: &Context) {
+    note(&context.connector, crate::hide_secrets(format!("log {}", settings.text(&PIN))));
+}
+
 impl Connector for Numbers {
     const SETTINGS: &'static [Setting] =
         &[TOPIC, COUNT, PLANNED, PIN, SCRIPT, Setting::string("old").unsupported()];
 
-    async fn probe(settings: &Settings, _: &Context) -> Vec<Problem> {
+    async fn probe(settings: &Settings, context: &Context) -> Vec<Problem> {
+        log(settings, context);
         settings
             .optional(&PIN)
             .map(|pin| Problem::new(&PIN, format!("{pin} is refused")))
@@ -138,6 +144,7 @@ impl Connector for Numbers {
         let last =
             context.offset(&partition()).await?.and_then(|offset| offset.get("n")?.as_i64()).unwrap_or(0);
         note(&context.connector, format!("open {last}"));
+        log(settings, context);
         Ok(Numbers { settings: settings.clone(), context: context.clone(), last })
     }
 
