@@ -25,7 +25,9 @@ impl Connection {
                     b'E' => self.note_error(&message.body),
                     b'C' => {}
                     b'Z' => {
-                        return self.end().and(Err(Error::Invalid("the command has not begun a COPY".into())));
+                        return self
+                            .end()
+                            .and(Err(Error::Invalid("the command has not begun a COPY".into())));
                     }
                     other => return Err(Error::unexpected(other)),
                 }

@@ -24,6 +24,8 @@ pub struct ServerError {
     /// May contain the values of a row, so `Display` leaves it out.
     pub detail: Option<String>,
     pub hint: Option<String>,
+    /// The server's function that has reported it. Unlike the message, it is not translated.
+    pub routine: String,
     /// The severity is FATAL or PANIC.
     pub ends_session: bool,
 }
@@ -38,11 +40,25 @@ impl ServerError {
                 b'C' => error.code = text,
                 b'M' => error.message = text,
                 b'D' => error.detail = Some(text),
+                b'R' => error.routine = text,
                 b'H' => error.hint = Some(text),
                 _ => {}
             }
         }
         error
+    }
+
+    /// States of the database that have the SQLSTATEs of refused values, but affect valid rows.
+    fn kind_of_outage(&self) -> Option<FailureKind> {
+        match (self.code.as_str(), self.routine.as_str()) {
+            // The protection against wraparound, which a vacuum ends.
+            ("54000", "GetNewTransactionId" | "GetNewMultiXactId") => Some(FailureKind::Transient),
+            // A table at its maximum size.
+            ("54000", name) if name.to_ascii_lowercase().contains("extend") => Some(FailureKind::Fatal),
+            // An exhausted sequence, and a missing partition.
+            ("2200H", _) | ("23514", "ExecFindPartition") => Some(FailureKind::Fatal),
+            _ => None,
+        }
     }
 
     fn kind(&self) -> FailureKind {
@@ -70,7 +86,7 @@ impl Error {
     /// [`FailureKind::BadRecord`] means that the server refuses a value or a row of the statement.
     pub fn kind(&self) -> FailureKind {
         match self {
-            Error::Server(error) => error.kind(),
+            Error::Server(error) => error.kind_of_outage().unwrap_or_else(|| error.kind()),
             Error::Network(_) => FailureKind::Transient,
             Error::Invalid(_) => FailureKind::Fatal,
         }
@@ -142,6 +158,19 @@ mod tests {
             ("FATAL", "57P01", FailureKind::Transient),
         ] {
             assert_eq!(error(severity, code).kind(), kind, "{code}");
+        }
+    }
+
+    #[test]
+    fn the_routine_tells_a_limit_of_the_database_from_one_of_a_value() {
+        for (routine, kind) in [
+            ("GetNewTransactionId", FailureKind::Transient),
+            ("GetNewMultiXactId", FailureKind::Transient),
+            ("mdextend", FailureKind::Fatal),
+            ("_bt_check_third_page", FailureKind::BadRecord),
+        ] {
+            let error = ServerError::parse(format!("SERROR\0C54000\0R{routine}\0\0").as_bytes());
+            assert_eq!(Error::Server(Box::new(error)).kind(), kind, "{routine}");
         }
     }
 

@@ -26,6 +26,11 @@ pub fn connector(ssl: &SslOptions) -> Result<TlsConnector, Error> {
     if let Some(path) = &ssl.root_certificate {
         let text = as_pem("CERTIFICATE", &read("sslrootcert", path)?);
         options.trust_store = Some(TrustStore { source: StoreSource::PemText(Password::new(text)) });
+    } else if !verifies_host {
+        // The system's authorities sign a certificate for anyone.
+        return Err(Error::Invalid(
+            "sslmode=verify-ca needs sslrootcert; set it, or use verify-full".to_owned(),
+        ));
     }
     TlsConnector::new(&options).map_err(explain)
 }
@@ -81,4 +86,15 @@ fn explain(fault: TlsSetupFault) -> Error {
         TlsSetupFault::Store { fault, .. } => format!("the file of sslrootcert {fault}"),
         TlsSetupFault::Setting(message) => message.replace("ssl.truststore.location", "sslrootcert"),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_authorities_of_the_system_are_not_trusted_without_the_host() {
+        let error = connector(&SslOptions { mode: SslMode::VerifyCa, ..SslOptions::default() }).err();
+        assert!(error.is_some_and(|error| error.to_string().contains("needs sslrootcert")));
+    }
 }

@@ -7,10 +7,13 @@ use crate::connection::{Connection, Error};
 /// The types have no length, and domains are replaced by their base types: a cast to `varchar(5)` would cut a longer text
 /// off, but an assignment to the column refuses it.
 const COLUMNS: &str = "\
-    WITH RECURSIVE columns(name, type) AS (\
-        SELECT attname, atttypid FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped \
-        UNION ALL SELECT name, typbasetype FROM columns JOIN pg_type t ON t.oid = type WHERE typtype = 'd') \
-    SELECT name, format_type(type, -1) FROM columns JOIN pg_type t ON t.oid = type WHERE typtype <> 'd'";
+    WITH RECURSIVE columns(name, type, not_null, has_default) AS (\
+        SELECT attname, atttypid, attnotnull, atthasdef OR attidentity <> '' FROM pg_attribute \
+        WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped \
+        UNION ALL SELECT name, typbasetype, not_null OR typnotnull, has_default \
+        FROM columns JOIN pg_type t ON t.oid = type WHERE typtype = 'd') \
+    SELECT name, format_type(type, -1), not_null AND NOT has_default \
+    FROM columns JOIN pg_type t ON t.oid = type WHERE typtype <> 'd'";
 
 /// The SQLSTATE of a name with another database.
 const NOT_SUPPORTED: &str = "0A000";
@@ -19,7 +22,15 @@ const CREATED_BY_ANOTHER: [&str; 3] = ["23505", "42P07", "42710"];
 
 /// The columns of a table. One that does not exist has none.
 #[derive(Default)]
-pub struct Columns(pub Vec<(String, String)>);
+pub struct Columns(Vec<Column>);
+
+struct Column {
+    name: String,
+    /// As SQL.
+    type_name: String,
+    /// It is NOT NULL and has no default.
+    is_required: bool,
+}
 
 impl Columns {
     /// `table` is SQL.
@@ -30,7 +41,12 @@ impl Columns {
             }
             _ => error.into(),
         })?;
-        Ok(Columns(result.rows.iter().map(|row| (row.text(0).to_owned(), row.text(1).to_owned())).collect()))
+        let columns = result.rows.iter().map(|row| Column {
+            name: row.text(0).to_owned(),
+            type_name: row.text(1).to_owned(),
+            is_required: row.text(2) == "t",
+        });
+        Ok(Columns(columns.collect()))
     }
 
     pub fn exist(&self) -> bool {
@@ -39,7 +55,12 @@ impl Columns {
 
     /// The type of a column, as SQL.
     pub fn type_of(&self, name: &str) -> Option<&str> {
-        self.0.iter().find(|(known, _)| known == name).map(|(_, column_type)| column_type.as_str())
+        self.0.iter().find(|column| column.name == name).map(|column| column.type_name.as_str())
+    }
+
+    /// The names of the columns that a new row must have.
+    pub fn required(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter(|column| column.is_required).map(|column| column.name.as_str())
     }
 }
 

@@ -6,7 +6,7 @@ use super::names::Names;
 use super::placeholder::Placeholders;
 use super::settings::{
     BATCH_SIZE, CREATES, DEBEZIUM_TYPES, DELETES, EVOLVES, INSERT_MODE, OFFSETS_TABLE, PK_FIELDS, PK_MODE,
-    PLACEHOLDER, USES_DEFAULTS, WHITELIST,
+    PLACEHOLDER, TRIMS_LOG, USES_DEFAULTS, WHITELIST,
 };
 
 /// What a statement does.
@@ -14,7 +14,7 @@ use super::settings::{
 pub enum Action {
     Insert,
     Upsert,
-    /// An upsert that lacks the columns of unchanged TOAST values.
+    /// An upsert that lacks required columns, or those of unchanged TOAST values.
     Merge,
     Update,
     Delete,
@@ -44,6 +44,7 @@ pub struct Config {
     pub evolves: bool,
     pub uses_defaults: bool,
     pub has_debezium_types: bool,
+    pub hides_values: bool,
 }
 
 impl Config {
@@ -64,6 +65,7 @@ impl Config {
             evolves: settings.flag(&EVOLVES),
             uses_defaults: settings.flag(&USES_DEFAULTS),
             has_debezium_types: settings.flag(&DEBEZIUM_TYPES),
+            hides_values: settings.flag(&TRIMS_LOG),
         };
         config.conflict().map_or(Ok(config), Err)
     }

@@ -19,6 +19,8 @@ pub struct Slot {
     pub format: Format,
     /// What is written instead of null.
     pub default: Value,
+    /// Whether values with different texts also differ in the column, unlike 1.0 and 1.00 as `numeric`.
+    has_one_spelling: bool,
 }
 
 pub struct Layout {
@@ -44,10 +46,11 @@ impl Layout {
         let is_unchanged =
             |it: &Selected| !it.is_key && shapes.unchanged.iter().any(|at| it.source == Source::Value(*at));
         let written = fields.iter().filter(|field| !is_unchanged(field));
+        let lacks_required = columns.required().any(|name| fields.iter().all(|field| *field.name != *name));
         let (slots, columns): (Vec<_>, Vec<_>) = written.map(|field| slot(field, columns, config)).unzip();
         let action = match (&shapes.value, config.action) {
             (Shape::Null, _) => Action::Delete,
-            (_, Action::Upsert) if slots.len() < fields.len() => Action::Merge,
+            (_, Action::Upsert) if lacks_required || slots.len() < fields.len() => Action::Merge,
             (_, action) => action,
         };
         let key_count = fields.iter().filter(|field| field.is_key).count();
@@ -56,10 +59,11 @@ impl Layout {
         has_effect.then(|| Layout { shapes, table: table.to_owned(), action, slots, key_count, sql })
     }
 
-    /// Whether equal keys of both layouts mean the same row.
+    /// Whether keys of both layouts mean the same row exactly if their texts are equal.
     pub fn has_keys_of(&self, other: &Layout) -> bool {
         let (own, others) = (&self.slots[..self.key_count], &other.slots[..other.key_count]);
         self.table == other.table
+            && own.iter().chain(others).all(|slot| slot.has_one_spelling)
             && own.iter().map(|slot| &slot.name).eq(others.iter().map(|slot| &slot.name))
     }
 }
@@ -73,7 +77,10 @@ fn slot(field: &Selected, columns: &Columns, config: &Config) -> (Slot, Column) 
     let is_rounded = format.target == Target::Integer && schema.is_some_and(|it| has_fraction(it, format));
     let cast = format!("{}::{column_type}", if is_rounded && !format.is_array { "::numeric" } else { "" });
     let column = Column { name: quote_identifier(&field.name), cast };
-    (Slot { name: field.name.clone(), source: field.source, format, default }, column)
+    let is_text = schema.is_some_and(|it| matches!(it.kind, Type::String));
+    let has_one_spelling = matches!(column_type, "text" | "character varying")
+        || (format.target == Target::Integer && !is_rounded && !is_text);
+    (Slot { name: field.name.clone(), source: field.source, format, default, has_one_spelling }, column)
 }
 
 fn has_fraction(schema: &Schema, format: Format) -> bool {

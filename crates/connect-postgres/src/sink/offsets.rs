@@ -46,8 +46,8 @@ impl OffsetsTable {
         })
     }
 
-    /// Reads the offsets of new partitions, and raises those of the group to them. The group's are higher if the last
-    /// records were filtered out, or if the connector has run without the table.
+    /// Reads the offsets of new partitions, which replace those of the group. The group's are higher if the last
+    /// records were filtered out, or if the database has lost its last transactions in a failover.
     pub async fn load(
         &mut self,
         partitions: &[TopicPartition],
@@ -62,7 +62,7 @@ impl OffsetsTable {
             let stored = stored
                 .ok_or_else(|| Failure::fatal(format!("{} has no offset of {partition}", self.table)))?;
             self.expected.insert(partition.clone(), stored);
-            if stored > offsets.get(partition).map_or(NONE, |committed| committed.offset) {
+            if stored != NONE {
                 offsets.entry(partition.clone()).or_default().offset = stored;
             }
         }
@@ -94,14 +94,31 @@ impl OffsetsTable {
         }
     }
 
-    /// Applies a user's changes in one transaction.
-    pub async fn alter(&self, changes: &[SourceOffset], connection: &mut Connection) -> Result<(), Failure> {
+    /// Applies a user's changes in one transaction. Returns false if they may be a reset that has left offsets behind.
+    ///
+    /// A reset lists only the partitions for which the group has offsets, and it has none of a deleted topic.
+    pub async fn alter(
+        &self,
+        changes: &[SourceOffset],
+        connection: &mut Connection,
+    ) -> Result<bool, Failure> {
+        let rows = format!("FROM {} WHERE connector = $1", self.table);
+        // Only a reset can be empty.
+        if changes.is_empty() {
+            connection.query_with(&format!("DELETE {rows}"), &[self.connector.as_str()]).await?;
+            return Ok(true);
+        }
         let changes: Option<Vec<_>> = changes.iter().map(parse).collect();
         let changes = changes
             .ok_or_else(|| Failure::fatal("expected kafka_topic, kafka_partition and kafka_offset"))?;
         connection.prepare("", &self.upsert("excluded"))?;
         changes.iter().try_for_each(|(partition, offset)| self.execute(partition, &[*offset], connection))?;
-        Ok(connection.sync().await.map(drop)?)
+        connection.sync().await?;
+        if changes.iter().any(|(_, offset)| *offset != NONE) {
+            return Ok(true);
+        }
+        let remaining = format!("SELECT 1 {rows} AND next_offset <> {NONE} LIMIT 1");
+        Ok(connection.query_with(&remaining, &[self.connector.as_str()]).await?.rows.is_empty())
     }
 
     fn upsert(&self, source: &str) -> String {
@@ -134,6 +151,15 @@ pub fn positions_after(records: &[SinkRecord]) -> Positions {
     positions
 }
 
+/// Whether an offset from `positions` up to the last record has no record, for instance because it was skipped.
+pub fn has_gap(positions: &Positions, records: &[SinkRecord]) -> bool {
+    let mut next = positions.clone();
+    records.chunk_by(|a, b| a.origin.partition == b.origin.partition).any(|run| {
+        let end = run[run.len() - 1].origin.offset + 1;
+        next.insert(run[0].origin.partition.clone(), end) != Some(end - run.len() as i64)
+    })
+}
+
 /// The REST API also allows numbers as strings.
 fn parse(change: &SourceOffset) -> Option<(TopicPartition, i64)> {
     let number =
@@ -141,4 +167,22 @@ fn parse(change: &SourceOffset) -> Option<(TopicPartition, i64)> {
     let partition = number(change.partition.get("kafka_partition")?)?.try_into().ok()?;
     let offset = change.offset.as_ref().map_or(Some(NONE), |offset| number(offset.get("kafka_offset")?))?;
     Some((TopicPartition::new(change.partition.get("kafka_topic")?.as_str()?, partition), offset))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::records::{at_offset, change, partition};
+
+    #[test]
+    fn a_missing_offset_before_or_between_records_is_a_gap() {
+        for (stored, offsets, expected) in
+            [(5, [5, 6], false), (5, [6, 7], true), (5, [5, 7], true), (NONE, [0, 1], true)]
+        {
+            let mut positions = Positions::new();
+            positions.insert(partition(), stored);
+            let records = offsets.map(|offset| at_offset(offset, change(0, None)));
+            assert_eq!(has_gap(&positions, &records), expected, "{stored} {offsets:?}");
+        }
+    }
 }

@@ -1,12 +1,15 @@
-//! Divides rows into few statements, with the same result as one statement for each row.
+//! Divides rows into few statements.
 //!
-//! Inserts, and changes of different tables, keep their order. Between those, only the changes of each key keep theirs: a
-//! row joins the last statement with its layout, unless a later statement has its key. In one statement, it replaces an
-//! earlier row with its key, because PostgreSQL does not change a row twice in one statement.
+//! Inserts, and changes of different tables, keep their order. A delete and another change do too, because a delete may
+//! cascade to other keys. Between those, only the changes of each key keep theirs: a row joins the last statement with
+//! its layout, unless a later statement has its key. In one statement, it replaces an earlier row with its key, because
+//! PostgreSQL does not change a row twice in one statement.
 
 use std::collections::HashMap;
 use std::ops::Range;
 use std::rc::Rc;
+
+use klamm_base::sorting;
 
 use super::config::Action;
 use super::layout::Layout;
@@ -37,6 +40,12 @@ pub fn plan(rows: &Rows, range: Range<usize>) -> Vec<Statement<'_>> {
             _ => plan.add_change(&row.layout, rows.key(row), at),
         }
     }
+    // These statements take the last of the rows whose keys are equal in their columns.
+    for statement in &mut plan.statements {
+        if matches!(statement.layout.action, Action::Merge | Action::Update) {
+            sorting::sort_by_key(&mut statement.rows, |at| *at);
+        }
+    }
     plan.statements
 }
 
@@ -46,7 +55,11 @@ impl<'a> Plan<'a> {
         let Some(last) = self.statements.last().filter(|last| !Rc::ptr_eq(last.layout, layout)) else {
             return;
         };
-        if [last.layout.action, layout.action].contains(&Action::Insert) || !last.layout.has_keys_of(layout) {
+        let actions = [last.layout.action, layout.action];
+        if actions.contains(&Action::Insert)
+            || actions.contains(&Action::Delete)
+            || !last.layout.has_keys_of(layout)
+        {
             self.open = self.statements.len();
             self.keys.clear();
         }
@@ -118,8 +131,8 @@ mod tests {
     }
 
     #[test]
-    fn deletes_are_overtaken_only_by_changes_of_other_keys() {
-        assert_eq!(planned("upsert", "aBcDe"), [vec![0, 2, 4], vec![1, 3]]);
+    fn deletes_and_other_changes_keep_their_order() {
+        assert_eq!(planned("upsert", "aBCdeF"), [vec![0], vec![1, 2], vec![3, 4], vec![5]]);
         assert_eq!(planned("upsert", "aAab"), [vec![0], vec![1], vec![2, 3]]);
         assert_eq!(planned("insert", "aBc"), [vec![0], vec![1], vec![2]]);
     }

@@ -48,6 +48,8 @@ pub const CREATES: Setting =
 pub const EVOLVES: Setting = Setting::boolean("auto.evolve", false).doc("Whether missing columns are added.");
 pub const USES_DEFAULTS: Setting = Setting::boolean("replace.null.with.default", true)
     .doc("Whether the default of a field is written instead of null.");
+pub const TRIMS_LOG: Setting = Setting::boolean("trim.sensitive.log", false)
+    .doc("Whether the error of a refused row has only the SQLSTATE, because PostgreSQL's message may quote a value.");
 pub const OFFSETS_TABLE: Setting = Setting::string("klamm.offsets.table").doc(
     "A table that stores the offsets in the transaction of the rows, so each record is written exactly once.",
 );
@@ -96,8 +98,7 @@ pub const TABLE: &[Setting] = &[
     Setting::string("db.timezone").default("UTC").supports(&["UTC", "Etc/UTC", "GMT", "Z"]),
     Setting::string("date.timezone").default("DB_TIMEZONE").no_effect("db.timezone is always UTC"),
     Setting::list("table.types").default("TABLE").no_effect("tables of all kinds are written"),
-    Setting::boolean("trim.sensitive.log", false)
-        .no_effect("the details of PostgreSQL's errors are never logged"),
+    TRIMS_LOG,
     Setting::boolean("mssql.use.merge.holdlock", true).no_effect("it is for SQL Server"),
     Setting::list("timestamp.fields.list").unsupported(),
     Setting::string("timestamp.precision.mode").no_effect("it applies to timestamp.fields.list"),

@@ -18,7 +18,15 @@ pub fn statement(action: Action, table: &str, columns: &[Column], key_count: usi
     };
     let name = |column: &Column, _| column.name.clone();
     let rows = list(&all, ", ", &|it, number| format!("unnest(${number}::text[]){} AS {}", it.cast, it.name));
-    let rows = format!("(SELECT {rows}) r");
+    let rows = if matches!(action, Action::Merge | Action::Update) {
+        // Keys may be equal only after the cast. An UPDATE would then apply any of their rows, not the last.
+        let keys = list(&keys, ", ", &|_, number| number.to_string());
+        format!(
+            "(SELECT DISTINCT ON ({keys}) {rows} ORDER BY {keys}, generate_subscripts($1::text[], 1) DESC) r"
+        )
+    } else {
+        format!("(SELECT {rows}) r")
+    };
     let is_same = list(&keys, " AND ", &|it, _| format!("t.{0} = r.{0}", it.name));
     let assign = |from: &str| list(&others, ", ", &|it, _| format!("{0} = {from}.{0}", it.name));
     let insert = format!("INSERT INTO {table} AS t ({}) SELECT * FROM {rows}", list(&all, ", ", &name));

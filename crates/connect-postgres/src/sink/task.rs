@@ -34,13 +34,12 @@ impl Connector for PostgresSink {
         context: &Context,
         changes: &[SourceOffset],
     ) -> Result<bool, Failure> {
-        if let Some(table) = Config::new(settings)?.offsets_table {
-            let mut connection = Connection::open(&url::options(settings)?).await?;
-            let offsets = OffsetsTable::open(&table, &context.connector, &mut connection).await?;
-            offsets.alter(changes, &mut connection).await?;
-            connection.close().await;
-        }
-        Ok(true)
+        let Some(table) = Config::new(settings)?.offsets_table else { return Ok(true) };
+        let mut connection = Connection::open(&url::options(settings)?).await?;
+        let offsets = OffsetsTable::open(&table, &context.connector, &mut connection).await?;
+        let is_complete = offsets.alter(changes, &mut connection).await?;
+        connection.close().await;
+        Ok(is_complete)
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<PostgresSink, Failure> {

@@ -9,6 +9,9 @@ use super::format::{Format, Meaning, Target};
 use super::json::write_json;
 use super::time::{write_clock, write_date, write_instant};
 
+/// Maximum number of zeros that are added to a bit string. Its length is from the record's schema.
+const PADDING_BITS_MAX: usize = 4096;
+
 /// Why a value does not fit its column.
 pub struct Unfit(pub &'static str);
 
@@ -67,8 +70,8 @@ pub fn write_value(out: &mut String, value: &Value, format: Format) -> Result<()
             write_json(out, value)?
         }
         (_, Target::Temporal, meaning) if value.as_millis().is_none() => write_temporal(out, value, meaning)?,
-        (Value::Bytes(bytes), Target::Bit, Meaning::Bits(length)) => write_bits(out, bytes, length),
-        (Value::Boolean(is_set), Target::Bit, _) => write_bits(out, &[u8::from(*is_set)], 1),
+        (Value::Bytes(bytes), Target::Bit, Meaning::Bits(length)) => write_bits(out, bytes, length)?,
+        (Value::Boolean(is_set), Target::Bit, _) => write_bits(out, &[u8::from(*is_set)], 1)?,
         _ => write_plain(out, value)?,
     }
     Ok(())
@@ -96,7 +99,9 @@ fn write_temporal(out: &mut String, value: &Value, meaning: Meaning) -> Result<(
         (Some(ticks), Meaning::Clock(digits)) => write_clock(out, ticks, digits)?,
         (Some(ticks), Meaning::Instant(digits)) => write_instant(out, ticks, digits)?,
         _ => {
-            return Err(Unfit("a date or time must be a text or have a logical type; see TimestampConverter"));
+            return Err(Unfit(
+                "a date or time must be a text or have a logical type; see TimestampConverter",
+            ));
         }
     }
     Ok(())
@@ -120,12 +125,28 @@ fn write_hex(out: &mut String, bytes: &[u8]) {
     out.extend(bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]));
 }
 
-fn write_bits(out: &mut String, bytes: &[u8], length: usize) {
+fn write_bits(out: &mut String, bytes: &[u8], length: usize) -> Result<(), Unfit> {
+    if length > 8 * bytes.len() + PADDING_BITS_MAX {
+        return Err(Unfit("the length in the schema is far above that of the bit string"));
+    }
     let is_set = |bit: usize| bytes.get(bit / 8).is_some_and(|byte| byte >> (bit % 8) & 1 == 1);
     out.extend((0..length).rev().map(|bit| if is_set(bit) { '1' } else { '0' }));
+    Ok(())
 }
 
 fn variable_decimal(value: &Value) -> Option<Decimal> {
     let Value::Bytes(unscaled) = value.get("value")? else { return None };
     Decimal::from_bytes(unscaled, value.get("scale")?.as_i64()?.try_into().ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_short_bit_string_is_padded_only_up_to_a_limit() {
+        let mut out = String::new();
+        assert!(write_bits(&mut out, &[5], 10).is_ok() && write_bits(&mut out, &[5], 80_000_000).is_err());
+        assert_eq!(out, "0000000101");
+    }
 }

@@ -6,11 +6,12 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use klamm_connect_api::{Context, Failure, FailureKind, SinkOffsets, SinkRecord};
+use klamm_base::sorting;
+use klamm_connect_api::{Context, Failure, FailureKind, SinkOffset, SinkOffsets, SinkRecord};
 use tokio::time::Instant;
 
 use super::config::Config;
-use super::offsets::{OffsetsTable, positions_after};
+use super::offsets::{OffsetsTable, has_gap, positions_after};
 use super::plan::plan;
 use super::rows::Rows;
 use super::tables::Tables;
@@ -20,6 +21,10 @@ use crate::connection::{Connection, Error};
 const TABLES_AGE_MAX: Duration = Duration::from_secs(10);
 /// The SQLSTATE of an upsert with two keys that differ as text and are equal in their column, such as 1.0 and 1.00.
 const SAME_ROW_TWICE: &str = "21000";
+const CHECK_CONSTRAINTS: &str = "SET CONSTRAINTS ALL IMMEDIATE";
+
+/// Positions in a batch, and why their records cannot be written.
+type BadRecords = Vec<(usize, Failure)>;
 
 pub struct Writer {
     pub config: Config,
@@ -28,6 +33,8 @@ pub struct Writer {
     context: Context,
     tables: Tables,
     tables_since: Instant,
+    /// The worker has skipped a record, so a bad one does not stop the task.
+    has_skipped: bool,
 }
 
 impl Writer {
@@ -41,7 +48,15 @@ impl Writer {
             None => None,
         };
         let (tables, tables_since) = (Tables::default(), Instant::now());
-        Ok(Writer { config, connection, offsets, context: context.clone(), tables, tables_since })
+        Ok(Writer {
+            config,
+            connection,
+            offsets,
+            context: context.clone(),
+            tables,
+            tables_since,
+            has_skipped: false,
+        })
     }
 
     /// After a failure, the transaction may be open: the writer must be dropped.
@@ -49,19 +64,25 @@ impl Writer {
         if self.tables_since.elapsed() > TABLES_AGE_MAX {
             self.forget_tables();
         }
+        // The wait costs a request to the broker.
+        if self.offsets.as_ref().is_some_and(|offsets| has_gap(&offsets.expected, records)) {
+            self.wait_for_dead_letters().await?;
+        }
         match self.write_at_once(records).await {
             Err(failure) if failure.kind != FailureKind::Transient => {
+                let cause = if self.config.hides_values { "a batch has failed" } else { &failure.message };
                 let rolled_back = self.connection.query("ROLLBACK").await;
-                rolled_back.map_err(|error| Failure::from(error).context(format!("{failure}; then")))?;
+                rolled_back.map_err(|error| Failure::from(error).context(format!("{cause}; then")))?;
                 self.forget_tables();
-                self.write_in_parts(records).await?;
+                self.write_in_parts(records).await
             }
-            result => result?,
+            result => result,
         }
-        if let Some(offsets) = &mut self.offsets {
-            offsets.expected.extend(positions_after(records));
-        }
-        Ok(())
+    }
+
+    /// Records before a stored offset are not read again, also those that a converter or a transform has refused.
+    async fn wait_for_dead_letters(&self) -> Result<(), Failure> {
+        if self.offsets.is_some() { self.context.commit(&SinkOffsets::new()).await } else { Ok(()) }
     }
 
     fn forget_tables(&mut self) {
@@ -75,34 +96,71 @@ impl Writer {
         }
         self.begin(records).await?;
         self.queue_rows(&rows, 0..rows.rows.len())?;
-        self.queue("COMMIT")?;
-        Ok(self.connection.sync().await.map(drop)?)
+        self.commit(records).await
     }
 
-    async fn write_in_parts(&mut self, records: &[SinkRecord]) -> Result<(), Failure> {
-        let mut rows = Rows::default();
+    async fn write_in_parts(&mut self, mut records: &[SinkRecord]) -> Result<(), Failure> {
+        let mut bad = self.begin_without_bad(records).await?;
+        let first = bad.first().map_or(0, |(at, _)| *at);
+        if first > 0 && !self.has_skipped {
+            self.connection.query("ROLLBACK").await?;
+            if self.write_before_bad(&records[..first]).await? {
+                records = &records[first..];
+            }
+            bad = self.begin_without_bad(records).await?;
+        }
+        for (at, failure) in bad {
+            self.context.reject(&records[at].origin, failure).await?;
+            self.has_skipped = true;
+        }
+        self.wait_for_dead_letters().await?;
+        self.commit(records).await
+    }
+
+    /// Commits the records before one that may stop the task, and their offsets, so that a user can skip just that one.
+    /// Returns false if a deferred constraint needs later records.
+    async fn write_before_bad(&mut self, records: &[SinkRecord]) -> Result<bool, Failure> {
+        if !self.begin_without_bad(records).await?.is_empty() {
+            self.connection.query("ROLLBACK").await?;
+            return Ok(false);
+        }
+        self.commit(records).await?;
+        let positions = positions_after(records);
+        let offsets = positions.iter().map(|(partition, offset)| {
+            (partition.clone(), SinkOffset { offset: *offset, metadata: String::new() })
+        });
+        self.context.commit(&offsets.collect()).await?;
+        Ok(true)
+    }
+
+    /// Leaves a transaction open that has all good records, and returns the others in their order.
+    async fn begin_without_bad(&mut self, records: &[SinkRecord]) -> Result<BadRecords, Failure> {
+        let (mut rows, mut bad) = (Rows::default(), Vec::new());
         for (at, record) in records.iter().enumerate() {
             match self.encode(&mut rows, at, record).await {
-                Err(failure) if failure.kind == FailureKind::BadRecord => {
-                    self.context.reject(&record.origin, failure).await?
-                }
+                Err(failure) if failure.kind == FailureKind::BadRecord => bad.push((at, failure)),
                 result => result?,
             }
         }
         self.begin(records).await?;
-        // An error at the commit could not be traced to a record.
-        self.queue("SET CONSTRAINTS ALL IMMEDIATE")?;
+        self.queue("SAVEPOINT batch")?;
         self.connection.sync().await?;
-        self.bisect(&rows, records).await?;
-        if self.offsets.is_some() {
-            // The rejected records will not be read again, so their dead letters must be written first.
-            self.context.commit(&SinkOffsets::new()).await?;
+        let mut refused = self.bisect(&rows).await?;
+        if let Err(error) = self.connection.query(CHECK_CONSTRAINTS).await {
+            if error.kind() != FailureKind::BadRecord {
+                return Err(error.into());
+            }
+            // Only a check after each statement traces a deferred constraint to a record.
+            self.connection.query(&format!("ROLLBACK TO batch; {CHECK_CONSTRAINTS}")).await?;
+            refused = self.bisect(&rows).await?;
         }
-        Ok(self.connection.query("COMMIT").await.map(drop)?)
+        bad.extend(refused);
+        sorting::sort_by_key(&mut bad, |(at, _)| *at);
+        Ok(bad)
     }
 
-    async fn bisect(&mut self, rows: &Rows, records: &[SinkRecord]) -> Result<(), Failure> {
-        let mut parts = Vec::new();
+    async fn bisect(&mut self, rows: &Rows) -> Result<BadRecords, Error> {
+        let (mut parts, mut bad) = (Vec::new(), Vec::new());
         parts.push(0..rows.rows.len());
         while let Some(part) = parts.pop() {
             let Some(error) = self.try_part(rows, part.clone()).await? else { continue };
@@ -110,11 +168,16 @@ impl Writer {
                 let middle = part.start + part.len() / 2;
                 parts.extend([middle..part.end, part.start..middle]);
             } else if let Some(row) = rows.rows.get(part.start) {
-                let failure = Failure::bad_record(error).context(format!("writing to {}", row.layout.table));
-                self.context.reject(&records[row.record].origin, failure).await?;
+                let failure = match error.code().filter(|_| self.config.hides_values) {
+                    Some(code) => {
+                        Failure::bad_record(format!("PostgreSQL refuses the row (SQLSTATE {code})"))
+                    }
+                    None => Failure::bad_record(error),
+                };
+                bad.push((row.record, failure.context(format!("writing to {}", row.layout.table))));
             }
         }
-        Ok(())
+        Ok(bad)
     }
 
     /// Writes all rows of the part, or none and returns why PostgreSQL refuses one.
@@ -145,6 +208,15 @@ impl Writer {
             Some(offsets) => offsets.advance(&positions_after(records), &mut self.connection).await,
             None => Ok(()),
         }
+    }
+
+    async fn commit(&mut self, records: &[SinkRecord]) -> Result<(), Failure> {
+        self.queue("COMMIT")?;
+        self.connection.sync().await?;
+        if let Some(offsets) = &mut self.offsets {
+            offsets.expected.extend(positions_after(records));
+        }
+        Ok(())
     }
 
     fn queue(&mut self, sql: &str) -> Result<(), Error> {

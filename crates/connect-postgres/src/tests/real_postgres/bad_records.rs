@@ -3,7 +3,7 @@
 use klamm_connect_api::{FailureKind, SchemaAndValue, Value};
 
 use super::database::{Database, UPSERT, put};
-use crate::tests::records::{change, object};
+use crate::tests::records::{change, object, partition};
 
 fn json(name: &str, value: impl Into<Value>) -> SchemaAndValue {
     SchemaAndValue::schemaless(object(&[(name, value.into())]))
@@ -34,7 +34,9 @@ async fn bad_records_are_rejected_and_the_others_are_written() {
     ];
     let values: Vec<_> = (0..).zip(bad).flat_map(|(at, bad): (i32, _)| [json("n", at), bad]).collect();
     assert_eq!(database.write(&[], values[..2].to_vec()).await.unwrap_err().kind, FailureKind::BadRecord);
-    assert_eq!(database.rows("SELECT count(*) FROM t").await, ["0"]);
+    // The record before the bad one is written, and the group's offset is that of the bad one.
+    assert_eq!(database.rows("DELETE FROM t RETURNING n").await, ["0"]);
+    assert_eq!(database.host.sink_offsets.borrow().get(&partition()).map(|it| it.offset), Some(1));
     database.host.skips_bad_records.set(true);
     database.write(&[], values).await.unwrap();
     assert_eq!(database.rejected(), (1..28).step_by(2).collect::<Vec<_>>());
@@ -74,4 +76,40 @@ async fn missing_rights_and_outages_skip_no_record() {
         assert_eq!(put(&mut sink, 0, vec![record]).await.unwrap_err().kind, FailureKind::Transient);
     }
     assert_eq!(database.rejected(), [0; 0]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn an_exhausted_sequence_and_a_missing_partition_skip_no_record() {
+    let sql = "CREATE TABLE t (id smallserial, v int); SELECT setval('t_id_seq', 32767);
+               CREATE TABLE p (v int) PARTITION BY RANGE (v)";
+    let database = Database::new("states", sql).await;
+    database.host.skips_bad_records.set(true);
+    for (table, code) in [("t", "2200H"), ("p", "23514")] {
+        let failure = database.write(&[("table.name.format", table)], vec![json("v", 1)]).await.unwrap_err();
+        assert!(failure.kind == FailureKind::Fatal && failure.message.contains(code), "{failure}");
+    }
+    assert_eq!(database.rejected(), [0; 0]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_bad_record_does_not_end_the_deferral_of_constraints() {
+    let sql = "CREATE TABLE t (id int UNIQUE, parent int REFERENCES t (id) DEFERRABLE INITIALLY DEFERRED)";
+    let mut database = Database::new("deferred", sql).await;
+    database.host.skips_bad_records.set(true);
+    database.write(&[], vec![json("parent", 1), json("id", "x"), json("id", 1)]).await.unwrap();
+    assert_eq!(database.rejected(), [1]);
+    assert_eq!(database.rows("SELECT * FROM t ORDER BY id").await, ["1|NULL", "NULL|1"]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_trimmed_error_does_not_quote_the_value() {
+    let database = Database::new("trimmed", "CREATE TABLE t (v int)").await;
+    for (trims, is_quoted) in [("false", true), ("true", false)] {
+        let result = database.write(&[("trim.sensitive.log", trims)], vec![json("v", "private")]).await;
+        let message = result.unwrap_err().message;
+        assert!(message.contains("22P02") && message.contains("private") == is_quoted, "{message}");
+    }
 }

@@ -1,9 +1,13 @@
 //! The offsets table, with a table of rows that has no key.
 
+use std::future::ready;
 use std::ops::Range;
+use std::rc::Rc;
 
+use klamm_connect_api::plugin::Host;
+use klamm_connect_api::plugin::erased::Attempt;
 use klamm_connect_api::{
-    Connector, Failure, FailureKind, Fields, Sink, SinkOffset, SinkOffsets, SourceOffset,
+    Connector, Context, Failure, FailureKind, Fields, Origin, Sink, SinkOffset, SinkOffsets, SourceOffset,
 };
 
 use super::database::{Database, put};
@@ -98,7 +102,7 @@ async fn offsets_pass_rejected_records_and_can_be_altered() {
     let mut sink = owner(&database, None).await;
     write(&mut sink, 48..51).await.unwrap();
     assert_eq!((database.rejected(), database.rows(COUNTS).await), (vec![50], vec!["2|2".to_owned()]));
-    assert_eq!((assign(&mut sink, Some(2)).await, assign(&mut sink, Some(60)).await), (Some(51), Some(60)));
+    assert_eq!((assign(&mut sink, Some(2)).await, assign(&mut sink, Some(60)).await), (Some(51), Some(51)));
     for offset in [Some(7), None] {
         let partition = Fields::default().with("kafka_topic", "t").with("kafka_partition", "0");
         let changes =
@@ -109,4 +113,46 @@ async fn offsets_pass_rejected_records_and_can_be_altered() {
         assert_eq!(altered, Ok(true));
         owner(&database, offset).await;
     }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_reset_removes_offsets_that_the_group_lacks() {
+    let mut database = Database::new("reset", TABLE).await;
+    write(&mut owner(&database, None).await, 0..3).await.unwrap();
+    database.rows("INSERT INTO offsets VALUES ('another', 't', 0, 9)").await;
+    let (settings, context) = (database.settings(&EXACTLY_ONCE), database.context());
+    let partition = Fields::default().with("kafka_topic", "u").with("kafka_partition", 0);
+    let of_other_topic = [SourceOffset { partition, offset: None }];
+    assert_eq!(PostgresSink::alter_offsets(&settings, &context, &of_other_topic).await, Ok(false));
+    assert_eq!(PostgresSink::alter_offsets(&settings, &context, &[]).await, Ok(true));
+    assert_eq!(database.rows("SELECT connector FROM offsets").await, ["another"]);
+}
+
+/// A worker that cannot write the dead letter of an earlier record.
+struct RefusedDeadLetter;
+
+impl Host for RefusedDeadLetter {
+    fn offsets<'a>(&'a self, _: &'a [Fields]) -> Attempt<'a, Vec<Option<Fields>>> {
+        Box::pin(ready(Ok(Vec::new())))
+    }
+
+    fn reject<'a>(&'a self, _: &'a Origin, _: Failure) -> Attempt<'a> {
+        Box::pin(ready(Ok(())))
+    }
+
+    fn commit<'a>(&'a self, _: &'a SinkOffsets) -> Attempt<'a> {
+        Box::pin(ready(Err(Failure::fatal("the dead letter is refused"))))
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn the_offset_does_not_pass_a_record_before_its_dead_letter_is_written() {
+    let mut database = Database::new("dead_letter", TABLE).await;
+    let context = Context::new("orders", Rc::new(RefusedDeadLetter));
+    let mut sink = PostgresSink::open(&database.settings(&EXACTLY_ONCE), &context).await.unwrap();
+    assign(&mut sink, None).await;
+    assert_eq!(write(&mut sink, 6..10).await, Err(Failure::fatal("the dead letter is refused")));
+    assert_eq!(database.rows("SELECT next_offset FROM offsets").await, ["-1"]);
 }

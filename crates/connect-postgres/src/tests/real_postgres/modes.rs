@@ -116,3 +116,49 @@ async fn batches_have_the_result_of_single_changes_randomized() {
         assert_eq!(database.rows("SELECT * FROM t ORDER BY id").await, expected);
     }
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_delete_does_not_cascade_to_a_row_that_has_moved_before_it() {
+    let sql = "CREATE TABLE t (id int PRIMARY KEY, v int REFERENCES t ON DELETE CASCADE);
+               INSERT INTO t VALUES (1, NULL), (2, NULL), (3, 2), (4, 3), (5, NULL)";
+    let mut database = Database::new("cascade", sql).await;
+    let changes = vec![change(1, None), change(3, Some("5")), change(2, None)];
+    put(&mut database.sink(&UPSERT).await, 0, changes).await.unwrap();
+    assert_eq!(database.rows("SELECT * FROM t ORDER BY id").await, ["3|5", "4|3", "5|NULL"]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn changes_of_a_key_with_several_spellings_keep_their_order() {
+    let sql = "CREATE TABLE t (id numeric PRIMARY KEY, a int, b text); INSERT INTO t VALUES (1), (2)";
+    let mut database = Database::new("spellings", sql).await;
+    for (mode, changes, expected) in [
+        ("update", [("1.0", 1, "x"), ("1.00", 2, "x"), ("1.0", 3, "x")], "3"),
+        ("update", [("1.0", 4, "x"), ("1.00", 5, "x"), ("1.000", 6, "x")], "6"),
+        ("upsert", [("1.0", 7, UNCHANGED), ("1.00", 8, UNCHANGED), ("1.000", 9, UNCHANGED)], "9"),
+        ("upsert", [("2", 10, "x"), ("1.0", 11, UNCHANGED), ("1.00", 12, "x")], "12"),
+    ] {
+        let records = changes.map(|(key, a, b)| Record {
+            key: SchemaAndValue::schemaless(key),
+            ..Record::new("t", pair(a, b))
+        });
+        let mut sink = database.sink(&[&UPSERT[..], &[("insert.mode", mode)]].concat()).await;
+        put(&mut sink, 0, records.into()).await.unwrap();
+        assert_eq!(database.rows("SELECT a FROM t WHERE id = 1").await, [expected]);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn an_upsert_of_an_existing_row_may_lack_required_columns() {
+    let sql = "CREATE DOMAIN filled AS text NOT NULL;
+               CREATE TABLE t (id int PRIMARY KEY, a text NOT NULL, b filled); INSERT INTO t VALUES (1, 'old', 'old')";
+    let mut database = Database::new("partial", sql).await;
+    database.host.skips_bad_records.set(true);
+    let records = [(1, "a"), (1, "b"), (2, "b")]
+        .map(|(key, name)| keyed(key, SchemaAndValue::schemaless(object(&[(name, "new".into())]))));
+    put(&mut database.sink(&UPSERT).await, 0, records.into()).await.unwrap();
+    assert_eq!(database.rows("SELECT * FROM t").await, ["1|new|new"]);
+    assert_eq!(database.rejected(), [2]);
+}
