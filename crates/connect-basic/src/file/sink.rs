@@ -58,8 +58,13 @@ impl Sink for FileSink {
         }
         self.needs_sync = true;
         match &self.output {
-            Some((location, file)) => with_lock(file, &|mut file| file.write_all(&self.text))
-                .map_err(|error| location.failure("write", &error)),
+            Some((location, file)) => {
+                let append = |mut file: &File| {
+                    end_last_line(file, &location.name)?;
+                    file.write_all(&self.text)
+                };
+                with_lock(file, &append).map_err(|error| location.failure("write", &error))
+            }
             None => print(&self.text)
                 .map_err(|error| Failure::fatal(format!("cannot write standard output: {error}"))),
         }
@@ -78,12 +83,10 @@ fn open_file(location: Location) -> Result<(Location, File), Failure> {
     location.create()?;
     let file = location.open(File::options().read(true).append(true))?;
     let file = file.ok_or_else(|| Failure::transient(format!("the file {} was deleted", location.name)))?;
-    with_lock(&file, &|file| end_last_line(file, &location.name))
-        .map_err(|error| location.failure("write", &error))?;
     Ok((location, file))
 }
 
-/// A crash or a full disk can leave a part of a line, which must not become the beginning of the next record.
+/// After a crash or a full disk, any task can leave a part of a line, which must not become the beginning of the next record.
 fn end_last_line(mut file: &File, name: &str) -> io::Result<()> {
     let Some(position) = file.metadata()?.len().checked_sub(1) else { return Ok(()) };
     let mut last = [0];

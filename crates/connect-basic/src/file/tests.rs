@@ -237,3 +237,12 @@ async fn tasks_append_values_as_java_prints_them() {
         "old\nincomplete\né\nnull\nStruct{n=1.0E7}\n[1]\n"
     );
 }
+
+#[tokio::test]
+async fn an_open_task_does_not_continue_the_partial_line_of_another() {
+    let worker = Worker::new();
+    let mut sink = worker.sink("out").await.unwrap();
+    worker.append("out", "part");
+    sink.put(vec![sink_record("t", 0, Value::Null, SchemaAndValue::schemaless("whole"))]).await.unwrap();
+    assert_eq!(fs::read_to_string(worker.path("out")).unwrap(), "part\nwhole\n");
+}

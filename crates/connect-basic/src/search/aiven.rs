@@ -22,7 +22,7 @@ const ID_STRATEGY: Setting = Setting::string("key.ignore.id.strategy")
 const ON_CONFLICT: Setting = Setting::string("behavior.on.version.conflict")
     .default("warn")
     .rule(BEHAVIORS)
-    .doc("What follows a record whose document has a higher version. An equal version is always a success.");
+    .doc("What follows a record whose document has a higher version. With a data stream, the default is report.");
 const ROUTING_TYPE: Setting = Setting::string("routing.type")
     .default("none")
     .rule(Rule::OneOfAnyCase(&["none", "key", "value"]))
@@ -110,7 +110,7 @@ impl Dialect for Aiven3 {
 
     fn options(settings: &Settings) -> Result<Options, Problem> {
         let ids = [("none", Ids::Server), ("record.key", Ids::Key)];
-        let options = Options {
+        let mut options = Options {
             ids_without_key: ids
                 .iter()
                 .find(|(name, _)| settings.is(&ID_STRATEGY, name))
@@ -120,6 +120,10 @@ impl Dialect for Aiven3 {
             on_conflict: Behavior::of(settings, &ON_CONFLICT),
             ..Options::common(settings, &OWN)?
         };
+        // A data stream has no versions, so a later record of a key looks like a repeated one.
+        if options.destination.data_stream.is_some() && !settings.is_set(&ON_CONFLICT) {
+            options.on_conflict = Behavior::Report;
+        }
         match contradiction(&options) {
             Some((setting, reason)) => Err(Problem::invalid(&setting, settings.text(&setting), reason)),
             None => Ok(options),
@@ -141,9 +145,11 @@ fn routing(settings: &Settings) -> Result<Routing, Problem> {
 }
 
 fn destination(settings: &Settings) -> Result<Destination, Problem> {
-    let (existing, is_stream) = match settings.is(&EXISTING_TYPE, "none") {
-        true => (Vec::new(), settings.flag(&DATA_STREAM)),
-        false => (existing_resources(settings, &EXISTING)?, settings.is(&EXISTING_TYPE, "data_stream")),
+    let existing = existing_resources(settings, &EXISTING, &EXISTING_TYPE)?;
+    let is_stream = if existing.is_empty() {
+        settings.flag(&DATA_STREAM)
+    } else {
+        settings.is(&EXISTING_TYPE, "data_stream")
     };
     let data_stream = is_stream.then(|| DataStream {
         prefix: settings.optional(&STREAM_PREFIX).map(str::to_owned),

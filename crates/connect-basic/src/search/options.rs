@@ -169,6 +169,9 @@ impl Connection {
         if encrypted != 0 && encrypted != urls.len() {
             return Err(problem("either all URLs or none must begin with https://"));
         }
+        if encrypted == 0 && settings.with_prefix(tls.name).iter().any(|(_, value)| !value.is_empty()) {
+            return Err(problem(&format!("the URLs must begin with https://, because {}* is set", tls.name)));
+        }
         let prefix = tls.name.trim_end_matches("ssl.");
         let tls_options = || web::tls_options(settings, prefix).map_err(|failure| Problem::new(tls, failure));
         let timeout =
@@ -224,8 +227,20 @@ impl Behavior {
     }
 }
 
-/// Reads a list of `topic:name`, which must not be empty.
-pub fn existing_resources(settings: &Settings, setting: &Setting) -> Result<Vec<(String, String)>, Problem> {
+/// Reads a list of `topic:name`. It must be empty exactly if `kind` has its default.
+pub fn existing_resources(
+    settings: &Settings,
+    setting: &Setting,
+    kind: &Setting,
+) -> Result<Vec<(String, String)>, Problem> {
+    if settings.is(kind, kind.default.unwrap_or_default()) {
+        return match settings.list(setting).is_empty() {
+            true => Ok(Vec::new()),
+            false => {
+                Err(Problem::invalid(setting, settings.text(setting), format!("it needs {}", kind.name)))
+            }
+        };
+    }
     let invalid = |reason| Problem::invalid(setting, settings.text(setting), reason);
     let mut resources: Vec<(String, String)> = Vec::new();
     for entry in settings.list(setting) {
@@ -233,6 +248,10 @@ pub fn existing_resources(settings: &Settings, setting: &Setting) -> Result<Vec<
         match parts[..] {
             [topic, _] if resources.iter().any(|known| known.0 == topic) => {
                 return Err(invalid("a topic is listed twice"));
+            }
+            // The offsets of different topics cannot be compared as versions.
+            [_, name] if resources.iter().any(|known| known.1 == name) => {
+                return Err(invalid("a name is listed for two topics"));
             }
             [topic, name] if !topic.is_empty() && !name.is_empty() => {
                 resources.push((topic.into(), name.into()))

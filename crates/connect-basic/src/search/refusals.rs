@@ -46,6 +46,12 @@ impl Refusals {
             Outcome::Malformed(reason) => self.follow(options.on_malformed, origin, reason).await,
             // No other record has the id of a position.
             Outcome::Conflict(reason) if is_strict && ids == Ids::Key => {
+                let reason = match options.destination.data_stream {
+                    Some(_) => {
+                        format!("{reason}; a data stream takes each key once, consider key.ignore=true")
+                    }
+                    None => reason,
+                };
                 self.follow(options.on_conflict, origin, reason).await
             }
             Outcome::Stop(failure) | Outcome::Retry(failure) => Err(failure.context(place(origin))),

@@ -72,6 +72,22 @@ async fn conflicts_are_counted_and_only_a_higher_version_can_fail() {
 }
 
 #[tokio::test]
+async fn a_key_that_a_data_stream_has_is_a_bad_record() {
+    let stream = [("existing.resource.type", "data_stream"), ("topic.to.existing.resource.mapping", "t:s")];
+    for (more, rejected) in [
+        (&[][..], &[5][..]),
+        (&[("key.ignore", "true")], &[]),
+        (&[("behavior.on.version.conflict", "warn")], &[]),
+    ] {
+        let conflict = item(409, "version_conflict_engine_exception", "document already exists");
+        let server = server_with(move |_| Reply::json(200, json!({ "items": [conflict] }))).await;
+        let mut task = Task::start::<Aiven>(&server.url, &[&[NO_SCHEMA], &stream[..], more].concat()).await;
+        task.put([record("t", 5, "k", "@timestamp", 1)]).await.unwrap();
+        assert_eq!(task.rejected(), rejected, "{more:?}");
+    }
+}
+
+#[tokio::test]
 async fn only_the_failed_item_is_sent_again() {
     let mut first = Some(json!({ "items": [{ "index": { "status": 201 } }, item(429, "busy", "")] }));
     let server =
