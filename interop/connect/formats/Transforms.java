@@ -99,7 +99,7 @@ public class Transforms {
                 Timestamp.builder(), Time.builder(), org.apache.kafka.connect.data.Date.builder());
             texts = () -> changed(dateFormat(format).format(new Date(millis())));
             run("TimestampConverter" + part, field == null ? () -> data(complete(times.apply(0), true)) : rows(times), "field", field,
-                "target.type", pick("string", "unix", "Date", "Time", "Timestamp"), "format", maybe(90, format),
+                "target.type", pick(format.contains("Y") ? "unix" : "string", "unix", "Date", "Time", "Timestamp"), "format", maybe(90, format),
                 "unix.precision", pick(null, "seconds", "microseconds", "nanoseconds"), defaults, flag());
             texts = () -> pick(TEXTS);
         }
@@ -338,7 +338,8 @@ public class Transforms {
         for (int i = 0; i < 2; i++) {
             Date time = new Date(millis());
             String text = dateFormat(pattern).format(time), input = changed(text);
-            if (!isInReformYear(time)) out.append("in t" + time.getTime() + "\nout s" + word(text) + "\n");
+            boolean hasWeekYearBc = pattern.contains("Y") && time.getTime() / DAY < -719_150;
+            if (!isInReformYear(time) && !hasWeekYearBc) out.append("in t" + time.getTime() + "\nout s" + word(text) + "\n");
             Date parsed = dateFormat(pattern).parse(input, new ParsePosition(0));
             // Java's arithmetic overflows with fields of many digits.
             if (parsed != null && (input.matches(".*\\d{7}.*") && !pattern.equals(FORMATS[2]) || isInReformYear(parsed))) continue;

@@ -122,16 +122,20 @@ impl Reader<'_> {
 
     /// The minutes by which the zone is ahead of UTC.
     fn zone(&mut self, letter: char, count: usize) -> Option<i64> {
-        self.rest = self.rest.trim_start_matches([' ', '\t']);
         let is_iso = letter == 'X';
+        // After a space, GMT is only a name, which no offset can follow.
+        let is_after_gmt = !is_iso && self.skip("GMT");
+        if !is_after_gmt {
+            self.rest = self.rest.trim_start_matches([' ', '\t']);
+        }
         if is_iso && self.rest.starts_with('Z') {
             return self.name(&["Z"]);
         }
-        let is_after_gmt = !is_iso && self.skip("GMT");
         let Some(sign) = self.name(&["-", "+"]).map(|at| at * 2 - 1) else {
             // A name does not replace an offset that the text had before.
             let minutes = if is_after_gmt { 0 } else { self.fields.or(Unit::ZoneMinutes, 0) };
-            return (is_after_gmt || (!is_iso && self.name(&UTC_NAMES).is_some())).then_some(minutes);
+            let is_known = is_after_gmt || (!is_iso && (self.name(&UTC_NAMES).is_some() || self.skip("GMT")));
+            return is_known.then_some(minutes);
         };
         let hours = if is_after_gmt { self.digits(2).or_else(|| self.digits(1))? } else { self.digits(2)? };
         let has_colon = is_after_gmt || (is_iso && count == 3);

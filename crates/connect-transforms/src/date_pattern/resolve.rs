@@ -2,7 +2,7 @@
 //!
 //! Values beyond their range count into larger units. Of fields that contradict each other, the later ones decide.
 
-use super::calendar::{Calendar, DAY_MS, REFORM_DAY, REFORM_YEAR, first_of_month, weekday};
+use super::calendar::{Calendar, DAY_MS, REFORM_DAY, REFORM_YEAR, date_of, first_of_month, weekday};
 
 #[derive(Clone, Copy)]
 pub enum Unit {
@@ -67,10 +67,11 @@ impl Fields {
     pub fn millis(&self) -> i64 {
         let minutes = self.hour() * 60 + self.or(Unit::Minute, 0);
         let time = (minutes * 60 + self.or(Unit::Second, 0)) * 1000 + self.or(Unit::Milli, 0);
-        let day = match self.rank(Unit::WeekYear) > self.rank(Unit::Year) {
-            true => self.day_in_week_year(),
-            false => self.day(time.div_euclid(DAY_MS)),
-        };
+        let carry = time.div_euclid(DAY_MS);
+        let mut day = self.day(carry);
+        if self.rank(Unit::WeekYear) > self.rank(Unit::Year) {
+            day = self.day_in_week_year(date_of(day + carry).0 <= 0);
+        }
         day.wrapping_mul(DAY_MS).wrapping_add(time - self.or(Unit::ZoneMinutes, 0) * 60_000)
     }
 
@@ -81,9 +82,10 @@ impl Fields {
         }
     }
 
-    /// With a week year, the month and its day are ignored.
-    fn day_in_week_year(&self) -> i64 {
-        let new_year = first_of_month(self.or(Unit::WeekYear, 0), 0);
+    /// With a week year, the other fields of the date decide only whether it `is_bc`.
+    fn day_in_week_year(&self, is_bc: bool) -> i64 {
+        let year = self.or(Unit::WeekYear, 0);
+        let new_year = first_of_month(if is_bc { 1 - year } else { year }, 0);
         let offset = match self.or(Unit::Weekday, 1) {
             valid @ 1..=7 => valid - 1,
             other => (other - 1).div_euclid(7) * 7 + other.rem_euclid(7),
