@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_client_core::group::GroupOptions;
-use klamm_client_core::properties::{self, Effect, PropertiesFault};
+use klamm_client_core::properties::{self, Effect, PropertiesFault, PropertiesNote};
 use klamm_client_core::{Cluster, Consumer, ProducerOptions, Security};
 use klamm_connect_api::{Failure, Problem, Properties};
 
@@ -119,12 +119,27 @@ pub fn is_security(name: &str) -> bool {
     name == "security.protocol" || name.starts_with("ssl.") || name.starts_with("sasl.")
 }
 
-/// A remark if clients do not apply the property `name`, which was written with a prefix.
-pub fn remark(prefix: &str, name: &str, value: &str) -> Option<Problem> {
+/// Whether only other kinds of clients have this property.
+fn is_foreign(client: Client, name: &str, value: &str) -> bool {
+    let mut properties = Properties::new();
+    set(&mut properties, &[("bootstrap.servers", "broker.invalid:9092"), (name, value)]);
+    let notes = match client {
+        Client::Producer => properties::producer(&properties).map(|settings| settings.notes),
+        Client::Admin => properties::admin(&properties).map(|settings| settings.notes),
+        Client::Consumer => properties::consumer(&properties).map(|settings| settings.notes),
+    };
+    notes.iter().flatten().any(|note| matches!(note, PropertiesNote::Unused { .. }))
+}
+
+/// A remark if the client does not apply the property `name`, which was written with a prefix.
+pub fn remark(client: Client, prefix: &str, name: &str, value: &str) -> Option<Problem> {
     let reason = match (name, properties::effect(name)) {
         ("enable.auto.commit", _) if value.trim() != "false" => "a sink commits only what it has written",
         ("transactional.id", _) => "the worker chooses the ids of transactions",
         _ if name.starts_with(PROVIDERS) => "only the worker's file defines providers",
+        (_, Effect::Applied) if !is_security(name) && is_foreign(client, name, value) => {
+            "it is a setting of another kind of client"
+        }
         (_, Effect::Applied) => return None,
         (_, Effect::None) => "Klamm's clients do not use it",
         (_, Effect::Unknown) => "it is not a setting of Kafka's clients",

@@ -95,10 +95,10 @@ impl WorkerConfig {
         }
         let mut found = remarks(&rows, self.properties());
         found.retain(|it| Setting::find(&rows, &it.name).is_some() || effect(&it.name) != Effect::Applied);
-        for prefix in Client::ALL.map(Client::prefix) {
+        for (client, prefix) in Client::ALL.map(|client| (client, client.prefix())) {
             for (name, value) in self.settings.with_prefix(prefix) {
                 let is_callers = Setting::find(other, &format!("{prefix}{name}")).is_some();
-                found.extend(clients::remark(prefix, &name, &value).filter(|_| !is_callers));
+                found.extend(clients::remark(client, prefix, &name, &value).filter(|_| !is_callers));
             }
         }
         found

@@ -1,8 +1,8 @@
 //! Classifies the faults of Kafka's clients as bad records, transient or fatal.
 
 use klamm_base::ErrorCode;
-use klamm_client_core::ClientFault;
 use klamm_client_core::producer::{ProduceFault, TransactionFault};
+use klamm_client_core::{AuthenticationFault, ClientFault};
 use klamm_connect_api::Failure;
 
 /// Never a bad record.
@@ -24,7 +24,13 @@ pub fn of_request(fault: &ClientFault) -> Failure {
                 | UnknownServerError
         )
     );
-    if passes || fault.is_retriable() { Failure::transient(fault) } else { Failure::fatal(fault) }
+    // The fault does not tell whether the issuer is down or has refused the client.
+    let lacks_token = matches!(fault.authentication(), Some(AuthenticationFault::Token { .. }));
+    if passes || lacks_token || fault.is_retriable() {
+        Failure::transient(fault)
+    } else {
+        Failure::fatal(fault)
+    }
 }
 
 pub fn of_record(fault: &ProduceFault) -> Failure {
@@ -83,6 +89,18 @@ mod tests {
 
     fn refused(error: ErrorCode) -> ProduceFault {
         ClientFault::refused(error).into()
+    }
+
+    #[test]
+    fn a_missing_token_is_transient_and_a_refused_login_is_fatal() {
+        let kind = |fault: AuthenticationFault| {
+            let source = Arc::new(std::io::Error::new(std::io::ErrorKind::PermissionDenied, fault));
+            of_request(&ClientFault::Unreachable { address: "broker.invalid:9092".parse().unwrap(), source })
+                .kind
+        };
+        let (error, cause) = (ErrorCode::SaslAuthenticationFailed, String::new());
+        assert_eq!(kind(AuthenticationFault::Token { cause: "HTTP status 503".to_owned() }), Transient);
+        assert_eq!(kind(AuthenticationFault::Sasl { error, cause }), Fatal);
     }
 
     #[test]

@@ -1,13 +1,14 @@
 //! The offsets of one source: in the worker's store, or in its own topic with a copy there (Kafka:
 //! `ConnectorOffsetBackingStore`).
 
+use std::cell::OnceCell;
 use std::future::ready;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::SortedMap;
 use klamm_client_core::Producer;
-use klamm_client_core::producer::{NewRecord, TransactionFault};
+use klamm_client_core::producer::TransactionFault;
 use klamm_connect_api::plugin::Host;
 use klamm_connect_api::plugin::erased::Attempt;
 use klamm_connect_api::{Failure, Fields, Origin, SinkOffsets};
@@ -21,18 +22,22 @@ use crate::config::connector::ConnectorConfig;
 use crate::config::worker_table::BOOTSTRAP_SERVERS;
 use crate::errors::kinds::{of_record, of_transaction, unskippable};
 use crate::topics::access::{Access, InternalTopic};
+use crate::topics::follower::Follower;
+use crate::topics::writer;
 
 /// It is also the host of contexts other than those of sink tasks.
 pub struct ConnectorOffsets {
     connector: String,
     worker: Arc<Store>,
     own: Option<Store>,
+    /// It ends with the attempt or request, so that an offset that it could not write cannot replace a successor's later.
+    producer: OnceCell<Producer>,
 }
 
 impl ConnectorOffsets {
     /// Ignores the connector's own topic.
     pub fn of_worker(connector: &str, worker: Arc<Store>) -> ConnectorOffsets {
-        ConnectorOffsets { connector: connector.to_owned(), worker, own: None }
+        ConnectorOffsets { connector: connector.to_owned(), worker, own: None, producer: OnceCell::new() }
     }
 
     /// Creates and reads the connector's own topic, if it has one. `owner` is the end of the ids of its clients.
@@ -107,14 +112,28 @@ impl ConnectorOffsets {
 
     /// The key that the same partition was last stored with, so that a Java worker finds it.
     pub fn known_spelling(&self, key: Bytes) -> Bytes {
-        self.stores().find_map(|store| store.table().spellings(&key).last().cloned()).unwrap_or(key)
+        self.stores().find_map(|store| store.table().spellings(&key).pop()).unwrap_or(key)
     }
 
     pub async fn write(&self, entries: Vec<Entry>) -> Result<(), Failure> {
         let copies = self.remove_copies(&entries).await?;
-        self.own.as_ref().unwrap_or(&self.worker).write(entries).await?;
+        let store = self.own.as_ref().unwrap_or(&self.worker);
+        match store.follower().filter(|_| !entries.is_empty()) {
+            Some(follower) => {
+                let entries = store.table().complete(entries);
+                follower.write_with(self.producer(follower)?, entries).await?;
+            }
+            None => store.write(entries).await?,
+        }
         drop(self.worker.write(copies));
         Ok(())
+    }
+
+    fn producer(&self, follower: &Follower) -> Result<&Producer, Failure> {
+        match self.producer.get() {
+            Some(producer) => Ok(producer),
+            None => follower.new_producer().map(|new| self.producer.get_or_init(|| new)),
+        }
     }
 
     /// Adds offsets to the open transaction, and commits it. Its result must be known, so this waits as long as an outage lasts.
@@ -123,11 +142,8 @@ impl ConnectorOffsets {
         let store = self.own.as_ref().unwrap_or(&self.worker);
         let topic = store.topic().ok_or_else(|| Failure::fatal("transactions need a topic of offsets"))?;
         let entries = store.table().complete(entries);
-        for (key, value) in entries {
-            let record = NewRecord { topic: topic.to_owned(), key: Some(key), value, ..NewRecord::default() };
-            // The result of the record is also that of the transaction.
-            drop(producer.send(record).await.map_err(|fault| unskippable(of_record(&fault)))?);
-        }
+        // The results of the records are also that of the transaction.
+        drop(writer::send(topic, producer, entries).await.map_err(|fault| unskippable(of_record(&fault)))?);
         while let Err(fault) = producer.commit_transaction().await {
             match fault {
                 TransactionFault::TimedOut { .. } => {

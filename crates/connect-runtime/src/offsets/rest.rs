@@ -149,12 +149,19 @@ async fn modify_sink(
             .with(PARTITION, partition.partition),
         offset: offset.map(|offset| Fields::default().with(OFFSET, offset)),
     };
-    let is_complete = ask(config, host, &changes.iter().map(as_fields).collect::<Vec<_>>()).await?;
+    let mut is_complete =
+        ask(config, host.clone(), &changes.iter().map(as_fields).collect::<Vec<_>>()).await?;
     let (verb, changed) = match requested {
         Some(_) => ("alter", group.alter(changes).await),
         None => ("reset", group.delete().await),
     };
-    let Err(fault) = changed else { return Ok(is_complete) };
+    let Err(fault) = changed else {
+        // The sink may have offsets that the group has not, for instance of a deleted topic. It is asked as in a second reset.
+        if requested.is_none() && !is_complete {
+            is_complete = ask(config, host, &[]).await?;
+        }
+        return Ok(is_complete);
+    };
     let cause = match fault.error_code() {
         Some(ErrorCode::UnknownMemberId | ErrorCode::GroupSubscribedToTopic | ErrorCode::NonEmptyGroup) => {
             format!(

@@ -31,7 +31,7 @@ impl Store {
             |error| Failure::fatal(format!("cannot use the file of offsets {}: {error}", path.display()));
         let mut table = Table::default();
         for (key, value) in file::load(path).map_err(failed)? {
-            table.apply(&key, Some(&value));
+            table.apply(&key, Some(&value), 0);
         }
         file::save(path, &table.entries()).map_err(failed)?;
         Ok(Store { table: Arc::new(Mutex::new(table)), backing: Backing::File(path.to_owned()) })
@@ -42,18 +42,23 @@ impl Store {
         let own = table.clone();
         let on_record: OnRecord = Box::new(move |record| {
             if let Some(key) = &record.key {
-                own.lock().apply(key, record.value.as_deref());
+                own.lock().apply(key, record.value.as_deref(), record.timestamp_ms);
             }
         });
         Ok(Store { table, backing: Backing::Topic(Follower::open(access, on_record).await?) })
     }
 
     /// `None` for a file.
-    pub fn topic(&self) -> Option<&str> {
+    pub fn follower(&self) -> Option<&Follower> {
         match &self.backing {
             Backing::File(_) => None,
-            Backing::Topic(follower) => Some(follower.topic()),
+            Backing::Topic(follower) => Some(follower),
         }
+    }
+
+    /// `None` for a file.
+    pub fn topic(&self) -> Option<&str> {
+        self.follower().map(Follower::topic)
     }
 
     /// Waits until the table has all offsets that are stored by now.
@@ -75,7 +80,7 @@ impl Store {
             _ if entries.is_empty() => Box::pin(ready(Ok(()))),
             Backing::Topic(follower) => follower.write(table.complete(entries)),
             Backing::File(path) => {
-                entries.iter().for_each(|(key, value)| table.apply(key, value.as_deref()));
+                entries.iter().for_each(|(key, value)| table.apply(key, value.as_deref(), 0));
                 let failed = |error| Failure::transient(format!("cannot write {}: {error}", path.display()));
                 Box::pin(ready(file::save(path, &table.entries()).map_err(failed)))
             }

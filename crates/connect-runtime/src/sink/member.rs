@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use klamm_base::{SortedSet, TopicPartition, lock};
 use klamm_client_core::ClientFault;
-use klamm_client_core::consumer::{ConsumedRecord, StartAt};
+use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, StartAt};
 use klamm_client_core::group::{
     Committed, GroupConsumer, RebalanceListener, RebalancingMember, Subscription,
 };
@@ -80,6 +80,11 @@ pub struct Member {
     revocations: Mutex<mpsc::UnboundedReceiver<Arrival>>,
     held: Held,
     released_at: Cell<Instant>,
+    polled_at: Cell<Instant>,
+    /// After this time without a poll, the consumer leaves its group.
+    poll_interval_max: Duration,
+    /// The partitions that begin where `auto.offset.reset` says at the moment, and have no committed offset yet.
+    unanchored: RefCell<SortedSet<TopicPartition>>,
     /// The offsets that the group has for the held partitions.
     pub committed: RefCell<SinkOffsets>,
 }
@@ -91,6 +96,7 @@ impl Member {
             config.client(Client::Consumer, &format!("connector-consumer-{id}"))?.consumer()?;
         let mut group = group.ok_or_else(|| Failure::fatal("the consumer's group.id is empty"))?;
         group.auto_commit_interval = None;
+        let poll_interval_max = group.rebalance_timeout;
         let subscription = match config.settings.text(&TOPICS_REGEX) {
             "" => {
                 Subscription::Topics(config.settings.list(&TOPICS).into_iter().map(str::to_owned).collect())
@@ -108,6 +114,9 @@ impl Member {
             revocations: Mutex::new(revocations),
             held,
             released_at: Cell::new(Instant::now()),
+            polled_at: Cell::new(Instant::now()),
+            poll_interval_max,
+            unanchored: RefCell::default(),
             committed: RefCell::default(),
         })
     }
@@ -115,6 +124,7 @@ impl Member {
     /// If the future is dropped, no record is lost.
     pub async fn poll(&self, timeout: Duration) -> Result<Arrival, Failure> {
         let (mut consumer, mut revocations) = (self.consumer.lock().await, self.revocations.lock().await);
+        self.polled_at.set(Instant::now());
         tokio::select! {
             biased;
             Some(revoked) = revocations.recv() => return Ok(revoked),
@@ -123,6 +133,7 @@ impl Member {
                 of_request(&read.fault).context(format!("cannot read {place}"))
             })?,
         };
+        self.polled_at.set(Instant::now());
         let held = self.held.lock();
         let is_leaving = |partition| {
             consumer.consumer().paused().contains(partition)
@@ -139,6 +150,33 @@ impl Member {
             None
         });
         Ok(Arrival::Records(records))
+    }
+
+    /// # Errors
+    /// The last poll is so long ago that another task may have written later records of the held partitions.
+    pub fn check_not_expelled(&self) -> Result<(), Failure> {
+        if self.polled_at.get().elapsed() <= self.poll_interval_max {
+            return Ok(());
+        }
+        Err(Failure::transient(
+            "the task has lost its partitions, because a batch has taken longer than max.poll.interval.ms; raise \
+             consumer.override.max.poll.interval.ms, or lower consumer.override.max.poll.records",
+        ))
+    }
+
+    /// The first offsets of the partitions that would begin later in the next attempt. `polled` is the result of the last poll.
+    pub async fn unanchored_starts(&self, polled: &[ConsumedRecord]) -> SinkOffsets {
+        if self.unanchored.borrow().is_empty() {
+            return SinkOffsets::new();
+        }
+        let (mut starts, _) = self.positions().await;
+        starts.retain(|partition, _| self.unanchored.borrow().contains(partition));
+        for record in polled.iter().rev() {
+            if let Some(start) = starts.get_mut(&record.partition) {
+                start.offset = record.offset;
+            }
+        }
+        starts
     }
 
     pub fn held(&self) -> Vec<TopicPartition> {
@@ -165,7 +203,11 @@ impl Member {
         let mut consumer = self.consumer.lock().await;
         for partition in partitions {
             let start = offsets.get(&partition).map(|at| StartAt::Offset(at.offset));
-            if let Some(start) = start.or(consumer.consumer().reset().map(StartAt::Spec)) {
+            let reset = consumer.consumer().reset();
+            if start.is_none() && !matches!(reset, None | Some(OffsetSpec::Earliest)) {
+                self.unanchored.borrow_mut().insert(partition.clone());
+            }
+            if let Some(start) = start.or(reset.map(StartAt::Spec)) {
                 consumer.seek(&partition, start);
             }
             self.held.lock().insert(partition);
@@ -179,6 +221,7 @@ impl Member {
         for partition in partitions {
             consumer.set_paused(partition, true);
             self.held.lock().remove(partition);
+            self.unanchored.borrow_mut().remove(partition);
             self.committed.borrow_mut().remove(partition);
         }
     }
@@ -219,6 +262,7 @@ impl Member {
             self.committed.borrow_mut().remove(partition);
         }
         self.consumer.lock().await.commit_between_rounds(request).await?;
+        self.unanchored.borrow_mut().retain(|partition| !offsets.contains_key(partition));
         self.committed.borrow_mut().extend(offsets.clone());
         Ok(())
     }

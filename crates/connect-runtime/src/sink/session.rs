@@ -8,7 +8,7 @@ use klamm_base::TopicPartition;
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_connect_api::plugin::erased::{Attempt, SinkTask};
 use klamm_connect_api::{
-    Context, Failure, FailureKind, Header, Origin, Record, Settings, SinkRecord, Verdict,
+    Context, Failure, FailureKind, Header, Origin, Record, Settings, SinkOffsets, SinkRecord, Verdict,
 };
 use tokio::time::{Instant, timeout};
 
@@ -151,6 +151,12 @@ impl Session<'_> {
 
     /// The records before one that stops the task are written and committed, so that the group's offset is that of this record.
     async fn deliver(&mut self, consumed: Vec<ConsumedRecord>) -> Result<(), Failure> {
+        // Otherwise a restart would apply `auto.offset.reset` again, and skip what has arrived since.
+        let starts = self.host.member.unanchored_starts(&consumed).await;
+        if !self.store(&starts).await? {
+            self.host.member.unread(consumed.into_iter().map(|it| (it.partition, it.offset)).collect()).await;
+            return Ok(());
+        }
         self.note(&consumed);
         // Lets the consumer send its next request.
         tokio::task::yield_now().await;
@@ -199,7 +205,9 @@ impl Session<'_> {
     }
 
     async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
-        self.instance.check_not_abandoned()?;
+        // A sink that stores offsets with its data must not get past a record whose dead letter may still be lost.
+        self.host.settle().await?;
+        self.host.member.check_not_expelled()?;
         let count = records.len();
         self.task.put(records).await?;
         self.instance.counters.sent.add(count);
@@ -213,21 +221,30 @@ impl Session<'_> {
         let (positions, lag_max) = self.host.member.positions().await;
         self.instance.counters.lag_max.set(lag_max.unsigned_abs());
         if !positions.is_empty() {
+            self.host.member.check_not_expelled()?;
             let mut flushed = positions.clone();
             self.task.flush(&mut flushed).await?;
             self.host.settle().await?;
             let offsets = select(&positions, &self.host.member.committed.borrow(), flushed);
-            if !offsets.is_empty() {
-                match self.host.store(&offsets, self.commit_timeout).await {
-                    Err(failure) if failure.kind == FailureKind::Transient => {
-                        self.instance.warn(&failure.message)
-                    }
-                    stored => stored?,
-                }
-            }
+            self.store(&offsets).await?;
         }
         self.next_commit = Instant::now() + self.commit_interval;
         Ok(())
+    }
+
+    /// Returns false after a transient failure, which it logs.
+    async fn store(&self, offsets: &SinkOffsets) -> Result<bool, Failure> {
+        if offsets.is_empty() {
+            return Ok(true);
+        }
+        self.instance.check_not_abandoned()?;
+        match self.host.store(offsets, self.commit_timeout).await {
+            Err(failure) if failure.kind == FailureKind::Transient => {
+                self.instance.warn(&failure.message);
+                Ok(false)
+            }
+            stored => stored.map(|()| true),
+        }
     }
 }
 

@@ -195,6 +195,9 @@ async fn validation_resolves_placeholders_of_the_workers_providers_and_shows_no_
     assert!(
         errors(placeholder.replace("${", "count=${").replace(":pin", ":none")).await.contains("has no value")
     );
+    for list in ["transforms", "predicates"] {
+        assert!(errors(format!("{list}={placeholder}")).await.ends_with(&format!("{list}.ALIAS.type")));
+    }
     let own = "config.providers=own\nconfig.providers.own.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider";
     let foreign = placeholder.replace("${dir", "${own");
     for name in ["count", "producer.override.linger.ms"] {

@@ -37,7 +37,8 @@ pub fn plugins() -> Plugins {
         )
 }
 
-/// A text that begins with `!` is bad, and one with `?` meets an outage. The first value needs a lookup.
+/// A text that begins with `!` is bad, and one with `?` meets an outage. The first value needs a lookup. The first
+/// `slow` of a topic takes 3.5 s.
 struct Text {
     has_schema: bool,
 }
@@ -60,8 +61,12 @@ impl Converter for Text {
         self.check(text).map(|()| true)
     }
 
-    fn decode(&mut self, _: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
+    fn decode(&mut self, topic: &str, bytes: Option<&Bytes>) -> Result<SchemaAndValue, ConvertFault> {
         let text = bytes.map(|bytes| String::from_utf8_lossy(bytes).into_owned());
+        if text.as_deref() == Some("slow") && journal(topic, "[slow]").is_empty() {
+            note(topic, "[slow]".to_owned());
+            std::thread::sleep(Duration::from_millis(3500));
+        }
         self.check(text.as_deref().unwrap_or_default()).map(|()| SchemaAndValue::schemaless(text))
     }
 
@@ -233,6 +238,15 @@ struct Collect {
 impl Connector for Collect {
     const SETTINGS: &'static [Setting] = &[SCRIPT];
 
+    async fn alter_offsets(
+        _: &Settings,
+        context: &Context,
+        changes: &[SourceOffset],
+    ) -> Result<bool, Failure> {
+        note(&context.connector, format!("altered {}", changes.len()));
+        Ok(changes.is_empty())
+    }
+
     async fn open(settings: &Settings, context: &Context) -> Result<Collect, Failure> {
         Ok(Collect { settings: settings.clone(), context: context.clone(), kept: Vec::new() })
     }
@@ -256,6 +270,9 @@ impl Sink for Collect {
     }
 
     async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
+        if self.settings.list(&SCRIPT).contains(&"busy") {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
         for record in records {
             let value = record.record.value.value.to_string();
             if happens(&self.settings, &self.context, &format!("transient@{value}")) {

@@ -78,6 +78,13 @@ fn settings_without_effect_are_named() {
              consumer.override.fetch.min.bytes value.converter.length"
         )
     );
+    let lines = "topic.creation.default.partitions=1\ntopic.creation.default.replication.factor=1
+        topic.creation.groups=a\ntopic.creation.a.partitions=2\ntopic.creation.ab.partitions=2
+        producer.override.acks=1\nproducer.override.fetch.min.bytes=1\nproducer.override.sasl.mechanism=PLAIN";
+    assert_eq!(
+        names(validation("", lines).remarks),
+        "topic.creation.ab.partitions producer.override.fetch.min.bytes"
+    );
     let worker =
         distributed("plugin.path=/a\ntypo=1\nrequest.timeout.ms=1\nconsumer.typo=1\nssl.key.password=x");
     assert_eq!(names(worker.remarks(&[])), "plugin.path typo consumer.typo");

@@ -42,6 +42,7 @@ struct Shared {
     cluster: Cluster,
     /// For hiding secrets.
     properties: ClientProperties,
+    producer: ClientProperties,
     runtime: Handle,
     position: Arc<AtomicI64>,
     waiters: mpsc::UnboundedSender<Waiter>,
@@ -79,8 +80,7 @@ impl Follower {
                 ("allow.auto.create.topics", "false"),
             ]);
             let (consumer, _) = properties.consumer()?;
-            let (connections, mut options) = access.producer.producer()?;
-            options.create_topics = false;
+            let producer = access.producer;
             let (topic, position) = (access.topic.name, Arc::new(AtomicI64::new(0)));
             let ((waiters, arrivals), (writes, queue)) =
                 (mpsc::unbounded_channel(), mpsc::channel(QUEUED_WRITES_MAX));
@@ -93,9 +93,17 @@ impl Follower {
                 waiters: Vec::new(),
             };
             tokio::spawn(reader.run(arrivals));
-            tokio::spawn(writer::run(topic.clone(), Producer::start(connections, options), queue));
-            let shared =
-                Shared { topic, cluster, properties, runtime: Handle::current(), position, waiters, writes };
+            tokio::spawn(writer::run(topic.clone(), start_producer(&producer)?, queue));
+            let shared = Shared {
+                topic,
+                cluster,
+                properties,
+                producer,
+                runtime: Handle::current(),
+                position,
+                waiters,
+                writes,
+            };
             let follower = Follower(Arc::new(shared));
             follower.read_to_end(READ_TIMEOUT).await?;
             Ok(follower)
@@ -152,6 +160,21 @@ impl Follower {
         })
     }
 
+    /// A producer for [`Follower::write_with`], on the caller's runtime. Dropping it discards the records that it has not sent.
+    pub(crate) fn new_producer(&self) -> Result<Producer, Failure> {
+        start_producer(&self.0.producer)
+    }
+
+    /// As [`Follower::write`], in no order with the writes of other producers.
+    pub(crate) async fn write_with(
+        &self,
+        producer: &Producer,
+        records: Vec<(Bytes, Option<Bytes>)>,
+    ) -> Result<(), Failure> {
+        let written = writer::acknowledged(writer::send(&self.0.topic, producer, records).await).await;
+        written.map_err(|fault| self.0.failed("write to", unskippable(of_record(&fault))))
+    }
+
     /// Waits until all earlier writes have a result, at most for `limit`.
     pub fn flush(&self, limit: Duration) -> BoxFuture<'static, ()> {
         let flushed = self.write(Vec::new());
@@ -186,6 +209,12 @@ impl Shared {
         let message = self.properties.hide(&format!("cannot {verb} the topic {}: {failure}", self.topic));
         Failure { kind: failure.kind, message }
     }
+}
+
+fn start_producer(properties: &ClientProperties) -> Result<Producer, Failure> {
+    let (cluster, mut options) = properties.producer()?;
+    options.create_topics = false;
+    Ok(Producer::start(cluster, options))
 }
 
 fn ended() -> Failure {

@@ -7,4 +7,4 @@ pub mod access;
 pub mod admin;
 pub mod follower;
 mod reader;
-mod writer;
+pub mod writer;

@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 use klamm_client_core::Producer;
-use klamm_client_core::producer::{Delivery, NewRecord, ProduceFault};
+use klamm_client_core::producer::partitioner::partition_for_key;
+use klamm_client_core::producer::{Delivery, ProduceFault, RecordRef};
 use tokio::sync::{mpsc, oneshot};
 
 /// Keys and values to be written. Without any, it waits for the earlier ones.
@@ -23,20 +24,32 @@ pub(super) async fn run(topic: String, producer: Producer, mut writes: mpsc::Rec
     producer.flush().await;
 }
 
-async fn send(
+/// The key selects the partition, whatever partitioner the producer has: only there does a value replace the earlier ones.
+pub(crate) async fn send(
     topic: &str,
     producer: &Producer,
     records: Vec<(Bytes, Option<Bytes>)>,
 ) -> Result<Vec<Delivery>, ProduceFault> {
     let mut deliveries = Vec::new();
     for (key, value) in records {
-        let record = NewRecord { topic: topic.to_owned(), key: Some(key), value, ..NewRecord::default() };
-        deliveries.push(producer.send(record).await?);
+        let record = RecordRef {
+            partition: None,
+            key: Some(&key),
+            value: value.as_deref(),
+            shared_value: None,
+            headers: &[],
+            timestamp_ms: None,
+        };
+        let sent = producer.send_one(topic, record, |topic| {
+            let count = i32::try_from(topic.partitions.len()).ok().filter(|count| *count > 0)?;
+            Some(partition_for_key(&key, count))
+        });
+        deliveries.push(sent.await?);
     }
     Ok(deliveries)
 }
 
-async fn acknowledged(sent: Result<Vec<Delivery>, ProduceFault>) -> Result<(), ProduceFault> {
+pub(super) async fn acknowledged(sent: Result<Vec<Delivery>, ProduceFault>) -> Result<(), ProduceFault> {
     for delivery in sent? {
         delivery.await?;
     }

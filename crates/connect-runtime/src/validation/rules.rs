@@ -66,10 +66,25 @@ fn check_transactions(checker: &mut Checker<'_>, is_supported: bool, defines_tra
 fn check_topic_creation(checker: &mut Checker<'_>) {
     let config = checker.config;
     if config.worker.settings.flag(&TOPIC_CREATION) {
+        remark_unlisted_groups(checker);
         return checker.add_errors(TopicCreation::new(&config.settings).err().unwrap_or_default());
     }
     for name in config.raw.keys().filter(|name| name.starts_with(topic_creation::PREFIX)) {
         checker.remark(name, "the worker's topic.creation.enable is false");
+    }
+}
+
+fn remark_unlisted_groups(checker: &mut Checker<'_>) {
+    if checker.lacks_values(CREATION_GROUPS.name) {
+        return;
+    }
+    let (settings, prefix) = (&checker.config.settings, topic_creation::PREFIX);
+    let mut groups = settings.list(&CREATION_GROUPS);
+    groups.push("default");
+    for name in settings.with_prefix(prefix).keys().filter(|name| *name != "groups") {
+        if !groups.iter().any(|group| name.strip_prefix(group).is_some_and(|rest| rest.starts_with('.'))) {
+            checker.remark(&format!("{prefix}{name}"), "its group is not listed in topic.creation.groups");
+        }
     }
 }
 
@@ -133,7 +148,7 @@ fn check_overrides(checker: &mut Checker<'_>, client: Client) {
     for (name, value) in &overrides {
         if is_used {
             checker.report.row(&format!("{prefix}{name}"));
-            checker.report.remarks.extend(remark(&prefix, name, value));
+            checker.report.remarks.extend(remark(client, &prefix, name, value));
         } else {
             checker.remark(&format!("{prefix}{name}"), "the connector's tasks have no such client");
         }

@@ -53,7 +53,12 @@ pub(super) fn add_transforms_and_predicates(checker: &mut Checker<'_>) {
         let (list, aliases) = (family.list.name, settings.list(&family.list));
         for alias in &aliases {
             let (prefix, group) = (format!("{list}.{alias}."), format!("{}: {alias}", family.group));
-            if let Some(class) = add_type(checker, family, alias, &prefix, &group) {
+            // The rows of an alias that the configuration does not spell out would show the value of the placeholder.
+            if config.has_placeholder(list) && !config.raw.contains_key(&format!("{prefix}{}", TYPE.name)) {
+                checker
+                    .report
+                    .add_error(list, format!("{list} resolves to an alias without {list}.ALIAS.type"));
+            } else if let Some(class) = add_type(checker, family, alias, &prefix, &group) {
                 add_settings(checker, family, &class, &prefix, &group);
             }
         }

@@ -1,6 +1,8 @@
 //! Sinks with their groups and dead letters.
 
+use klamm_base::TopicPartition;
 use klamm_client_core::admin::groups::committed_offsets;
+use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_connect_api::Properties;
 use serde_json::json;
 
@@ -163,6 +165,78 @@ async fn offsets_of_a_sink_change_only_without_tasks() {
     alter(json!(null)).await.unwrap();
     assert_eq!(harness.offsets(name, &config).await, "[]");
     alter(json!({"kafka_offset": 1})).await.unwrap();
-    reset().await.unwrap();
+    assert_eq!(reset().await.unwrap(), "The offsets for this connector have been reset successfully");
+    assert!(journal(name, "altered").ends_with(&numbers([1, 0])));
     assert_eq!(harness.offsets(name, &config).await, "[]");
+}
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn a_sink_with_a_pattern_rebalances_before_the_end_of_its_backlog() {
+    let site = Site::new("busy");
+    let (name, harness) = (&site.name, site.worker("").await);
+    let config = properties(&format!(
+        "connector.class=Collect\nscript=busy\ntopics.regex={name}\nconsumer.override.max.poll.records=1
+        consumer.override.heartbeat.interval.ms=100"
+    ));
+    site.create(name, 2).await;
+    site.write(2, &numbers(0..400)).await;
+    harness.start_task(id(name, 0), &config, None);
+    until("a record", || !journal(name, "put").is_empty()).await;
+    harness.start_task(id(name, 1), &config, None);
+    noted(name, "assigned 1 1").await;
+    assert!(journal(name, "put").len() < 400);
+    harness.worker.stop_all().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn a_restart_does_not_move_the_start_at_the_latest_offset() {
+    let site = Site::new("latest");
+    let (name, mut harness) = (&site.name, site.worker("offset.flush.interval.ms=600000").await);
+    let config = sink(&site, "script=transient@a\nconsumer.override.auto.offset.reset=latest");
+    site.create(name, 1).await;
+    site.write(1, &["old"]).await;
+    harness.start_task(id(name, 0), &config, None);
+    while journal(name, "put").is_empty() {
+        site.write(1, &["first"]).await;
+    }
+    site.write(1, &["a", "b"]).await;
+    harness.expect(&[Running, Restarting, Running]).await;
+    noted(name, "put b").await;
+    let put = journal(name, "put");
+    assert!(put.contains(&"a".to_owned()) && !put.contains(&"old".to_owned()), "{put:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn a_dead_letter_is_written_before_the_sink_gets_later_records() {
+    let site = Site::new("ahead");
+    let (name, harness) = (&site.name, site.worker("").await);
+    let lines = format!(
+        "errors.tolerance=all\nerrors.deadletterqueue.topic.name={name}-dead
+        errors.deadletterqueue.topic.replication.factor=1\nproducer.override.linger.ms=2000"
+    );
+    site.create(name, 1).await;
+    site.write(1, &["!a", "b"]).await;
+    harness.start_task(id(name, 0), &sink(&site, &lines), None);
+    noted(name, "put b").await;
+    let (cluster, queue) =
+        (site.config("").cluster("test").unwrap(), TopicPartition::new(format!("{name}-dead").as_str(), 0));
+    let ends =
+        list_offsets(&cluster, &[(queue, OffsetSpec::Latest)].into(), IsolationLevel::ReadUncommitted).await;
+    assert_eq!(ends.into_iter().next().unwrap().1.unwrap().offset, 1);
+}
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn a_sink_gets_no_records_after_its_poll_interval_is_over() {
+    let site = Site::new("expelled");
+    let (name, mut harness) = (&site.name, site.worker("").await);
+    site.create(name, 1).await;
+    site.write(1, &["slow"]).await;
+    harness.start_task(id(name, 0), &sink(&site, "consumer.override.max.poll.interval.ms=3000"), None);
+    assert!(harness.expect(&[Running, Restarting]).await.contains("max.poll.interval.ms"));
+    noted(name, "put slow").await;
+    assert_eq!((journal(name, "assigned").len(), journal(name, "put").len()), (2, 1));
 }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use klamm_base::TopicPartition;
+use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_client_core::runtime::BoxFuture;
 use klamm_connect_api::{Failure, Properties};
 use serde_json::json;
@@ -186,4 +188,23 @@ async fn a_long_pipeline_loses_no_record() {
     };
     let (_, once) = tokio::join!(run("long", ""), run("long-once", EXACTLY_ONCE));
     assert_eq!(once, numbers(1..=600));
+}
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn the_offsets_of_a_key_stay_in_one_partition_with_any_partitioner() {
+    for (test, worker) in [("scattered", ""), ("scattered-once", EXACTLY_ONCE)] {
+        let site = Site::new(test);
+        let (name, harness) = (&site.name, site.worker(worker).await);
+        let lines = format!(
+            "count=50\noffsets.storage.topic={name}-own
+            producer.override.partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner"
+        );
+        harness.start_task(id(name, 0), &source(&site, &lines), None);
+        noted(name, "committed 50").await;
+        let own = |index| (TopicPartition::new(format!("{name}-own").as_str(), index), OffsetSpec::Latest);
+        let cluster = site.config("").cluster("test").unwrap();
+        let ends = list_offsets(&cluster, &[0, 1, 2].map(own).into(), IsolationLevel::ReadUncommitted).await;
+        assert_eq!(ends.into_iter().filter(|(_, end)| end.as_ref().unwrap().offset > 0).count(), 1, "{test}");
+    }
 }
