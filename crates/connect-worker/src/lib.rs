@@ -45,7 +45,7 @@ pub fn run(
 /// Reads the connectors of the cluster that a worker's file describes, sorted by name. It creates nothing and joins no group.
 ///
 /// # Errors
-/// The config topic is not named, does not exist or cannot be read.
+/// A setting would stop the worker's start, or the config topic is not named, does not exist or cannot be read.
 pub fn read_connectors(
     properties: Properties,
 ) -> LocalFuture<'static, Result<Vec<StoredConnector>, WorkerFault>> {

@@ -30,9 +30,8 @@ pub enum Mode {
     /// In the topics that it shares with the other workers of its group.
     Distributed,
     /// Like [`Mode::Distributed`], for MirrorMaker: the leader stores each of `connectors` whose configuration differs from the
-    /// stored one. Without a listener, the leader runs all connectors, and the group shares their tasks.
-    /// A listener serves only the requests between workers, `/health` and `/metrics`.
-    Dedicated { connectors: Vec<NewConnector>, has_listener: bool },
+    /// stored one. There is no listener, so the leader runs all connectors, and the group shares their tasks.
+    Dedicated { connectors: Vec<NewConnector> },
 }
 
 /// A connector to create.

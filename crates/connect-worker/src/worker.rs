@@ -26,21 +26,19 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result<(), WorkerFault> {
     let Options { mode, properties, plugins, file_folders, log_levels, access, on_ready } = options;
     let is_dedicated = matches!(mode, Mode::Dedicated { .. });
-    let (kind, initial, dedicated, has_listener) = match mode {
-        Mode::Standalone(initial) => (runtime::Mode::Standalone, named(initial), Vec::new(), true),
-        Mode::Distributed => (runtime::Mode::Distributed, Vec::new(), Vec::new(), true),
-        Mode::Dedicated { connectors, has_listener } => {
-            (runtime::Mode::Distributed, Vec::new(), named(connectors), has_listener)
-        }
+    let (kind, initial, dedicated) = match mode {
+        Mode::Standalone(initial) => (runtime::Mode::Standalone, named(initial), Vec::new()),
+        Mode::Distributed => (runtime::Mode::Distributed, Vec::new(), Vec::new()),
+        Mode::Dedicated { connectors } => (runtime::Mode::Distributed, Vec::new(), named(connectors)),
     };
     let config = Arc::new(WorkerConfig::new(&properties, kind, file_folders).map_err(invalid)?);
     let hidden = |message: String| WorkerFault::Settings(config.hide(&message));
     let settings = settings::read(config.properties()).map_err(hidden)?;
-    config.remarks(settings::TABLE).iter().for_each(|remark| warn!("{}", remark.message));
+    remarks(&config, &dedicated).iter().for_each(|remark| warn!("{remark}"));
     initial.iter().chain(&dedicated).try_for_each(|connector| check_given(&config, &plugins, connector))?;
 
-    let api = Rc::new(Api::new(&settings, access, is_dedicated).map_err(hidden)?);
-    let listeners = if has_listener { Some(Listeners::bind(&settings).await?) } else { None };
+    let api = Rc::new(Api::new(&settings, access).map_err(hidden)?);
+    let listeners = if is_dedicated { None } else { Some(Listeners::bind(&settings).await?) };
     let (url, tls) = listeners.as_ref().map(|bound| (bound.url.clone(), bound.tls.clone())).unzip();
     let worker_id = listeners.as_ref().map_or_else(unique_id, |bound| bound.worker_id.clone());
     let _serving = listeners.map(|bound| bound.serve(&api));
@@ -82,6 +80,9 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
 
 pub async fn read_connectors(properties: Properties) -> Result<Vec<StoredConnector>, WorkerFault> {
     let config = WorkerConfig::new(&properties, runtime::Mode::Distributed, Vec::new()).map_err(invalid)?;
+    settings::read(config.properties())
+        .and_then(|settings| Api::new(&settings, None))
+        .map_err(|message| WorkerFault::Settings(config.hide(&message)))?;
     let store = ConfigStore::open(&config, false, Changes::default())
         .await
         .map_err(|failure| WorkerFault::Cluster(failure.message))?;
@@ -92,6 +93,17 @@ pub async fn read_connectors(properties: Properties) -> Result<Vec<StoredConnect
         target_state: configs.target(name),
     });
     Ok(stored.collect())
+}
+
+/// MirrorMaker gives some settings of its connectors, such as `tasks.max`, to the worker too.
+fn remarks(config: &WorkerConfig, dedicated: &[NewConnector]) -> Vec<String> {
+    let is_of_connectors = |name: &str| {
+        ["tasks.", "replication.policy."].iter().any(|prefix| name.starts_with(prefix))
+            && dedicated.iter().any(|connector| connector.config.contains_key(name))
+    };
+    let remarks =
+        config.remarks(settings::TABLE).into_iter().filter(|remark| !is_of_connectors(&remark.name));
+    remarks.map(|remark| remark.message).collect()
 }
 
 fn invalid(failure: Failure) -> WorkerFault {
@@ -206,4 +218,22 @@ async fn become_ready(herder: &Herder, initial: &[NewConnector]) -> Result<(), W
     }
     info!("worker {} is ready", herder.worker_id);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::harness::properties;
+
+    #[test]
+    fn a_setting_of_the_dedicated_connectors_is_not_reported_as_unknown() {
+        let file = properties(&[
+            ("bootstrap.servers", "127.0.0.1:1"),
+            ("offset.storage.file.filename", "unused"),
+            ("tasks.max", "2"),
+        ]);
+        let config = WorkerConfig::new(&file, runtime::Mode::Standalone, Vec::new()).unwrap();
+        let connector = NewConnector::from_json(br#"{"name": "c", "tasks.max": 2}"#).unwrap();
+        assert_eq!((remarks(&config, &[]).len(), remarks(&config, &[connector]).len()), (1, 0));
+    }
 }

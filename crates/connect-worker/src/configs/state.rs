@@ -33,14 +33,15 @@ pub struct Connector {
     pub tasks_version: Version,
     /// The number in the last commit. It differs from that of `tasks` if their records are incomplete.
     pub task_count: u32,
-    /// The configuration at the last complete commit.
-    applied: Option<Properties>,
+    /// Whether a complete commit follows the last configuration.
+    is_planned: bool,
 }
 
 impl Connector {
-    /// Whether committing these tasks would change nothing. Tasks also use the connector's configuration.
+    /// Whether committing these tasks would change nothing. Each record of the connector needs a later commit, even an equal one:
+    /// tasks use its configuration, and after compaction new workers ignore an earlier commit.
     pub fn has_tasks(&self, tasks: &[Properties]) -> bool {
-        self.tasks == tasks && self.applied.as_ref() == Some(&self.config)
+        self.is_planned && self.tasks == tasks
     }
 }
 
@@ -132,7 +133,7 @@ impl ConfigState {
             self.jobs_version = self.version;
         }
         let connector = self.connectors.entry(name).or_default();
-        (connector.config, connector.config_version) = (config, self.version);
+        (connector.config, connector.config_version, connector.is_planned) = (config, self.version, false);
     }
 
     fn remove(&mut self, name: &str) {
@@ -147,7 +148,7 @@ impl ConfigState {
             (0..count).map(|task| self.uncommitted.remove(&Job::task(&name, task))).collect();
         self.uncommitted.retain(|job, _| job.connector != name);
         let Some(connector) = self.connectors.get_mut(&name) else { return };
-        connector.applied = tasks.is_some().then(|| connector.config.clone());
+        connector.is_planned = tasks.is_some();
         (connector.tasks, connector.task_count) = (tasks.unwrap_or_default(), count);
         (connector.tasks_version, self.jobs_version) = (self.version, self.version);
         self.unfenced.insert(name);

@@ -28,6 +28,19 @@ struct Replayed {
 }
 
 impl Replayed {
+    fn receive(&self, offset: i64, key: &[u8], value: Option<&[u8]>) {
+        let decoded = ConfigRecord::decode(&String::from_utf8_lossy(key), value);
+        if let (None, Some(value)) = (&decoded, value) {
+            warn!("ignoring the malformed record at offset {offset} of the config topic");
+            // Java's version does not count a value that is not JSON, and the members of a group compare their versions.
+            let first = serde_json::Deserializer::from_slice(value).into_iter::<serde_json::Value>().next();
+            if matches!(first, Some(Err(_))) {
+                return;
+            }
+        }
+        self.replay(offset, decoded);
+    }
+
     fn replay(&self, offset: i64, record: Option<ConfigRecord>) {
         if let Some(request @ (ConfigRecord::Restart(..) | ConfigRecord::LoggerLevel(..))) = &record {
             self.requests.lock().push(request.clone());
@@ -42,6 +55,10 @@ pub struct ConfigStore {
     topic: Option<Follower>,
     /// The leader's transactional producer. It is taken out during a transaction, so that a failed or cancelled one drops it.
     producer: Cell<Option<Producer>>,
+    /// Whether the leader may write only with that producer.
+    is_transactional: bool,
+    /// Number of this worker's terms as the leader that have ended.
+    term: Cell<u64>,
 }
 
 impl ConfigStore {
@@ -50,6 +67,8 @@ impl ConfigStore {
             replayed: Arc::new(Replayed { changes, ..Replayed::default() }),
             topic: None,
             producer: Cell::default(),
+            is_transactional: false,
+            term: Cell::default(),
         }
     }
 
@@ -65,14 +84,14 @@ impl ConfigStore {
         let mut store = ConfigStore::in_memory(changes);
         let replayed = store.replayed.clone();
         let on_record: OnRecord = Box::new(move |record| {
-            let key = String::from_utf8_lossy(record.key.as_deref().unwrap_or_default());
-            let decoded = ConfigRecord::decode(&key, record.value.as_deref());
-            if decoded.is_none() && record.value.is_some() {
-                warn!("ignoring the malformed record at offset {} of the config topic", record.offset);
-            }
-            replayed.replay(record.offset, decoded);
+            replayed.receive(
+                record.offset,
+                record.key.as_deref().unwrap_or_default(),
+                record.value.as_deref(),
+            );
         });
         store.topic = Some(Follower::start(config, InternalTopic::Configs, may_create, on_record).await?);
+        store.is_transactional = !matches!(config.exactly_once(), ExactlyOnce::Disabled);
         store.take_requests();
         Ok(store)
     }
@@ -102,11 +121,8 @@ impl ConfigStore {
     /// # Errors
     /// The transaction coordinator cannot be reached, or refuses.
     pub async fn claim(&self, config: &WorkerConfig, client_id: &str) -> Result<(), Failure> {
-        let mut claimed = self.producer.take();
-        if claimed.is_none()
-            && self.topic.is_some()
-            && !matches!(config.exactly_once(), ExactlyOnce::Disabled)
-        {
+        let (mut claimed, term) = (self.producer.take(), self.term.get());
+        if claimed.is_none() && self.is_transactional {
             let id = format!("connect-cluster-{}", config.group_id());
             let producer =
                 claimed.insert(config.producer(&format!("{client_id}-configs-leader"), Some(&id))?);
@@ -115,13 +131,19 @@ impl ConfigStore {
                 Failure::transient(format!("cannot use the transactional id {id}: {fault}"))
             })?;
         }
-        self.producer.set(claimed);
+        self.keep(claimed, term);
         Ok(())
     }
 
-    /// Undoes [`ConfigStore::claim`].
+    /// Undoes [`ConfigStore::claim`], also one that is in progress.
     pub fn release(&self) {
         self.producer.set(None);
+        self.term.set(self.term.get() + 1);
+    }
+
+    /// A producer does not outlast its term, since the next one must fence the leaders in between.
+    fn keep(&self, producer: Option<Producer>, term: u64) {
+        self.producer.set(producer.filter(|_| term == self.term.get()));
     }
 
     /// Writes records directly after [`ConfigStore::claim`], and reads them back.
@@ -129,14 +151,19 @@ impl ConfigStore {
     /// # Errors
     /// The records may or may not be written.
     pub async fn write_as_leader(&self, records: Vec<ConfigRecord>) -> Result<(), Failure> {
-        let (Some(topic), Some(mut producer)) = (&self.topic, self.producer.take()) else {
+        let Some(topic) = self.topic.as_ref().filter(|_| self.is_transactional) else {
             return self.write(records).await;
+        };
+        let (term, Some(mut producer)) = (self.term.get(), self.producer.take()) else {
+            return Err(Failure::transient(
+                "Failed to write to config topic, because the leader has changed; the request can be safely retried",
+            ));
         };
         commit(&mut producer, topic.topic(), &records).await.map_err(|fault| {
             let advice = "this may be due to a transient error and the request can be safely retried";
             Failure::transient(format!("Failed to write to config topic; {advice}: {fault}"))
         })?;
-        self.producer.set(Some(producer));
+        self.keep(Some(producer), term);
         self.refresh().await
     }
 
@@ -181,4 +208,19 @@ async fn commit(
         drop(producer.send(record).await?);
     }
     Ok(producer.commit_transaction().await?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_version_counts_a_malformed_record_only_if_it_is_json() {
+        let replayed = Replayed::default();
+        replayed.receive(0, b"other", Some(b"{}"));
+        replayed.receive(1, b"connector-a", Some(b"text"));
+        assert_eq!(replayed.state.lock().version, 1);
+        replayed.receive(2, b"connector-a", None);
+        assert_eq!(replayed.state.lock().version, 3);
+    }
 }

@@ -30,9 +30,9 @@ fn tasks_take_effect_with_their_commit() {
     assert_eq!((state.version_of(&Job::task("a-1", 0)), state.jobs_version), (Some(3), 3));
     assert!(state.connectors["a-1"].has_tasks(&[config(2)]));
 
-    // Equal tasks must be committed again after a change of the connector, but not after an equal configuration.
+    // Equal tasks must be committed again after an equal configuration too, since compaction removes the earlier one.
     append(&mut state, [Connector(name(), Some(config(1)))]);
-    assert!(state.connectors["a-1"].has_tasks(&[config(2)]));
+    assert!(!state.connectors["a-1"].has_tasks(&[config(2)]));
     append(&mut state, [Connector(name(), Some(config(3)))]);
     assert!(!state.connectors["a-1"].has_tasks(&[config(2)]));
     assert_eq!((state.version_of(&Job::connector("a-1")), state.jobs_version), (Some(5), 3));

@@ -18,6 +18,7 @@ use tokio::time::timeout;
 
 use super::shared::Herder;
 use crate::configs::{ConfigRecord, Version};
+use crate::group::Leader;
 use crate::job::Job;
 use crate::peers::REQUEST_TIME_MAX;
 use crate::refusal::Refusal;
@@ -131,7 +132,9 @@ impl Herder {
         };
         let Some((count, version)) = unfenced else { return Ok(()) };
         if count > 0 {
-            let fenced = self.worker.fence(name, config, count as usize).await;
+            // A retry after the end of the term could hit the tasks that the next leader has let start.
+            let fencing = async { self.worker.fence(name, config, count as usize).await };
+            let fenced = self.while_led_by(Leader::Local, fencing).await?;
             fenced.map_err(|failure| failure.context("Failed to perform zombie fencing"))?;
         }
         self.decide(&|configs| match configs

@@ -180,10 +180,21 @@ impl Herder {
         .is_ok()
     }
 
+    /// Compaction may have removed records that the leader has read earlier.
+    fn warn_of_unknown_jobs(&self) {
+        let (is_stable, membership) = (self.is_stable(), self.membership.borrow());
+        let assigned = membership.assignment.iter().filter(|_| is_stable).flat_map(|it| &it.assigned);
+        for job in assigned.filter(|job| self.configs.state().version_of(job).is_none()) {
+            warn!(
+                "{job} cannot start, because the config topic no longer has it; stop and resume its connector"
+            );
+        }
+    }
+
     /// A worker that cannot read the configuration of its jobs leaves them to the others until it can.
     async fn catch_up(&self, cluster: &Cluster, version: Version) {
         if self.reach(version).await {
-            return;
+            return self.warn_of_unknown_jobs();
         }
         warn!(
             "leaving the group, because the config topic was not read to offset {version} within {}",

@@ -17,6 +17,8 @@ mod run;
 mod session;
 mod shared;
 mod supervisor;
+#[cfg(test)]
+mod tests;
 
 pub use requests::Put;
 pub use shared::{Herder, Parts, VERSION};

@@ -81,6 +81,11 @@ impl Herder {
                 Put::Create(state @ Some(_)) => {
                     Ok(vec![ConfigRecord::Target(name.to_owned(), state), record])
                 }
+                // Only the connector restarts. Its record would need a new commit, which restarts the tasks.
+                _ if stored == Some(config) => {
+                    let restart = Restart { includes_tasks: false, is_only_failed: false };
+                    Ok(vec![ConfigRecord::Restart(name.to_owned(), restart)])
+                }
                 _ => Ok(vec![record]),
             }
         })

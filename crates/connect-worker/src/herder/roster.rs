@@ -62,7 +62,8 @@ impl Roster {
                 run.is_stopping = true;
                 actions.push(Action::Stop(job.clone()));
             } else if run.target != target {
-                (run.target, run.plan) = (target, None);
+                // The plan stays: a connector that misses a short stop does not report it again.
+                run.target = target;
                 let action = Action::SetTarget(job.connector.clone(), target);
                 actions.extend((!actions.contains(&action)).then_some(action));
             }

@@ -131,6 +131,20 @@ impl Herder {
         }
     }
 
+    /// Cancels `work` as soon as `leader` is not known to lead.
+    pub(super) async fn while_led_by<T>(
+        &self,
+        leader: Leader,
+        work: impl Future<Output = T>,
+    ) -> Result<T, Refusal> {
+        let has_changed = || self.leader() != leader;
+        tokio::select! {
+            biased;
+            () = self.changes.until(&has_changed) => Err(Refusal::conflict("Cannot complete request because the leader has changed")),
+            result = work => Ok(result),
+        }
+    }
+
     /// As the leader, decides on the whole config topic, writes the records and reads them back.
     pub(super) async fn decide(&self, decision: Decision<'_>) -> Result<(), Refusal> {
         let _writing = self.writing.lock().await;
@@ -182,8 +196,10 @@ impl Herder {
         ];
         let target = format!("connectors/{}/{resource}", peers::encode_segment(connector));
         let call = Call { method, target, fields, body: body.into() };
-        let response =
-            peers::call(leader, call, self.tls.as_ref()).await.map_err(|unanswered| unanswered.refusal)?;
+        // A frozen leader never responds, and these requests can be repeated with its successor.
+        let called = self
+            .while_led_by(Leader::Remote(leader.to_owned()), peers::call(leader, call, self.tls.as_ref()));
+        let response = called.await?.map_err(|unanswered| unanswered.refusal)?;
         if response.status.code() >= 300 {
             let error: serde_json::Value = serde_json::from_slice(&response.body).unwrap_or_default();
             let message = error["message"].as_str().unwrap_or(response.status.line());

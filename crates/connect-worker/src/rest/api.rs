@@ -41,24 +41,13 @@ pub struct Api {
     pub phase: RefCell<Phase>,
     access: Option<Rc<dyn Access>>,
     browser: BrowserRules,
-    /// Users of MirrorMaker expect a listener only for requests between workers, so they do not protect it.
-    is_dedicated: bool,
 }
 
 impl Api {
     /// # Errors
     /// The message about an invalid or unsupported setting.
-    pub fn new(
-        settings: &Settings,
-        access: Option<Rc<dyn Access>>,
-        is_dedicated: bool,
-    ) -> Result<Api, String> {
-        Ok(Api {
-            phase: RefCell::new(Phase::Starting),
-            access,
-            browser: BrowserRules::new(settings)?,
-            is_dedicated,
-        })
+    pub fn new(settings: &Settings, access: Option<Rc<dyn Access>>) -> Result<Api, String> {
+        Ok(Api { phase: RefCell::new(Phase::Starting), access, browser: BrowserRules::new(settings)? })
     }
 
     pub async fn respond(&self, request: Request, scope: Scope) -> Response {
@@ -81,7 +70,7 @@ impl Api {
         }
         let route = Route::of(head.method, &head.path)?;
         let is_served = if route.is_admin() { scope.has_admin } else { scope.has_main };
-        if !is_served || (self.is_dedicated && !route.is_open() && route != Route::Metrics) {
+        if !is_served {
             return Err(Refusal::http(Status::NotFound));
         }
         let rights = match self.access.as_ref().filter(|_| !route.is_open()) {

@@ -3,9 +3,9 @@
 //! - `recorded`: Java's bytes; `standalone`: the REST API without a broker; `worker_group`, `paused_broker`: groups, with a broker
 //! - `plugins`, `harness`, `running`: their plug-ins, their client and their workers
 
-mod harness;
+pub mod harness;
 mod paused_broker;
-mod plugins;
+pub mod plugins;
 mod recorded;
 mod running;
 mod standalone;

@@ -31,7 +31,7 @@ fn with_worker(more: &[(&str, &str)], test: impl AsyncFnOnce(Client)) {
         let (settings, changes, (sender, events)) =
             (settings::read(&given).unwrap(), Changes::default(), unbounded_channel());
         let (api, listeners) = (
-            Rc::new(Api::new(&settings, Some(Rc::new(Users)), false).unwrap()),
+            Rc::new(Api::new(&settings, Some(Rc::new(Users))).unwrap()),
             Listeners::bind(&settings).await.unwrap(),
         );
         let client = Client(listeners.url.clone());

@@ -9,6 +9,8 @@ use serde_json::json;
 use super::harness::{eventually, in_local_set, tls_settings};
 use super::plugins::{self, journal};
 use super::running::{Running, assert_one_at_a_time, group, wait_for_shares};
+use crate::changes::Changes;
+use crate::configs::{ConfigRecord, ConfigStore};
 use crate::{Mode, NewConnector, TargetState, WorkerFault, read_connectors};
 
 const EXACTLY_ONCE: (&str, &str) = ("exactly.once.source.support", "enabled");
@@ -171,20 +173,17 @@ fn a_worker_does_not_join_if_it_cannot_run_a_stored_connector() {
 #[ignore = "needs a broker in KLAMM_TEST_BOOTSTRAP"]
 fn dedicated_workers_need_no_listener() {
     let (name, file) = group("dedicated", &[EXACTLY_ONCE]);
-    let start = async |tasks: u32, has_listener| {
+    let start = async |tasks: u32| {
         let text = json!({"name": name, "connector.class": "Counter", "tasks.max": tasks}).to_string();
-        let mode = Mode::Dedicated {
-            connectors: vec![NewConnector::from_json(text.as_bytes()).unwrap()],
-            has_listener,
-        };
+        let mode = Mode::Dedicated { connectors: vec![NewConnector::from_json(text.as_bytes()).unwrap()] };
         Running::try_start(mode, &file, plugins::all()).await.unwrap()
     };
     let runs =
         |task: u32| journal(&name, &format!("task {task} ")).last().is_some_and(|step| step == "opened");
     in_local_set(async {
-        let first = start(2, false).await;
+        let first = start(2).await;
         eventually("two tasks", &|| runs(0) && runs(1)).await;
-        let others = [start(4, false).await, start(4, false).await];
+        let others = [start(4).await, start(4).await];
         assert_eq!(read_connectors(file.clone()).await.unwrap()[0].config["tasks.max"], "2");
         first.stop().await;
         eventually("four tasks", &|| (0..4).all(runs)).await;
@@ -192,11 +191,6 @@ fn dedicated_workers_need_no_listener() {
             worker.stop().await;
         }
         assert_one_at_a_time(&name, 4);
-
-        let listening = start(4, true).await;
-        listening.client.send("GET /health", 200).await;
-        listening.client.send("GET /connectors", 404).await;
-        listening.stop().await;
     });
 }
 
@@ -271,4 +265,35 @@ fn workers_reach_each_other_with_https_and_certificates() {
         first.stop().await;
         second.stop().await;
     });
+}
+
+#[test]
+#[ignore = "needs a broker in KLAMM_TEST_BOOTSTRAP"]
+fn an_exactly_once_leader_writes_only_with_a_producer_of_its_current_term() {
+    let (_, file) = group("term", &[EXACTLY_ONCE]);
+    in_local_set(async {
+        let config = WorkerConfig::new(&file, klamm_connect_runtime::Mode::Distributed, Vec::new()).unwrap();
+        let store = ConfigStore::open(&config, true, Changes::default()).await.unwrap();
+        let write = || store.write_as_leader(vec![ConfigRecord::Fenced("c".to_owned(), 1)]);
+        store.claim(&config, "test").await.unwrap();
+        store.release();
+        assert!(write().await.is_err());
+        tokio::join!(store.claim(&config, "test"), async { store.release() }).0.unwrap();
+        assert!(write().await.is_err());
+        store.claim(&config, "test").await.unwrap();
+        tokio::join!(write(), async { store.release() }).0.unwrap();
+        assert!(write().await.is_err());
+    });
+}
+
+#[test]
+#[ignore = "needs a broker in KLAMM_TEST_BOOTSTRAP"]
+fn reading_the_connectors_refuses_a_file_with_which_the_worker_cannot_start() {
+    for setting in [("connect.protocol", "compatible"), ("access.control.allow.origin", "https://*.example")]
+    {
+        in_local_set(async {
+            let read = read_connectors(group("check", &[setting]).1).await;
+            assert!(matches!(read, Err(WorkerFault::Settings(message)) if message.contains(setting.0)));
+        });
+    }
 }

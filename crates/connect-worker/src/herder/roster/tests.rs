@@ -86,6 +86,17 @@ fn a_new_configuration_restarts_the_connector_whose_plan_is_then_stored() {
 }
 
 #[test]
+fn the_tasks_return_after_a_stop_that_the_connector_has_missed() {
+    let mut script = Script::running();
+    script.roster.runs.get_mut(&connector()).unwrap().plan = Some(tasks(2));
+    let target = |target| ConfigRecord::Target("c".into(), Some(target));
+    script.append(vec![ConfigRecord::Commit("c".into(), 0), target(Target::Stopped)]);
+    assert_eq!(script.roster.unstored_plan(&connector(), &script.configs), None);
+    script.append(vec![target(Target::Started)]);
+    assert_eq!(script.roster.unstored_plan(&connector(), &script.configs), Some(&tasks(2)[..]));
+}
+
+#[test]
 fn a_worker_outside_the_group_stops_everything_and_one_that_is_behind_starts_nothing() {
     let mut script = Script::running();
     let assignment = script.assignment.take().unwrap();
