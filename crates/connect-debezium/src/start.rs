@@ -23,6 +23,8 @@ pub struct Situation {
     /// The confirmed position of the slot, if it exists.
     pub slot: Option<Lsn>,
     pub end_of_log: Lsn,
+    /// Whether the offset names another server, or a part of a timeline that this server does not have.
+    pub has_diverged: bool,
     /// `offset.mismatch.strategy=trust_greater_lsn`.
     pub trusts_slot: bool,
     pub is_exactly_once: bool,
@@ -63,8 +65,9 @@ impl Situation {
     }
 
     fn resume(&self, stored: Offset, slot: Lsn) -> Result<Start, Failure> {
-        let (is_lost, is_foreign) =
-            (slot > stored.start() && !self.trusts_slot, stored.start() > self.end_of_log);
+        // With `when_needed`, a slot that is ahead can be the new one of a snapshot that has stored no offset.
+        let is_lost = slot > stored.start() && (!self.trusts_slot || self.mode == SnapshotMode::WhenNeeded);
+        let is_foreign = self.has_diverged || stored.start() > self.end_of_log;
         let (offset, confirmed) = (lsn_text(stored.start()), lsn_text(slot));
         match (self.mode, stored.after) {
             (SnapshotMode::WhenNeeded, _) if is_lost || is_foreign => Ok(Start::Snapshot(slot)),
@@ -73,7 +76,8 @@ impl Situation {
                  client may use it. {REMEDY}, or accept the gap with offset.mismatch.strategy=trust_greater_lsn"
             ))),
             _ if is_foreign => Err(Failure::fatal(format!(
-                "the stored offset {offset} is beyond the end of the log, so it is from another server. {REMEDY}"
+                "the stored offset {offset} is not in this server's log; it is from another server, or a failover has \
+                 lost changes before it. {REMEDY}"
             ))),
             (SnapshotMode::NoData, After::PartOfSnapshot) => Err(Failure::fatal(
                 "its snapshot is unfinished. Set snapshot.mode=initial, or delete the connector's offsets",
@@ -94,7 +98,15 @@ mod tests {
 
     fn situation(mode: SnapshotMode, after: Option<After>, slot: Option<Lsn>) -> Situation {
         let stored = after.map(|after| Offset { after, ..Offset::at(50) });
-        Situation { mode, stored, slot, end_of_log: 100, trusts_slot: false, is_exactly_once: false }
+        Situation {
+            mode,
+            stored,
+            slot,
+            end_of_log: 100,
+            has_diverged: false,
+            trusts_slot: false,
+            is_exactly_once: false,
+        }
     }
 
     #[test]
@@ -123,6 +135,9 @@ mod tests {
     fn an_offset_beyond_the_log_is_refused_and_a_gap_can_be_accepted() {
         let usual = situation(Initial, Some(After::Commit), Some(40));
         assert!(Situation { end_of_log: 49, ..usual }.start().is_err());
+        assert!(Situation { has_diverged: true, ..usual }.start().is_err());
+        let repeated = Situation { mode: WhenNeeded, slot: Some(60), trusts_slot: true, ..usual };
+        assert_eq!(repeated.start(), Ok(Start::Snapshot(60)));
         let accepted = Situation { slot: Some(60), trusts_slot: true, ..usual }.start();
         assert!(matches!(accepted, Ok(Start::Stream(offset)) if offset.start() == 60));
         assert_eq!(

@@ -13,7 +13,7 @@ use klamm_connect_api::{
 use klamm_connect_postgres::connection::Connection;
 use tracing::info;
 
-use crate::database::{Snapshot, Streaming, clock, probe, publication, slot};
+use crate::database::{Snapshot, Streaming, Timeline, clock, probe, publication, slot};
 use crate::events::Events;
 use crate::offset::{After, Offset, lsn_text, partition};
 use crate::settings::supported::{COLUMNS, MESSAGES, MISMATCH, SCHEMAS, SNAPSHOT_MODE, TABLES, TOPIC_PREFIX};
@@ -25,6 +25,8 @@ use crate::types::uuid_text;
 pub struct PostgresSource {
     options: Rc<Options>,
     partition: Fields,
+    /// `None` with `snapshot.mode=initial_only`.
+    timeline: Option<Timeline>,
     phase: Phase,
 }
 
@@ -67,7 +69,7 @@ impl Connector for PostgresSource {
     async fn open(settings: &Settings, context: &Context) -> Result<PostgresSource, Failure> {
         let (options, partition) =
             (Rc::new(Options::new(settings)?), partition(settings.text(&TOPIC_PREFIX)));
-        let mut source = PostgresSource { options, partition, phase: Phase::Finished };
+        let mut source = PostgresSource { options, partition, timeline: None, phase: Phase::Finished };
         source.phase = match source.options.snapshot_mode {
             SnapshotMode::InitialOnly => Box::pin(source.only_snapshot(context)).await?,
             _ => Box::pin(source.first_phase(context)).await?,
@@ -104,6 +106,7 @@ impl Source for PostgresSource {
             }
         };
         if let Some(offset) = offset {
+            let offset = self.timeline.iter().fold(offset, |offset, timeline| timeline.add_to(offset));
             batch.set_offset(&self.partition, offset);
         }
         Ok(())
@@ -140,15 +143,22 @@ impl PostgresSource {
         self.snapshot(connection, lsn, None).await
     }
 
-    async fn first_phase(&self, context: &Context) -> Result<Phase, Failure> {
+    async fn first_phase(&mut self, context: &Context) -> Result<Phase, Failure> {
         let options = &*self.options;
         let mut connection = Connection::open(&options.connection()).await?;
         probe::check_wal_level(&mut connection).await?;
         // The slot is read first: a task that still uses it could commit a later offset.
+        let confirmed = slot::confirmed(&mut connection, options).await?;
+        let fields = context.offset(&self.partition).await?;
+        let stored = fields.as_ref().map(Offset::from_fields).transpose()?;
+        let timeline = self.timeline.insert(Timeline::read(options).await?);
         let situation = Situation {
             mode: options.snapshot_mode,
-            slot: slot::confirmed(&mut connection, options).await?,
-            stored: self.stored(context).await?,
+            slot: confirmed,
+            stored,
+            has_diverged: fields
+                .zip(stored)
+                .is_some_and(|(fields, it)| !timeline.contains(&fields, it.start())),
             end_of_log: slot::end_of_log(&mut connection).await?,
             trusts_slot: options.settings.is(&MISMATCH, "trust_greater_lsn"),
             is_exactly_once: context.is_exactly_once,

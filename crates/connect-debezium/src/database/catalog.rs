@@ -15,7 +15,8 @@ const IS_RUNNING: &str =
     "SELECT FROM pg_locks WHERE locktype = 'transactionid' AND transactionid = $1::xid LIMIT 1";
 
 const TABLES: &str = "
-    SELECT c.oid, n.nspname, c.relname, c.relpersistence = 'p', has_any_column_privilege(c.oid, 'SELECT')
+    SELECT c.oid, n.nspname, c.relname, c.relpersistence = 'p',
+        has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')
     FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
     WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't'
     ORDER BY n.nspname || '.' || c.relname COLLATE \"C\"";

@@ -58,9 +58,10 @@ async fn check_publication(connection: &mut Connection, options: &Options) -> Re
 
 async fn check_tables(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
     match snapshot_tables(connection, options).await?.iter().find(|table| !table.is_readable) {
-        Some(table) => {
-            Err(Failure::fatal(format!("the snapshot needs the right SELECT on {}", table.quoted)))
-        }
+        Some(table) => Err(Failure::fatal(format!(
+            "the snapshot needs the right SELECT on {}, and USAGE on its schema",
+            table.quoted
+        ))),
         None => Ok(()),
     }
 }

@@ -2,14 +2,17 @@
 
 use klamm_connect_api::Failure;
 use klamm_connect_postgres::connection::{Connection, Row, quote_identifier};
+use tracing::warn;
 
 use super::catalog::{Listed, captured_tables};
+use super::coverage::{OPERATIONS, check_operations, check_tables};
 use crate::settings::supported::{PUBLICATION, SKIPPED, VIA_ROOT};
 use crate::settings::{Options, PublicationMode};
 
 /// One row for each table of the publication, and one if it has none.
 const STATE: &str = "
-    SELECT p.puballtables, r.prrelid FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid
+    SELECT p.puballtables, r.prrelid, r.prrelid::regclass
+    FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid
     WHERE p.pubname = $1";
 
 /// Creates or updates the publication as `publication.autocreate.mode` says. It must exist before the slot.
@@ -20,15 +23,19 @@ pub async fn prepare(connection: &mut Connection, options: &Options) -> Result<(
 
 async fn apply(connection: &mut Connection, options: &Options, name: &str) -> Result<(), Failure> {
     let state = connection.query_with(STATE, &[name]).await?.rows;
-    let mut tables = Vec::new();
-    if options.publication_mode == PublicationMode::Filtered {
-        tables = captured_tables(connection, options).await?;
-        tables.retain(|table| table.is_logged);
-    }
+    let mut tables = captured_tables(connection, options).await?;
+    tables.retain(|table| table.is_logged);
     if let Some(sql) = statement(options, &state, &tables)? {
         connection.query(&sql).await?;
+        let is_kept = |row: &Row| tables.iter().any(|table| row.text(1).parse() == Ok(table.relation.oid));
+        for table in state.iter().filter(|row| !is_kept(row)).filter_map(|row| row.get(2)) {
+            warn!(
+                "The filters remove {table} from the publication {name}, also for other connectors that use it"
+            );
+        }
     }
-    Ok(())
+    check_operations(connection, options).await?;
+    check_tables(connection, options, &tables).await
 }
 
 fn statement(options: &Options, state: &[Row], tables: &[Listed]) -> Result<Option<String>, Failure> {
@@ -64,8 +71,8 @@ fn parameters(options: &Options) -> String {
         parameters.push("publish_via_partition_root = true".to_owned());
     }
     if options.settings.is_set(&SKIPPED) {
-        let all = [(b'c', "insert"), (b'u', "update"), (b'd', "delete"), (b't', "truncate")];
-        let published = all.iter().filter(|(code, _)| !options.skipped.contains(code)).map(|(_, name)| *name);
+        let published =
+            OPERATIONS.iter().filter(|(code, _)| !options.skipped.contains(code)).map(|(_, name)| *name);
         parameters.push(format!("publish = '{}'", published.collect::<Vec<_>>().join(",")));
     }
     if parameters.is_empty() { String::new() } else { format!(" WITH ({})", parameters.join(", ")) }

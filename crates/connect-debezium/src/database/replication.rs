@@ -30,12 +30,17 @@ struct Shared {
     connection: Mutex<Connection>,
     /// The position of the last committed offset. The server ignores 0.
     confirmed: Cell<Lsn>,
+    /// Reported as written until an offset is committed. A server that shuts down waits for a report of its last position.
+    start: Lsn,
 }
 
 impl Shared {
     async fn send_status(&self, wants_reply: bool) -> Result<(), Failure> {
         let mut connection = self.connection.lock().await;
-        Ok(connection.send(&status_update(self.confirmed.get(), now_ns() / 1000, wants_reply)).await?)
+        let confirmed = self.confirmed.get();
+        Ok(connection
+            .send(&status_update(confirmed.max(self.start), confirmed, now_ns() / 1000, wants_reply))
+            .await?)
     }
 }
 
@@ -59,7 +64,8 @@ impl Replication {
             Ok(limit) if !limit.is_zero() => (interval.min(limit / 3), limit * 2),
             _ => (interval, options.connection().timeout.max(interval * 2)),
         };
-        let shared = Rc::new(Shared { connection: Mutex::new(connection), confirmed: Cell::new(0) });
+        let shared =
+            Rc::new(Shared { connection: Mutex::new(connection), confirmed: Cell::new(0), start: lsn });
         let keeper = spawn_local(keep_alive(shared.clone(), interval));
         Ok(Replication { shared, keeper, silence_max: silence_max.max(SILENCE_MIN), frames: VecDeque::new() })
     }

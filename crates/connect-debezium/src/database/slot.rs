@@ -6,7 +6,7 @@ use klamm_connect_api::Failure;
 use klamm_connect_postgres::connection::{Connection, quote_identifier};
 
 use super::catalog::first_row;
-use crate::offset::{Lsn, parse_lsn};
+use crate::offset::{Lsn, lsn_text, parse_lsn};
 use crate::settings::Options;
 use crate::settings::supported::SLOT;
 
@@ -15,8 +15,8 @@ const RELEASE_PAUSE: Duration = Duration::from_millis(20);
 const RELEASE_ATTEMPTS: usize = 150;
 
 const STATE: &str = "
-    SELECT plugin, database = current_database(), active_pid, confirmed_flush_lsn FROM pg_replication_slots
-    WHERE slot_name = $1";
+    SELECT plugin, database = current_database(), active_pid, confirmed_flush_lsn, to_jsonb(s) ->> 'wal_status' = 'lost'
+    FROM pg_replication_slots s WHERE slot_name = $1";
 const END_OF_LOG: &str =
     "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END";
 
@@ -54,6 +54,11 @@ pub async fn state(connection: &mut Connection, options: &Options) -> Result<Slo
     };
     let problem = match (row.get(0), row.get(2)) {
         _ if !row.is_true(1) => "it does not belong to this database; choose another slot.name".to_owned(),
+        _ if row.is_true(4) => {
+            "PostgreSQL has removed log that it needs; drop it with pg_drop_replication_slot, and delete \
+                                the connector's offsets or set snapshot.mode=when_needed"
+                .to_owned()
+        }
         (Some("pgoutput"), Some(process)) => return Ok(Slot::Active(process.to_owned())),
         (Some("pgoutput"), None) => return lsn(row.text(3)).map(Slot::Free),
         _ => format!(
@@ -77,6 +82,19 @@ pub async fn confirmed(connection: &mut Connection, options: &Options) -> Result
     }
     let message = format!("the server process {process} uses it; each connector needs its own slot.name");
     Err(named(options, Failure::transient(message)))
+}
+
+/// PostgreSQL begins at the confirmed position if `start` is before it, and does not say so. Call this while the stream holds
+/// the slot. The failure is transient, because the next start decides from the stored offset.
+pub async fn check_start(connection: &mut Connection, options: &Options, start: Lsn) -> Result<(), Failure> {
+    let rows = connection.query_with(STATE, &[options.text(&SLOT)]).await?.rows;
+    match rows.first().and_then(|row| parse_lsn(row.text(3))).filter(|confirmed| *confirmed > start) {
+        Some(confirmed) => {
+            let message = format!("it has advanced to {}; another client may use it", lsn_text(confirmed));
+            Err(named(options, Failure::transient(message)))
+        }
+        None => Ok(()),
+    }
 }
 
 /// Creates the connector's slot, or a temporary one. PostgreSQL first waits for the transactions that are running.

@@ -36,6 +36,8 @@ impl Snapshot {
         if let Some(name) = exported {
             connection.query(&format!("SET TRANSACTION SNAPSHOT {}", quote_literal(name))).await?;
         }
+        // A policy that would hide rows is then an error.
+        connection.query("SET LOCAL row_security = off").await?;
         // An id of its own would make the creation of other slots wait for this transaction.
         let tx_id = first_row(&mut connection, "SELECT txid_snapshot_xmax(txid_current_snapshot())").await?;
         let mut waiting = snapshot_tables(&mut connection, options).await?;

@@ -27,13 +27,14 @@ pub struct Streaming {
 
 impl Streaming {
     pub async fn start(
-        connection: Connection,
+        mut connection: Connection,
         options: Rc<Options>,
         events: Events,
         start: Offset,
     ) -> Result<Streaming, Failure> {
         let replication =
             Replication::start(&options, start.start()).await.map_err(|it| slot::named(&options, it))?;
+        slot::check_start(&mut connection, &options, start.start()).await?;
         let next_heartbeat = (options.settings.number(&HEARTBEAT_INTERVAL) > 0).then(Instant::now);
         let capture = Capture::new(options.clone(), events, start);
         Ok(Streaming { options, connection, replication, capture, next_heartbeat })

@@ -79,9 +79,25 @@ impl Column {
         let value = match (row[self.index], old.map(|old| old[self.index])) {
             (Cell::Text(text), _) | (Cell::Unchanged, Some(Cell::Text(text))) => self.codec.read(text),
             (Cell::Null, _) => return Ok(self.missing.clone()),
-            (Cell::Unchanged, _) => self.unchanged.clone(),
+            (Cell::Unchanged, _) => return self.unchanged.clone().map_or_else(|| self.unavailable(), Ok),
         };
         value.map_or_else(|| self.unrepresentable(), Ok)
+    }
+
+    /// An unchanged value whose type has no placeholder. A failure would recur at each restart, because the log lacks the value.
+    #[cold]
+    fn unavailable(&self) -> Result<Value, Failure> {
+        let schema = &self.codec.schema;
+        if self.is_strict || schema.is_optional || schema.default.is_some() || self.missing.is_null() {
+            return self.unrepresentable();
+        }
+        if self.warns.replace(false) {
+            warn!(
+                "Unchanged large values of the column {} become empty or zero; set REPLICA IDENTITY FULL",
+                self.path
+            );
+        }
+        Ok(self.missing.clone())
     }
 
     #[cold]

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use klamm_connect_api::{Failure, Field, Schema, SchemaAndValue, SchemaBuilder, Struct, Type, Value};
+use tracing::warn;
 
 use super::column::{Cell, Column};
 use super::description::{Description, Relation};
@@ -53,7 +54,11 @@ impl Table {
         let indexes = key_indexes(&relation, description, options)?;
         let key = match indexes.is_empty() {
             true => None,
-            false => Some(Part::new(&named("Key"), indexes.into_iter().filter_map(column).collect(), false)?),
+            false => Some(Part::new(
+                &named("Key"),
+                key_columns(&relation, &indexes, description, options)?,
+                false,
+            )?),
         };
         Ok(Table {
             id: id.into(),
@@ -74,13 +79,12 @@ impl Table {
         self.key.iter().chain([&self.row]).flat_map(|part| &part.columns).any(|column| column.index == index)
     }
 
-    /// Whether a row has a label that its enum's schema lacks.
-    pub fn lacks_label(&self, row: &[Cell<'_>]) -> bool {
-        self.enums.iter().map(|index| &self.row.columns[*index]).any(|column| match row.get(column.index) {
-            Some(Cell::Text(text)) => {
-                !column.codec.labels().unwrap_or_default().iter().any(|label| label == text)
-            }
-            _ => false,
+    /// The labels of a row that the schemas of their enums lack, with the positions of their columns.
+    pub fn unknown_labels(&self, row: &[Cell<'_>]) -> impl Iterator<Item = (usize, String)> {
+        self.enums.iter().map(|index| &self.row.columns[*index]).filter_map(|column| {
+            let Some(Cell::Text(text)) = row.get(column.index) else { return None };
+            let is_known = column.codec.labels().unwrap_or_default().iter().any(|label| label == text);
+            (!is_known).then(|| (column.index, (*text).to_owned()))
         })
     }
 
@@ -124,6 +128,31 @@ impl Part {
         }
         Ok(Struct::new(self.schema.clone(), values).into())
     }
+}
+
+/// None may be left out, because different rows would then have one key.
+fn key_columns(
+    relation: &Relation,
+    indexes: &[usize],
+    description: &Description,
+    options: &Options,
+) -> Result<Vec<Column>, Failure> {
+    let has_identity = relation.columns.iter().any(|column| column.is_identity);
+    let mut columns = Vec::new();
+    for &index in indexes {
+        let path = format!("{}.{}.{}", relation.schema, relation.name, relation.columns[index].name);
+        if has_identity && !relation.columns[index].is_identity {
+            warn!(
+                "The key column {path} is outside the replica identity, so deletes have wrong keys; set REPLICA IDENTITY FULL"
+            );
+        }
+        columns.push(Column::new(relation, index, description, options).ok_or_else(|| {
+            Failure::fatal(format!(
+                "the key column {path} has an unknown type; set include.unknown.datatypes=true"
+            ))
+        })?);
+    }
+    Ok(columns)
 }
 
 /// The positions of the key's columns: those of `message.key.columns`, or else of the catalog's key. If the catalog no longer

@@ -1,6 +1,6 @@
 //! The records and offsets for a sequence of messages.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -18,6 +18,8 @@ pub struct Capture {
     pub position: Position,
     /// By oid; `None` for a table that the filters exclude.
     tables: HashMap<u32, Option<Table>>,
+    /// The oid, column and label of each value of an enum that has needed the catalog. A renamed label is never there.
+    sought_labels: HashSet<(u32, usize, String)>,
     /// The name and LSN of the transaction's origin.
     origin: Option<(Arc<str>, Lsn)>,
     /// The records of the next batch.
@@ -27,17 +29,29 @@ pub struct Capture {
 impl Capture {
     pub fn new(options: Rc<Options>, events: Events, start: Offset) -> Capture {
         let position = Position::new(start);
-        Capture { options, events, position, tables: HashMap::new(), origin: None, records: Vec::new() }
+        Capture {
+            options,
+            events,
+            position,
+            tables: HashMap::new(),
+            sought_labels: HashSet::new(),
+            origin: None,
+            records: Vec::new(),
+        }
     }
 
     /// The table whose description must be passed to [`Capture::describe`] before this message is handled.
     ///
     /// No message announces a new label of an enum, so a row with an unknown one also needs the catalog.
-    pub fn needs_description(&self, message: &Message<'_>) -> Result<Option<Relation>, Failure> {
+    pub fn needs_description(&mut self, message: &Message<'_>) -> Result<Option<Relation>, Failure> {
         Ok(match message {
             Message::Relation(it) => self.options.captures(&it.schema, &it.name)?.then(|| it.clone()),
             Message::Change { oid, new: Some(row), .. } => {
-                table(&self.tables, *oid)?.filter(|it| it.lacks_label(row)).map(|it| it.relation.clone())
+                let Some(table) = table(&self.tables, *oid)? else { return Ok(None) };
+                let known = self.sought_labels.len();
+                self.sought_labels
+                    .extend(table.unknown_labels(row).map(|(column, label)| (*oid, column, label)));
+                (self.sought_labels.len() > known).then(|| table.relation.clone())
             }
             _ => None,
         })

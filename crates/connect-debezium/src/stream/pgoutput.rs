@@ -29,10 +29,11 @@ impl Frame<'_> {
     }
 }
 
-/// Tells the server that it may discard the log before `confirmed`.
-pub fn status_update(confirmed: Lsn, now_us: i64, wants_reply: bool) -> Vec<u8> {
+/// Tells the server that the log up to `written` has arrived, and that it may discard the log before `confirmed`.
+pub fn status_update(written: Lsn, confirmed: Lsn, now_us: i64, wants_reply: bool) -> Vec<u8> {
     let lsn = confirmed.to_be_bytes();
-    [&b"r"[..], &lsn, &lsn, &lsn, &(now_us - EPOCH_US).to_be_bytes(), &[wants_reply.into()]].concat()
+    [&b"r"[..], &written.to_be_bytes(), &lsn, &lsn, &(now_us - EPOCH_US).to_be_bytes(), &[wants_reply.into()]]
+        .concat()
 }
 
 #[derive(Debug, PartialEq)]

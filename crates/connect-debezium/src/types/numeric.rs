@@ -28,13 +28,15 @@ pub fn without_trailing_zeros(number: &str) -> &str {
     if number.contains('.') { number.trim_end_matches('0').trim_end_matches('.') } else { number }
 }
 
-/// Reads an amount such as `-$1,234.50` or `($3.00)`. Amounts with the currency at their end are refused.
+/// Reads an amount in the form of the server's `lc_monetary`, such as `-$1,234.50`, `($3.00)` or `1.234,50 €`.
 pub fn money(text: &str, mode: DecimalMode, scale: i32) -> Option<Value> {
-    let start = text.find(|character: char| character.is_ascii_digit())?;
-    let sign = if text[..start].contains(['-', '(']) { "-" } else { "" };
-    let plain = format!("{sign}{}", text[start..].trim_end_matches(')').replace(',', ""));
-    let (whole, fraction) = plain.split_once('.').unwrap_or((&plain, ""));
-    let unscaled: i128 = [whole, fraction].concat().parse().ok()?;
+    let sign = if text.contains(['-', '(']) { "-" } else { "" };
+    let (whole, fraction) = split_amount(text.trim_matches(|it: char| !it.is_ascii_digit()), scale);
+    let mut plain: String = sign.chars().chain(whole.chars().filter(char::is_ascii_digit)).collect();
+    let unscaled: i128 = [&plain, fraction].concat().parse().ok()?;
+    if !fraction.is_empty() {
+        plain.extend([".", fraction]);
+    }
     match mode {
         DecimalMode::Double => plain.parse().ok().map(Value::Float64),
         DecimalMode::Text => Some(plain.into()),
@@ -47,15 +49,41 @@ pub fn money(text: &str, mode: DecimalMode, scale: i32) -> Option<Value> {
     }
 }
 
+/// The whole part and the fraction. Before three digits, a separator can also be that of thousands, which `scale` decides.
+fn split_amount(number: &str, scale: i32) -> (&str, &str) {
+    let Some(index) = number.rfind(['.', ',']) else { return (number, "") };
+    let (whole, fraction) = (&number[..index], &number[index + 1..]);
+    let is_point = number[index..].starts_with('.');
+    if fraction.len() != 3 || scale == 3 || (is_point && scale != 0) {
+        (whole, fraction)
+    } else {
+        (number, "")
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn money_is_rounded_away_from_zero_and_other_locales_are_refused() {
+    fn money_is_rounded_away_from_zero() {
         let read = |text, scale| money(text, DecimalMode::Precise, scale).map(|value| value.to_string());
         assert_eq!(read("-$1,234.55", 1).as_deref(), Some("-1234.6"));
         assert_eq!(read("($0.04)", 3).as_deref(), Some("-0.040"));
-        assert_eq!(read("1.234,56 €", 2), None);
+        assert_eq!(read("€", 2), None);
+    }
+
+    #[test]
+    fn amounts_are_read_in_the_forms_of_other_locales() {
+        for (text, scale, expected) in [
+            ("R$ 12,34", 2, "12.34"),
+            ("R$ 1.234,56", 2, "1234.56"),
+            ("-1 234,56 €", 2, "-1234.56"),
+            ("￥1,234", 2, "1234"),
+            ("1.234 kr", 0, "1234"),
+            ("1.234,567 TND", 3, "1234.567"),
+        ] {
+            assert_eq!(money(text, DecimalMode::Text, scale), Some(expected.into()), "{text}");
+        }
     }
 }
