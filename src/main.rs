@@ -4,6 +4,7 @@
 
 mod arguments;
 mod banner;
+mod connect;
 mod dev;
 mod fault;
 mod links;
@@ -50,6 +51,7 @@ fn main() -> ExitCode {
         Ok(Command::Node(NodeCommand::SchemaRegistry(arguments))) => registry::run(&arguments),
         Ok(Command::Node(NodeCommand::PrepareForKafka(arguments))) => return prepare::run(arguments),
         Ok(Command::Start(arguments)) => return start::run(&arguments),
+        Ok(Command::Connect(command, arguments)) => return connect::run(command, &arguments),
         Ok(Command::Node(NodeCommand::InstallLinks { dir })) => links::install(&dir),
         Ok(Command::RunClassUsage(program)) => {
             print(run_class_usage(program.display()));
@@ -79,6 +81,11 @@ fn show_help(name: &str) -> ExitCode {
     match name {
         names::SERVER_START => print(start::help(name)),
         names::RUN_CLASS => print(run_class_usage(name)),
+        _ if let Some((command, _)) = names::connect_command(name) => {
+            print(format_args!(
+                "USAGE: {name} [-daemon] ARGUMENTS\nRuns klamm-connect {command}, whose --help has the arguments.\n"
+            ));
+        }
         _ if exists(name) => return klamm_tools::help(name, &mut OsRng),
         _ => return ExitCode::FAILURE,
     }

@@ -75,16 +75,20 @@ pub fn of_class(class: &str) -> Option<&'static str> {
     CLASSES.iter().find(|(known, _)| *known == class).map(|(_, name)| *name)
 }
 
-/// Kafka's scripts that need a JVM. They exist as links, and print their [`refusal`].
-pub const JVM_ONLY: [&str; 7] = [
-    "connect-distributed",
-    "connect-internal-topics",
-    "connect-mirror-maker",
-    "connect-plugin-path",
-    "connect-standalone",
-    "kafka-jmx",
-    "trogdor",
+/// Connect's scripts, each with its command of `klamm-connect` and the name of its log file as a daemon.
+pub const CONNECT: [(&str, &str, &str); 3] = [
+    ("connect-distributed", "distributed", "connectDistributed"),
+    ("connect-mirror-maker", "mirror-maker", "mirrorMaker"),
+    ("connect-standalone", "standalone", "connectStandalone"),
 ];
+
+/// The command and the name of the log file of a script in [`CONNECT`].
+pub fn connect_command(name: &str) -> Option<(&'static str, &'static str)> {
+    CONNECT.iter().find(|(script, ..)| *script == name).map(|(_, command, log)| (*command, *log))
+}
+
+/// Kafka's scripts that need a JVM. They exist as links, and print their [`refusal`].
+pub const JVM_ONLY: [&str; 4] = ["connect-internal-topics", "connect-plugin-path", "kafka-jmx", "trogdor"];
 
 /// The reason why one of Kafka's programs is not supported, and an alternative.
 pub fn refusal(name: &str) -> Option<&'static str> {
@@ -96,9 +100,12 @@ pub fn refusal(name: &str) -> Option<&'static str> {
             "trogdor is a test framework that needs a JVM; for load, use kafka-producer-perf-test, \
              kafka-consumer-perf-test or kafka-share-consumer-perf-test, or run Kafka's trogdor against klamm's brokers",
         ),
-        _ if name.starts_with("connect-") => Some(
-            "Connect runs plugins written in Java, and this program has no Connect worker; the connect-* scripts of \
-             Apache Kafka, including MirrorMaker, work with klamm's brokers",
+        "connect-plugin-path" => Some(
+            "connect-plugin-path examines plugins written in Java; klamm-connect plugins lists those of Klamm's worker",
+        ),
+        "connect-internal-topics" => Some(
+            "connect-internal-topics needs a JVM; Klamm's worker creates its topics when it starts, and kafka-topics can \
+             create them before",
         ),
         _ => None,
     }

@@ -48,6 +48,14 @@ need_klamm() {
   [[ -x $KLAMM_BIN ]] || (cd "$repo" && cargo build --release)
 }
 
+# The worker is not optimised by default, and has the features of `cargo test --workspace`, which has therefore built it already.
+need_klamm_connect() {
+  [[ -z ${KLAMM_CONNECT_BIN:-} ]] || return 0
+  (cd "$repo" && cargo test --quiet --workspace --test connect --no-run)
+  KLAMM_CONNECT_BIN=$(cd "$repo" && realpath -e "${CARGO_TARGET_DIR:-target}/debug/klamm-connect")
+  export KLAMM_CONNECT_BIN
+}
+
 # cargo_example PACKAGE NAME: builds an example of the workspace and prints its path. With RUST_PROFILE=dev it is not optimised, and
 # has the features of `cargo test --workspace`, which has therefore built it already.
 cargo_example() {

@@ -30,6 +30,8 @@ pub enum Command {
     Node(NodeCommand),
     /// `kafka-server-start`
     Start(StartArguments),
+    /// One of Connect's scripts, with its command of `klamm-connect`.
+    Connect(&'static str, StartArguments),
     /// `kafka-run-class` without a class, with the name that it was called by.
     RunClassUsage(OsString),
     /// One of Kafka's tools, called by its own name or as `klamm kafka-...`.
@@ -46,13 +48,13 @@ pub enum Command {
     Version,
 }
 
-/// Arguments of `kafka-server-start`.
+/// Arguments of `kafka-server-start` and of Connect's scripts.
 #[derive(Debug, PartialEq, Eq)]
 pub struct StartArguments {
     /// The name that it was called by.
     pub program: OsString,
     pub daemon: bool,
-    /// Name of a daemon's log file: `kafkaServer`, or the `-name` of `kafka-run-class`.
+    /// Name of a daemon's log file, such as `kafkaServer`, or the `-name` of `kafka-run-class`.
     pub name: OsString,
     pub words: Vec<OsString>,
 }
@@ -147,12 +149,20 @@ fn unknown_command(word: &str) -> UsageFault {
 
 /// One of Kafka's programs. Those that start a broker or another program are not tools.
 fn tool(name: String, program: OsString, words: &[OsString]) -> Result<Command, UsageFault> {
-    match name.as_str() {
-        SERVER_START => {
-            let daemon = words.first().is_some_and(|word| word == "-daemon");
-            let words = words[usize::from(daemon)..].to_vec();
-            Ok(Command::Start(StartArguments { program, daemon, name: DAEMON_NAME.into(), words }))
+    let start = |program, daemon_name: &str| {
+        let daemon = words.first().is_some_and(|word| word == "-daemon");
+        StartArguments {
+            program,
+            daemon,
+            name: daemon_name.into(),
+            words: words[usize::from(daemon)..].to_vec(),
         }
+    };
+    if let Some((command, daemon_name)) = names::connect_command(&name) {
+        return Ok(Command::Connect(command, start(program, daemon_name)));
+    }
+    match name.as_str() {
+        SERVER_START => Ok(Command::Start(start(program, DAEMON_NAME))),
         REGISTRY_START => node_command("schema-registry", words),
         RUN_CLASS => run_class(program, words),
         _ => Ok(Command::Tool { name, arguments: words.to_vec() }),
@@ -174,9 +184,12 @@ fn run_class(program: OsString, mut words: &[OsString]) -> Result<Command, Usage
             }
             "-loggc" => rest,
             class => match names::of_class(class) {
-                Some(SERVER_START) => {
-                    let (name, words) = (daemon_name, rest.to_vec());
-                    return Ok(Command::Start(StartArguments { program, daemon, name, words }));
+                Some(name) if name == SERVER_START || names::connect_command(name).is_some() => {
+                    let start = StartArguments { program, daemon, name: daemon_name, words: rest.to_vec() };
+                    return Ok(match names::connect_command(name) {
+                        Some((command, _)) => Command::Connect(command, start),
+                        None => Command::Start(start),
+                    });
                 }
                 Some(name) => return tool(name.to_owned(), program, rest),
                 None => return Err(UsageFault::UnknownClass(class.to_owned())),

@@ -11,7 +11,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use crate::fault::CommandFault;
-use crate::names::{JVM_ONLY, REGISTRY_START, RUN_CLASS, SERVER_START};
+use crate::names::{CONNECT, JVM_ONLY, REGISTRY_START, RUN_CLASS, SERVER_START};
 
 /// Result of creating one link or file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,6 +80,7 @@ fn lay_out(dir: &Path, klamm: &Path) -> Result<String, CommandFault> {
 /// The name of every script with `.sh`, as in Kafka's archive, and without, as in packages.
 fn names() -> impl Iterator<Item = PathBuf> {
     let scripts = klamm_tools::names().chain([SERVER_START, RUN_CLASS, REGISTRY_START]).chain(JVM_ONLY);
+    let scripts = scripts.chain(CONNECT.map(|(script, ..)| script));
     scripts.flat_map(|name| [PathBuf::from(name), PathBuf::from(format!("{name}.sh"))])
 }
 

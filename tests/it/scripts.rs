@@ -52,7 +52,7 @@ fn scripts_have_the_names_of_kafkas() {
         )
     );
     for (name, alternative) in
-        [("trogdor.sh", "kafka-producer-perf-test"), ("connect-standalone.sh", "no Connect worker")]
+        [("trogdor.sh", "kafka-producer-perf-test"), ("connect-plugin-path.sh", "klamm-connect plugins")]
     {
         let (code, _, err) = script(tree.path(), name, &[]);
         assert!(code == Some(1) && err.contains(alternative), "{err}");

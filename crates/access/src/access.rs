@@ -16,8 +16,6 @@ use crate::rights::{Rights, Source};
 /// Why a request is refused before its rights are known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// A page of another origin has sent a change.
-    CrossSite,
     /// The credentials are missing or wrong.
     Unauthorized,
     /// The cluster cannot be asked.
@@ -68,12 +66,6 @@ impl Access {
 
     /// The rights of a request's sender, or the response that refuses it.
     pub async fn rights(&self, request: &Request, limit: Duration) -> Result<Rights, Response> {
-        if klamm_http::is_cross_site_change(&request.head) {
-            return Err((self.service.refuse)(
-                Refusal::CrossSite,
-                "Pages of other origins cannot send this request",
-            ));
-        }
         let user = self.user(request).await?;
         let source = match &self.options.authority {
             _ if !self.options.applies_acls => Source::None,

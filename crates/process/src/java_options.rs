@@ -6,7 +6,7 @@ use klamm_config::environment::text_variables;
 use klamm_config::jvm::{
     ConnectionOptions, ignored_options, refused_options, system_property, system_property_or_empty,
 };
-use klamm_config::{Properties, parse_properties};
+use klamm_config::parse_properties;
 use klamm_security::sasl::SetupFault;
 use klamm_transport::set_java_options;
 use tracing::warn;
@@ -24,11 +24,14 @@ pub fn variables() -> BTreeMap<String, String> {
 }
 
 /// For a process that is only a client of a cluster: applies the options in `KAFKA_OPTS` and in `own_variable` to its
-/// connections, and logs those without an effect.
+/// connections, and logs those without an effect. `settings` are the values of its settings. Call it only once.
 ///
 /// # Errors
 /// One line that says which option is refused.
-pub fn apply(properties: &Properties, own_variable: Option<&str>) -> Result<(), String> {
+pub fn apply<'a>(
+    mut settings: impl Iterator<Item = &'a String>,
+    own_variable: Option<&str>,
+) -> Result<(), String> {
     let mut variables = variables();
     let own = own_variable.and_then(|name| variables.get(name)).cloned().unwrap_or_default();
     variables.entry("KAFKA_OPTS".to_owned()).or_default().extend([" ", &own]);
@@ -36,7 +39,7 @@ pub fn apply(properties: &Properties, own_variable: Option<&str>) -> Result<(), 
         Some(name) => line.replace("KAFKA_OPTS", &format!("{name} or KAFKA_OPTS")),
         None => line,
     };
-    let uses_tls = properties.values().any(|value| value.contains("SSL") || value.contains("https:"));
+    let uses_tls = settings.any(|value| value.contains("SSL") || value.contains("https:"));
     if let Some(line) = refusals(&variables, uses_tls).pop() {
         return Err(named(line));
     }

@@ -19,7 +19,6 @@ pub const SERVICE: Service = Service {
     title: "Schema Registry",
     noun: "registry",
     refuse: |refusal, text| match refusal {
-        Refusal::CrossSite => Fault::forbidden(text).response(),
         Refusal::Unauthorized => Fault::unauthorized(text).response(),
         Refusal::Unavailable => Fault::store(text).response(),
     },

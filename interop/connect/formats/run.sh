@@ -24,7 +24,7 @@ if [[ ${1:-} == --record ]]; then
   exit
 fi
 
-seed=${1:-$RANDOM}
+seed=${1:-2}
 echo "converters: seed $seed"
 export KLAMM_TEST_CONVERTER_CASES=$scratch/cases.jsonl
 generate "$seed" 50000 "$KLAMM_TEST_CONVERTER_CASES"

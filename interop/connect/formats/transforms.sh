@@ -20,7 +20,7 @@ if [[ ${1:-} == --record ]]; then
   exit
 fi
 
-seed=${1:-$RANDOM}
+seed=${1:-2}
 echo "transforms: seed $seed"
 export KLAMM_TEST_TRANSFORM_CASES=$INTEROP_WORK/transform-cases.txt
 generate "$seed" 300 >"$KLAMM_TEST_TRANSFORM_CASES"

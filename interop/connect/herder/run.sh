@@ -32,5 +32,5 @@ keytool -exportcert -keystore "$home/key.p12" -storepass secret -alias worker -r
 
 export KLAMM_TEST_BOOTSTRAP=$address KLAMM_TEST_BROKER_PID=$broker KLAMM_TEST_KEYS=$home
 cd "$repo"
-cargo test -q --workspace --lib -- --ignored tests::worker_group::
+cargo test -q --workspace --lib -- --ignored tests::worker_group:: tests::with_broker::
 cargo test -q --workspace --lib -- --ignored tests::paused_broker::

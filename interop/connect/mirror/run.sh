@@ -3,13 +3,12 @@
 #
 #   run.sh               both of the following
 #   run.sh --connectors  the ignored tests of klamm-connect-mirror
-#   run.sh --handover    klamm-connect and Kafka's MirrorMaker take turns; see handover.py
+#   run.sh --handover    klamm-connect and Kafka's MirrorMaker take turns; see handover.py and both_ways.py
 #   run.sh --record      writes the crate's golden files again, with Kafka's classes
 source "$(dirname "$0")/../../lib/env.sh"
 
 suite=$interop/connect/mirror
 export MIRROR_MAKER=$INTEROP_WORK/mirror-maker
-export KLAMM_CONNECT_BIN=${KLAMM_CONNECT_BIN:-$repo/target/release/klamm-connect}
 
 record() {
   local classes=$INTEROP_WORK/mirror-golden
@@ -29,7 +28,8 @@ handover() {
   need_python
   need_klamm
   need_jars "$suite/pom.xml" "$MIRROR_MAKER"
-  [[ -x $KLAMM_CONNECT_BIN ]] || (cd "$repo" && cargo build --release --package klamm-connect)
+  need_klamm_connect
+  python "$suite/both_ways.py"
   python "$suite/handover.py"
 }
 

@@ -23,7 +23,7 @@ const OPTIONS: &str = "SCHEMA_REGISTRY_OPTS";
 pub fn serve_registry(properties: &Properties) -> Result<StoppedBy, String> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(system)?;
     let resolved = Resolved::of(properties)?;
-    java_options::apply(&resolved.properties, Some(OPTIONS))?;
+    java_options::apply(resolved.properties.values(), Some(OPTIONS))?;
     runtime.block_on(run(&File(&resolved.properties))).map_err(|line| resolved.hide(&line))
 }
 

@@ -37,6 +37,7 @@ impl Store {
         Ok(Store { table: Arc::new(Mutex::new(table)), backing: Backing::File(path.to_owned()) })
     }
 
+    /// Does not wait for the end of the topic: a killed task may have left a transaction there, which its successor aborts.
     pub async fn in_topic(access: Access) -> Result<Store, Failure> {
         let table = Arc::new(Mutex::new(Table::default()));
         let own = table.clone();

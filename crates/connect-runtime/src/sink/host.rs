@@ -106,7 +106,7 @@ impl Host for SinkHost {
     fn commit<'a>(&'a self, offsets: &'a SinkOffsets) -> Attempt<'a> {
         Box::pin(async move {
             self.settle().await?;
-            self.store(offsets, OWN_COMMIT_TIMEOUT).await
+            if offsets.is_empty() { Ok(()) } else { self.store(offsets, OWN_COMMIT_TIMEOUT).await }
         })
     }
 }

@@ -65,10 +65,14 @@ impl Follower {
         access.may_create &= may_create;
         let secrets = config.secrets.clone();
         Box::pin(async move {
-            Follower::open(access, on_record).await.map_err(|failure| secrets.hide_in(failure))
+            let follower =
+                Follower::open(access, on_record).await.map_err(|failure| secrets.hide_in(failure))?;
+            follower.read_to_end(READ_TIMEOUT).await.map_err(|failure| secrets.hide_in(failure))?;
+            Ok(follower)
         })
     }
 
+    /// Like [`Follower::start`], but does not wait for the end of the topic.
     pub(crate) fn open(access: Access, on_record: OnRecord) -> BoxFuture<'static, Result<Follower, Failure>> {
         Box::pin(async move {
             let cluster = access.admin.admin()?;
@@ -104,9 +108,7 @@ impl Follower {
                 waiters,
                 writes,
             };
-            let follower = Follower(Arc::new(shared));
-            follower.read_to_end(READ_TIMEOUT).await?;
-            Ok(follower)
+            Ok(Follower(Arc::new(shared)))
         })
     }
 

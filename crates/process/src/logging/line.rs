@@ -33,6 +33,12 @@ impl Entry {
         Entry { metadata: event.metadata(), parts }
     }
 
+    /// Replaces the message, and the fields that are not numbers.
+    pub fn hide(&mut self, hide: fn(String) -> String) {
+        let fields = self.parts.fields.iter_mut().filter(|part| !part.is_number).map(|part| &mut part.value);
+        fields.chain([&mut self.parts.message]).for_each(|text| *text = hide(std::mem::take(text)));
+    }
+
     pub fn level(&self) -> Level {
         *self.metadata.level()
     }

@@ -132,6 +132,12 @@ pub fn filter_by(level_of: LevelOf) {
     let _ = LOG.level_of.set(level_of);
 }
 
+/// Passes the message and the fields of every line through `hide`, on the thread that logs it, so that secrets can be removed.
+/// Only the first call of a process has an effect.
+pub fn hide_with(hide: fn(String) -> String) {
+    let _ = LOG.hide.set(hide);
+}
+
 /// The levels of [`init`], if it was called.
 pub fn initial_levels() -> Option<&'static Levels> {
     LOG.started_with.get()
@@ -141,6 +147,7 @@ pub fn initial_levels() -> Option<&'static Levels> {
 struct KafkaLog {
     started_with: OnceLock<Levels>,
     level_of: OnceLock<LevelOf>,
+    hide: OnceLock<fn(String) -> String>,
     is_json: AtomicBool,
     file: Mutex<Option<HourlyFile>>,
     recent: OnceLock<Mutex<Recent>>,
@@ -152,6 +159,7 @@ impl KafkaLog {
         KafkaLog {
             started_with: OnceLock::new(),
             level_of: OnceLock::new(),
+            hide: OnceLock::new(),
             is_json: AtomicBool::new(false),
             file: Mutex::new(None),
             recent: OnceLock::new(),
@@ -190,9 +198,12 @@ impl Subscriber for &'static KafkaLog {
     }
 
     fn event(&self, event: &Event<'_>) {
-        let entry = line::Entry::of(event);
+        let mut entry = line::Entry::of(event);
         if entry.level() > self.level(entry.logger()) {
             return;
+        }
+        if let Some(hide) = self.hide.get() {
+            entry.hide(*hide);
         }
         let now_ms = now_ms();
         let format = if self.is_json.load(Ordering::Relaxed) { Format::Json } else { Format::Text };

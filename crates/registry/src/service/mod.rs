@@ -80,6 +80,9 @@ impl Service {
     }
 
     async fn allowed(&self, request: &Request) -> Result<Allowed, Response> {
+        if klamm_http::is_cross_site_change(&request.head) {
+            return Err(Fault::forbidden("Pages of other origins cannot send this request").response());
+        }
         let rights = self.access.rights(request, self.settings.timeout).await?;
         let call = Call::parse(request)?;
         rights::check(&rights, call.operation(), call.subject()).map_err(|text| {

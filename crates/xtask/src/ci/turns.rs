@@ -29,6 +29,7 @@ pub const TURNS: [&[&str]; 8] = [
         "logdirs",
         "telemetry",
         "streams-switch",
+        "connect-worker",
     ],
     &[
         "properties",
@@ -40,6 +41,7 @@ pub const TURNS: [&[&str]; 8] = [
         "sarama",
         "balance",
         "tiered-faults",
+        "connect-formats",
     ],
     &[
         "cli",
@@ -50,6 +52,7 @@ pub const TURNS: [&[&str]; 8] = [
         "librdkafka-consumer",
         "power",
         "tiered-switch",
+        "connect-mirror",
     ],
     &[
         "client",
@@ -60,6 +63,8 @@ pub const TURNS: [&[&str]; 8] = [
         "franzgo",
         "migration-oldest",
         "tiered-kills",
+        "connect-herder",
+        "connect-s3",
     ],
     &[
         "seeds",
@@ -81,6 +86,8 @@ pub const TURNS: [&[&str]; 8] = [
         "librdkafka",
         "history-secure",
         "authorization",
+        "connect-debezium",
+        "connect-postgres",
     ],
     &[
         "course",
@@ -95,6 +102,8 @@ pub const TURNS: [&[&str]; 8] = [
         "hostile-secure",
         "librdkafka-secure",
         "tiered-restore",
+        "connect-search",
+        "connect-examples",
     ],
 ];
 

@@ -73,10 +73,24 @@ const CRATES: &[Entry] = &[
     ),
     // Its API has no types of other crates (ADR 0008).
     with_io("client", &["client-core"]),
+    // The programs `klamm` and `klamm-connect` share these two (ADR 0019).
+    with_io("process", &["base", "config", "security", "transport", "client-core"]),
+    with_io("access", &["base", "java", "security", "http", "client-core"]),
     // It uses a cluster only as a client (ADR 0009).
     with_io(
         "registry",
-        &["base", "wire", "records", "config", "security", "schema", "transport", "http", "client-core"],
+        &[
+            "access",
+            "base",
+            "wire",
+            "records",
+            "config",
+            "security",
+            "schema",
+            "transport",
+            "http",
+            "client-core",
+        ],
     ),
     // The console and the command line use a cluster only as clients, through the same operations (ADR 0010).
     // `klamm restore` also reads the store of tiered storage.
@@ -126,7 +140,10 @@ const CRATES: &[Entry] = &[
             "record-operations",
         ],
     ),
-    with_io("server", &["base", "wire", "config", "security", "log", "node", "client-core", "transport"]),
+    with_io(
+        "server",
+        &["base", "wire", "config", "security", "log", "node", "client-core", "transport", "process"],
+    ),
     // Only this crate knows both the server and the services next to it (ADR 0012).
     with_io(
         "assembly",
@@ -143,6 +160,8 @@ const CRATES: &[Entry] = &[
             "transport",
             "http",
             "store",
+            "process",
+            "access",
             "server",
             "registry",
             "console",
@@ -185,6 +204,55 @@ const CRATES: &[Entry] = &[
         ],
     ),
     with_io("klamm", &["assembly", "server", "tool-base", "tools", "cli"]),
+    // Kafka Connect, which the program `klamm` does not contain (ADR 0019). Plug-ins do not know the worker.
+    pure("connect-api", &["base", "java"]),
+    with_io("connect-converters", &["base", "java", "connect-api", "schema", "client-core"]),
+    with_io("connect-transforms", &["base", "java", "connect-api"]),
+    with_io("connect-basic", &["base", "config", "http", "transport", "connect-api", "connect-converters"]),
+    with_io("connect-postgres", &["base", "config", "security", "transport", "connect-api"]),
+    with_io("connect-debezium", &["base", "java", "security", "connect-api", "connect-postgres"]),
+    with_io("connect-mirror", &["base", "java", "connect-api", "client-core"]),
+    with_io(
+        "connect-s3",
+        &["config", "connect-api", "connect-converters", "connect-transforms", "remote", "store", "base"],
+    ),
+    with_io("connect-runtime", &["base", "java", "connect-api", "client-core"]),
+    with_io(
+        "connect-worker",
+        &[
+            "base",
+            "java",
+            "wire",
+            "config",
+            "http",
+            "transport",
+            "connect-api",
+            "connect-runtime",
+            "client-core",
+        ],
+    ),
+    with_io(
+        "connect",
+        &[
+            "access",
+            "client-core",
+            "config",
+            "connect-api",
+            "connect-basic",
+            "connect-converters",
+            "connect-debezium",
+            "connect-mirror",
+            "connect-postgres",
+            "connect-runtime",
+            "connect-s3",
+            "connect-transforms",
+            "connect-worker",
+            "http",
+            "process",
+            "security",
+            "transport",
+        ],
+    ),
     with_io(
         "sim",
         &[

@@ -3,6 +3,7 @@
 mod applications;
 mod clients;
 mod cluster;
+mod connect;
 mod operations;
 mod protocol;
 mod schemas;
@@ -13,7 +14,7 @@ mod variables;
 use super::steps::Step;
 
 /// The steps of each folder of `interop/`.
-pub const GROUPS: [&[Step]; 8] = [
+pub const GROUPS: [&[Step]; 9] = [
     protocol::STEPS,
     storage::STEPS,
     cluster::STEPS,
@@ -21,5 +22,6 @@ pub const GROUPS: [&[Step]; 8] = [
     security::STEPS,
     schemas::STEPS,
     applications::STEPS,
+    connect::STEPS,
     operations::STEPS,
 ];

@@ -1,0 +1,57 @@
+//! `klamm-connect plugins`: the classes, and the settings of one.
+
+use klamm_connect_api::plugin::Factory;
+use klamm_connect_api::plugin::erased::Direction;
+use klamm_connect_api::settings::{Kind, Support};
+use klamm_connect_api::{Plugins, Setting};
+use klamm_connect_runtime::find_class;
+
+/// # Errors
+/// There is no such class.
+pub fn text(plugins: &Plugins, class: Option<&str>) -> Result<String, String> {
+    let Some(name) = class else {
+        return Ok(plugins
+            .classes()
+            .iter()
+            .map(|class| format!("{:<10} {}\n", kind(&class.factory), class.name))
+            .collect());
+    };
+    let class = find_class(plugins, name);
+    let class = class
+        .ok_or_else(|| format!("{name} is not the name of one class; klamm-connect plugins lists them"))?;
+    let settings: String =
+        class.settings.iter().filter(|setting| !setting.is_internal).map(described).collect();
+    Ok(format!("{}\n{settings}", class.name))
+}
+
+fn kind(factory: &Factory) -> &'static str {
+    match factory {
+        Factory::Connector(connector) if matches!(connector.direction, Direction::Source { .. }) => "source",
+        Factory::Connector(_) => "sink",
+        Factory::Converter { .. } => "converter",
+        Factory::Transform(_) => "transform",
+        Factory::Predicate(_) => "predicate",
+    }
+}
+
+fn described(setting: &Setting) -> String {
+    let more = if setting.kind == Kind::Prefix { "*" } else { "" };
+    let default = match setting.default {
+        _ if setting.is_required => ", required".to_owned(),
+        None | Some("") => String::new(),
+        Some(default) => format!(", default {default}"),
+    };
+    let support = match setting.support {
+        Support::Full => String::new(),
+        Support::NoEffect(reason) => format!("No effect: {reason}."),
+        Support::Only(values) => format!("Supported: {}.", values.join(", ")),
+        Support::DefaultOnly => "Must not be changed.".to_owned(),
+    };
+    let text = [setting.doc, &support].join(" ");
+    format!(
+        "\n{}{more} ({}{default})\n    {}\n",
+        setting.name,
+        setting.kind.name().to_lowercase(),
+        text.trim()
+    )
+}

@@ -1,0 +1,76 @@
+//! Reads the properties of workers and connectors. Errors are whole lines.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use klamm_config::{Properties, parse_properties};
+use klamm_connect_worker::NewConnector;
+use klamm_process::variables::service_properties;
+
+use crate::arguments::Overrides;
+
+/// The properties of a file, or else of the `CONNECT_*` variables of Confluent's and Debezium's images.
+pub fn worker(
+    file: Option<&Path>,
+    overrides: &Overrides,
+    variables: &BTreeMap<String, String>,
+) -> Result<Properties, String> {
+    let mut properties = file.map_or_else(|| Ok(service_properties(variables, "CONNECT_")), properties)?;
+    properties.extend(overrides.pairs.iter().cloned());
+    match file.is_none() && properties.is_empty() {
+        true => {
+            Err("name the worker's properties file, or set CONNECT_BOOTSTRAP_SERVERS and other variables"
+                .to_owned())
+        }
+        false => Ok(properties),
+    }
+}
+
+pub fn properties(file: &Path) -> Result<Properties, String> {
+    parse_properties(&read(file)?).map_err(|fault| format!("{}: {fault}", file.display()))
+}
+
+/// A connector from a file of properties or JSON.
+pub fn connector(file: &Path) -> Result<NewConnector, String> {
+    parse_connector(&read(file)?).map_err(|cause| format!("{}: {cause}", file.display()))
+}
+
+fn parse_connector(text: &[u8]) -> Result<NewConnector, String> {
+    if text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text).trim_ascii_start().starts_with(b"{") {
+        return NewConnector::from_json(text);
+    }
+    let config = parse_properties(text).map_err(|fault| fault.to_string())?;
+    let name = config.get("name").ok_or("the connector has no name; add a line name=...")?.trim().to_owned();
+    Ok(NewConnector { name, config, initial_state: None })
+}
+
+fn read(file: &Path) -> Result<Vec<u8>, String> {
+    std::fs::read(file).map_err(|error| format!("cannot read {}: {error}", file.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_connector_is_read_from_properties_and_from_both_kinds_of_json() {
+        for text in [
+            "\u{feff}name = a \r\ntasks.max=2\r\n",
+            "\u{feff}\r\n{\"name\": \"a\", \"tasks.max\": \"2\"}",
+            r#"{"name": "a", "config": {"tasks.max": 2}}"#,
+        ] {
+            let connector = parse_connector(text.as_bytes()).expect(text);
+            assert_eq!((&*connector.name, &*connector.config["tasks.max"]), ("a", "2"), "{text}");
+        }
+        assert!(parse_connector(b"tasks.max=2").is_err_and(|line| line.contains("no name")));
+    }
+
+    #[test]
+    fn variables_count_only_without_a_file() {
+        let variables = parse_properties(b"CONNECT_GROUP_ID=a\nCONNECT_SERVICE_HOST=b").unwrap();
+        let (none, file) = (Overrides { pairs: vec![] }, tempfile::NamedTempFile::new().unwrap());
+        assert_eq!(worker(None, &none, &variables), Ok(parse_properties(b"group.id=a").unwrap()));
+        assert_eq!(worker(Some(file.path()), &none, &variables), Ok(Properties::new()));
+        assert!(worker(None, &none, &BTreeMap::new()).is_err());
+    }
+}

@@ -1,0 +1,96 @@
+//! Kafka Connect without a JVM. This crate is the program `klamm-connect`, and the library with which you build a worker that
+//! also has your own connectors; `docs/connect/own-connectors.md` is the guide.
+//!
+//! ```no_run
+//! use klamm_connect::{Connector, Context, Failure, Setting, Settings, Sink, SinkRecord};
+//!
+//! const LABEL: Setting = Setting::string("label").default("record").doc("Text before each value.");
+//!
+//! struct Print {
+//!     label: String,
+//! }
+//!
+//! impl Connector for Print {
+//!     const SETTINGS: &[Setting] = &[LABEL];
+//!
+//!     async fn open(settings: &Settings, _: &Context) -> Result<Print, Failure> {
+//!         Ok(Print { label: settings.text(&LABEL).to_owned() })
+//!     }
+//! }
+//!
+//! impl Sink for Print {
+//!     async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
+//!         for SinkRecord { record, .. } in records {
+//!             println!("{}: {}", self.label, record.value.value);
+//!         }
+//!         Ok(())
+//!     }
+//! }
+//!
+//! fn main() -> std::process::ExitCode {
+//!     klamm_connect::main(klamm_connect::built_in().sink::<Print>("com.example.Print"))
+//! }
+//! ```
+
+mod access;
+mod arguments;
+mod check;
+mod describe;
+mod files;
+mod log_levels;
+mod serve;
+
+use std::io::Write;
+use std::process::ExitCode;
+
+use arguments::Command;
+use clap::Parser;
+pub use klamm_connect_api::plugin::MemoryHost;
+pub use klamm_connect_api::settings::{Kind, Rule};
+pub use klamm_connect_api::*;
+
+/// The exit code if a command cannot do its work, as that of Java's worker.
+const FAULT: u8 = 2;
+
+/// The connectors, converters, transforms and predicates of `klamm-connect`.
+pub fn built_in() -> Plugins {
+    let crates = [
+        klamm_connect_converters::register,
+        klamm_connect_transforms::register,
+        klamm_connect_basic::register,
+        klamm_connect_debezium::register,
+        klamm_connect_postgres::register,
+        klamm_connect_mirror::register,
+        klamm_connect_s3::register,
+    ];
+    crates.into_iter().fold(Plugins::default(), |plugins, register| register(plugins))
+}
+
+/// Runs the command line of `klamm-connect` with these plug-ins. Call it outside any async runtime.
+pub fn main(plugins: Plugins) -> ExitCode {
+    let result = match Command::parse() {
+        Command::Distributed(worker) => serve::distributed(&worker, &plugins),
+        Command::Standalone { file, connectors, overrides } => {
+            serve::standalone(&file, &connectors, &overrides, &plugins)
+        }
+        Command::MirrorMaker { file, clusters } => serve::mirror_maker(&file, &clusters, &plugins),
+        Command::Check(worker) => {
+            check::run(&worker, &plugins).and_then(|report| print(&report.text, report.all_can_move))
+        }
+        Command::Plugins { class } => {
+            describe::text(&plugins, class.as_deref()).and_then(|text| print(&text, true))
+        }
+    };
+    result.unwrap_or_else(|line| {
+        let _ = writeln!(std::io::stderr(), "klamm-connect: {line}");
+        ExitCode::from(FAULT)
+    })
+}
+
+/// Prints the result of a command, and returns its exit code.
+fn print(text: &str, is_success: bool) -> Result<ExitCode, String> {
+    match std::io::stdout().write_all(text.as_bytes()) {
+        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => Err(format!("cannot print: {error}")),
+        _ => Ok(if is_success { ExitCode::SUCCESS } else { ExitCode::FAILURE }),
+    }
+}

@@ -1,0 +1,153 @@
+//! Runs workers until a signal stops them. Errors are whole lines.
+
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::rc::Rc;
+
+use klamm_config::Properties;
+use klamm_connect_api::Plugins;
+use klamm_connect_mirror::dedicated::{Flow, flows};
+use klamm_connect_runtime::{self as runtime, WorkerConfig};
+use klamm_connect_worker::{Mode, NewConnector, Options};
+use klamm_process::signals::StopSignals;
+use klamm_process::{java_options, logging};
+use tokio::sync::watch;
+use tokio::task::{JoinSet, LocalSet};
+use tracing::{error, info, warn};
+
+use crate::arguments::{Overrides, WorkerArguments};
+use crate::log_levels::Loggers;
+use crate::{access, files};
+
+const INTERNAL_REST: &str = "dedicated.mode.enable.internal.rest";
+
+/// A worker to start.
+struct Planned {
+    mode: Mode,
+    properties: Properties,
+    file_folders: Vec<PathBuf>,
+}
+
+pub fn distributed(arguments: &WorkerArguments, plugins: &Plugins) -> Result<ExitCode, String> {
+    let properties =
+        files::worker(arguments.file.as_deref(), &arguments.overrides, &java_options::variables())?;
+    serve(vec![Planned { mode: Mode::Distributed, properties, file_folders: Vec::new() }], plugins)
+}
+
+/// Its connectors may use the files below the working directory.
+pub fn standalone(
+    file: &Path,
+    connectors: &[PathBuf],
+    overrides: &Overrides,
+    plugins: &Plugins,
+) -> Result<ExitCode, String> {
+    let properties = files::worker(Some(file), overrides, &BTreeMap::new())?;
+    let connectors = connectors.iter().map(|file| files::connector(file)).collect::<Result<_, _>>()?;
+    // Services and containers often run in the root, which would allow every file.
+    let file_folders =
+        std::env::current_dir().into_iter().filter(|folder| folder.parent().is_some()).collect();
+    serve(vec![Planned { mode: Mode::Standalone(connectors), properties, file_folders }], plugins)
+}
+
+/// Runs a worker for each flow. They coordinate through their topics alone, so they need no listeners.
+pub fn mirror_maker(file: &Path, clusters: &[String], plugins: &Plugins) -> Result<ExitCode, String> {
+    let properties = files::properties(file)?;
+    let planned = |Flow { worker, connectors, .. }| {
+        let connectors =
+            connectors.into_iter().map(|(name, config)| NewConnector { name, config, initial_state: None });
+        let mode = Mode::Dedicated { connectors: connectors.collect() };
+        Planned { mode, properties: worker, file_folders: Vec::new() }
+    };
+    let flows = flows(&properties, clusters).map_err(|failure| format!("{}: {failure}", file.display()))?;
+    if flows.is_empty() {
+        return Err(format!("{} has no flow to run; set clusters=A,B and A->B.enabled=true", file.display()));
+    }
+    if properties.contains_key(INTERNAL_REST) {
+        let _ = writeln!(
+            std::io::stderr(),
+            "klamm-connect: {INTERNAL_REST} has no effect: MirrorMaker needs no listener"
+        );
+    }
+    serve(flows.into_iter().map(planned).collect(), plugins)
+}
+
+/// Runs a future that may spawn local tasks.
+pub fn block_on<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(system)?;
+    let result = LocalSet::new().block_on(&runtime, work);
+    // A lookup of a name may still hang.
+    runtime.shutdown_background();
+    result
+}
+
+fn serve(workers: Vec<Planned>, plugins: &Plugins) -> Result<ExitCode, String> {
+    let variables = java_options::variables();
+    let loggers = Loggers::start(&variables);
+    logging::hide_with(runtime::hide_secrets);
+    if let Some(folder) = variables.get("LOG_DIR").filter(|folder| !folder.is_empty()) {
+        let opened = std::fs::create_dir_all(folder)
+            .and_then(|()| logging::also_to(Path::new(folder).join("connect.log")));
+        opened.unwrap_or_else(|error| warn!("cannot write connect.log in {folder}: {error}"));
+    }
+    java_options::apply(workers.iter().flat_map(|worker| worker.properties.values()), None)?;
+    block_on(async {
+        let signals = StopSignals::catch().map_err(system)?;
+        let options = workers.into_iter().map(|worker| options(worker, plugins, &loggers));
+        run_all(options.collect::<Result<_, _>>()?, signals).await
+    })
+}
+
+fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers) -> Result<Options, String> {
+    let Planned { mode, properties, file_folders } = worker;
+    let kind = if matches!(mode, Mode::Standalone(_)) {
+        runtime::Mode::Standalone
+    } else {
+        runtime::Mode::Distributed
+    };
+    let config = WorkerConfig::new(&properties, kind, Vec::new()).map_err(|failure| failure.message)?;
+    let access = access::start(&config).map_err(|line| config.hide(&line))?;
+    let (plugins, log_levels) = (plugins.clone(), Rc::new(loggers.clone()));
+    let on_ready = Box::new(|url: Option<String>| {
+        url.inspect(|url| info!("the REST API is at {url}"));
+        // Scripts wait for this line of Java's worker.
+        info!("Kafka Connect started");
+    });
+    Ok(Options { mode, properties, plugins, file_folders, log_levels, access, on_ready })
+}
+
+/// Stops all workers when a signal comes, or one of them cannot go on.
+async fn run_all(workers: Vec<Options>, mut signals: StopSignals) -> Result<ExitCode, String> {
+    let (stop, mut running) = (watch::Sender::new(()), JoinSet::new());
+    for options in workers {
+        let mut stopped = stop.subscribe();
+        running.spawn_local(klamm_connect_worker::run(
+            options,
+            Box::pin(async move { drop(stopped.changed().await) }),
+        ));
+    }
+    let mut results = Vec::new();
+    tokio::select! {
+        first = running.join_next() => results.extend(first),
+        _ = signals.next() => info!("Kafka Connect stopping"),
+    }
+    drop(stop);
+    while let Some(result) = signals.or_exit_on_signal(running.join_next()).await {
+        results.push(result);
+    }
+    let fault = results.into_iter().find_map(|result| match result {
+        Ok(ended) => ended.err().map(|fault| fault.to_string()),
+        Err(_) => Some("internal error; standard error has details".to_owned()),
+    });
+    if let Some(line) = fault {
+        error!("Stopping due to error: {line}");
+        return Err(line);
+    }
+    info!("Kafka Connect stopped");
+    Ok(ExitCode::from(signals.stopped_by().exit_code()))
+}
+
+fn system(error: std::io::Error) -> String {
+    format!("operating system error: {error}")
+}

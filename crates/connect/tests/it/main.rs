@@ -1,0 +1,53 @@
+//! The program, as far as it needs no broker. `interop/connect` runs it with brokers.
+
+use std::process::Command;
+
+/// Exit code, standard output and standard error.
+fn run(arguments: &[&str]) -> (Option<i32>, String, String) {
+    let output =
+        Command::new(env!("CARGO_BIN_EXE_klamm-connect")).env_clear().args(arguments).output().unwrap();
+    (
+        output.status.code(),
+        String::from_utf8(output.stdout).unwrap(),
+        String::from_utf8(output.stderr).unwrap(),
+    )
+}
+
+#[test]
+fn plugins_and_their_settings_are_listed() {
+    let (code, out, _) = run(&["plugins"]);
+    assert!(
+        code == Some(0) && out.contains("source     io.debezium.connector.postgresql.PostgresConnector\n"),
+        "{out}"
+    );
+    let (code, out, _) = run(&["plugins", "FileStreamSource"]);
+    assert!(code == Some(0) && out.contains("\nbatch.size (int, default 2000)\n"), "{out}");
+    let (code, _, err) = run(&["plugins", "MongoSink"]);
+    assert!(code == Some(2) && err.contains("MongoSink is not"), "{err}");
+}
+
+#[test]
+fn a_start_that_fails_names_the_cause() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("worker.properties");
+    let file = file.to_str().unwrap();
+    let fault = |arguments: &[&str]| Some(run(arguments)).filter(|(code, ..)| *code == Some(2)).unwrap().2;
+    assert!(fault(&["distributed"]).contains("CONNECT_BOOTSTRAP_SERVERS"));
+    assert!(fault(&["standalone", file]).contains(&format!("cannot read {file}")));
+    std::fs::write(file, "group.id=a\n").unwrap();
+    assert!(fault(&["check", file]).contains("Missing required configuration"));
+    assert!(fault(&["mirror-maker", file]).contains("clusters"));
+}
+
+#[test]
+fn the_defaults_of_every_plugin_are_valid() {
+    for class in klamm_connect::built_in().classes() {
+        let defaults =
+            class.settings.iter().filter_map(|it| Some((it.name.to_owned(), it.default?.to_owned())));
+        let problems = klamm_connect::settings::check(class.settings, &defaults.collect());
+        let is_expected =
+            |message: &str| message.starts_with("Missing required") || message.contains("supports only");
+        let unexpected: Vec<_> = problems.iter().filter(|problem| !is_expected(&problem.message)).collect();
+        assert!(unexpected.is_empty(), "{}: {unexpected:?}", class.name);
+    }
+}

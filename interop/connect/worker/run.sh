@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# The worker klamm-connect; see worker.py.
+source "$(dirname "$0")/../../lib/env.sh"
+source "$interop/connect/postgres/server.sh"
+
+export CONNECT=$INTEROP_WORK/connect
+
+need_python
+need_klamm
+need_klamm_connect
+need_postgres
+need_jars "$interop/applications/connect/pom.xml" "$CONNECT"
+POSTGRES_BIN=$postgres_bin python "$interop/connect/worker/worker.py" "$@"

@@ -1,0 +1,18 @@
+"""The worker klamm-connect with brokers, next to Java's worker, and with failures. See ../README.md."""
+import argparse
+import pathlib
+
+from access import access
+from capture import capture
+from handover import handover, standalone
+from parts import Part, run_parts
+from rest import rest
+
+PARTS: dict[str, Part] = {"rest": rest, "standalone": standalone, "handover": handover, "capture": capture, "access": access}
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("parts", nargs="*", help=f"some of {', '.join(PARTS)} (default: all)")
+    parser.add_argument("--seed", type=int, default=1, help="decides when processes are killed (default: 1)")
+    parser.add_argument("--keep", type=pathlib.Path, help="a folder for the logs of parts that fail")
+    run_parts("connect", PARTS, list(PARTS), parser.parse_args())
