@@ -17,7 +17,7 @@ class Postgres:
     def __init__(self) -> None:
         self.port = free_port()
         # The server refuses to run as root.
-        self.user = "nobody" if os.geteuid() == 0 else None
+        self.user = 65534 if os.geteuid() == 0 else None
 
     def run(self, program: str, *arguments: str) -> str:
         done = subprocess.run([PROGRAMS / program, *arguments], user=self.user, cwd=self.home, text=True, capture_output=True,

@@ -9,7 +9,7 @@ use super::plugins::plugins;
 use super::validation::distributed;
 use crate::offsets::{file, json};
 
-const OFFSETS: &[u8] = include_bytes!("golden/offsets.bin");
+const OFFSETS: &[u8] = include_bytes!("data/offsets.bin");
 
 #[test]
 fn offsets_and_their_file_equal_javas() {
@@ -32,7 +32,7 @@ fn offsets_and_their_file_equal_javas() {
 
 #[test]
 fn removed_offsets_are_left_out_and_a_cut_file_is_refused() {
-    let entries = file::decode(include_bytes!("golden/many-offsets.bin")).unwrap();
+    let entries = file::decode(include_bytes!("data/many-offsets.bin")).unwrap();
     assert_eq!(entries.len(), 20);
     assert_eq!(file::decode(&file::encode(&entries)), Some(entries));
     assert_eq!(file::decode(&file::encode(&[])), Some(Vec::new()));
@@ -41,7 +41,7 @@ fn removed_offsets_are_left_out_and_a_cut_file_is_refused() {
 
 #[test]
 fn rows_and_messages_equal_javas() {
-    for line in include_str!("golden/validation.jsonl").lines() {
+    for line in include_str!("data/validation.jsonl").lines() {
         let case: Json = serde_json::from_str(line).unwrap();
         let config = properties(case["config"].as_str().unwrap());
         let ours = crate::check(&distributed(""), &plugins(), &config).unwrap().to_json();
