@@ -71,11 +71,21 @@ impl Layout {
             Partitioner::Fields(names) => {
                 for (at, name) in names.iter().enumerate() {
                     let delimiter = if at == 0 { "" } else { &self.delimiter };
-                    _ = write!(out, "{delimiter}{name}={}", field(&record.record.value.value, name)?);
+                    let value = field(&record.record.value.value, name)?;
+                    if value.as_str().is_some_and(|text| self.has_delimiter(text)) {
+                        return Err(Failure::bad_record(format!(
+                            "the field {name} cannot name a folder, because it contains / or directory.delim"
+                        )));
+                    }
+                    _ = write!(out, "{delimiter}{name}={value}");
                 }
             }
         }
         Ok(())
+    }
+
+    fn has_delimiter(&self, text: &str) -> bool {
+        text.contains('/') || (!self.delimiter.is_empty() && text.contains(&self.delimiter))
     }
 
     /// The key of an object in `folder` that begins with this record. Its origin makes the key unique, whatever transforms do.

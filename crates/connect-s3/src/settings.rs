@@ -118,7 +118,6 @@ pub const OFFSET_WIDTH: Setting = Setting::int("filename.offset.zero.pad.width")
 
 const RETRIES: &str = "requests are repeated for a fixed time, and then the task is restarted";
 const TRANSPORT: &str = "it changes only how objects are sent";
-const REPEATS: &str = "a repeated upload writes the same object again";
 const NOT_WRITTEN: &str = "keys and headers are not written";
 const CHAINS: &[&str] = &[
     "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
@@ -187,8 +186,8 @@ pub const SETTINGS: &[Setting] = &[
     Setting::string("tombstone.encoded.partition").no_effect("tombstones are not written"),
     Setting::boolean("report.null.values.to.dlq", true)
         .no_effect("with behavior.on.null.values=ignore, no tombstone is reported"),
-    Setting::boolean("enable.conditional.writes", true).no_effect(REPEATS),
-    Setting::int("max.files.scan.limit").no_effect(REPEATS),
+    Setting::boolean("enable.conditional.writes", false).unsupported(),
+    Setting::int("max.files.scan.limit").no_effect("it concerns only conditional writes"),
     Setting::string("parquet.codec").no_effect("Parquet is not supported"),
     Setting::string("schema.generator.class").no_effect("it concerns only Hive"),
     Setting::int("schemas.cache.config").no_effect("the cache of schemas has a fixed size"),

@@ -4,8 +4,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_config::settings::remote::{Backend, CredentialSource, S3Settings};
 use klamm_connect_api::{
-    Bytes, Connector, Context, Failure, Problem, Setting, Settings, Sink, SinkOffsets, SinkRecord,
-    TopicPartition,
+    Bytes, Connector, Context, Failure, FailureKind, Problem, Setting, Settings, Sink, SinkOffsets,
+    SinkRecord, TopicPartition,
 };
 use klamm_remote::store::{StoreFaultKind, StoreRequest};
 use klamm_store::{Environment, Store};
@@ -130,10 +130,18 @@ impl Sink for S3Sink {
         self.writer.tick(now_ms);
         self.upload_all().await?;
         for record in records {
-            if let Err(failure) = self.writer.add(&record, now_ms) {
-                self.context.reject(&record.origin, failure).await?;
+            let added = match self.writer.add(&record, now_ms) {
+                Err(failure) if failure.kind == FailureKind::BadRecord => {
+                    self.context.reject(&record.origin, failure).await
+                }
+                added => added,
+            };
+            // The records before one that stops the task are stored, so that an operator can skip only that one.
+            if added.is_err() {
+                self.writer.close_all();
             }
             self.upload_all().await?;
+            added?;
         }
         self.is_interrupted = false;
         Ok(())

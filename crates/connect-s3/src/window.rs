@@ -39,20 +39,35 @@ pub struct Upload {
 pub struct Progress {
     /// The upload of a predecessor that is being repeated.
     pub plan: Option<Plan>,
+    /// The offsets within the plan at which a window must end, in ascending order.
+    pub cuts: Vec<i64>,
+    /// The lowest offset that the next record can have, unless the log has begun again.
+    pub next: i64,
     pub window: Option<Window>,
 }
 
 impl Progress {
+    pub fn at(committed: &SinkOffset) -> Progress {
+        Progress {
+            plan: Plan::of(committed),
+            cuts: plan::cuts(committed),
+            next: committed.offset,
+            window: None,
+        }
+    }
+
     /// Ends the window. If that happens within a plan, the plan stays for the remaining records.
     pub fn close(&mut self, partition: &TopicPartition) -> Option<Upload> {
         let window = self.window.take()?;
         let plan = self.plan.unwrap_or(Plan { end: window.end, time_ms: window.time_ms });
         self.plan.take_if(|plan| plan.end <= window.end);
+        self.cuts.retain(|cut| *cut > window.end);
+        let cut = self.plan.map(|_| window.end);
         Some(Upload {
             partition: partition.clone(),
-            before: plan::at(window.start, Some(plan)),
+            before: plan::at(window.start, Some(plan), &[cut.as_slice(), &self.cuts].concat()),
             objects: window.objects.into_values().collect(),
-            after: plan::at(window.end, self.plan),
+            after: plan::at(window.end, self.plan, &self.cuts),
         })
     }
 
@@ -61,8 +76,14 @@ impl Progress {
         self.plan.is_some_and(|plan| plan.end <= position)
     }
 
+    /// Whether the window has all of its records, because it begins before a cut that `position` has reached.
+    pub fn has_passed_cut(&self, position: i64) -> bool {
+        let start = self.window.as_ref().map_or(position, |window| window.start);
+        self.cuts.iter().any(|cut| start < *cut && *cut <= position)
+    }
+
     /// What can be committed when all records before `position` have been added.
     pub fn durable(&self, position: i64) -> SinkOffset {
-        plan::at(self.window.as_ref().map_or(position, |window| window.start), self.plan)
+        plan::at(self.window.as_ref().map_or(position, |window| window.start), self.plan, &self.cuts)
     }
 }

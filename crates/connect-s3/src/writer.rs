@@ -3,9 +3,9 @@
 //! | The window of a partition ends | when |
 //! |---|---|
 //! | before a record | its schema differs; or `rotate.interval.ms` has passed; or its time belongs to another folder, with that interval or with the clock as its time |
-//! | after a record | it has `flush.size` records; or it is the largest, and the task keeps more than `klamm.buffer.bytes` |
+//! | after a record | it has `flush.size` records or 500 objects; or it is the largest, and the task keeps more than `klamm.buffer.bytes` |
 //! | by the clock | `rotate.schedule.interval.ms` says so, and no plan is being repeated |
-//! | at the end of a plan | a record or the consumer's position has reached it |
+//! | at a cut or the end of a plan | a record or the consumer's position has reached it |
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -25,6 +25,8 @@ use crate::zone::Zone;
 
 /// Memory of an object besides its names and records.
 const OBJECT_BYTES: usize = 256;
+/// The objects of a window are uploaded one after another, and all within `max.poll.interval.ms`.
+const OBJECTS_MAX: usize = 500;
 
 struct Rules {
     flush_size: i64,
@@ -89,8 +91,7 @@ impl Writer {
     /// Begins a partition at its committed offset, without the records that were kept for it.
     pub fn assign(&mut self, partition: &TopicPartition, committed: Option<&SinkOffset>) {
         self.revoke(partition);
-        self.partitions
-            .insert(partition.clone(), Progress { plan: committed.and_then(Plan::of), window: None });
+        self.partitions.insert(partition.clone(), committed.map(Progress::at).unwrap_or_default());
     }
 
     pub fn revoke(&mut self, partition: &TopicPartition) {
@@ -107,9 +108,10 @@ impl Writer {
     }
 
     /// # Errors
-    /// A bad record, which is then in no object.
+    /// A bad record, which is then in no object. A fatal failure if its offset goes back.
     pub fn add(&mut self, record: &SinkRecord, now_ms: i64) -> Result<(), Failure> {
         let (partition, offset) = (&record.origin.partition, record.origin.offset);
+        self.check_order(partition, offset)?;
         let plan = self.reach(partition, offset);
         if record.record.value.value.is_null() {
             let refusal = || {
@@ -130,8 +132,8 @@ impl Writer {
         {
             self.close(partition);
         }
-        let count = self.append(record, time_ms, period, now_ms)?;
-        if count >= self.rules.flush_size || plan.is_some_and(|plan| plan.end == offset + 1) {
+        let is_full = self.append(record, time_ms, period, now_ms)?;
+        if is_full || plan.is_some_and(|plan| plan.end == offset + 1) {
             self.close(partition);
         }
         self.limit_memory();
@@ -152,11 +154,20 @@ impl Writer {
         due.iter().for_each(|partition| self.close(partition));
     }
 
+    /// Ends all windows, because the task stops.
+    pub fn close_all(&mut self) {
+        Vec::from_iter(self.partitions.keys().cloned()).iter().for_each(|partition| self.close(partition));
+    }
+
     /// All records before `position` have been added, or never will be. Returns the plan that goes on there.
     pub fn reach(&mut self, partition: &TopicPartition, position: i64) -> Option<Plan> {
         let progress = self.partitions.get(partition)?;
         if !progress.has_passed_plan(position) {
-            return progress.plan;
+            let plan = progress.plan;
+            if progress.has_passed_cut(position) {
+                self.close(partition);
+            }
+            return plan;
         }
         self.close(partition);
         self.partitions.get_mut(partition)?.plan = None;
@@ -172,18 +183,31 @@ impl Writer {
         }
     }
 
+    fn check_order(&mut self, partition: &TopicPartition, offset: i64) -> Result<(), Failure> {
+        let Some(progress) = self.partitions.get_mut(partition) else { return Ok(()) };
+        if offset < progress.next {
+            return Err(Failure::fatal(format!(
+                "the offsets of {partition} have gone back from {} to {offset}, because the topic was created again or its log \
+                 was truncated. New objects would replace old ones. Change topics.dir, and set the connector's offsets",
+                progress.next
+            )));
+        }
+        progress.next = offset + 1;
+        Ok(())
+    }
+
     fn window(&self, partition: &TopicPartition) -> Option<&Window> {
         self.partitions.get(partition)?.window.as_ref()
     }
 
-    /// Appends the encoded record to the object of its folder. Returns the number of records in the window.
+    /// Appends the encoded record to the object of its folder. Returns whether the window is full.
     fn append(
         &mut self,
         record: &SinkRecord,
         time_ms: i64,
         period: i64,
         now_ms: i64,
-    ) -> Result<i64, Failure> {
+    ) -> Result<bool, Failure> {
         let SinkRecord { origin, record: Record { value, .. } } = record;
         let slot = &mut self.partitions.entry(origin.partition.clone()).or_default().window;
         let is_new = slot.as_ref().is_none_or(|window| !window.objects.contains_key(&self.folder));
@@ -215,7 +239,7 @@ impl Writer {
         (window.end, window.count, window.bytes) =
             (origin.offset + 1, window.count + 1, window.bytes + bytes);
         self.bytes += bytes;
-        Ok(window.count)
+        Ok(window.count >= self.rules.flush_size || window.objects.len() >= OBJECTS_MAX)
     }
 
     fn limit_memory(&mut self) {

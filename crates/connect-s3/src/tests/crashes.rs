@@ -20,6 +20,8 @@ struct World {
     bucket: HashMap<String, String>,
     /// Whether an object was replaced with another content.
     has_changed_object: bool,
+    /// The length of the shortest upload that was begun for each key. It could arrive after its task has ended.
+    shortest: HashMap<String, usize>,
 }
 
 impl World {
@@ -34,6 +36,8 @@ impl World {
             self.survive()?;
             self.committed = upload.before.clone();
             for (key, text) in texts(upload, writer) {
+                let shortest = self.shortest.entry(key.clone()).or_insert(usize::MAX);
+                *shortest = text.len().min(*shortest);
                 self.survive()?;
                 self.has_changed_object |=
                     self.bucket.insert(key, text.clone()).is_some_and(|old| old != text);
@@ -109,6 +113,7 @@ fn each_record_is_stored_once_randomized() {
             committed: SinkOffset::default(),
             bucket: HashMap::new(),
             has_changed_object: false,
+            shortest: HashMap::new(),
         };
         while world.committed.offset < RECORDS {
             let buffer = if has_memory_pressure { 300 + world.rng.below(1000) } else { 1 << 20 }.to_string();
@@ -123,6 +128,7 @@ fn each_record_is_stored_once_randomized() {
             log.iter().filter(|it| !is_filtered(it)).map(|it| it.origin.offset).collect::<Vec<_>>(),
             "{pairs:?}"
         );
+        assert!(world.bucket.iter().all(|(key, text)| text.len() <= world.shortest[key]), "{pairs:?}");
         assert!(has_memory_pressure || !world.has_changed_object, "{pairs:?}");
     }
 }

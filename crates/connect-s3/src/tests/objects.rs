@@ -147,3 +147,20 @@ fn an_avro_file_has_the_same_bytes_each_time() {
     );
     assert_eq!(packed(&[("format.class", AVRO)]), (key, content));
 }
+
+const BY_KIND: Pairs = &[("partitioner.class", BY_FIELDS), ("partition.field.name", "kind")];
+
+#[test]
+fn a_field_cannot_add_folders() {
+    for kind in ["https://x", "a/", "fr/year=1999"] {
+        assert_eq!(alone(BY_KIND, &row(0, kind)), None);
+    }
+    assert_eq!(alone(&[BY_KIND, &[("directory.delim", "|")]].concat(), &row(0, "a|b")), None);
+}
+
+#[test]
+fn an_upload_has_at_most_500_objects() {
+    let mut writer = writer(BY_KIND);
+    (0..600).for_each(|offset| writer.add(&row(offset, &offset.to_string()), NOW_MS).unwrap());
+    assert_eq!(due(&mut writer).len(), 500);
+}

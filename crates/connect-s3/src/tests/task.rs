@@ -53,7 +53,7 @@ async fn a_bad_record_is_skipped_or_stops_the_task() {
         open(&host, folder.path(), "2").await.put(records()).await.unwrap_err().kind,
         FailureKind::BadRecord
     );
-    assert!(host.sink_offsets.borrow().is_empty());
+    assert_eq!((first_object(folder.path()), host.sink_offsets.take()), ("0\n".to_owned(), position(1)));
     host.skips_bad_records.set(true);
     open(&host, folder.path(), "2").await.put(records()).await.unwrap();
     assert_eq!((first_object(folder.path()), host.rejected.borrow()[0].0.offset), ("0\n2\n".to_owned(), 1));
@@ -68,4 +68,15 @@ async fn the_records_of_a_revoked_partition_are_dropped() {
     sink.assigned(&[partition(0)], &mut position(0)).await.unwrap();
     sink.put(vec![numbered(0), numbered(1)]).await.unwrap();
     assert_eq!(first_object(folder.path()), "0\n1\n");
+}
+
+#[tokio::test]
+async fn offsets_that_go_back_stop_the_task_and_its_successor() {
+    let (host, folder) = (Rc::new(MemoryHost::default()), tempfile::tempdir().unwrap());
+    host.skips_bad_records.set(true);
+    for offsets in [&[0, 1, 0][..], &[0]] {
+        let records = offsets.iter().copied().map(numbered).collect();
+        let failure = open(&host, folder.path(), "5").await.put(records).await.unwrap_err();
+        assert_eq!((failure.kind, first_object(folder.path())), (FailureKind::Fatal, "0\n1\n".to_owned()));
+    }
 }

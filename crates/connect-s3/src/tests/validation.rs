@@ -19,6 +19,7 @@ fn unsupported_settings_are_named() {
         ("schema.compatibility", "BACKWARD"),
         ("store.kafka.keys", "true"),
         ("behavior.on.null.values", "write"),
+        ("enable.conditional.writes", "true"),
         ("avro.codec", "bzip2"),
         ("s3.ssea.name", "AES256"),
         ("s3.credentials.provider.sts.role.arn", "role"),
