@@ -70,8 +70,16 @@ impl Policy {
         if !self.has_prefixes(topic) {
             return self.source == self.target;
         }
-        self.origins(topic)
-            .any(|(alias, _)| alias == self.target || (alias == self.source && !self.keeps_names))
+        self.has_been_in(topic, &self.target) || (!self.keeps_names && self.has_been_in(topic, &self.source))
+    }
+
+    fn has_been_in(&self, topic: &str, alias: &str) -> bool {
+        if self.separator.is_empty() || !alias.contains(&self.separator) {
+            return self.origins(topic).any(|(origin, _)| origin == alias);
+        }
+        // Splitting the name would divide such an alias too.
+        let mut names = self.origins(topic).map(|(_, upstream)| upstream).chain([topic]);
+        names.any(|name| name.strip_prefix(alias).is_some_and(|rest| rest.starts_with(&self.separator)))
     }
 
     fn has_prefixes(&self, topic: &str) -> bool {

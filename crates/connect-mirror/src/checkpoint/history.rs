@@ -4,7 +4,7 @@
 //! |---|---|
 //! | none | always |
 //! | the group has gone back since | always |
-//! | beyond the last sync, so the copy was truncated or created again | always |
+//! | beyond the next sync or the last one, so the copy was truncated or created again | always; 0 if there is none |
 //! | otherwise | if it is greater |
 
 use klamm_base::SortedMap;
@@ -47,9 +47,12 @@ impl History {
         let (mut before, mut new) = (std::mem::take(current), Vec::new());
         for (original, Committed { offset: upstream, metadata, .. }) in offsets {
             let partition = TopicPartition::new(policy.remote_topic(&original.topic), original.partition);
-            let end = syncs.end(&original).unwrap_or(i64::MAX);
-            let mut last = before.remove(&partition).filter(|last| last.offsets.downstream <= end);
-            if let Some(downstream) = syncs.translate(&original, upstream)
+            let mut last = before.remove(&partition);
+            let stale = last.take_if(|Checkpoint { offsets, .. }| {
+                syncs.limit(&original, offsets.upstream).is_some_and(|limit| offsets.downstream > limit)
+            });
+            // A stale checkpoint must be replaced in the topic, where the next task and applications would find it.
+            if let Some(downstream) = syncs.translate(&original, upstream).or(stale.map(|_| 0))
                 && last.as_ref().is_none_or(|last| {
                     upstream < last.offsets.upstream || downstream > last.offsets.downstream
                 })

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use klamm_client_core::admin::describe_groups::describe_groups;
 use klamm_client_core::admin::groups::{commit_offsets, committed_offsets};
+use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_client_core::group::Committed;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
-use klamm_connect_api::{Failure, Settings};
+use klamm_connect_api::{Failure, Settings, TopicPartition};
 
 use super::history::History;
 use super::plan::SourceGroups;
@@ -130,6 +131,29 @@ impl Rounds {
         }
     }
 
+    /// Removes the offsets that are not known to be in the copy. One beyond its end belongs to an earlier copy, and would make
+    /// the group skip records when this one has grown.
+    async fn keep_existing(&self, group: &str, offsets: &mut BTreeMap<TopicPartition, Committed>) {
+        let mut wanted = BTreeMap::new();
+        for partition in offsets.keys() {
+            // The request for a missing topic would be repeated until its deadline.
+            if self.target.topic(&partition.topic, false).await.is_ok() {
+                wanted.insert(partition.clone(), OffsetSpec::Latest);
+            }
+        }
+        let ends = list_offsets(&self.target, &wanted, IsolationLevel::ReadUncommitted).await;
+        offsets.retain(|partition, Committed { offset, .. }| {
+            let reason = match ends.get(partition) {
+                Some(Ok(end)) if *offset <= end.offset => return true,
+                Some(Ok(end)) => format!("the copy ends at offset {}", end.offset),
+                Some(Err(fault)) => fault.to_string(),
+                None => "the copy was not found".to_owned(),
+            };
+            tracing::warn!("offset {offset} of {partition} is not committed for the group {group}: {reason}");
+            false
+        });
+    }
+
     /// Only moves offsets forward, because the group may have read in the target cluster.
     async fn commit_for(&self, group: &str) -> Result<(), ClientFault> {
         if self.history.of(group).next().is_none() {
@@ -143,6 +167,7 @@ impl Rounds {
                 later.insert(partition.clone(), committed);
             }
         }
+        self.keep_existing(group, &mut later).await;
         if later.is_empty() {
             return Ok(());
         }

@@ -36,9 +36,11 @@ impl SyncStore {
         Some(sync.downstream.saturating_add((sync.upstream < upstream).into()))
     }
 
-    /// The greatest translation.
-    pub fn end(&self, partition: &TopicPartition) -> Option<i64> {
-        Some(self.0.get(partition)?.syncs.last()?.downstream.saturating_add(1))
+    /// The greatest translation that `upstream` can have had in the current copy, whichever syncs were known.
+    pub fn limit(&self, partition: &TopicPartition, upstream: i64) -> Option<i64> {
+        let syncs = &self.0.get(partition)?.syncs;
+        let next = syncs.iter().find(|sync| sync.upstream >= upstream).map(|sync| sync.downstream);
+        next.or(Some(syncs.last()?.downstream.saturating_add(1)))
     }
 
     /// Keeps only the last sync of each partition. No earlier task can have translated beyond it.

@@ -81,13 +81,19 @@ impl Copier {
 
     /// Continues after a stored offset. Returns where reading begins, unless there is no such offset.
     pub fn resume(&mut self, stored: &Fields) -> Option<StartAt> {
-        let last = stored.get(OFFSET)?.as_i64().filter(|last| *last >= 0)?;
+        let last = stored.get(OFFSET)?.as_i64().filter(|last| *last >= -1)?;
         self.last_offset = Some(last);
         self.topic_id = stored.get(TOPIC_ID).and_then(Value::as_str).and_then(|id| id.parse().ok());
         let offset = last.saturating_add(1);
         let epoch =
             stored.get(LEADER_EPOCH).and_then(Value::as_i64).and_then(|epoch| i32::try_from(epoch).ok());
         Some(epoch.map_or(StartAt::Offset(offset), |leader_epoch| StartAt::Behind { offset, leader_epoch }))
+    }
+
+    /// Begins at `offset`. Returns what to store, so that the next task begins there too: -1 stands before offset 0.
+    pub fn begin_at(&mut self, offset: i64, topic_id: Option<Uuid>) -> SourceOffset {
+        (self.last_offset, self.topic_id) = (Some(offset - 1), topic_id.filter(|id| !id.is_zero()));
+        self.source_offset(offset - 1, -1)
     }
 
     /// Learns the current id of the topic. Returns whether it has had another one: then its offsets begin again.

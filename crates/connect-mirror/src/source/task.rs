@@ -1,11 +1,11 @@
 //! A task of the source connector: it reads its partitions, and reports what the source cluster has lost.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use klamm_base::SortedMap;
 use klamm_client_core::admin::groups::committed_offsets;
-use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, StartAt};
+use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, StartAt, list_offsets};
 use klamm_client_core::{ClientFault, Consumer, ErrorCode};
 use klamm_connect_api::{
     Batch, Connector, Context, Failure, Fields, Problem, Receipt, Setting, Settings, Source, SourceOffset,
@@ -19,7 +19,7 @@ use crate::clients::{self, ClientConfig, ClientKind, Side};
 use crate::offsets;
 use crate::planning::Periodic;
 use crate::policy::Policy;
-use crate::requests::failure;
+use crate::requests::{failure, is_error};
 use crate::settings::SOURCE_TABLE;
 use crate::settings::source::{ASSIGNED_PARTITIONS, OFFSET_LAG_MAX};
 use crate::settings::{EMITS_SYNCS, ENABLED};
@@ -41,6 +41,8 @@ pub struct MirrorSource {
     warnings: Periodic,
     /// The last tick with a connection to the source cluster.
     reached: Instant,
+    /// The offsets of partitions that begin at a time or at their end. The first poll returns them.
+    first_offsets: Vec<SourceOffset>,
 }
 
 impl Connector for MirrorSource {
@@ -83,6 +85,7 @@ impl Connector for MirrorSource {
             ticks: Periodic::every(TICK),
             warnings: Periodic::every(WARNING_PAUSE),
             reached: Instant::now(),
+            first_offsets: Vec::new(),
         };
         task.assign(context, consumer_config(settings).get("group.id")).await?;
         Ok(task)
@@ -105,6 +108,10 @@ impl Source for MirrorSource {
     }
 
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        if !self.first_offsets.is_empty() {
+            batch.offsets.append(&mut self.first_offsets);
+            return Ok(());
+        }
         if self.ticks.take() {
             self.tick()?;
         }
@@ -149,8 +156,40 @@ impl MirrorSource {
             let start = stored.and_then(|stored| copier.resume(&stored)).or(of_group);
             starts.push((partition.clone(), start.unwrap_or(beginning)));
         }
+        self.fix_starts(&mut starts).await?;
         self.consumer.assign(starts);
         self.reached = Instant::now();
+        Ok(())
+    }
+
+    /// Replaces the starts that depend on the time with offsets. Otherwise a restart would skip what has arrived since.
+    async fn fix_starts(&mut self, starts: &mut [(TopicPartition, StartAt)]) -> Result<(), Failure> {
+        let moving = starts.iter().filter_map(|(partition, start)| match start {
+            StartAt::Spec(spec) if *spec != OffsetSpec::Earliest => Some((partition.clone(), *spec)),
+            _ => None,
+        });
+        let wanted: BTreeMap<_, _> = moving.collect();
+        let latest = wanted.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+        let (cluster, isolation) = (self.consumer.cluster(), self.consumer.options().isolation_level);
+        // The ends come first: one applies if no record is as new as the wanted time.
+        let ends = list_offsets(cluster, &latest, isolation).await;
+        let found = list_offsets(cluster, &wanted, isolation).await;
+        for (partition, start) in starts {
+            let offset = match (ends.get(partition), found.get(partition)) {
+                (Some(Ok(end)), Some(Ok(found))) if found.offset < 0 => end.offset,
+                (_, Some(Ok(found))) if found.offset >= 0 => found.offset,
+                (Some(Err(fault)), _) | (_, Some(Err(fault)))
+                    if !is_error(fault, ErrorCode::TopicAuthorizationFailed) =>
+                {
+                    return Err(failure(CANNOT_READ, fault));
+                }
+                _ => continue,
+            };
+            let topic_id = cluster.known_topic(&partition.topic).map(|topic| topic.id);
+            self.first_offsets
+                .extend(self.copiers.get_mut(partition).map(|copier| copier.begin_at(offset, topic_id)));
+            *start = StartAt::Offset(offset);
+        }
         Ok(())
     }
 

@@ -13,6 +13,7 @@ use klamm_client_core::admin::topics::{CreatePartitionsTopic, create_partitions}
 use klamm_client_core::consumer::ConsumedRecord;
 use klamm_client_core::group::{GroupConsumer, GroupOptions, Subscription};
 use klamm_client_core::producer::NewRecord;
+use klamm_client_core::runtime::now_ms;
 use klamm_client_core::{Consumer, ConsumerOptions, Producer, ProducerOptions};
 use klamm_connect_api::{Connector, FailureKind, TopicPartition};
 
@@ -305,4 +306,39 @@ async fn heartbeats_go_to_a_compacted_topic() {
         own_configs(&worker.target, "heartbeats").await.expect("settings"),
         ["cleanup.policy=compact"]
     );
+}
+
+#[tokio::test]
+#[ignore = "needs the brokers that KLAMM_TEST_BOOTSTRAP and KLAMM_TEST_BOOTSTRAP_OTHER name"]
+async fn a_restart_keeps_the_start_of_an_idle_partition() {
+    for (reset, old) in [("latest", 0), ("latest", 3), ("by_duration:PT0S", 3)] {
+        let (worker, pairs) = (Worker::new(&format!("idle{old}-")), [("consumer.auto.offset.reset", reset)]);
+        let (topic, copy) = worker.topic("t");
+        worker.source.create(&topic, 1, &[]).await;
+        let aged = |number| NewRecord { timestamp_ms: Some(now_ms() - 60_000), ..numbered(&topic, number) };
+        worker.source.send((0..old).map(aged).collect()).await;
+        assert_eq!(worker.step(&mut worker.start::<MirrorSource>(&pairs).await).await, Ok(Vec::new()));
+        worker.source.write(&topic, 10..12).await;
+        worker.copy(&mut worker.start::<MirrorSource>(&pairs).await, 2).await;
+        assert_eq!(worker.target.numbers(&copy).await, [10, 11]);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs the brokers that KLAMM_TEST_BOOTSTRAP and KLAMM_TEST_BOOTSTRAP_OTHER name"]
+async fn a_checkpoint_beyond_the_end_of_a_new_copy_is_not_committed() {
+    let worker = Worker::new("stale");
+    let ((topic, copy), [stale, valid]) = (worker.topic("t"), ["a", "b"].map(|group| worker.topic(group).0));
+    copy_with_syncs(&worker, &topic, &[]).await;
+    commit(&worker.source, &stale, &topic, 200).await;
+    commit(&worker.source, &valid, &topic, 50).await;
+    worker.target.create_again(&copy).await;
+    let pairs = [("sync.group.offsets.enabled", "true"), ("sync.group.offsets.interval.seconds", "0")];
+    let mut task: MirrorCheckpoint = worker.start(&pairs).await;
+    let synced = async || {
+        worker.step(&mut task).await.expect("a poll");
+        committed(&worker.target, &valid).await
+    };
+    assert_eq!(eventually("the valid offset", synced).await, 0);
+    assert_eq!(committed(&worker.target, &stale).await, None);
 }

@@ -218,3 +218,20 @@ fn a_checkpoint_goes_back_if_the_copy_was_created_again() {
         );
     }
 }
+
+#[test]
+fn the_checkpoint_of_a_group_before_a_new_copy_becomes_zero() {
+    let mut model = Model::new(0);
+    (model.position, model.copy) = (1000, vec![None; 5000]);
+    for syncs in [&[(1000, 1000)][..], &[(2000, 0), (6000, 4000)], &[]] {
+        for &(upstream, downstream) in syncs {
+            model
+                .syncs
+                .push(OffsetSync { partition: partition(), offsets: OffsetPair { upstream, downstream } });
+        }
+        model.checkpoints.clear();
+        model.translate();
+        let new = model.checkpoints.first().map(|new| new.offsets.downstream);
+        assert_eq!(new, syncs.first().map(|first| first.1));
+    }
+}

@@ -158,3 +158,11 @@ fn flows_are_selected_by_their_targets() {
         assert!(result.as_ref().is_err_and(|message| message.starts_with(start)), "{result:?}");
     }
 }
+
+#[test]
+fn a_cycle_is_detected_if_an_alias_contains_the_separator() {
+    let aliases = [("source.cluster.alias", "eu.west"), ("target.cluster.alias", "us.east")];
+    let policy = crate::policy::Policy::new(&settings(MirrorSource::SETTINGS, &aliases));
+    let topics = ["us.east.t", "C.us.east.t", "eu.west.t", "us.eastern.t", "us.east", "t"];
+    assert_eq!(topics.map(|topic| policy.is_cycle(topic)), [true, true, true, false, false, false]);
+}
