@@ -32,8 +32,8 @@ fn an_invalid_command_line_prints_one_line() {
     let line = refusal(&["brew"]);
     assert_eq!(line, "klamm: unknown command brew (see klamm --help)\n");
     refusal(&["dev", "--port", "many"]);
-    let line = refusal(&["connect-standalone.sh"]);
-    assert!(line.starts_with("klamm: Connect runs plugins written in Java"), "{line}");
+    let line = refusal(&["connect-plugin-path.sh"]);
+    assert!(line.starts_with("klamm: connect-plugin-path examines plugins written in Java"), "{line}");
 }
 
 #[test]

@@ -29,6 +29,25 @@ fn script(tree: &Path, name: &str, arguments: &[&str]) -> (Option<i32>, String, 
 }
 
 #[test]
+fn the_scripts_of_connect_start_the_worker_next_to_the_program() {
+    let tree = TempDir::new().expect("a folder");
+    let (klamm, worker) = (tree.path().join("klamm"), tree.path().join("klamm-connect"));
+    // Another process copies it: a child that is forked meanwhile would keep the file open for writing.
+    assert!(Command::new("cp").arg(env!("CARGO_BIN_EXE_klamm")).arg(&klamm).status().unwrap().success());
+    let run =
+        |arguments: &[&str]| Command::new(&klamm).args(arguments).env("PATH", tree.path()).output().unwrap();
+    let missing = run(&["connect-distributed.sh", "a"]);
+    assert!(
+        String::from_utf8_lossy(&missing.stderr).contains("cargo build --release -p klamm-connect"),
+        "{missing:?}"
+    );
+    std::os::unix::fs::symlink("/bin/echo", worker).unwrap();
+    assert_eq!(run(&["connect-standalone.sh", "a", "b"]).stdout, b"standalone a b\n");
+    let class = "org.apache.kafka.connect.mirror.MirrorMaker";
+    assert_eq!(run(&["kafka-run-class", class, "a"]).stdout, b"mirror-maker a\n");
+}
+
+#[test]
 fn scripts_have_the_names_of_kafkas() {
     let tree = installed();
     for name in ["kafka-topics.sh", "kafka-topics"] {

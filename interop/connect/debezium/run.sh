@@ -2,6 +2,7 @@
 # Compares change data capture with Debezium on a second slot, and continues each at the other's offsets.
 # With KLAMM_RECORD_GOLDEN=1, it also writes the recordings that `cargo test` replays.
 source "$(dirname "$0")/../../lib/env.sh"
+# shellcheck source=../postgres/server.sh
 source "$interop/connect/postgres/server.sh"
 
 need_jars "$interop/connect/debezium/pom.xml" "$INTEROP_WORK/debezium"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the pipelines of examples/connect, and checks what they print.
 source "$(dirname "$0")/../../lib/env.sh"
+# shellcheck source=../postgres/server.sh
 source "$interop/connect/postgres/server.sh"
 
 command -v micromamba >/dev/null || cannot_run "micromamba is not installed; it installs OpenSearch from conda-forge"

@@ -92,7 +92,7 @@ def validations(call: Call, file: pathlib.Path) -> None:
 
 def invalid_names(body: Any) -> Any:
     """The descriptions of the settings are Klamm's own, so only the verdicts are compared."""
-    rows = body["configs"] if "configs" in body else []
+    rows = body.get("configs", [])
     return sorted({row["value"]["name"] for row in rows if row["value"] and row["value"]["errors"]}) if rows else body
 
 

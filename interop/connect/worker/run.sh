@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The worker klamm-connect; see worker.py.
 source "$(dirname "$0")/../../lib/env.sh"
+# shellcheck source=../postgres/server.sh
 source "$interop/connect/postgres/server.sh"
 
 export CONNECT=$INTEROP_WORK/connect

@@ -8,7 +8,7 @@ fn refusal(line: &str) -> String {
 }
 
 fn answer(line: &str, input: &str) -> String {
-    instance(line).ok().expect(line).answer(input)
+    instance(line).expect(line).answer(input)
 }
 
 #[test]
