@@ -1,5 +1,7 @@
 //! Kafka's `JsonConverter`.
 
+use std::cell::Cell;
+
 use klamm_connect_api::settings::Rule;
 use klamm_connect_api::{
     Bytes, ConvertFault, Converter, Failure, Importance, Role, Schema, SchemaAndValue, SchemaCache, Setting,
@@ -108,8 +110,12 @@ impl Converter for JsonConverter {
                 (self.known.get(schema, self.options)?, payload)
             }
         };
-        let reader =
-            Reader { replaces_null_with_default: self.options.replaces_null_with_default, is_checked: false };
+        let implied = &Cell::new(0);
+        let reader = Reader {
+            replaces_null_with_default: self.options.replaces_null_with_default,
+            is_checked: false,
+            implied,
+        };
         let value =
             schema.as_ref().map_or_else(|| Ok(schemaless(payload)), |it| reader.value(it, Some(payload)))?;
         Ok(SchemaAndValue { schema, value })

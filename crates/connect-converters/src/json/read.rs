@@ -2,6 +2,8 @@
 //!
 //! As in Java, a scalar of another type becomes zero, false or null, and an integer that is too large loses its highest bits.
 
+use std::cell::Cell;
+
 use klamm_connect_api::data::in_hash_order;
 use klamm_connect_api::{Failure, Field, Logical, Schema, Struct, Type, Value};
 
@@ -9,6 +11,10 @@ use super::node::Node;
 use super::strings::from_base64;
 use super::tokens::Kind;
 use crate::logical;
+
+/// Maximum number of values that stand for nulls and missing fields in one payload or schema. Defaults can contain defaults, so a
+/// short text could otherwise need any amount of memory.
+const IMPLIED_VALUES_MAX: usize = 4_000_000;
 
 /// Integers have 64 bits, other numbers are `FLOAT64`, and objects are maps.
 pub(super) fn schemaless(node: Node<'_>) -> Value {
@@ -44,20 +50,33 @@ fn schemaless_scalar(node: Node<'_>) -> Value {
     }
 }
 
+fn count_values(value: &Value) -> usize {
+    1 + match value {
+        Value::Array(values) => values.iter().map(count_values).sum(),
+        Value::Struct(fields) => fields.values().iter().map(count_values).sum(),
+        Value::Map(entries) => {
+            entries.iter().map(|(key, value)| count_values(key) + count_values(value)).sum()
+        }
+        _ => 0,
+    }
+}
+
 fn string(node: Node<'_>) -> Value {
     node.text().map_or(Value::Null, |text| Value::from(&*text))
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Reader {
+pub(super) struct Reader<'a> {
     pub replaces_null_with_default: bool,
     /// Java checks only fields and defaults for a null that a scalar of another type has become.
     pub is_checked: bool,
+    /// Number of values so far that stand for nulls and missing fields.
+    pub implied: &'a Cell<usize>,
 }
 
 type Read = Result<Value, Failure>;
 
-impl Reader {
+impl Reader<'_> {
     /// `node` is `None` for a missing field.
     pub fn value(self, schema: &Schema, node: Option<Node<'_>>) -> Read {
         let Some(node) = node.filter(|node| node.kind() != Kind::Null) else { return self.null(schema) };
@@ -72,8 +91,13 @@ impl Reader {
     }
 
     fn null(self, schema: &Schema) -> Read {
-        match &schema.default {
-            Some(default) if self.replaces_null_with_default => Ok(default.clone()),
+        let default = schema.default.as_ref().filter(|_| self.replaces_null_with_default);
+        self.implied.set(self.implied.get() + default.map_or(1, count_values));
+        match default {
+            _ if self.implied.get() > IMPLIED_VALUES_MAX => Err(Failure::bad_record(format!(
+                "nulls and missing fields stand for more than {IMPLIED_VALUES_MAX} values"
+            ))),
+            Some(default) => Ok(default.clone()),
             _ if schema.is_optional => Ok(Value::Null),
             _ => Err(Failure::bad_record(format!(
                 "Invalid null value for required {} field",

@@ -1,5 +1,6 @@
 //! Schemas from JSON (Kafka: `JsonConverter.asConnectSchema`).
 
+use std::cell::Cell;
 use std::collections::HashSet;
 
 use klamm_connect_api::{Failure, Field, Schema, SchemaBuilder, Type, Value};
@@ -27,18 +28,19 @@ const SCALARS: [Type; 9] = [
 
 /// `None` for null.
 pub(super) fn read_schema(node: Node<'_>, options: Options) -> Result<Option<Schema>, Failure> {
+    let implied = &Cell::new(0);
     let defaults =
-        Reader { replaces_null_with_default: options.replaces_null_with_default, is_checked: true };
+        Reader { replaces_null_with_default: options.replaces_null_with_default, is_checked: true, implied };
     (node.kind() != Kind::Null).then(|| SchemaReader { defaults, depth: 0 }.schema(node)).transpose()
 }
 
 #[derive(Clone, Copy)]
-struct SchemaReader {
-    defaults: Reader,
+struct SchemaReader<'a> {
+    defaults: Reader<'a>,
     depth: usize,
 }
 
-impl SchemaReader {
+impl SchemaReader<'_> {
     fn schema(self, node: Node<'_>) -> Result<Schema, Failure> {
         if self.depth > SCHEMA_DEPTH_MAX {
             return Err(Failure::bad_record(format!(

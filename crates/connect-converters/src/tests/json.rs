@@ -110,3 +110,14 @@ fn numbers_have_the_digits_of_java() {
         .unwrap();
     assert_eq!(str::from_utf8(&out), Ok("[1048576.2,1.4E-45,4.9E-324,2.0E23,0.001,1.0E7,100.0,null]"));
 }
+
+#[test]
+fn defaults_inside_defaults_cannot_exhaust_the_memory() {
+    let nested = |levels: usize| {
+        let array = |items| format!(r#"{{"type":"array","items":{items},"default":[null,null]}}"#);
+        let schema = (0..levels).fold(r#"{"type":"int8","default":1}"#.to_owned(), |items, _| array(items));
+        decode(&mut *converter("JsonConverter", &[]), format!(r#"{{"schema":{schema},"payload":null}}"#))
+    };
+    assert_eq!(nested(2).unwrap().value.to_string(), "[[1, 1], [1, 1]]");
+    assert!(nested(40).unwrap_err().contains("more than 4000000 values"));
+}
