@@ -41,6 +41,14 @@ impl Failure {
     pub fn context(self, what: impl fmt::Display) -> Failure {
         Failure { kind: self.kind, message: format!("{what}: {}", self.message) }
     }
+
+    /// Appends what the user can do, as a further clause of the message's last sentence.
+    pub fn remedy(self, what: impl fmt::Display) -> Failure {
+        let cause = self.message.trim_end();
+        // Three dots show that a quotation is cut.
+        let cause = cause.strip_suffix('.').filter(|rest| !rest.ends_with('.')).unwrap_or(cause);
+        Failure { kind: self.kind, message: format!("{cause}; {what}") }
+    }
 }
 
 impl fmt::Display for Failure {
@@ -50,3 +58,18 @@ impl fmt::Display for Failure {
 }
 
 impl std::error::Error for Failure {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_remedy_continues_the_last_sentence() {
+        let joined = ["No. It is bad.", "it is bad", "it is bad.\n", "abc..."]
+            .map(|it| Failure::fatal(it).remedy("fix it").message);
+        assert_eq!(
+            joined,
+            ["No. It is bad; fix it", "it is bad; fix it", "it is bad; fix it", "abc...; fix it"]
+        );
+    }
+}

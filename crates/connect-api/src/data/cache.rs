@@ -1,37 +1,41 @@
-//! What a plug-in derives from a schema, computed once.
+//! What a plug-in derives from a schema or from the name of a topic, computed once.
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
+use std::hash::Hash;
 
 use super::Schema;
 use crate::failure::Failure;
 
-/// Maximum number of schemas. A cache that has them begins again.
-const SCHEMAS_MAX: usize = 10_000;
+/// Maximum number of keys. A cache that has them begins again.
+const KEYS_MAX: usize = 10_000;
+
+/// A value for each key that was seen. Each lookup clones its key.
+pub struct Cache<K, T>(HashMap<K, T>);
 
 /// A value for each schema that was seen.
-pub struct SchemaCache<T>(HashMap<Schema, T>);
+pub type SchemaCache<T> = Cache<Schema, T>;
 
-impl<T> Default for SchemaCache<T> {
-    fn default() -> SchemaCache<T> {
-        SchemaCache(HashMap::new())
+impl<K, T> Default for Cache<K, T> {
+    fn default() -> Cache<K, T> {
+        Cache(HashMap::new())
     }
 }
 
-impl<T> SchemaCache<T> {
-    /// The value for `schema`; `derive` computes it if the cache lacks it.
+impl<K: Clone + Eq + Hash, T> Cache<K, T> {
+    /// The value for `key`; `derive` computes it if the cache lacks it.
     ///
     /// # Errors
     /// That of `derive`, which is not kept.
     pub fn get_or_derive(
         &mut self,
-        schema: &Schema,
+        key: &K,
         derive: impl FnOnce() -> Result<T, Failure>,
     ) -> Result<&mut T, Failure> {
-        if self.0.len() >= SCHEMAS_MAX {
+        if self.0.len() >= KEYS_MAX {
             self.0.clear();
         }
-        Ok(match self.0.entry(schema.clone()) {
+        Ok(match self.0.entry(key.clone()) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => entry.insert(derive()?),
         })

@@ -12,7 +12,7 @@ mod schema;
 mod validation;
 mod value;
 
-pub use cache::SchemaCache;
+pub use cache::{Cache, SchemaCache};
 pub use decimal::Decimal;
 pub use java::{hash_code, in_hash_order};
 pub use number_text::{write_f32, write_f64, write_integer};

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::rc::Rc;
 
+use super::metrics::Metrics;
 use crate::failure::Failure;
 use crate::offsets::{Fields, SinkOffsets};
 use crate::record::Origin;
@@ -35,6 +36,8 @@ pub struct Context {
     pub is_exactly_once: bool,
     /// The folders in which the worker allows connectors to read and write data.
     pub file_folders: Vec<PathBuf>,
+    /// The series that it publishes.
+    pub metrics: Metrics,
     host: Rc<dyn Host>,
 }
 
@@ -45,6 +48,7 @@ impl Context {
             task: None,
             is_exactly_once: false,
             file_folders: Vec::new(),
+            metrics: Metrics::default(),
             host,
         }
     }

@@ -6,7 +6,7 @@ use klamm_base::TopicPartition;
 use super::connector::{Connector, Tasks};
 use super::context::{Context, LocalFuture};
 use super::sink::Sink;
-use super::source::{Batch, Receipt, Source};
+use super::source::{Batch, Paused, Receipt, Source};
 use crate::failure::Failure;
 use crate::offsets::{SinkOffsets, SourceOffset};
 use crate::record::SinkRecord;
@@ -88,6 +88,9 @@ pub trait SourceTask {
     fn poll<'a>(&'a mut self, batch: &'a mut Batch) -> Attempt<'a>;
     fn delivered<'a>(&'a mut self, receipts: &'a [Receipt]) -> Attempt<'a>;
     fn committed<'a>(&'a mut self, offsets: &'a [SourceOffset]) -> Attempt<'a>;
+    fn paused(&mut self) -> Attempt<'_, Paused> {
+        Box::pin(async { Ok(Paused::Stay) })
+    }
     fn close(self: Box<Self>) -> LocalFuture<'static, ()>;
 }
 
@@ -104,6 +107,10 @@ impl<T: Source> SourceTask for T {
         Box::pin(Source::committed(self, offsets))
     }
 
+    fn paused(&mut self) -> Attempt<'_, Paused> {
+        Box::pin(Source::paused(self))
+    }
+
     fn close(self: Box<Self>) -> LocalFuture<'static, ()> {
         Box::pin(Connector::close(*self))
     }
@@ -118,6 +125,9 @@ pub trait SinkTask {
     ) -> Attempt<'a>;
     fn put(&mut self, records: Vec<SinkRecord>) -> Attempt<'_>;
     fn flush<'a>(&'a mut self, offsets: &'a mut SinkOffsets) -> Attempt<'a>;
+    fn drain(&mut self) -> Attempt<'_> {
+        Box::pin(async { Ok(()) })
+    }
     fn revoked<'a>(&'a mut self, partitions: &'a [TopicPartition]) -> Attempt<'a>;
     fn close(self: Box<Self>) -> LocalFuture<'static, ()>;
 }
@@ -137,6 +147,10 @@ impl<T: Sink> SinkTask for T {
 
     fn flush<'a>(&'a mut self, offsets: &'a mut SinkOffsets) -> Attempt<'a> {
         Box::pin(Sink::flush(self, offsets))
+    }
+
+    fn drain(&mut self) -> Attempt<'_> {
+        Box::pin(Sink::drain(self))
     }
 
     fn revoked<'a>(&'a mut self, partitions: &'a [TopicPartition]) -> Attempt<'a> {

@@ -1,6 +1,7 @@
 //! The traits of plug-ins, and the classes that a worker knows.
 //!
 //! - `connector`, `source`, `sink`: connectors and their tasks; `context`: what the worker does for them
+//! - `metrics`: the series that they publish
 //! - `stages`: converters, transforms and predicates
 //! - `registry`: the classes; [`erased`]: their functions without their types, for the worker
 //! - `memory_host`: a worker's side for tests
@@ -9,6 +10,7 @@ mod connector;
 mod context;
 pub mod erased;
 mod memory_host;
+mod metrics;
 mod registry;
 mod sink;
 mod source;
@@ -17,7 +19,8 @@ mod stages;
 pub use connector::{Connector, Tasks};
 pub use context::{Context, Host, LocalFuture};
 pub use memory_host::MemoryHost;
+pub use metrics::{Counter, Gauge, Metrics, Sample};
 pub use registry::{Class, Factory, Plugins};
 pub use sink::Sink;
-pub use source::{Batch, Receipt, Source};
+pub use source::{Batch, Paused, Receipt, Source};
 pub use stages::{ConvertFault, Converter, Predicate, Role, Transform, Verdict};

@@ -45,6 +45,12 @@ pub trait Sink: Connector {
         Ok(())
     }
 
+    /// A record that a converter or a transform refuses stops the task, and only one more [`Sink::flush`] follows. A sink whose
+    /// flush keeps records must write them now, so that the committed offset is that of the bad record.
+    async fn drain(&mut self) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// The task has lost these partitions, and must drop their records. If possible, the worker has flushed and committed before.
     async fn revoked(&mut self, _partitions: &[TopicPartition]) -> Result<(), Failure> {
         Ok(())

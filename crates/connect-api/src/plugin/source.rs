@@ -41,6 +41,21 @@ pub trait Source: Connector {
     async fn committed(&mut self, _offsets: &[SourceOffset]) -> Result<(), Failure> {
         Ok(())
     }
+
+    /// Called when the task is paused and its offsets are committed, and again after each [`Batch::WAIT`] of the pause. It may
+    /// keep a connection alive, or close it. The next poll means that the task is resumed.
+    async fn paused(&mut self) -> Result<Paused, Failure> {
+        Ok(Paused::Stay)
+    }
+}
+
+/// What becomes of a paused task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Paused {
+    /// It stays open.
+    Stay,
+    /// The worker closes it, and opens a new one when the connector is resumed.
+    Close,
 }
 
 /// The result of one poll. Its offsets are committed when its records and those of all earlier batches are acknowledged.
