@@ -4,6 +4,8 @@
 
 use std::sync::Arc;
 
+use klamm_base::SortedMap;
+
 use crate::config::classes::ConnectorType::{self, Sink, Source};
 use crate::event::State;
 use crate::instance::Instance;
@@ -34,6 +36,10 @@ const OF_TASKS: &[Series] = &[
     ("klamm_connect_task_restarts_total", None, |it| &it.restarts),
 ];
 
+const TASK_STATUS: &str = "kafka_connect_connector_status";
+const CONNECTOR_STATUS: &str = "klamm_connect_connector_status";
+const REFUSED: &str = "klamm_connect_task_refused_metrics_total";
+
 /// The labels and the value of a line.
 type Sample = (String, u64);
 
@@ -52,9 +58,7 @@ pub fn text(instances: &[Arc<Instance>]) -> String {
             format!("kafka_connect_worker_connector_{}_task_count", state.map_or("total".to_owned(), status));
         push(&mut text, &name, tasks.chunk_by(|a, b| a.connector == b.connector).map(count).collect());
     }
-    for (name, instances) in
-        [("kafka_connect_connector_status", &tasks), ("klamm_connect_connector_status", &connectors)]
-    {
+    for (name, instances) in [(TASK_STATUS, &tasks), (CONNECTOR_STATUS, &connectors)] {
         let sample = |it: &&Instance| (format!("{},{}", labels(it), label("status", &status(it.state()))), 1);
         push(&mut text, name, instances.iter().map(sample).collect());
     }
@@ -62,7 +66,36 @@ pub fn text(instances: &[Arc<Instance>]) -> String {
         let own = tasks.iter().filter(|task| kind.is_none() || task.kind == *kind);
         push(&mut text, name, own.map(|task| (labels(task), counter(&task.counters).get())).collect());
     }
-    text
+    let refused = |it: &Arc<Instance>| (labels(it), it.counters.published.refused());
+    let refused = instances.iter().map(refused).filter(|(_, count)| *count > 0);
+    push(&mut text, REFUSED, refused.collect());
+    text + &published(instances)
+}
+
+/// The series of the plug-ins. Prometheus wants all lines of a name together, after one line with their type.
+fn published(instances: &[Arc<Instance>]) -> String {
+    let mut families: SortedMap<String, String> = SortedMap::default();
+    for instance in instances {
+        let (metrics, own) = (&instance.counters.published, labels(instance));
+        metrics.compact();
+        for sample in metrics.samples() {
+            let name =
+                if is_reserved(&sample.name) { format!("exported_{}", sample.name) } else { sample.name };
+            let kind = if sample.is_counter { "counter" } else { "gauge" };
+            let more: String =
+                sample.labels.iter().map(|(name, value)| format!(",{}", label(name, value))).collect();
+            let family = families.entry(name.clone()).or_insert_with(|| format!("# TYPE {name} {kind}\n"));
+            *family += &format!("{name}{{{own}{more}}} {}\n", sample.value);
+        }
+    }
+    families.into_values().collect()
+}
+
+/// Whether the worker has a series with this name.
+fn is_reserved(name: &str) -> bool {
+    name.starts_with("kafka_connect_worker_")
+        || [TASK_STATUS, CONNECTOR_STATUS, REFUSED].contains(&name)
+        || OF_TASKS.iter().any(|(own, ..)| *own == name)
 }
 
 fn push(text: &mut String, name: &str, samples: Vec<Sample>) {

@@ -41,7 +41,7 @@ impl Planner {
             instance.report(State::Running, None);
         }
         let offsets = ConnectorOffsets::open(&config, environment.offsets.clone(), config.name()).await?;
-        let context = config.context(None, Rc::new(offsets));
+        let context = self.0.context(&config, Rc::new(offsets));
         let (sender, mut plans) = mpsc::unbounded_channel();
         let tasks = Tasks::new(config.tasks_max(), Box::new(move |additions| drop(sender.send(additions))));
         let mut planning = (config.functions.plan)(&config.settings, &context, &tasks);

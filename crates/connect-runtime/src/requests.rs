@@ -34,7 +34,8 @@ pub fn validate(
     let work: Work<Result<Validation, Failure>> = Box::new(move || {
         Box::pin(async move {
             let config = environment.resolve(&raw)?;
-            let validation = validation::validate(&config, Vec::new());
+            let mut validation = validation::validate(&config, Vec::new());
+            validation.refuse_misspellings();
             let probed = match probes && validation.problems().is_empty() {
                 true => probe(&environment, &config).await,
                 false => Vec::new(),

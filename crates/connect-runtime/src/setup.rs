@@ -1,8 +1,10 @@
 //! What a connector or a task is started with.
 
+use std::rc::Rc;
 use std::sync::Arc;
 
-use klamm_connect_api::{Failure, Plugins, Problem, Properties};
+use klamm_connect_api::plugin::Host;
+use klamm_connect_api::{Context, Failure, Plugins, Problem, Properties};
 
 use crate::config::connector::{ConnectorConfig, Placeholders};
 use crate::config::secrets::hide_on_this_thread;
@@ -42,6 +44,13 @@ impl Setup {
         self.instance.set_secrets(config.secrets.clone());
         let remarks = require_valid(&config)?;
         Ok((config, remarks))
+    }
+
+    /// A context whose metrics the worker shows.
+    pub fn context(&self, config: &ConnectorConfig<'_>, host: Rc<dyn Host>) -> Context {
+        let mut context = config.context(self.instance.task, host);
+        context.metrics = self.instance.counters.published.clone();
+        context
     }
 
     pub fn tracks_topics(&self) -> bool {

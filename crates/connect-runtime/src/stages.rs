@@ -8,7 +8,7 @@ use klamm_connect_api::{
 };
 use tokio::time::Instant;
 
-use crate::config::classes::find_class;
+use crate::config::classes::{find_class, names, not_found};
 use crate::config::common::{NEGATE, PREDICATE, TRANSFORMS, TYPE};
 use crate::config::connector::{ConnectorConfig, ConverterChoice};
 use crate::config::{refused, unchecked};
@@ -39,8 +39,8 @@ pub fn find_converter(
     let owner = if choice.is_default { "the worker's " } else { "" };
     let invalid =
         |why: &str| Failure::fatal(format!("Invalid value {name} for {owner}configuration {setting}: {why}"));
-    let class =
-        find_class(plugins, name).ok_or_else(|| invalid(&format!("Class {name} could not be found.")))?;
+    let converters = || names(plugins, &|factory| matches!(factory, Factory::Converter { .. }));
+    let class = find_class(plugins, name).ok_or_else(|| invalid(&not_found(&converters(), name)))?;
     match class.factory {
         Factory::Converter { make, roles } if roles.contains(&role) => {
             let settings = Settings::new(class.settings, choice.properties.clone());

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use klamm_base::SortedMap;
 use klamm_base::lock::Mutex;
@@ -19,7 +20,7 @@ use crate::config::worker::{Mode, WorkerConfig};
 use crate::config::worker_table::{GRACEFUL_TIMEOUT, OFFSET_FILE};
 use crate::event::{Event, State, Target, TaskId};
 use crate::instance::restarts::supervise;
-use crate::instance::{Instance, thread};
+use crate::instance::{Instance, Lease, thread};
 use crate::offsets::fault::OffsetsFault;
 use crate::offsets::store::Store;
 use crate::planner::Planner;
@@ -43,6 +44,7 @@ struct Shared {
     environment: Arc<Environment>,
     events: UnboundedSender<Event>,
     runtime: Handle,
+    lease: Lease,
     /// Includes those that are stopping.
     instances: Mutex<SortedMap<Key, Arc<Instance>>>,
 }
@@ -78,6 +80,7 @@ impl Worker {
                 environment,
                 events,
                 runtime,
+                lease: Lease::default(),
                 instances: Mutex::new(SortedMap::default()),
             })))
         })
@@ -92,7 +95,7 @@ impl Worker {
     }
 
     /// Validates a configuration with the values of its placeholders. With `probe`, a valid one is also tried against the
-    /// connector's system, for at most 20 s.
+    /// connector's system, for at most 20 s. It counts as new, so misspelt settings are errors.
     ///
     /// # Errors
     /// `connector.class` is missing or unknown, or a plug-in has panicked or blocks.
@@ -132,7 +135,9 @@ impl Worker {
 
     fn register(&self, name: &str, task: Option<u32>, config: Properties, target: Target) -> Setup {
         let kind = connector_type(self.plugins(), &config);
-        let instance = Arc::new(Instance::new(name, task, kind, target, self.0.events.clone()));
+        let mut instance = Instance::new(name, task, kind, target, self.0.events.clone());
+        instance.lease = self.0.lease.clone();
+        let instance = Arc::new(instance);
         if let Some(earlier) = self.0.instances.lock().insert((name.to_owned(), task), instance.clone()) {
             earlier.abandon();
         }
@@ -157,6 +162,17 @@ impl Worker {
     /// Stops all connectors and tasks at the same time.
     pub fn stop_all(&self) -> BoxFuture<'static, ()> {
         self.stop(&|_| true)
+    }
+
+    /// Ends all connectors and tasks at once, without a commit, a call of `close` or a further event. They must still be stopped,
+    /// which waits for their threads.
+    pub fn abandon_all(&self) {
+        self.select(&|_| true).iter().for_each(|instance| instance.abandon());
+    }
+
+    /// Says for how long from now no other worker can get the tasks. After that time, they neither write nor commit.
+    pub fn set_lease(&self, left: Duration) {
+        *self.0.lease.lock() = Some(tokio::time::Instant::now() + left);
     }
 
     fn stop(&self, is_wanted: &dyn Fn(&Instance) -> bool) -> BoxFuture<'static, ()> {

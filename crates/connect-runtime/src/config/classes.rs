@@ -5,6 +5,7 @@ use klamm_connect_api::plugin::{Class, Factory};
 use klamm_connect_api::{Plugins, Properties};
 
 use super::common::CONNECTOR_CLASS;
+use super::spelling::meant_class;
 
 /// Whether a connector writes to Kafka or reads from it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,17 +55,26 @@ pub(crate) fn find_connector(
     if let Some(class @ Class { factory: Factory::Connector(functions), .. }) = find_class(plugins, name) {
         return Ok((*class, *functions));
     }
-    let all = names(plugins, &|factory| matches!(factory, Factory::Connector(_))).join(", ");
+    let classes = names(plugins, &|factory| matches!(factory, Factory::Connector(_)));
+    let all = classes.join(", ");
+    let question =
+        meant_class(&classes, name).map(|meant| format!(". Did you mean {meant}?")).unwrap_or_default();
     Err(match plugins.classes().iter().filter(|class| has_alias(class, name)).count() {
         0 | 1 => format!(
             "Failed to find any class that implements Connector and which name matches {name}, available \
-             connectors are: {all}"
+             connectors are: {all}{question}"
         ),
         _ => format!(
             "More than one connector matches alias {name}. Please use full package and class name instead. \
              Classes found: {all}"
         ),
     })
+}
+
+/// Java's message for a converter, a transform or a predicate that is not among `classes`, with the closest of these.
+pub(crate) fn not_found(classes: &[String], name: &str) -> String {
+    let question = meant_class(classes, name).map(|meant| format!(" Did you mean {meant}?"));
+    format!("Class {name} could not be found.{}", question.unwrap_or_default())
 }
 
 /// The names of the classes of one kind.

@@ -3,7 +3,7 @@
 //! - [`worker_table`], [`worker`]: the worker's settings; [`common`], [`connector`]: those of all connectors
 //! - [`providers`]: placeholders; [`secrets`]: what messages must not contain
 //! - [`classes`]: plug-ins by their names; [`clients`]: Kafka's clients from properties; [`overrides`]: those of tasks
-//! - [`topic_creation`]: the topics that a source creates
+//! - [`topic_creation`]: the topics that a source creates; [`spelling`]: what a misspelt name means
 
 pub mod classes;
 pub mod clients;
@@ -12,6 +12,7 @@ pub mod connector;
 pub mod overrides;
 pub mod providers;
 pub mod secrets;
+pub mod spelling;
 pub mod topic_creation;
 pub mod worker;
 pub mod worker_table;

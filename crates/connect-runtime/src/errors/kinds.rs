@@ -43,7 +43,7 @@ pub fn of_record(fault: &ProduceFault) -> Failure {
         ProduceFault::TooLarge { .. } | ProduceFault::LargerThanMemory { .. } => Failure::bad_record(fault),
         ProduceFault::Transaction(inner) => of_transaction(inner),
         ProduceFault::NoMetadata { .. } => {
-            Failure::transient(format!("{fault}; no broker can be reached, or the topic must be created"))
+            Failure::transient(fault).remedy("no broker can be reached, or the topic must be created")
         }
         ProduceFault::Expired { .. }
         | ProduceFault::NoSuchPartition { .. }

@@ -101,16 +101,15 @@ impl Policy {
         match failure.kind {
             FailureKind::BadRecord if self.is_tolerant => {
                 if !self.logs && counters.skipped.get() == 0 {
-                    self.instance.warn(&format!(
-                        "skips {}; set errors.log.enable=true to log further ones",
-                        message()
-                    ));
+                    let skipped = Failure::bad_record(message())
+                        .remedy("set errors.log.enable=true to log further ones");
+                    self.instance.warn(&format!("skips {skipped}"));
                 }
                 counters.skipped.add(1);
                 Ok(())
             }
             FailureKind::BadRecord => {
-                Err(Failure::fatal(format!("{}; set errors.tolerance=all to skip such records", message())))
+                Err(Failure::fatal(message()).remedy("set errors.tolerance=all to skip such records"))
             }
             kind => Err(Failure { kind, message: message() }),
         }
@@ -138,6 +137,13 @@ mod tests {
         let found = [(0, 0), (1, 300), (2, 900), (3, 2900), (4, 3000)].map(|(a, b)| delay(&limited, a, b));
         assert_eq!(found, [Some(300), Some(600), Some(1000), Some(100), None]);
         assert_eq!(delay(&policy(&[("errors.retry.timeout", "-1")]), 99, u64::MAX), Some(60_000));
+    }
+
+    #[test]
+    fn the_remedy_follows_a_sentence_without_its_full_stop() {
+        let fault = Fault { stage: Stage::PUT, failure: Failure::bad_record("Check your configuration.") };
+        let message = policy(&[]).judge(&fault, &String::new, &String::new).unwrap_err().message;
+        assert!(message.contains("your configuration; set errors.tolerance=all"), "{message}");
     }
 
     #[test]

@@ -36,6 +36,9 @@ impl Command {
     }
 }
 
+/// The time until which no other worker can get the jobs of this one; `None` is no limit.
+pub type Lease = Arc<Mutex<Option<Instant>>>;
+
 /// A connector or a task.
 pub struct Instance {
     pub connector: String,
@@ -43,6 +46,7 @@ pub struct Instance {
     /// `None` if the class is unknown.
     pub kind: Option<ConnectorType>,
     pub counters: Counters,
+    pub lease: Lease,
     command: watch::Sender<Command>,
     has_ended: watch::Sender<bool>,
     reports: Mutex<Reports>,
@@ -71,6 +75,7 @@ impl Instance {
             task,
             kind,
             counters: Counters::default(),
+            lease: Lease::default(),
             command: watch::Sender::new(Command::Run(target)),
             has_ended: watch::Sender::new(false),
             reports: Mutex::new(Reports {
@@ -115,11 +120,22 @@ impl Instance {
     }
 
     /// # Errors
-    /// It is abandoned. A task asks before each write that another thread performs.
+    /// It is abandoned, or its lease is over. A task asks before each write that another thread performs: after the process
+    /// was frozen, it may run before the herder has abandoned it.
     pub fn check_not_abandoned(&self) -> Result<(), Failure> {
         match self.command() {
-            Command::Abandon => Err(Failure::fatal("the task has not stopped in time, and was abandoned")),
+            Command::Abandon => Err(Failure::fatal("the task was abandoned")),
+            _ if self.lease.lock().is_some_and(|end| end <= Instant::now()) => Err(Failure::transient(
+                "the worker's session has run out, so another worker may have the task",
+            )),
             _ => Ok(()),
+        }
+    }
+
+    /// Never returns if it is abandoned, so that its thread drops its work without another call of the plug-in.
+    pub async fn halt_if_abandoned(&self) {
+        if self.command() == Command::Abandon {
+            std::future::pending::<()>().await;
         }
     }
 

@@ -2,6 +2,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+use klamm_connect_api::Metrics;
+
 /// A number that only the task's thread changes.
 #[derive(Default)]
 pub struct Counter(AtomicU64);
@@ -45,4 +47,6 @@ pub struct Counters {
     pub failed_dead_letters: Counter,
     pub last_error_ms: Counter,
     pub restarts: Counter,
+    /// The series of the plug-in.
+    pub published: Metrics,
 }

@@ -7,4 +7,4 @@ pub mod counters;
 pub mod restarts;
 pub mod thread;
 
-pub use control::{Command, Instance};
+pub use control::{Command, Instance, Lease};

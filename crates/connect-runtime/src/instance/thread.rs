@@ -1,6 +1,7 @@
 //! Runs the code of plug-ins on threads of their own, so that a panic or a blocking call affects nothing else.
 
 use std::any::Any;
+use std::cell::Cell;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
@@ -18,6 +19,18 @@ use crate::event::State;
 
 /// Makes a future on the thread that runs it.
 pub type Work<T> = Box<dyn FnOnce() -> LocalFuture<'static, T> + Send>;
+
+/// Maximum time for the step of [`set_last_step`].
+const LAST_STEP_TIME_MAX: Duration = Duration::from_secs(1);
+
+thread_local! {
+    static LAST_STEP: Cell<Option<LocalFuture<'static, ()>>> = const { Cell::new(None) };
+}
+
+/// Sets what this thread does if its work is dropped because it is abandoned. The step must neither write nor commit.
+pub fn set_last_step(step: Option<LocalFuture<'static, ()>>) {
+    LAST_STEP.set(step);
+}
 
 /// Runs the work of an instance until it ends, panics or is abandoned.
 pub fn spawn(instance: Arc<Instance>, work: Work<()>) {
@@ -70,6 +83,8 @@ fn block_on(work: Work<()>) -> Result<(), String> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| format!("cannot start a runtime: {error}"))?;
     let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(async { work().await })));
+    // A panic has left the step, whose clients must end on their runtime.
+    runtime.block_on(async { set_last_step(None) });
     // A blocking call of the plug-in may never return.
     runtime.shutdown_background();
     outcome.map_err(|panic| format!("panic: {}", text_of(&*panic)))
@@ -90,4 +105,8 @@ async fn unless_abandoned(instance: Arc<Instance>, mut work: LocalFuture<'static
         if is_over { Poll::Ready(()) } else { Poll::Pending }
     })
     .await;
+    drop(work);
+    if let Some(step) = LAST_STEP.take() {
+        let _ = tokio::time::timeout(LAST_STEP_TIME_MAX, step).await;
+    }
 }

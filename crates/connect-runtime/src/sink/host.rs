@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::future::ready;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ use crate::instance::Instance;
 const OWN_COMMIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct SinkHost {
-    pub member: Member,
+    pub member: Rc<Member>,
     pub policy: Policy,
     instance: Arc<Instance>,
     dead_letters: Option<DeadLetters>,
@@ -36,7 +37,7 @@ impl SinkHost {
         id: &TaskId,
     ) -> Result<SinkHost, Failure> {
         Ok(SinkHost {
-            member: Member::new(config, id)?,
+            member: Rc::new(Member::new(config, id)?),
             policy: Policy::new(instance.clone(), &config.settings),
             instance: instance.clone(),
             dead_letters: DeadLetters::open(config, instance, id).await?,

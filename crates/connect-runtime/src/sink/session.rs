@@ -19,7 +19,7 @@ use crate::config::connector::ConnectorConfig;
 use crate::config::worker_table::{FLUSH_TIMEOUT, GRACEFUL_TIMEOUT};
 use crate::errors::policy::Fault;
 use crate::event::{State, TaskId};
-use crate::instance::{Command, Instance};
+use crate::instance::{Command, Instance, thread};
 use crate::setup::Setup;
 use crate::stages::Stages;
 
@@ -52,12 +52,27 @@ pub async fn run(
     open: Open,
     flushes_cheaply: bool,
 ) -> Result<(), Failure> {
+    let result = attempt(setup, config, id, open, flushes_cheaply).await;
+    thread::set_last_step(None);
+    result
+}
+
+async fn attempt(
+    setup: &Setup,
+    config: &ConnectorConfig<'_>,
+    id: &TaskId,
+    open: Open,
+    flushes_cheaply: bool,
+) -> Result<(), Failure> {
     let instance = &setup.instance;
     let opening = async {
         let (stages, host) = (Stages::new(config)?, Rc::new(SinkHost::open(config, instance, id).await?));
+        // Otherwise the successors of an abandoned task would get its partitions only after the consumer's session.
+        let member = host.member.clone();
+        thread::set_last_step(Some(Box::pin(async move { member.leave().await })));
         let commit_interval = config.worker.commit_interval(flushes_cheaply).max(COMMIT_INTERVAL_MIN);
         Ok::<_, Failure>(Session {
-            task: open(&config.settings, &config.context(Some(id.task), host.clone())).await?,
+            task: open(&config.settings, &setup.context(config, host.clone())).await?,
             instance,
             host,
             stages,
@@ -78,6 +93,7 @@ pub async fn run(
         worked = session.work() => worked,
         failure = instance.overdue() => Err(failure),
     };
+    instance.halt_if_abandoned().await;
     instance.counters.partitions.set(0);
     let closing = async { tokio::join!(session.task.close(), session.host.member.leave()) };
     if timeout(config.worker.duration(&GRACEFUL_TIMEOUT), closing).await.is_err() {
@@ -169,13 +185,23 @@ impl Session<'_> {
                     let Err(failure) = Box::pin(self.host.skip(&origin, &fault)).await else { continue };
                     let unread = std::iter::once(origin).chain(rest).map(|it| (it.partition, it.offset));
                     self.host.member.unread(unread.collect()).await;
-                    self.put(records).await?;
-                    self.commit().await?;
-                    return Err(failure);
+                    return self.end_before(records, failure).await;
                 }
             }
         }
         if records.is_empty() && Instant::now() < self.next_tick { Ok(()) } else { self.put(records).await }
+    }
+
+    /// Writes and commits the last records of the attempt, and returns `failure`.
+    async fn end_before(&mut self, records: Vec<SinkRecord>, failure: Failure) -> Result<(), Failure> {
+        self.put(records).await?;
+        // After a transient failure, the next attempt gets the records that the sink still keeps.
+        if failure.kind != FailureKind::Transient {
+            self.host.member.check_not_expelled()?;
+            self.task.drain().await?;
+        }
+        self.commit().await?;
+        Err(failure)
     }
 
     fn note(&self, consumed: &[ConsumedRecord]) {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use klamm_client_core::producer::{ProduceFault, RecordRef};
 use klamm_connect_api::plugin::erased::{Attempt, SourceTask};
-use klamm_connect_api::{Batch, Context, Failure, FailureKind, Settings, SourceOffset};
+use klamm_connect_api::{Batch, Context, Failure, FailureKind, Paused, Settings, SourceOffset};
 use tokio::time::timeout;
 
 use super::destinations::Destinations;
@@ -40,7 +40,7 @@ struct Session<'a> {
     task: Box<dyn SourceTask>,
 }
 
-/// Returns without a failure only when the task has to stop.
+/// Returns without a failure only when the task has to stop, or wants to be closed during a pause.
 pub async fn run(
     setup: &Setup,
     config: &ConnectorConfig<'_>,
@@ -56,7 +56,7 @@ pub async fn run(
         let offsets = Rc::new(
             ConnectorOffsets::open(config, setup.environment.offsets.clone(), &id.to_string()).await?,
         );
-        let task = open(&config.settings, &config.context(Some(id.task), offsets.clone())).await?;
+        let task = open(&config.settings, &setup.context(config, offsets.clone())).await?;
         let policy = Policy::new(Arc::clone(instance), &config.settings);
         let (encoded, ledger) = Default::default();
         Ok::<_, Failure>(Session {
@@ -81,6 +81,7 @@ pub async fn run(
         worked = session.work() => worked,
         failure = instance.overdue() => Err(failure),
     };
+    instance.halt_if_abandoned().await;
     let result = session.end(worked).await;
     if timeout(config.worker.duration(&GRACEFUL_TIMEOUT), session.task.close()).await.is_err() {
         instance.warn("it has not closed within task.shutdown.graceful.timeout.ms");
@@ -98,7 +99,7 @@ impl Session<'_> {
             if command != Command::STARTED && self.output.may_commit() {
                 self.settle_all().await?;
                 self.commit().await?;
-                if !self.instance.wait_until_started().await {
+                if !self.pause().await? {
                     return Ok(());
                 }
                 self.instance.report(State::Running, None);
@@ -116,6 +117,26 @@ impl Session<'_> {
                 self.commit().await?;
             } else if !self.output.is_transactional() {
                 self.deliver_receipts().await?;
+            }
+        }
+    }
+
+    /// Waits for the end of a pause. Returns false if the attempt ends instead.
+    async fn pause(&mut self) -> Result<bool, Failure> {
+        loop {
+            let command = self.instance.command();
+            if command == Command::STARTED || command.is_stop() {
+                return Ok(!command.is_stop());
+            }
+            // A new task would repeat the records whose offsets could not be stored yet.
+            let is_committed = self.ledger.offsets.is_empty();
+            if is_committed && self.task.paused().await? == Paused::Close {
+                return Ok(false);
+            }
+            self.instance.report(State::Paused, None);
+            let _ = timeout(Batch::WAIT, self.instance.until(|next| next != command)).await;
+            if !is_committed {
+                self.commit().await?;
             }
         }
     }

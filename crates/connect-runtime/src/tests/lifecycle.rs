@@ -2,7 +2,7 @@
 
 use std::net::TcpListener;
 
-use klamm_connect_api::Properties;
+use klamm_connect_api::{Problem, Properties};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -12,16 +12,16 @@ use crate::State::*;
 use crate::*;
 
 /// A folder with the file of offsets and a secret, and a port that never answers.
-struct Site(TempDir, TcpListener);
+pub struct Site(pub TempDir, TcpListener);
 
 impl Site {
-    fn new() -> Site {
+    pub fn new() -> Site {
         let site = Site(TempDir::new().unwrap(), TcpListener::bind("127.0.0.1:0").unwrap());
         std::fs::write(site.0.path().join("pin"), "s3cret").unwrap();
         site
     }
 
-    async fn worker(&self, lines: &str) -> Harness {
+    pub async fn worker(&self, lines: &str) -> Harness {
         let (address, file) = (self.1.local_addr().unwrap(), self.0.path().join("offsets"));
         let lines =
             format!("bootstrap.servers={address}\noffset.storage.file.filename={}\n{lines}", file.display());
@@ -33,7 +33,7 @@ impl Site {
     }
 }
 
-fn source(lines: &str) -> Properties {
+pub fn source(lines: &str) -> Properties {
     properties(&format!("connector.class=Numbers\n{lines}"))
 }
 
@@ -232,4 +232,31 @@ async fn log_lines_of_tasks_and_requests_show_no_secret() {
     noted("logged", "committed 3").await;
     assert_eq!(journal("logged", "log"), [placeholder.as_str(); 2]);
     assert_eq!(hide_secrets("s3cret".to_owned()), "s3cret");
+}
+
+#[tokio::test]
+async fn a_misspelt_setting_is_refused_in_a_new_configuration_and_runs_in_a_stored_one() {
+    let site = Site::new();
+    let mut harness = site.worker("").await;
+    let route =
+        "transforms=a\ntransforms.a.type=RegexRouter\ntransforms.a.regex=x\ntransforms.a.replacement=y";
+    for (lines, name, meant) in [
+        ("", "cuont", "count"),
+        ("", "task.max", "tasks.max"),
+        ("value.converter=Text", "value.converter.lenght", "value.converter.length"),
+        (route, "transforms.a.negat", "transforms.a.negate"),
+    ] {
+        let config = source(&format!("name=a\n{lines}\n{name}=1"));
+        let message = format!("{name} is not a known setting; did you mean {meant}? Correct or remove it.");
+        let problems = harness.worker.validate(config.clone(), false).await.unwrap().problems();
+        assert_eq!(problems, [Problem { name: name.to_owned(), message }]);
+        let stored = check(harness.worker.config(), harness.worker.plugins(), &config).unwrap();
+        assert!(stored.refusal().is_none() && stored.remarks[0].message.ends_with(&format!("mean {meant}?")));
+    }
+    for lines in ["comment=x", "count=1\ncuont=1", "connector.class=Collect\ntopics.regex=t\ntopic=t"] {
+        let validation = harness.worker.validate(source(&format!("name=a\n{lines}")), false).await;
+        assert_eq!(validation.unwrap().refusal(), None);
+    }
+    harness.start_task(id("misspelt", 0), &source("cuont=1"), None);
+    harness.expect(&[Running]).await;
 }

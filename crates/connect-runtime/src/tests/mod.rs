@@ -2,9 +2,10 @@
 //!
 //! - `plugins`: small plug-ins; `harness`: a worker with its events
 //! - `java`: formats and messages that Java has produced; `validation`: further rules; `lifecycle`: without a broker
-//! - `with_broker`: the tests that need one
+//! - `interruptions`: pauses, lost sessions and metrics; `with_broker`: the tests that need one
 
 mod harness;
+mod interruptions;
 mod java;
 mod lifecycle;
 mod plugins;

@@ -121,6 +121,7 @@ struct Numbers {
     settings: Settings,
     context: Context,
     last: i64,
+    _gauges: [Gauge; 2],
 }
 
 fn partition() -> Fields {
@@ -150,7 +151,10 @@ impl Connector for Numbers {
             context.offset(&partition()).await?.and_then(|offset| offset.get("n")?.as_i64()).unwrap_or(0);
         note(&context.connector, format!("open {last}"));
         log(settings, context);
-        Ok(Numbers { settings: settings.clone(), context: context.clone(), last })
+        let _gauges = ["first_number", "kafka_connect_worker_task_count"]
+            .map(|name| context.metrics.gauge(name, &[("table", "\"t\"")]));
+        _gauges[0].set(last as f64 + 0.5);
+        Ok(Numbers { settings: settings.clone(), context: context.clone(), last, _gauges })
     }
 
     async fn close(self) {
@@ -220,6 +224,11 @@ impl Source for Numbers {
         note(&self.context.connector, format!("committed {}", last.unwrap()));
         Ok(())
     }
+
+    async fn paused(&mut self) -> Result<Paused, Failure> {
+        note(&self.context.connector, format!("paused {}", self.last));
+        Ok(if self.settings.list(&SCRIPT).contains(&"closes") { Paused::Close } else { Paused::Stay })
+    }
 }
 
 impl Drop for Numbers {
@@ -228,7 +237,7 @@ impl Drop for Numbers {
     }
 }
 
-/// Keeps records until a flush, which notes them. It rejects the value `reject`, and ignores a refusal.
+/// Keeps records until a flush, or with the script `keeps` until it is drained, and then notes them. It rejects the value `reject`, and ignores a refusal.
 struct Collect {
     settings: Settings,
     context: Context,
@@ -289,7 +298,15 @@ impl Sink for Collect {
         Ok(())
     }
 
-    async fn flush(&mut self, _: &mut SinkOffsets) -> Result<(), Failure> {
+    async fn flush(&mut self, offsets: &mut SinkOffsets) -> Result<(), Failure> {
+        if !self.settings.list(&SCRIPT).contains(&"keeps") {
+            return self.drain().await;
+        }
+        offsets.retain(|partition, _| self.kept.iter().all(|record| record.origin.partition != *partition));
+        Ok(())
+    }
+
+    async fn drain(&mut self) -> Result<(), Failure> {
         for SinkRecord { record, .. } in self.kept.drain(..) {
             note(&self.context.connector, format!("wrote {} {}", record.topic, record.value.value));
         }

@@ -134,3 +134,16 @@ fn a_class_has_two_aliases() {
         "Connector name"
     );
 }
+
+#[test]
+fn an_unknown_class_is_answered_with_the_closest_one_of_its_kind() {
+    let refusal = check(&distributed(""), &plugins(), &properties("connector.class=Nubmers")).unwrap_err();
+    assert!(refusal.ends_with("Connector. Did you mean test.NumbersConnector?"), "{refusal}");
+    for (lines, meant) in [
+        ("value.converter=com.example.TextConverter", "test.TextConverter"),
+        ("transforms=a\ntransforms.a.type=RegexpRouter", "org.apache.kafka.connect.transforms.RegexRouter"),
+    ] {
+        let message = validation("", lines).problems().remove(0).message;
+        assert!(message.ends_with(&format!("could not be found. Did you mean {meant}?")), "{message}");
+    }
+}

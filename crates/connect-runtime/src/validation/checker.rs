@@ -1,14 +1,16 @@
 //! Fills the rows of a validation, and removes the secrets from them.
 
 use klamm_connect_api::settings::{Kind, check, remarks};
-use klamm_connect_api::{Problem, Setting};
+use klamm_connect_api::{Problem, Properties, Setting};
 
 use super::definitions::{common, listed};
 use super::report::{Definition, Validation};
-use crate::config::common::{CONNECTOR_CLASS, TASK_CLASS};
+use crate::config::common::{CONNECTOR_CLASS, TASK_CLASS, TOPICS, TOPICS_REGEX};
 use crate::config::connector::{ConnectorConfig, Placeholders, is_password};
 use crate::config::providers::PROVIDERS;
 use crate::config::secrets::HIDDEN;
+use crate::config::spelling::meant_setting;
+use crate::config::topic_creation::prefixed;
 
 /// Properties that other parts of the validation judge.
 const JUDGED_ELSEWHERE: &[Setting] = &[
@@ -42,8 +44,28 @@ impl<'a> Checker<'a> {
         definitions.into_iter().for_each(|definition| self.define("", definition));
         let properties = self.config.settings.properties();
         self.add_errors(check(&table, properties));
-        self.report.remarks =
-            remarks(&[&table[..], JUDGED_ELSEWHERE, self.config.class.settings].concat(), properties);
+        let mut known = [&table[..], JUDGED_ELSEWHERE, self.config.class.settings].concat();
+        // A pattern takes the place of `topics`, which must then not be suggested.
+        if self.config.settings.is_set(&TOPICS_REGEX) && !properties.contains_key(TOPICS.name) {
+            known.retain(|setting| setting.name != TOPICS.name);
+        }
+        self.add_unused("", &known, properties);
+    }
+
+    /// Adds remarks for the properties below `prefix` that have no effect, and notes those that are misspelt.
+    pub fn add_unused(&mut self, prefix: &str, table: &[Setting], properties: &Properties) {
+        for remark in remarks(table, properties) {
+            let is_unknown = Setting::find(table, &remark.name).is_none();
+            let meant = is_unknown.then(|| meant_setting(table, properties, &remark.name)).flatten();
+            let mut remark = prefixed(prefix, remark);
+            if let Some(meant) = meant {
+                let (name, question) = (remark.name.clone(), format!("did you mean {prefix}{meant}?"));
+                remark.message += &format!("; {question}");
+                let message = format!("{name} is not a known setting; {question} Correct or remove it.");
+                self.report.misspellings.push(Problem { name, message });
+            }
+            self.report.remarks.push(remark);
+        }
     }
 
     /// Returns whether the settings of the class are valid.

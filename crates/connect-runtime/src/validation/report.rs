@@ -69,6 +69,8 @@ pub struct Validation {
     pub rows: Vec<Row>,
     /// The settings without effect.
     pub remarks: Vec<Problem>,
+    /// The unknown settings that are very close to known ones. They are errors only in a new configuration.
+    pub misspellings: Vec<Problem>,
 }
 
 impl Validation {
@@ -88,6 +90,13 @@ impl Validation {
         let errors = &mut self.row(name).errors;
         if !errors.contains(&message) {
             errors.push(message);
+        }
+    }
+
+    /// Makes the misspellings errors.
+    pub(crate) fn refuse_misspellings(&mut self) {
+        for Problem { name, message } in self.misspellings.clone() {
+            self.add_error(&name, message);
         }
     }
 

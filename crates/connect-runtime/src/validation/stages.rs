@@ -2,13 +2,13 @@
 
 use klamm_base::sorting::sort_by_key;
 use klamm_connect_api::plugin::{Class, Factory};
-use klamm_connect_api::settings::{check, remarks};
+use klamm_connect_api::settings::check;
 use klamm_connect_api::{Importance, Problem, Properties, Role, Setting};
 
 use super::checker::Checker;
 use super::definitions::listed;
 use super::report::Definition;
-use crate::config::classes::{find_class, names};
+use crate::config::classes::{find_class, names, not_found};
 use crate::config::common::{NEGATE, PREDICATE, PREDICATES, TRANSFORMS, TYPE, version};
 use crate::config::connector::{ConverterChoice, Placeholders};
 use crate::config::topic_creation::prefixed;
@@ -99,9 +99,8 @@ fn add_type(
     row.recommended = names(config.plugins, &family.contains);
     row.value = class.map(|class| class.name.to_owned());
     if class.is_none() {
-        row.errors.push(format!(
-            "Invalid value {written} for configuration {name}: Class {written} could not be found."
-        ));
+        let reason = not_found(&row.recommended, written);
+        row.errors.push(format!("Invalid value {written} for configuration {name}: {reason}"));
     }
     class.copied()
 }
@@ -116,8 +115,7 @@ fn add_settings(checker: &mut Checker<'_>, family: &Family, class: &Class, prefi
         checker.define(prefix, Definition { group: Some(group.to_owned()), order, ..definition });
     }
     let settings = unchecked(checker.config.settings.with_prefix(prefix));
-    let unused = remarks(&[&table[..], &[TYPE, VERSION]].concat(), settings.properties());
-    checker.report.remarks.extend(unused.into_iter().map(|remark| prefixed(prefix, remark)));
+    checker.add_unused(prefix, &[&table[..], &[TYPE, VERSION]].concat(), settings.properties());
     let mut problems = check(&table, settings.properties());
     if problems.is_empty() && !checker.lacks_values(prefix) {
         let made = match class.factory {
@@ -192,8 +190,7 @@ fn add_converter_settings(
     properties: &Properties,
 ) -> bool {
     listed(class.settings).into_iter().for_each(|definition| checker.define(prefix, definition));
-    let unused = remarks(class.settings, properties);
-    checker.report.remarks.extend(unused.into_iter().map(|remark| prefixed(prefix, remark)));
+    checker.add_unused(prefix, class.settings, properties);
     let problems = check(class.settings, properties);
     // Java's messages lack the prefix here.
     for Problem { name, message } in &problems {

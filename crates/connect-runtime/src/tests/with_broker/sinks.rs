@@ -86,7 +86,7 @@ async fn a_record_that_is_not_skipped_is_not_committed() {
 async fn a_sink_chooses_its_start_and_is_committed_up_to_a_bad_record() {
     let site = Site::new("seek");
     let (name, mut harness) = (&site.name, site.worker("offset.flush.interval.ms=600000").await);
-    let config = sink(&site, "script=seek@2");
+    let config = sink(&site, "script=seek@2,keeps");
     site.create(name, 1).await;
     site.write(1, &["a", "b"]).await;
     harness.start_task(id(name, 0), &config, None);
@@ -239,4 +239,21 @@ async fn a_sink_gets_no_records_after_its_poll_interval_is_over() {
     assert!(harness.expect(&[Running, Restarting]).await.contains("max.poll.interval.ms"));
     noted(name, "put slow").await;
     assert_eq!((journal(name, "assigned").len(), journal(name, "put").len()), (2, 1));
+}
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn an_abandoned_sink_leaves_its_group_without_a_flush() {
+    let site = Site::new("abandoned");
+    let (name, harness) = (&site.name, site.worker("offset.flush.interval.ms=600000").await);
+    let config = sink(&site, "consumer.override.session.timeout.ms=200000");
+    site.create(name, 1).await;
+    site.write(1, &["a"]).await;
+    harness.start_task(id(name, 0), &config, None);
+    noted(name, "put a").await;
+    harness.worker.abandon_all();
+    harness.worker.stop_all().await;
+    harness.start_task(id(name, 0), &config, None);
+    until("the record again", || journal(name, "put").len() == 2).await;
+    assert!(journal(name, "wrote").is_empty());
 }
