@@ -5,7 +5,7 @@ use klamm_operations::change::perform;
 use klamm_operations::{Change, Changed, Fault, Mode, Result};
 use serde::Serialize;
 
-use crate::client::{BOOTSTRAP, REGISTRY};
+use crate::client::{BOOTSTRAP, CONNECT, REGISTRY};
 use crate::context::Context;
 use crate::exit::Done;
 use crate::input;
@@ -84,10 +84,12 @@ impl Context {
         }
     }
 
-    /// The cluster or registry that a command changes.
+    /// The cluster, registry or Connect cluster that a command changes.
     fn place(&self, command: &str) -> String {
         let (kind, property) = if command.starts_with("klamm schema ") {
             ("registry", REGISTRY)
+        } else if command.starts_with("klamm connector ") {
+            ("Connect cluster", CONNECT)
         } else {
             ("cluster", BOOTSTRAP)
         };

@@ -1,4 +1,4 @@
-//! What a command works with: the cluster, the registry, and the output.
+//! What a command works with: the cluster, the registry, the workers of Connect, and the output.
 
 use std::cell::OnceCell;
 use std::io;
@@ -6,6 +6,7 @@ use std::io;
 use klamm_client_core::Cluster;
 use klamm_client_core::registry::Registry;
 use klamm_operations::brokers::layout::Layout;
+use klamm_operations::connectors::Connect;
 use klamm_operations::{Fault, FaultKind, Result};
 
 use crate::client::{Target, TargetFlags};
@@ -43,6 +44,14 @@ impl Context {
         self.target()?.registry()?.ok_or_else(|| {
             Fault::invalid("the address of the Schema Registry is unknown")
                 .with_remedy("add --registry URL, or set schema.registry.url in the profile")
+        })
+    }
+
+    /// Fails if no worker of Kafka Connect is configured.
+    pub fn connect(&self) -> Result<Connect> {
+        self.target()?.workers()?.ok_or_else(|| {
+            Fault::invalid("the address of Kafka Connect is unknown")
+                .with_remedy("add --connect-url URL, or set connect.url in the profile")
         })
     }
 

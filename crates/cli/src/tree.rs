@@ -17,13 +17,14 @@ use crate::program::Program;
 
 /// The global flags, which may also precede the noun.
 const SHORT_FLAGS: [&str; 3] = ["-b", "-X", "-o"];
-const LONG_FLAGS: [&str; 8] = [
+const LONG_FLAGS: [&str; 9] = [
     "brokers",
     "bootstrap-server",
     "profile",
     "command-config",
     "client-property",
     "registry",
+    "connect-url",
     "timeout",
     "output",
 ];

@@ -4,7 +4,7 @@
 //! console's API and the output of `-o json`, so fields may be added, but not removed or changed. A [`Change`] is a value
 //! that can be tried without effect, and knows its command line.
 //!
-//! Not in this crate: HTTP, terminals, parts of a broker, the contents of records (`klamm-record-operations`).
+//! Not in this crate: HTTP servers, terminals, parts of a broker, the contents of records (`klamm-record-operations`).
 //!
 //! - [`change`]: changes and dry runs; [`command_line`]: their commands; [`fault`]: errors; [`units`]: durations and sizes
 //! - [`cluster`]: nodes, disks, problems and history
@@ -12,7 +12,7 @@
 //! - [`topics`], [`configs`], [`reassignments`]: topics, settings, and moves of partitions; [`balance`]: moves that the controller plans
 //! - [`groups`]: members, lag and resets; [`transactions`]: open and hanging ones
 //! - [`access`]: ACLs, users and quotas; [`schemas`]: the Schema Registry; [`words`]: enums that people type
-//! - [`restore`]: a new cluster from the remote storage of a lost one
+//! - [`restore`]: a new cluster from the remote storage of a lost one; [`connectors`]: Kafka Connect
 
 pub mod access;
 pub mod balance;
@@ -21,6 +21,7 @@ pub mod change;
 pub mod cluster;
 pub mod command_line;
 pub mod configs;
+pub mod connectors;
 pub mod fault;
 pub mod groups;
 pub mod page;

@@ -81,7 +81,7 @@ impl Shell {
         Shell { home: TempDir::new().unwrap(), flags: Vec::new() }
     }
 
-    fn with_flags<const N: usize>(mut self, flags: [&str; N]) -> Shell {
+    pub fn with_flags<const N: usize>(mut self, flags: [&str; N]) -> Shell {
         self.flags.extend(flags.map(str::to_owned));
         self
     }

@@ -4,6 +4,7 @@ mod access;
 mod balance;
 mod cluster;
 mod config_check;
+mod connector;
 mod doctor;
 mod files;
 mod group;

@@ -8,7 +8,7 @@ use klamm_config::{Properties, parse_properties};
 use klamm_operations::{Fault, Result};
 
 use super::names;
-pub use super::names::{BOOTSTRAP, REGISTRY};
+pub use super::names::{BOOTSTRAP, CONNECT, REGISTRY};
 use crate::output::{Tone, notify};
 use crate::{input, parse};
 
@@ -30,6 +30,9 @@ pub struct TargetFlags {
     /// Address of the Schema Registry [default: KLAMM_REGISTRY, the profile]
     #[arg(long, global = true, value_name = "URL")]
     pub registry: Option<String>,
+    /// Workers of Kafka Connect, separated by commas [default: KLAMM_CONNECT_URL, the profile]
+    #[arg(long, global = true, value_name = "URL")]
+    pub connect_url: Option<String>,
     /// Maximum time for a request with its retries [default: 15s]
     #[arg(long, global = true, value_name = "DURATION", value_parser = parse::duration)]
     pub timeout: Option<Duration>,
@@ -50,19 +53,18 @@ impl TargetFlags {
         for (name, _) in &self.client_property {
             names::check(name)?.iter().for_each(|warning| notify(Tone::Warning, "warning", warning));
         }
-        let mut properties =
-            names::layered(of_file, names::translated(self.client_property.iter().cloned().collect())?);
+        let mut upper = names::translated(self.client_property.iter().cloned().collect())?;
         let timeout = self.timeout.map(|timeout| timeout.as_millis().min(i32::MAX as u128).to_string());
         let flags = [
             (BOOTSTRAP, &self.bootstrap_server),
             (REGISTRY, &self.registry),
+            (CONNECT, &self.connect_url),
             ("default.api.timeout.ms", &timeout),
             ("request.timeout.ms", &timeout),
             ("socket.connection.setup.timeout.ms", &timeout),
         ];
-        properties
-            .extend(flags.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value.clone()?))));
-        Ok(properties)
+        upper.extend(flags.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value.clone()?))));
+        Ok(names::layered(of_file, upper))
     }
 
     fn file(&self) -> Result<Properties> {

@@ -7,13 +7,14 @@ use klamm_base::CollectByInserting;
 use klamm_config::Properties;
 use klamm_operations::Result;
 
-use super::flags::{BOOTSTRAP, REGISTRY, TargetFlags};
+use super::flags::{BOOTSTRAP, CONNECT, REGISTRY, TargetFlags};
 use super::names;
 use super::profiles::Profiles;
 
 const DEFAULT_PORT: u16 = 9092;
-/// The addresses of `klamm dev`, if no brokers are given.
-const LOCAL: [(&str, &str); 2] = [(BOOTSTRAP, "localhost:9092"), (REGISTRY, "http://localhost:8081")];
+/// The addresses of `klamm dev` and of a local worker, if no brokers are given.
+const LOCAL: [(&str, &str); 3] =
+    [(BOOTSTRAP, "localhost:9092"), (REGISTRY, "http://localhost:8081"), (CONNECT, "http://localhost:8083")];
 /// A person waits less long than Kafka's clients.
 const DEFAULTS: [(&str, &str); 4] = [
     ("client.id", "klamm"),
@@ -79,7 +80,8 @@ fn profile(name: Option<String>) -> Result<(Option<String>, Properties)> {
 }
 
 fn variables() -> Properties {
-    let names = [(BOOTSTRAP, "KLAMM_BOOTSTRAP"), (REGISTRY, "KLAMM_REGISTRY")];
+    let names =
+        [(BOOTSTRAP, "KLAMM_BOOTSTRAP"), (REGISTRY, "KLAMM_REGISTRY"), (CONNECT, "KLAMM_CONNECT_URL")];
     names
         .into_iter()
         .filter_map(|(property, name)| Some((property.to_owned(), variable(name)?)))
@@ -105,7 +107,10 @@ mod tests {
     #[test]
     fn the_local_registry_belongs_to_the_local_broker() {
         let local = Target::new(Properties::new(), None).unwrap();
-        assert_eq!([BOOTSTRAP, REGISTRY].map(|name| local.property(name)), LOCAL.map(|(_, value)| value));
+        assert_eq!(
+            [BOOTSTRAP, REGISTRY, CONNECT].map(|name| local.property(name)),
+            LOCAL.map(|(_, value)| value)
+        );
         let remote = Target::new([(BOOTSTRAP.into(), "a, b:1,[::1],".into())].into(), None).unwrap();
         assert_eq!([BOOTSTRAP, REGISTRY].map(|name| remote.property(name)), ["a:9092,b:1,[::1]:9092", ""]);
     }

@@ -1,7 +1,7 @@
 //! Which cluster a command uses, and how it connects.
 //!
 //! - `flags`: the global flags; [`profiles`]: the file of profiles; `layers`: their precedence
-//! - `names`: other and wrong names of properties; `connect`, `registry`: clients
+//! - `names`: other and wrong names of properties; `connect`, `registry`, `workers`: clients
 
 mod connect;
 mod flags;
@@ -9,6 +9,7 @@ mod layers;
 mod names;
 pub mod profiles;
 mod registry;
+mod workers;
 
-pub use flags::{BOOTSTRAP, REGISTRY, TargetFlags};
+pub use flags::{BOOTSTRAP, CONNECT, REGISTRY, TargetFlags};
 pub use layers::Target;

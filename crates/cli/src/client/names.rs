@@ -3,13 +3,15 @@
 use klamm_client_core::properties::{self, Effect};
 use klamm_client_core::registry;
 use klamm_config::{Properties, nearest};
-use klamm_operations::{Fault, Result};
+use klamm_operations::{Fault, Result, connectors};
 
 pub const BOOTSTRAP: &str = "bootstrap.servers";
 pub const REGISTRY: &str = "schema.registry.url";
+pub const CONNECT: &str = connectors::URL;
 
 const JAAS: &str = "sasl.jaas.config";
 const LOGIN: [&str; 2] = ["sasl.username", "sasl.password"];
+const WORKER_LOGIN: [&str; 2] = [connectors::USER_INFO, connectors::TOKEN];
 /// Names of librdkafka and rpk, and Kafka's names for them.
 const SYNONYMS: [(&str, &str); 7] = [
     ("metadata.broker.list", BOOTSTRAP),
@@ -50,11 +52,24 @@ pub fn translated(given: Properties) -> Result<Properties> {
     Ok(properties)
 }
 
-/// `upper` overrides `lower`, also if they have their logins in different forms.
+/// `upper` overrides `lower`, also if they have their logins in different forms. Credentials for the workers of Connect are
+/// dropped if `upper` names other workers.
 pub fn layered(mut lower: Properties, upper: Properties) -> Properties {
+    if let (Some(known), Some(given)) = (lower.get(CONNECT), upper.get(CONNECT))
+        && !urls(given).all(|url| urls(known).any(|other| other == url))
+    {
+        lower
+            .retain(|name, _| !WORKER_LOGIN.contains(&name.as_str()) && !name.starts_with("connect.ssl.key"));
+    }
+    let has_worker_login = WORKER_LOGIN.iter().any(|name| upper.contains_key(*name));
+    lower.retain(|name, _| !(has_worker_login && WORKER_LOGIN.contains(&name.as_str())));
     lower.retain(|name, _| !(upper.contains_key(JAAS) && LOGIN.contains(&name.as_str())));
     lower.extend(upper);
     lower
+}
+
+fn urls(list: &str) -> impl Iterator<Item = &str> {
+    list.split(',').map(|url| url.trim().trim_end_matches('/')).filter(|url| !url.is_empty())
 }
 
 /// Replaces `sasl.username` and `sasl.password` by the login that they mean.
@@ -84,10 +99,12 @@ pub fn with_login(properties: &mut Properties) -> Result<()> {
 /// Refuses a name of `-X` that is similar to a known one. Returns a warning for any other that has no effect.
 pub fn check(name: &str) -> Result<Option<String>> {
     let others = || SYNONYMS.iter().map(|(other, _)| *other).chain(LOGIN);
-    if registry::is_setting(name) || others().any(|other| other == name) || properties::is_of_admin(name) {
+    let is_of_service = registry::is_setting(name) || connectors::is_setting(name);
+    if is_of_service || others().any(|other| other == name) || properties::is_of_admin(name) {
         return Ok(None);
     }
-    let meant = nearest(name, properties::names().chain(others()).chain([REGISTRY]));
+    let meant =
+        nearest(name, properties::names().chain(others()).chain([REGISTRY, CONNECT]).chain(WORKER_LOGIN));
     match meant.filter(|_| properties::effect(name) == Effect::Unknown) {
         Some(meant) => Err(Fault::invalid(format!("{name} is not a property of clients"))
             .with_remedy(format!("Did you mean {meant}?"))),

@@ -26,17 +26,22 @@ impl Target {
         ];
         let mut properties: Properties =
             waits.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-        if self.is_registry_of_a_broker() {
+        if self.is_on_hosts_of_brokers(REGISTRY) {
             properties.extend(self.inherited());
         }
         properties.extend(self.properties.clone());
         properties
     }
 
-    /// Whether the registry uses TLS on the host of a bootstrap server, so that it may be sent the same password.
-    fn is_registry_of_a_broker(&self) -> bool {
+    /// `USER:PASSWORD` of the login to the brokers.
+    pub(super) fn user_info(&self) -> Option<String> {
+        user_info(self.property("sasl.jaas.config"))
+    }
+
+    /// Whether the URLs in this property use TLS on hosts of bootstrap servers, so that they may be sent the same password.
+    pub(super) fn is_on_hosts_of_brokers(&self, property: &str) -> bool {
         let brokers = Address::parse_list(self.property(BOOTSTRAP)).unwrap_or_default();
-        self.property(REGISTRY).split(',').all(|url| {
+        self.property(property).split(',').all(|url| {
             let authority = url.trim().strip_prefix("https://").and_then(|rest| rest.split('/').next());
             let address = authority.and_then(|authority| authority.parse::<Address>().ok());
             address.is_some_and(|address| brokers.iter().any(|broker| broker.host == address.host))
@@ -49,8 +54,7 @@ impl Target {
             |start| self.properties.keys().any(|name| name.trim_start_matches(PREFIX).starts_with(start));
         let has_tls = self.properties.keys().any(|name| name.starts_with("schema.registry.ssl."));
         let tls = self.properties.iter().filter(|(name, _)| !has_tls && name.starts_with("ssl."));
-        let login = user_info(self.property("sasl.jaas.config"))
-            .filter(|_| !has("basic.auth.") && !has("bearer.auth."));
+        let login = self.user_info().filter(|_| !has("basic.auth.") && !has("bearer.auth."));
         let login = login.map(|login| ("basic.auth.user.info".to_owned(), login));
         tls.map(|(name, value)| (format!("{PREFIX}{name}"), value.clone()))
             .chain(login)

@@ -12,6 +12,7 @@ mod acl;
 mod balance;
 mod cluster;
 mod config;
+mod connector;
 mod doctor;
 mod group;
 mod profile;
@@ -61,6 +62,9 @@ pub enum Noun {
     /// Manage the subjects of a Schema Registry
     #[command(subcommand)]
     Schema(schema::Verb),
+    /// Manage the connectors of a Kafka Connect cluster
+    #[command(subcommand)]
+    Connector(connector::Verb),
     /// Show transactions and producers; end transactions that are stuck
     #[command(subcommand)]
     Transaction(transaction::Verb),
@@ -94,6 +98,7 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         Noun::User(verb) => user::run(verb, context).await,
         Noun::Quota(verb) => quota::run(verb, context).await,
         Noun::Schema(verb) => schema::run(verb, context).await,
+        Noun::Connector(verb) => connector::run(verb, context).await,
         Noun::Transaction(verb) => transaction::run(verb, context).await,
         Noun::Reassignment(verb) => reassignment::run(verb, context).await,
         Noun::Balance(flags) => balance::run(flags, context).await,

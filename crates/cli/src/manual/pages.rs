@@ -12,9 +12,9 @@ use crate::context::Context;
 use crate::exit::Done;
 use crate::output::units::count;
 
-const ENVIRONMENT: &str = "KLAMM_BOOTSTRAP, KLAMM_REGISTRY and KLAMM_PROFILE are the defaults of -b, --registry and \
-                           --profile. NO_COLOR turns colours off. Profiles are in ~/.config/klamm/profiles.toml, or \
-                           below XDG_CONFIG_HOME.";
+const ENVIRONMENT: &str = "KLAMM_BOOTSTRAP, KLAMM_REGISTRY, KLAMM_CONNECT_URL and KLAMM_PROFILE are the defaults of -b, \
+                           --registry, --connect-url and --profile. NO_COLOR turns colours off. Profiles are in \
+                           ~/.config/klamm/profiles.toml, or below XDG_CONFIG_HOME.";
 
 pub fn write(root: Command, dir: &Path, context: &Context) -> Done {
     let tools = (context.program.tools)();

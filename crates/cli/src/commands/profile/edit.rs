@@ -96,7 +96,7 @@ fn checked(mut properties: Properties) -> Result<Properties> {
         );
     }
     let target = Target::new(properties.clone(), None)?;
-    target.client().and_then(|_| target.registry())?;
+    target.client().and_then(|_| target.registry()).and_then(|_| target.workers())?;
     Ok(properties)
 }
 

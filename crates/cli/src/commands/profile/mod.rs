@@ -21,7 +21,7 @@ pub enum Verb {
         #[arg(value_name = "PROFILE")]
         name: Option<String>,
     },
-    /// Save -b, --command-config, -X, --registry and --timeout as a profile
+    /// Save -b, --command-config, -X, --registry, --connect-url and --timeout as a profile
     ///
     /// The first profile becomes the current one.
     #[command(
@@ -39,7 +39,7 @@ pub enum Verb {
     },
     /// Change properties of a profile
     ///
-    /// Also saves -b, --command-config, -X, --registry and --timeout.
+    /// Also saves -b, --command-config, -X, --registry, --connect-url and --timeout.
     Set {
         /// Name of the profile
         #[arg(value_name = "PROFILE")]

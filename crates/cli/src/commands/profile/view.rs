@@ -5,7 +5,7 @@ use klamm_operations::{Fault, Result};
 use serde::Serialize;
 
 use crate::client::profiles::Profiles;
-use crate::client::{BOOTSTRAP, REGISTRY};
+use crate::client::{BOOTSTRAP, CONNECT, REGISTRY};
 use crate::context::Context;
 use crate::exit::Done;
 use crate::output::without_login;
@@ -50,7 +50,8 @@ pub fn list(context: &Context) -> Done {
             .column("PROTOCOL", |profile| {
                 profile.properties.get("security.protocol").map_or("PLAINTEXT", |name| name)
             })
-            .column("REGISTRY", |profile| profile.properties.get(REGISTRY));
+            .column("REGISTRY", |profile| profile.properties.get(REGISTRY))
+            .wide("CONNECT", |profile| profile.properties.get(CONNECT));
         if profiles.is_empty() {
             page.note("there are no profiles; add one with `klamm profile create NAME -b HOST:PORT`");
         }

@@ -1,0 +1,32 @@
+//! The connectors of a Kafka Connect cluster, of Klamm's workers or of Java's. These operations use the workers' REST API
+//! through a [`Connect`], and the brokers only for the lag of sinks.
+//!
+//! - `workers`: URLs, logins and TLS; `client`: requests; `secrets`: what results hide
+//! - `status`: states of a connector and its tasks; `trace`: a stack trace in one line; `lag`: the groups of sinks
+//! - `list`: all connectors; `describe`: one; `plugins`: the classes and their settings
+//! - `change`: what changes have in common; `configure`: create and set; `file`: their input; `control`: the other changes
+
+mod change;
+mod client;
+mod configure;
+mod control;
+mod describe;
+mod file;
+mod lag;
+mod list;
+mod plugins;
+mod secrets;
+mod status;
+mod trace;
+mod workers;
+
+pub use change::{ChangedConnector, ChangedSetting, ConnectorChange, perform};
+pub use client::Connect;
+pub use configure::{CreateConnector, SetConnector};
+pub use control::{DeleteConnector, PauseConnector, RestartConnector, ResumeConnector, StopConnector};
+pub use describe::{Connector, ConnectorOffset, describe};
+pub use list::{ConnectorQuery, ConnectorSort, all, list};
+pub use plugins::{Plugin, PluginSetting, plugin_settings, plugins};
+pub use secrets::HIDDEN;
+pub use status::{ConnectorState, ConnectorSummary, ConnectorTask, ConnectorType};
+pub use workers::{TOKEN, URL, USER_INFO, is_setting};
