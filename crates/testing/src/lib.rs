@@ -2,6 +2,7 @@
 //!
 //! Only tests depend on this crate.
 
+pub mod mutation;
 pub mod process;
 pub mod random;
 pub mod timing;
