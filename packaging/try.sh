@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs Klamm in every documented way, each into an empty directory, and sends a record through it.
+# Installs Klamm in every documented way, each into an empty directory, and sends a record through it: with the
+# packages and the image also through connectors.
 #
 #   packaging/try.sh                        all ways
 #   packaging/try.sh archive debian         some of them
@@ -60,9 +61,9 @@ serves() {
 }
 
 # configured FILE KLAMM DIR: starts a node with the sample configuration, free ports and its data in DIR, and sends a
-# record through it.
+# record through it. Sets `broker` to its port.
 configured() {
-  local broker controller
+  local controller
   read -r broker controller < <(free_ports 2)
   sed -i "s/:9092/:$broker/; s/:9093/:$controller/; s|^log.dirs=.*|log.dirs=$3|" "$1"
   (exec "$2" serve --format "$1" >>"$work/log" 2>&1) &
@@ -70,18 +71,89 @@ configured() {
   round_trip "$2" "$broker"
 }
 
+# eventually COMMAND...: repeats a command until it succeeds, for at least a minute.
+eventually() {
+  for _ in {1..300}; do
+    "$@" >/dev/null 2>&1 && return
+    sleep 0.2
+  done
+  echo "failed for a minute: $*" >&2
+  exit 1
+}
+
+# has_record KLAMM PORT TOPIC TEXT
+has_record() {
+  [[ $("$1" record consume "$3" --bootstrap-server "localhost:$2") == *"$4"* ]]
+}
+
+# The worker that was started last ends with the exit code that klamm-connect.service expects.
+stops_cleanly() {
+  local status=0
+  kill "${nodes[-1]}"
+  wait "${nodes[-1]}" || status=$?
+  unset 'nodes[-1]'
+  grep -qx "SuccessExitStatus=$status" "$repo/packaging/klamm-connect.service"
+}
+
+# through_connector KLAMM PORT REST_PORT FILE: has a distributed worker send that file, which has the line `greeting`.
+through_connector() {
+  eventually python3 -c 'import json, sys, urllib.request as web
+config = json.dumps({"connector.class": "FileStreamSource", "file": sys.argv[2], "topic": "lines"}).encode()
+request = web.Request(f"http://127.0.0.1:{sys.argv[1]}/connectors/lines/config", config, {"Content-Type": "application/json"}, method="PUT")
+web.build_opener(web.ProxyHandler({})).open(request, timeout=30)' "$3" "$4"
+  eventually has_record "$1" "$2" lines greeting
+}
+
+# quickstart PORT: the steps of Kafka's quickstart for Connect in the unpacked archive, then its other samples.
+quickstart() {
+  local second
+  bin/klamm dev --ephemeral --port 0 >second.log 2>&1 &
+  nodes+=($!)
+  eventually grep 'Kafka on ' second.log
+  second=$(sed -n 's/.*Kafka on [^ ]*:\([0-9]*\).*/\1/p' second.log)
+  sed -i "s/:9092/:$1/; s/:9192/:$second/; s/:8083/:0/; s|=/tmp/|=$work/|" config/connect-*.properties
+  echo "plugin.path=libs/connect-file-4.4.0.jar" >>config/connect-standalone.properties
+  echo -e "foo\nbar" >test.txt
+  bin/connect-standalone.sh config/connect-standalone.properties config/connect-file-source.properties \
+    config/connect-file-sink.properties >>"$work/log" 2>&1 &
+  nodes+=($!)
+  eventually cmp test.txt test.sink.txt
+  has_record bin/klamm "$1" connect-test '{"schema":{"type":"string","optional":false},"payload":"foo"}'
+  echo "Another line" >>test.txt
+  eventually cmp test.txt test.sink.txt
+  stops_cleanly
+
+  bin/connect-standalone.sh config/connect-{standalone,console-source,console-sink}.properties <<<typed >printed 2>&1 &
+  nodes+=($!)
+  eventually grep -qx typed printed
+  stops_cleanly
+
+  bin/connect-mirror-maker.sh config/connect-mirror-maker.properties >>"$work/log" 2>&1 &
+  nodes+=($!)
+  eventually has_record bin/klamm "$second" A.connect-test typed
+  stops_cleanly
+}
+
 try_archive() {
   need_packages
+  local broker command
   tar -xzf "$target"/package/klamm-*-linux-*.tar.gz -C "$work"
   [[ $("$work/klamm/bin/kafka-topics.sh" --version) == 4.4.0 ]]
   serves "$work/klamm/bin/klamm"
   configured "$work/klamm/config/server.properties" "$work/klamm/bin/klamm" "$work/data"
+  for command in $("$work/klamm/bin/klamm-connect" --help | sed -n 's/^  \([a-z][-a-z]*\) .*/\1/p'); do
+    grep -Eq "^\.BR? (klamm-connect )?$command( |$)" "$work/klamm/share/man/man1/klamm-connect.1" ||
+      { echo "the man page of klamm-connect lacks $command" >&2; exit 1; }
+  done
+  pushd "$work/klamm" >/dev/null
+  quickstart "$broker"
+  popd >/dev/null
 }
 
 try_debian() {
   command -v dpkg >/dev/null || { echo "left out: dpkg is not installed"; return; }
   need_packages
-  local root=$work/debian package
+  local root=$work/debian package program broker rest command
   package=$(echo "$target"/package/klamm_*.deb)
   if [[ $(id -u) == 0 ]]; then
     # The scripts run outside the root and leave this machine's users and services alone.
@@ -92,12 +164,21 @@ try_debian() {
   else
     dpkg -x "$package" "$root"
   fi
-  [[ $(readlink "$root/usr/bin/klamm") == /opt/klamm/bin/klamm ]]
-  if command -v systemd-analyze >/dev/null; then
-    sed "s|=/opt/klamm/bin|=$root/opt/klamm/bin|" "$root/usr/lib/systemd/system/klamm.service" >"$work/klamm.service"
-    systemd-analyze verify "$work/klamm.service"
-  fi
+  for program in klamm klamm-connect; do
+    [[ $(readlink "$root/usr/bin/$program") == "/opt/klamm/bin/$program" ]]
+    sed -E "s#/(opt|etc)/klamm/#$root&#g" "$root/usr/lib/systemd/system/$program.service" >"$work/$program.service"
+    ! command -v systemd-analyze >/dev/null || systemd-analyze verify "$work/$program.service"
+  done
   configured "$root/etc/klamm/server.properties" "$root/opt/klamm/bin/klamm" "$work/debian-data"
+
+  rest=$(free_ports 1)
+  sed -i "s/:9092/:$broker/; s/:8083/:$rest/; s|^#\(klamm.connect.file.folders\)=.*|\1=$work|" "$root/etc/klamm/connect-distributed.properties"
+  read -r -a command < <(sed -n 's/^ExecStart=//p' "$work/klamm-connect.service")
+  "${command[@]}" >>"$work/log" 2>&1 &
+  nodes+=($!)
+  echo greeting >"$work/lines"
+  through_connector "$root/opt/klamm/bin/klamm" "$broker" "$rest" "$work/lines"
+  stops_cleanly
 }
 
 # Runs the steps of the Containerfile in a directory, with this system's /usr instead of the base image and its packages.
@@ -107,7 +188,7 @@ try_container() {
     return
   fi
   need_packages
-  local file=$repo/packaging/container/Containerfile root=$work/image host broker controller
+  local file=$repo/packaging/container/Containerfile root=$work/image host broker controller rest start
   mkdir -p "$root"/{dev,etc,home,opt,proc,tmp,usr,var/lib}
   chmod 1777 "$root/tmp"
   cp -a /bin /sbin /lib* "$root" 2>/dev/null
@@ -119,12 +200,14 @@ try_container() {
   # The pattern of ADD must match the archive.
   find "$target/package" -name "$(sed -n 's/^ADD \(.*\) .*/\1/p' "$file")" -exec tar -xzf {} -C "$root/opt" \;
   read -r host broker controller < <(free_ports 3)
-  cat >"$work/container.sh" <<END
+  cat >"$work/mounts.sh" <<END
 mount --rbind /usr '$root/usr' && mount --rbind /dev '$root/dev'
 mount -t tmpfs none '$root/usr/local'
+END
+  start="exec chroot --userspec=$(sed -n 's/^USER //p' "$file") '$root' env -i PATH=/usr/bin:/bin $(sed -n 's/^CMD \["\(.*\)"\]/\1/p' "$file")"
+  cat "$work/mounts.sh" - >"$work/container.sh" <<END
 chroot '$root' $(sed -n 's/^RUN //p' "$file" | tail -n 1)
-exec chroot --userspec="\$(sed -n 's/^appuser:[^:]*:\([0-9]*:[0-9]*\):.*/\1/p' '$root/etc/passwd')" '$root' \
-  env -i PATH=/usr/bin:/bin $(sed -n 's/^CMD \["\(.*\)"\]/\1/p' "$file") KAFKA_NODE_ID=1 \
+$start KAFKA_NODE_ID=1 \
   KAFKA_PROCESS_ROLES=broker,controller KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER \
   KAFKA_LISTENERS=HOST://:$host,PLAINTEXT://:$broker,CONTROLLER://:$controller \
   KAFKA_ADVERTISED_LISTENERS=HOST://localhost:$host,PLAINTEXT://localhost:$broker \
@@ -135,6 +218,17 @@ END
   unshare --mount --pid --fork --kill-child sh -e "$work/container.sh" >>"$work/log" 2>&1 &
   containers+=($!)
   round_trip "$root/opt/kafka/bin/klamm" "$host"
+
+  # A second container with the same command, and the variables of the worker in the compose file.
+  rest=$(free_ports 1)
+  cat "$work/mounts.sh" - >"$work/worker.sh" <<END
+$start $(sed -n 's/^ *\(CONNECT_[A-Z_]*\): /\1=/p' "$repo/packaging/compose/connect.yaml" | xargs) \
+  CONNECT_BOOTSTRAP_SERVERS=localhost:$host CONNECT_LISTENERS=http://127.0.0.1:$rest
+END
+  unshare --mount --pid --fork --kill-child sh -e "$work/worker.sh" >>"$work/log" 2>&1 &
+  containers+=($!)
+  echo greeting >"$root/var/lib/kafka/files/lines"
+  through_connector "$root/opt/kafka/bin/klamm" "$host" "$rest" /var/lib/kafka/files/lines
 }
 
 # Reuses the release build. The documented profile is that of the packages: `cargo xtask package` builds it.

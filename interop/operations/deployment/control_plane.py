@@ -41,7 +41,7 @@ class ControlPlane:
         namespace = {"metadata": {"name": NAMESPACE, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
         wait_for("the API server", lambda: self.call("POST", "/api/v1/namespaces", namespace), retried=OSError)
         self.launch(f"kube-controller-manager --kubeconfig={self.config} --leader-elect=false --secure-port=0 "
-                    "--controllers=statefulset,job,disruption,garbagecollector,serviceaccount,pvc-protection")
+                    "--controllers=statefulset,deployment,replicaset,job,disruption,garbagecollector,serviceaccount,pvc-protection")
         for name in MACHINES:
             self.call("POST", "/api/v1/nodes", {"metadata": {"name": name, "labels": {ZONE: f"zone-{name}"}}})
         wait_for("the controllers", lambda: self.call("GET", f"{CORE}/serviceaccounts/default"), retried=OSError)
@@ -73,5 +73,5 @@ class ControlPlane:
             counts = [status.get(name) for name in ("replicas", "readyReplicas", "updatedReplicas")]
             return status.get("observedGeneration") == found["metadata"]["generation"] and counts == [wanted] * 3
 
-        path = f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets"
-        wait_for("all pods are updated and ready", lambda: all(map(is_updated, self.call("GET", path)["items"])), 240)
+        paths = [f"/apis/apps/v1/namespaces/{NAMESPACE}/{kind}" for kind in ("statefulsets", "deployments")]
+        wait_for("all pods are updated and ready", lambda: all(is_updated(it) for path in paths for it in self.call("GET", path)["items"]), 240)

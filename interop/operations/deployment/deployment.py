@@ -12,6 +12,7 @@ import shutil
 import signal
 import socket
 import ssl
+import subprocess
 import sys
 import tempfile
 import time
@@ -21,14 +22,17 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 import guide
+import workers
 from acknowledged import Records
 from certificates import Authority
 from containers import Container, Engine, run
 from control_plane import CORE, NAMESPACE, ControlPlane
 from kubelet import Kubelet
 from wait import wait_for
+from workers import Rest
 
 DOMAIN = f"klamm-nodes.{NAMESPACE}.svc.cluster.local"
+SCENARIOS = ("compose", "compose_connect", "guide", "mistakes", "bucket", "single", "life", "secure", "connect", "secure_connect")
 PARTITIONS = 10
 # The nodes share a disk, which may be full of other files.
 CONFIG = {"klamm.balance.disk.max.percent": 100, "offsets.topic.num.partitions": 3}
@@ -80,6 +84,10 @@ def klamm(container: Container, words: str) -> str:
     return done.stdout
 
 
+def compose_services(file: str) -> Any:
+    return json.loads(run("docker-compose", "--file", f"{os.environ['PACKAGING']}/compose/{file}.yaml", "config", "--format", "json"))["services"]
+
+
 class Suite:
     def __init__(self, home: pathlib.Path) -> None:
         self.home, self.engine = home, Engine(home, os.environ["IMAGE"])
@@ -88,8 +96,8 @@ class Suite:
     def kubelet(self) -> Kubelet:
         return Kubelet(self.engine, ControlPlane(self.home))
 
-    def helm(self, verb: str, values: Mapping[str, object]) -> None:
-        done = self.kubelet.api.helm(verb, "klamm", {"config": CONFIG, **values})
+    def helm(self, verb: str, values: Mapping[str, object], *flags: str) -> None:
+        done = self.kubelet.api.helm(verb, "klamm", {"config": CONFIG, **values}, *flags)
         assert done.returncode == 0, done.stderr
 
     def json(self, words: str, pod: str = "klamm-1") -> Any:
@@ -106,6 +114,9 @@ class Suite:
         wait_for("no claim is left", lambda: not api.call("GET", f"{CORE}/persistentvolumeclaims")["items"])
         assert not self.kubelet.failures, self.kubelet.failures
 
+    def health(self, container: Container) -> subprocess.CompletedProcess[str]:
+        return container.execute(self.engine.config["Healthcheck"]["Test"][1:])
+
     @contextlib.contextmanager
     def services(self, services: Mapping[str, Any]) -> Iterator[list[Container]]:
         """Runs services of a compose file until their health checks pass."""
@@ -117,9 +128,8 @@ class Suite:
                 run("cp", "-a", f"{self.engine.root}{path}", folder)
             containers.append(Container(self.engine, name, service.get("user", self.engine.config["User"]), service["environment"], mounts))
             self.engine.name([name], containers[-1].address)
-            containers[-1].start(self.engine.config["Cmd"])
-        check = self.engine.config["Healthcheck"]["Test"][1:]
-        wait_for("all are healthy", lambda: all(it.execute(check).returncode == 0 for it in containers), retried=ValueError)
+            containers[-1].start(service.get("command") or self.engine.config["Cmd"])
+        wait_for("all are healthy", lambda: all(self.health(it).returncode == 0 for it in containers), retried=ValueError)
         yield containers
         assert containers[0].stop() == 0
         for container in containers[1:]:
@@ -128,8 +138,7 @@ class Suite:
     def compose(self) -> None:
         """Both compose files serve records, the console and the registry. So does a service that was written for Bitnami's image."""
         for file, first in (("one-node", "klamm"), ("three-nodes", "klamm-1")):
-            read = json.loads(run("docker-compose", "--file", f"{os.environ['PACKAGING']}/compose/{file}.yaml", "config", "--format", "json"))
-            with self.services(read["services"]) as (container, *_):
+            with self.services(compose_services(file)) as (container, *_):
                 klamm(container, f"topic create greetings -b {first}:19092")
                 klamm(container, f"record produce greetings hello -b {first}:19092")
                 assert "hello" in klamm(container, f"record consume greetings -b {first}:19092")
@@ -138,16 +147,59 @@ class Suite:
                      "CONTROLLER_QUORUM_VOTERS": "0@kafka:9093", "CONTROLLER_LISTENER_NAMES": "CONTROLLER",
                      "ADVERTISED_LISTENERS": "PLAINTEXT://kafka:9092"}
         environment = {f"KAFKA_CFG_{name}": value for name, value in variables.items()} | {"KAFKA_KRAFT_CLUSTER_ID": "abcdefghijklmnopqrstuw"}
+        # Services may share one file of variables.
+        environment["CONNECT_BOOTSTRAP_SERVERS"] = "kafka:9092"
         with self.services({"kafka": {"user": "1001:0", "environment": environment, "volumes": [{"target": "/bitnami"}]}}) as (container,):
             assert "cluster.id=abcdefghijklmnopqrstuw" in (container.mounts["/bitnami"] / "kafka/data/meta.properties").read_text()
             assert container.execute(["kafka-topics.sh", "--bootstrap-server", "kafka:9092", "--list"]).returncode == 0
+
+    def compose_connect(self) -> None:
+        """The worker of the compose file copies a file through a topic."""
+        services = compose_services("connect")
+        assert {port["host_ip"] for service in services.values() for port in service["ports"]} == {"127.0.0.1"}
+        with self.services({name: services[name] for name in ("klamm", "connect")}) as (node, worker):
+            rest, folder = Rest("http://connect:8083"), "/var/lib/kafka/files"
+            (worker.mounts[folder] / "in").write_text("hello\n")
+            rest.create("in", {"connector.class": "FileStreamSource", "file": f"{folder}/in", "topic": "lines"})
+            rest.create("out", {"connector.class": "FileStreamSink", "file": f"{folder}/out", "topics": "lines"})
+            wait_for("the line is copied", lambda: (worker.mounts[folder] / "out").read_text() == "hello\n", retried=OSError)
+            assert get(f"http://{node.address}:8080/api/v1/connectors") == 200
+            # The sink reads the zone from the image.
+            sink = {"connector.class": "io.confluent.connect.s3.S3SinkConnector", "name": "s3", "topics": "lines", "s3.bucket.name": "bucket",
+                    "format.class": "io.confluent.connect.s3.format.json.JsonFormat", "flush.size": "1", "rotate.schedule.interval.ms": "60000",
+                    "store.url": "http://localhost:9000", "aws.access.key.id": "a", "aws.secret.access.key": "b"}
+            for zone, is_known in (("Europe/Vienna", True), ("Europe/Klamm", False)):
+                _, text = rest.call("PUT", "/connector-plugins/S3SinkConnector/config/validate", sink | {"timezone": zone})
+                errors = {it["value"]["name"]: it["value"]["errors"] for it in json.loads(text)["configs"] if it["value"]["errors"]}
+                assert ("timezone" not in errors) == is_known, errors
+            assert worker.stop() == 143
+            self.health_of_workers(services["connect"]["environment"])
+
+    def health_of_workers(self, variables: Mapping[str, str]) -> None:
+        """With the variables alone, the image starts a worker. The health check finds its listener."""
+        (tls := self.home / "worker-tls").mkdir()
+        own = Authority(self.home / "worker-authority").issue("connect")
+        (tls / "all.pem").write_text(own.key.read_text() + own.certificate.read_text())
+        usual, mirror = self.engine.config["Cmd"], ["connect-mirror-maker.sh", "/opt/kafka/config/connect-mirror-maker.properties"]
+        cases = [(usual, {"LISTENERS": "http://127.0.0.2:1234", "ADMIN_LISTENERS": "http://:1233"}, 0, "is ready"),
+                 (["/etc/confluent/docker/run"], {"BOOTSTRAP_SERVERS": "localhost:9092"}, 1, "not ready: HTTP/1.1 503"),
+                 (usual, {"LISTENERS": "https://:8443", "SSL_KEYSTORE_TYPE": "PEM", "SSL_KEYSTORE_LOCATION": "/etc/kafka/secrets/all.pem"}, 0, "has TLS"),
+                 (mirror, {}, 0, "MirrorMaker runs")]
+        for number, (command, changes, code, text) in enumerate(cases):
+            changed = {**variables, **{f"CONNECT_{name}": value for name, value in changes.items()}}
+            worker = Container(self.engine, f"worker-{number}", self.engine.config["User"], changed, {"/etc/kafka/secrets": tls})
+            worker.start(command)
+            wait_for(text, lambda: (done := self.health(worker)).returncode == code and text in done.stdout)  # noqa: B023
+            # It logs only after it has begun to handle signals.
+            wait_for("the log has a line", worker.log.read_text)
+            assert worker.stop() == 143
 
     def guide(self) -> None:
         guide.follow(self.engine)
 
     def mistakes(self) -> None:
         """Wrong values fail at `helm install`."""
-        for values, expected in MISTAKES:
+        for values, expected in MISTAKES + workers.MISTAKES:
             done = self.kubelet.api.helm("install", "klamm", values, "--dry-run=server")
             assert done.returncode != 0 and expected in done.stderr, (values, done.stderr)
         # Only the program knows this rule.
@@ -159,6 +211,9 @@ class Suite:
         right = {"config": {"log.retention.ms": 604_800_000_000, "log.cleaner.min.cleanable.ratio": 0.25}}
         done = self.kubelet.api.helm("template", "klamm", right | {"monitoring": dict.fromkeys(("podMonitor", "rules", "dashboard"), True)})
         assert "log.retention.ms=604800000000" in done.stdout and f'up{{job="{NAMESPACE}/klamm"}}' in done.stdout, done
+        scraped = {"connect": {"enabled": True, "metricsUser": "ann", "serviceAccountName": "sink"}, "auth": workers.LOGINS, "monitoring": {"podMonitor": True}}
+        done = self.kubelet.api.helm("template", "klamm", scraped)
+        assert all(text in done.stdout for text in ('password: {name: "s", key: "ann"}', 'serviceAccountName: "sink"')), done
         # Both kinds of nodes know the bucket; only brokers get its credentials.
         credentials: list[tuple[dict[str, object], str]] = [
             ({"secretName": "s"}, "key: AWS_SECRET_ACCESS_KEY"), ({"secretName": "s"}, "serviceAccountName: default"),
@@ -291,13 +346,75 @@ class Suite:
             assert (get(url, context), get(url, context, f"admin:{passwords['admin']}")) == (401, 200), url
         self.remove()
 
+    def running_workers(self) -> list[Container]:
+        pods = self.kubelet.pods.values()
+        return [pod.container for pod in pods if pod.is_worker and pod.container.process.poll() is None]
+
+    def connect(self) -> None:
+        """A worker next to three nodes sends a file of a Secret, and continues at its offset after an update."""
+        self.secret("POST", "input", {"lines": "hello\n", "topic": "lines"})
+        config = {"klamm.connect.file.folders": "/mnt/secrets", "offset.storage.partitions": 2}
+        values = {"enabled": True, "replicas": 1, "secrets": ["input"], "config": config}
+        self.helm("install", {"connect": values})
+        self.kubelet.api.wait_until_updated()
+        (worker,) = self.running_workers()
+        rest = Rest(f"http://{worker.address}:8083")
+        source = {"connector.class": "FileStreamSource", "file": "/mnt/secrets/input/lines", "topic": "${dir:/mnt/secrets/input:topic}"}
+        assert rest.create("in", source)["worker_id"] == f"{worker.address}:8083"
+        for placeholder, status in (("${file:/tmp/connect.properties:group.id}", 400), ("${dir:/mnt/secrets/input:topic}", 201)):
+            body = {"name": "stopped", "config": source | {"topic": placeholder}, "initial_state": "STOPPED"}
+            assert rest.call("POST", "/connectors", body)[0] == status, placeholder
+        wait_for("the offset is stored", lambda: '"position":6' in rest.call("GET", "/connectors/in/offsets")[1])
+        assert "kafka_connect_worker_task_count 1" in rest.call("GET", "/metrics")[1]
+        assert "ReplicationFactor: 3" in klamm(worker, f"kafka-topics --bootstrap-server klamm-0.{DOMAIN}:9092 --describe --topic connect-configs")
+        self.helm("upgrade", {"connect": values | {"config": config | {"offset.flush.interval.ms": 500}}})
+        wait_for("the worker has stopped", lambda: worker.process.poll() is not None)
+        self.kubelet.api.wait_until_updated()
+        (worker,) = self.running_workers()
+        wait_for("the task runs", lambda: "kafka_connect_worker_task_count 1" in Rest(f"http://{worker.address}:8083").call("GET", "/metrics")[1])
+        assert klamm(self.kubelet.pods["klamm-0"].container, "record consume lines").count("hello") == 1
+        self.remove()
+
+    def secure_connect(self) -> None:
+        """Two workers with TLS and logins next to one node. Helm waits for them before it runs its hooks."""
+        authority, service = Authority(self.home / "connect-authority"), f"klamm-connect.{NAMESPACE}.svc.cluster.local"
+        own, context = authority.issue("klamm", hosts=f"DNS:*.{DOMAIN},DNS:{service}"), ssl.create_default_context(cafile=authority.certificate)
+        self.secret("POST", "connect-tls", {"tls.key": own.key.read_text(), "tls.crt": own.certificate.read_text(), "ca.crt": authority.certificate.read_text()})
+        passwords = {"klamm-node": "0123456789abcdef", "admin": "a", "prometheus": "p", "app": "b"}
+        self.secret("POST", "connect-passwords", passwords)
+        self.secret("POST", "connect-input", {"lines": "hello\n"})
+        users = [{"name": "admin", "superUser": True}, {"name": "app"}, {"name": "prometheus", "acls": [{"operation": "describe", "cluster": True}]},
+                 {"name": "klamm-connect", "acls": [{"operation": "all", "topic-prefix": "lines"}]}]
+        config = {"klamm.connect.file.folders": "/mnt/secrets", "offset.storage.partitions": 2, "exactly.once.source.support": "enabled"}
+        values = {"brokers": {"replicas": 1}, "controllers": {"replicas": 1}, "tls": {"secretName": "connect-tls"},
+                  "auth": {"secretName": "connect-passwords", "users": users},
+                  "connect": {"enabled": True, "secrets": ["connect-input"], "config": config}}
+        assert "has no key klamm-connect" in self.kubelet.api.helm("install", "klamm", values, "--dry-run=server").stderr
+        self.secret("PUT", "connect-passwords", passwords | {"klamm-connect": "fedcba9876543210+/=\n"})
+        self.helm("install", values, "--wait")
+        first, second = self.running_workers()
+        admin = Rest(f"https://{service}:8083", context, "admin:a")
+        # One of the two passes its request to the other.
+        self.engine.name([service], first.address)
+        admin.create("in", {"connector.class": "FileStreamSource", "file": "/mnt/secrets/connect-input/lines", "topic": "lines"})
+        self.engine.name([service], second.address)
+        admin.create("out", {"connector.class": "FileStreamSink", "topics": "lines"})
+        wait_for("a worker prints the line", lambda: any("hello" in it.log.read_text().splitlines() for it in (first, second)))
+        for login, statuses in (("", [401, 401]), ("admin:b", [401, 401]), ("app:b", [403, 403]), ("prometheus:p", [200, 403])):
+            rest = Rest(admin.url, context, login)
+            assert [rest.call("GET", "/metrics")[0], rest.call("DELETE", "/connectors/in")[0]] == statuses, login
+        console = f"https://klamm-0.{DOMAIN}:8080/api/v1/connectors"
+        assert [get(console, context, login) for login in ("admin:a", "app:b")] == [200, 403]
+        assert first.execute(["grep", "-rs", passwords["klamm-node"], "/mnt", "/tmp"]).stdout == ""
+        self.remove()
+
 
 def main() -> None:
     home = pathlib.Path(tempfile.mkdtemp(prefix="klamm-deployment-"))
     home.chmod(0o755)
     suite = Suite(home)
     try:
-        for name in sys.argv[1:] or ("compose", "guide", "mistakes", "bucket", "single", "life", "secure"):
+        for name in sys.argv[1:] or SCENARIOS:
             began = time.monotonic()
             getattr(suite, name)()
             print(f"ok {name} ({time.monotonic() - began:.0f} s)", flush=True)

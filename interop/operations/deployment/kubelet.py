@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import signal
+import ssl
 import threading
 import time
 import traceback
@@ -18,6 +19,9 @@ from containers import Container, Engine
 from control_plane import CORE, MACHINES, NAMESPACE, ControlPlane
 
 PAUSE = 0.5
+# As in Kubernetes, probes accept every certificate.
+PROBES = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+PROBES.check_hostname, PROBES.verify_mode = False, ssl.CERT_NONE
 
 
 class Kubelet:
@@ -55,18 +59,25 @@ class Pod:
         self.path, self.reported = f"{CORE}/pods/{self.name}", dict[str, object]()
         self.files: dict[str, object] = {}
         self.versions = itertools.count()
-        folders = {volume["name"]: self.volume(volume) for volume in self.spec["volumes"]}
-        mounts = {mount["mountPath"]: folders[mount["name"]] for mount in self.wanted["volumeMounts"]}
-        variables = {variable["name"]: self.value(variable) for variable in self.wanted["env"]}
-        security = self.spec["securityContext"]
-        self.container = Container(kubelet.engine, self.name, f"{security['runAsUser']}:{security['runAsGroup']}", variables, mounts)
+        self.folders = {volume["name"]: self.volume(volume) for volume in self.spec["volumes"]}
+        self.container = self.create(self.wanted, self.name)
+        self.is_worker = self.metadata["labels"]["app.kubernetes.io/name"] == "klamm-connect"
         self.names = [f"{self.name}.{self.spec['subdomain']}.{NAMESPACE}.svc.cluster.local"] if "subdomain" in self.spec else []
         threading.Thread(target=self.live, daemon=True).start()
 
-    def value(self, variable: Any) -> str:
+    def create(self, wanted: Any, name: str) -> Container:
+        mounts = {mount["mountPath"]: self.folders[mount["name"]] for mount in wanted["volumeMounts"]}
+        security = self.spec["securityContext"]
+        container = Container(self.kubelet.engine, name, f"{security['runAsUser']}:{security['runAsGroup']}", {}, mounts)
+        container.variables += [f"{variable['name']}={self.value(variable, container.address)}" for variable in wanted["env"]]
+        return container
+
+    def value(self, variable: Any, address: str) -> str:
         if "valueFrom" not in variable:
             return variable.get("value", "")
         field = variable["valueFrom"]["fieldRef"]["fieldPath"]
+        if field == "status.podIP":
+            return address
         label = re.fullmatch(r"metadata\.labels\['(.*)'\]", field)
         return self.metadata["labels"].get(label[1], "") if label else self.metadata[field.removeprefix("metadata.")]
 
@@ -79,7 +90,8 @@ class Pod:
             folder.chmod(0o2775)
         if "secret" in volume:
             data = self.api.call("GET", f"{CORE}/secrets/{volume['secret']['secretName']}")["data"]
-            self.project(folder, {name: base64.b64decode(value).decode() for name, value in data.items()})
+            items = volume["secret"].get("items", [{"key": key, "path": key} for key in data])
+            self.project(folder, {item["path"]: base64.b64decode(data[item["key"]]).decode() for item in items})
         elif "configMap" in volume:
             self.project(folder, self.api.call("GET", f"{CORE}/configmaps/{volume['configMap']['name']}")["data"])
         return folder
@@ -101,8 +113,9 @@ class Pod:
         if not (probe := self.wanted.get(kind)):
             return True
         port = next(port["containerPort"] for port in self.wanted["ports"] if port["name"] == probe["httpGet"]["port"])
+        url = f"{probe['httpGet']['scheme'].lower()}://{self.container.address}:{port}{probe['httpGet']['path']}"
         try:
-            with urllib.request.urlopen(f"http://{self.container.address}:{port}{probe['httpGet']['path']}", timeout=probe["timeoutSeconds"]):
+            with urllib.request.urlopen(url, timeout=probe["timeoutSeconds"], context=PROBES):
                 return True
         except OSError:
             return False
@@ -116,6 +129,9 @@ class Pod:
     def live(self) -> None:
         try:
             self.kubelet.engine.name(self.names, self.container.address)
+            for wanted in self.spec.get("initContainers", []):
+                (first := self.create(wanted, f"{self.name}-{wanted['name']}")).start(wanted["command"])
+                assert first.process.wait() == 0, f"{wanted['name']} of {self.name} has failed"
             self.container.start(word.replace("$$", "$") for word in self.wanted["command"])
             self.supervise()
             self.kubelet.engine.name(self.names, "")
@@ -140,6 +156,7 @@ class Pod:
             time.sleep(PAUSE)
         if self.container.process.poll() is None:
             self.report("Running", False)
-            hook = self.container.execute(self.wanted["lifecycle"]["preStop"]["exec"]["command"])
-            assert hook.returncode == 0, hook
-            assert self.container.stop(signal.SIGTERM) == 0, f"{self.name} has not stopped cleanly"
+            if "lifecycle" in self.wanted:
+                hook = self.container.execute(self.wanted["lifecycle"]["preStop"]["exec"]["command"])
+                assert hook.returncode == 0, hook
+            assert self.container.stop(signal.SIGTERM) == (143 if self.is_worker else 0), f"{self.name} has not stopped cleanly"

@@ -9,8 +9,10 @@ need_python
 need_klamm
 need_conda kubernetes kubernetes-server=1.34 kubernetes-helm=4 etcd skopeo docker-compose
 
-built=${CARGO_TARGET_DIR:-$repo/target}/package
-[[ $(find "$built" -name 'klamm-*.tar.gz' -newer "$KLAMM_BIN" 2>/dev/null) ]] || (cd "$repo" && cargo xtask package release)
+target=${CARGO_TARGET_DIR:-$repo/target}
+built=$target/package
+[[ $(find "$built" -name 'klamm-*.tar.gz' -newer "$KLAMM_BIN" -newer "$target/release/klamm-connect" 2>/dev/null) ]] ||
+  (cd "$repo" && cargo xtask package release)
 [[ $(find "$built" -name klamm-image.tar 2>/dev/null) ]] || fetch "$repo/packaging/container/build.sh" "$built"
 export IMAGE=$built/klamm-image.tar PACKAGING=$repo/packaging
 "${isolated[@]}" "$INTEROP_WORK/venv/bin/python" "$interop/operations/deployment/deployment.py" "$@"

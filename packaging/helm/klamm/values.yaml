@@ -101,6 +101,29 @@ console:
 registry:
   enabled: true
 
+# Workers of Kafka Connect. They use TLS and logins if the nodes do; with logins, the Secret also needs the key klamm-connect.
+connect:
+  enabled: false
+  replicas: 2
+  # Settings of the workers. The defaults are the group connect-cluster, JSON with schemas, and the topics connect-configs,
+  # connect-offsets and connect-status with the default number of replicas.
+  config: {}
+  # Names of Secrets whose values connectors may use as ${dir:/mnt/secrets/NAME:KEY}.
+  secrets: []
+  # With logins and monitoring.podMonitor: one of auth.users that may describe the cluster.
+  metricsUser: ""
+  # An existing ServiceAccount, for a web identity of the S3 sink.
+  serviceAccountName: ""
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 1Gi}
+  # Default: pods prefer different machines.
+  affinity: {}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  podLabels: {}
+
 # For the Prometheus operator and Grafana's sidecar. Metrics are always served, on port 9404.
 monitoring:
   podMonitor: false

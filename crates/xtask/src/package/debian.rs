@@ -1,6 +1,6 @@
 //! The Debian package (deb(5)): an `ar` archive of the format's version, the control files and the content.
 
-use super::{VERSION, copy, tar};
+use super::{PROGRAMS, VERSION, copy, tar};
 use crate::repo::Repo;
 use std::fs;
 use std::io;
@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 const NEEDRESTART: &str = "etc/needrestart/conf.d/klamm.conf";
 const CONFIGURATION: &str = "etc/klamm/server.properties";
+const WORKER_CONFIGURATION: &str = "etc/klamm/connect-distributed.properties";
 /// The log directory of the sample configuration, and that of the service.
 const LOG_DIRS: [&str; 2] = ["log.dirs=/tmp/kraft-combined-logs", "log.dirs=/var/lib/klamm"];
 
@@ -17,11 +18,16 @@ pub fn write(repo: &Repo, tree: &Path, out: &Path) -> io::Result<PathBuf> {
     fs::create_dir_all(content.join("opt"))?;
     fs::create_dir_all(content.join("usr/bin"))?;
     fs::create_dir_all(&control)?;
-    let program = fs::read(tree.join("bin/klamm"))?;
     let sample = fs::read_to_string(tree.join("config/server.properties"))?;
     assert!(sample.contains(LOG_DIRS[0]), "the sample configuration names its log directory");
 
-    copy(&repo.root.join("packaging/klamm.service"), &content.join("usr/lib/systemd/system/klamm.service"))?;
+    let mut programs = Vec::new();
+    for name in PROGRAMS {
+        programs.extend(fs::read(tree.join("bin").join(name))?);
+        let unit = format!("{name}.service");
+        copy(&tree.join(&unit), &content.join("usr/lib/systemd/system").join(unit))?;
+        std::os::unix::fs::symlink(format!("/opt/klamm/bin/{name}"), content.join("usr/bin").join(name))?;
+    }
     copy(
         &repo.root.join("packaging/debian/mounts"),
         &content.join("usr/lib/systemd/system-generators/klamm-mounts"),
@@ -29,15 +35,18 @@ pub fn write(repo: &Repo, tree: &Path, out: &Path) -> io::Result<PathBuf> {
     copy(&repo.root.join("packaging/debian/needrestart.conf"), &content.join(NEEDRESTART))?;
     fs::create_dir_all(content.join("etc/klamm"))?;
     fs::write(content.join(CONFIGURATION), sample.replace(LOG_DIRS[0], LOG_DIRS[1]))?;
-    std::os::unix::fs::symlink("/opt/klamm/bin/klamm", content.join("usr/bin/klamm"))?;
+    copy(&tree.join("config/connect-distributed.properties"), &content.join(WORKER_CONFIGURATION))?;
     fs::rename(tree.join("share"), content.join("usr/share"))?;
     fs::rename(tree, content.join("opt/klamm"))?;
 
     for script in ["postinst", "prerm"] {
         copy(&repo.root.join("packaging/debian").join(script), &control.join(script))?;
     }
-    fs::write(control.join("conffiles"), format!("/{CONFIGURATION}\n/{NEEDRESTART}\n"))?;
-    fs::write(control.join("control"), description(&program))?;
+    fs::write(
+        control.join("conffiles"),
+        format!("/{CONFIGURATION}\n/{WORKER_CONFIGURATION}\n/{NEEDRESTART}\n"),
+    )?;
+    fs::write(control.join("control"), description(&programs))?;
 
     let architecture = architecture();
     let package = out.join(format!("klamm_{VERSION}_{architecture}.deb"));
@@ -66,13 +75,15 @@ fn add(archive: &mut Vec<u8>, name: &str, bytes: &[u8]) {
     }
 }
 
-fn description(program: &[u8]) -> String {
-    let (architecture, kilobytes) = (architecture(), program.len() / 1024);
-    let (major, minor) = glibc(program);
+/// Certificates and time zones are only recommended: most setups need neither, and `dpkg -i` installs no dependencies.
+fn description(programs: &[u8]) -> String {
+    let (architecture, kilobytes) = (architecture(), programs.len() / 1024);
+    let (major, minor) = glibc(programs);
     format!(
         "Package: klamm\nVersion: {VERSION}\nArchitecture: {architecture}\nMaintainer: The authors of Klamm\n\
-         Depends: libc6 (>= {major}.{minor}), passwd\nInstalled-Size: {kilobytes}\nSection: net\nPriority: optional\n\
-         Description: Apache Kafka rebuilt in Rust: broker, controller and command line tools\n \
+         Depends: libc6 (>= {major}.{minor}), passwd\nRecommends: ca-certificates, tzdata\n\
+         Installed-Size: {kilobytes}\nSection: net\nPriority: optional\n\
+         Description: Apache Kafka rebuilt in Rust: broker, controller, Connect and command line tools\n \
          Kafka clients connect to it, and it opens the log directories of Kafka 4.4.\n"
     )
 }

@@ -1,7 +1,7 @@
 //! Release packages in `target/package`: an archive for any Linux with glibc, and a Debian package.
 //!
 //! Both contain the same directory `klamm` with the layout of Kafka's archive; the Debian package installs it as
-//! `/opt/klamm`, with `share` as `/usr/share`, and adds the service.
+//! `/opt/klamm`, with `share` as `/usr/share`, and adds the services.
 //! `packaging/container` builds an image from the archive.
 
 mod debian;
@@ -15,12 +15,19 @@ use std::process::Command;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Files of the repository that are copied into the directory, and their places there.
-const FILES: [(&str, &str); 6] = [
+/// The programs in `bin`. Each has a package and a service of its name.
+const PROGRAMS: [&str; 2] = ["klamm", "klamm-connect"];
+
+/// Files and folders of the repository that are copied into the directory, and their places there.
+const FILES: [(&str, &str); 10] = [
     ("LICENSE", "LICENSE"),
     ("packaging/README.md", "README.md"),
     ("packaging/klamm.service", "klamm.service"),
+    ("packaging/klamm-connect.service", "klamm-connect.service"),
+    ("packaging/klamm-connect.1", "share/man/man1/klamm-connect.1"),
+    ("packaging/config", "config"),
     ("packaging/container/health", "container/health"),
+    ("packaging/container/health-of-worker", "container/health-of-worker"),
     ("packaging/container/install", "container/install"),
     ("packaging/container/run", "container/run"),
 ];
@@ -48,7 +55,11 @@ pub fn run(repo: &Repo, profile: &str) -> Findings {
 }
 
 fn write(repo: &Repo, profile: &str) -> io::Result<[PathBuf; 2]> {
-    execute(crate::child::cargo().current_dir(&repo.root).args(["build", "--profile", profile]))?;
+    // In one command, Cargo would give the broker's dependencies the features that only the worker needs.
+    for program in PROGRAMS {
+        let arguments = ["build", "--profile", profile, "--package", program];
+        execute(crate::child::cargo().current_dir(&repo.root).args(arguments))?;
+    }
     let out = repo.target().join("package");
     match fs::remove_dir_all(&out) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -63,10 +74,12 @@ fn write(repo: &Repo, profile: &str) -> io::Result<[PathBuf; 2]> {
     Ok([archive, package])
 }
 
-/// The directory that both packages contain.
+/// The directory that both packages contain. The other programs were built next to `binary`.
 fn lay_out(repo: &Repo, binary: &Path, tree: &Path) -> io::Result<()> {
     let klamm = tree.join("bin/klamm");
-    copy(binary, &klamm)?;
+    for program in PROGRAMS {
+        copy(&binary.with_file_name(program), &tree.join("bin").join(program))?;
+    }
     for (file, place) in FILES {
         copy(&repo.root.join(file), &tree.join(place))?;
     }

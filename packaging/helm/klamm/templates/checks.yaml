@@ -114,7 +114,9 @@
 {{- fail (printf "the remote segments are in %s, so tieredStorage.url cannot change to %q; if no topic is tiered, remove the annotation klamm/store of the StatefulSet %s first" $bucket (default "" $store.url) $name) }}
 {{- end }}
 {{- end }}
-{{- $passwords := list "klamm-node" }}
+{{- /* These passwords become parts of JAAS entries. */}}
+{{- $ownUsers := include "klamm.connect" . | fromJson | empty | ternary (list "klamm-node") (list "klamm-node" "klamm-connect") }}
+{{- $passwords := $ownUsers }}
 {{- range $values.auth.users }}{{ $passwords = append $passwords .name }}{{ end }}
 {{- range list (list $values.tls.secretName (list "tls.crt" "tls.key" "ca.crt")) (list $values.auth.secretName $passwords) (list $store.secretName (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY")) }}
 {{- $keys := last . }}
@@ -122,8 +124,8 @@
 {{- range $keys }}
 {{- if not (dig "data" . "" $secret) }}
 {{- fail (printf "the Secret %s has no key %s" $secret.metadata.name .) }}
-{{- else if and (eq . "klamm-node") (not (regexMatch "^[-A-Za-z0-9+/=_.]{16,}\\s*$" (get $secret.data . | b64dec))) }}
-{{- fail (printf "klamm-node in the Secret %s must have at least 16 characters: letters, digits and -+/=_." $secret.metadata.name) }}
+{{- else if and (has . $ownUsers) (not (regexMatch "^[-A-Za-z0-9+/=_.]{16,}\\s*$" (get $secret.data . | b64dec))) }}
+{{- fail (printf "%s in the Secret %s must have at least 16 characters: letters, digits and -+/=_." . $secret.metadata.name) }}
 {{- end }}
 {{- end }}
 {{- end }}

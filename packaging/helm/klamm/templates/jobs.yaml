@@ -20,7 +20,7 @@
 {{- end }}
 {{- $base := printf "cat >$base <<'END'%s\nEND" (include "klamm.properties" (dict "root" . "role" "broker")) }}
 {{- $check := printf "CLUSTER_ID=%s klamm serve --check $file || (($? == 3))" (include "klamm.clusterId" .) }}
-{{ include "klamm.job" (dict "root" . "name" "check" "hooks" "pre-install,pre-upgrade" "weight" -1 "script" (list $variables $base (.Files.Get "scripts/settings") $check | join "\n")) }}
+{{ include "klamm.job" (dict "root" . "name" "check" "hooks" "pre-install,pre-upgrade" "weight" -1 "script" (list $variables $base (.Files.Get "scripts/settings") (include "klamm.consoleScript" .) $check | compact | join "\n")) }}
 {{- end }}
 
 {{- /* The first start stores this setting for the cluster, and that value overrides the files. */}}
@@ -31,7 +31,10 @@
 {{- if .Values.auth.users }}
 {{- $lines := list "wait_for_broker 0" }}
 {{- range $user := .Values.auth.users }}
+{{- /* The pods of the workers create their user. */}}
+{{- if not (and (eq .name "klamm-connect") (include "klamm.connect" $ | fromJson)) }}
 {{- $lines = printf "set_user %s" .name | append $lines }}
+{{- end }}
 {{- range .acls }}
 {{- $words := list "klamm acl create --yes --principal" $user.name }}
 {{- range $flag, $value := . }}
