@@ -11,6 +11,10 @@
 //! | ILLEGAL_GENERATION for a heartbeat, while joining | kept | |
 //! | ILLEGAL_GENERATION otherwise, UNKNOWN_MEMBER_ID | lost | yes |
 //! | no response for a session timeout | lost | yes |
+//!
+//! The member's session timeout is a little shorter than the coordinator's, so that its tasks have ended when others get them.
+
+use std::time::Duration;
 
 use klamm_base::{ErrorCode, Mono};
 
@@ -37,7 +41,7 @@ pub struct Membership {
     /// Number of assignments so far.
     pub rebalances: u64,
     session_timeout_ms: i64,
-    /// When the coordinator could have removed this member.
+    /// Shortly before the coordinator could remove this member.
     session_end: Mono,
     rejoin_at: Mono,
     /// While joining: the jobs that the leader is told of.
@@ -45,8 +49,15 @@ pub struct Membership {
 }
 
 impl Membership {
-    pub fn new(session_timeout_ms: i64) -> Membership {
-        Membership { session_timeout_ms, ..Membership::default() }
+    /// The session ends a tenth early, but leaves a heartbeat at least half of the time that it would have.
+    pub fn new(session_timeout_ms: i64, heartbeat_interval_ms: i64) -> Membership {
+        let margin_ms = (session_timeout_ms / 10).min((session_timeout_ms - heartbeat_interval_ms) / 2);
+        Membership { session_timeout_ms: session_timeout_ms - margin_ms, ..Membership::default() }
+    }
+
+    /// The time for which the tasks may still write without another response.
+    pub fn session_left(&self, now: Mono) -> Duration {
+        Duration::from_micros(self.session_end.max(now).micros_since(now))
     }
 
     pub fn leader(&self) -> Leader {

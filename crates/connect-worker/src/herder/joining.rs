@@ -7,6 +7,7 @@ use klamm_base::ErrorCode;
 use klamm_client_core::group::classic::{Event, Member, MemberOptions, Refusal};
 use klamm_client_core::runtime::RepeatedFaultLog;
 use klamm_client_core::{ClientFault, Cluster};
+use klamm_connect_api::Failure;
 use klamm_wire::JoinGroupResponse;
 use klamm_wire::sync_group::SyncGroupRequestAssignment;
 use tokio::time::{sleep, timeout};
@@ -54,13 +55,14 @@ impl Herder {
     }
 
     fn describe(&self, fault: &ClientFault) -> String {
-        let advice = match fault.error_code() {
-            Some(ErrorCode::InconsistentGroupProtocol) => {
-                "; only Connect's workers with connect.protocol=sessioned may have this group.id"
-            }
-            _ => "",
-        };
-        format!("cannot join group {}: {fault}{advice}", self.worker.config().group_id())
+        let failure =
+            Failure::fatal(format!("cannot join group {}: {fault}", self.worker.config().group_id()));
+        if fault.error_code() != Some(ErrorCode::InconsistentGroupProtocol) {
+            return failure.message;
+        }
+        failure
+            .remedy("only Connect's workers with connect.protocol=sessioned may have this group.id")
+            .message
     }
 
     /// One attempt. Returns the version of the config topic that the assignment is for; `None` if the member must join again.
@@ -114,7 +116,7 @@ impl Herder {
         match Refusal::of(error) {
             Refusal::Fault => return Err(ClientFault::refused(error)),
             Refusal::Lost { .. } if membership.lose() => {
-                warn!("the group has removed this worker, which stops its connectors and tasks")
+                self.abandon_jobs("the group has removed this worker")
             }
             Refusal::Lost { .. } | Refusal::Rejoin => {}
         }
@@ -202,7 +204,11 @@ impl Herder {
         );
         self.membership.borrow_mut().lose();
         self.changes.notify();
-        self.changes.until(&|| self.is_quiet()).await;
+        // No heartbeats follow, so the jobs can commit only in the rest of the session.
+        let left = self.membership.borrow().session_left(self.now());
+        if timeout(left, self.changes.until(&|| self.is_quiet())).await.is_err() {
+            self.abandon_jobs("the session has ended");
+        }
         self.leave(cluster).await;
         while let Err(failure) = self.configs.refresh().await {
             warn!("{failure}");

@@ -47,7 +47,7 @@ impl Herder {
         };
         let error = ErrorCode::from_code(response.error_code);
         if !self.membership.borrow_mut().heartbeat((&member_id, generation_id), error, sent) {
-            warn!("the group has removed this worker, which stops its connectors and tasks and joins again");
+            self.abandon_jobs("the group has removed this worker");
         }
         self.changes.notify();
         true
@@ -59,11 +59,10 @@ impl Herder {
         loop {
             let now = self.now();
             if self.membership.borrow_mut().expire(now) {
-                warn!(
-                    "the group's coordinator has not responded for {}; stopping all connectors and tasks",
+                self.abandon_jobs(&format!(
+                    "the group's coordinator has not responded for nearly {}",
                     SESSION_TIMEOUT.name
-                );
-                self.changes.notify();
+                ));
             }
             let wait = self
                 .membership
@@ -75,6 +74,15 @@ impl Herder {
                 _ = changes.changed() => {}
             }
         }
+    }
+
+    /// Ends all jobs without a commit, because other workers may get them at any moment.
+    pub(super) fn abandon_jobs(&self, cause: &str) {
+        self.worker.abandon_all();
+        warn!("{cause}; abandoning all connectors and tasks until this worker has joined again");
+        // A JoinGroup that is under way may return the jobs before the roster has seen their loss.
+        self.roster.borrow_mut().runs.values_mut().for_each(|run| run.must_restart = true);
+        self.changes.notify();
     }
 
     /// Leaves the group, so that the others need not wait for the end of the session. All jobs must have stopped.

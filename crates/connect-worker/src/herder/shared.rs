@@ -18,7 +18,7 @@ use crate::group::{Assignor, Leader, Membership};
 use crate::options::LogLevels;
 use crate::peers::{self, Call};
 use crate::refusal::Refusal;
-use crate::settings::{CLIENT_ID, SESSION_TIMEOUT, SIGNATURE_ALGORITHM};
+use crate::settings::{CLIENT_ID, HEARTBEAT_INTERVAL, SESSION_TIMEOUT, SIGNATURE_ALGORITHM};
 use crate::signature::{ALGORITHM_FIELD, Algorithm, SIGNATURE_FIELD};
 use crate::statuses::StatusStore;
 
@@ -68,7 +68,10 @@ impl std::ops::Deref for Herder {
 impl Herder {
     pub fn new(parts: Parts) -> Herder {
         Herder {
-            membership: RefCell::new(Membership::new(parts.settings.number(&SESSION_TIMEOUT))),
+            membership: RefCell::new(Membership::new(
+                parts.settings.number(&SESSION_TIMEOUT),
+                parts.settings.number(&HEARTBEAT_INTERVAL),
+            )),
             parts,
             started: Instant::now(),
             assignor: RefCell::default(),

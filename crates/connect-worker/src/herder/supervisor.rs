@@ -64,6 +64,9 @@ impl Herder {
     fn step(&self, stops: &mut JoinSet<Job>, questions: &UnboundedSender<Question>) {
         let (configs, mut membership) = (self.configs.state(), self.membership.borrow_mut());
         let has_other_jobs = self.is_standalone() && membership.own_all(&configs);
+        if !self.is_standalone() {
+            self.worker.set_lease(membership.session_left(self.now()));
+        }
         let assignment = membership.assignment.as_ref().filter(|_| !self.is_stopping.get());
         let actions = self.roster.borrow_mut().step(&configs, assignment);
         if has_other_jobs || !actions.is_empty() {

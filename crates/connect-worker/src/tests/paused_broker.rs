@@ -18,7 +18,7 @@ impl Drop for Pause {
 
 #[test]
 #[ignore = "needs a broker in KLAMM_TEST_BOOTSTRAP and KLAMM_TEST_BROKER_PID"]
-fn workers_without_a_coordinator_stop_their_tasks_until_it_is_back() {
+fn workers_without_a_coordinator_abandon_their_tasks_until_it_is_back() {
     let broker = Pid::from_raw(std::env::var("KLAMM_TEST_BROKER_PID").unwrap().parse().unwrap()).unwrap();
     let (name, file) = group("paused", &[("session.timeout.ms", "6000")]);
     let are_all = |step: &str| {
@@ -39,6 +39,7 @@ fn workers_without_a_coordinator_stop_their_tasks_until_it_is_back() {
         kill_process(broker, Signal::STOP).unwrap();
         let pause = Pause(broker);
         eventually("stopped", &|| are_all("closed")).await;
+        assert!(journal(&name, "stopped gracefully").is_empty());
         drop(pause);
         eventually("started again", &|| are_all("opened")).await;
         wait_for_shares(&name, &[&first, &second], 1).await;

@@ -88,6 +88,13 @@ impl Connector for Counter {
 
     async fn close(self) {
         tokio::time::sleep(self.settings.millis(&CLOSE_TIME)).await;
+        note(&self.connector, "stopped gracefully".to_owned());
+    }
+}
+
+/// Also an abandoned task notes its end.
+impl Drop for Counter {
+    fn drop(&mut self) {
         note(&self.connector, format!("task {} closed", self.task));
     }
 }

@@ -221,7 +221,7 @@ fn a_standalone_worker_continues_at_its_offsets() {
 
 #[test]
 #[ignore = "needs a broker in KLAMM_TEST_BOOTSTRAP"]
-fn a_worker_that_the_group_has_removed_stops_its_tasks_and_joins_again() {
+fn a_worker_that_the_group_has_removed_abandons_its_tasks_and_joins_again() {
     let (name, file) = group("removed", &[]);
     in_local_set(async {
         let worker = Running::start(&file).await;
@@ -236,6 +236,7 @@ fn a_worker_that_the_group_has_removed_stops_its_tasks_and_joins_again() {
             .await
             .unwrap();
         eventually("restarted", &|| journal(&name, "task 0 ") == ["opened", "closed", "opened"]).await;
+        assert!(journal(&name, "stopped gracefully").is_empty());
         worker.stop().await;
     });
 }

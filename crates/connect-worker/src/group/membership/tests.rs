@@ -1,4 +1,4 @@
-//! Scripts of a member whose session timeout is 100 ms.
+//! Scripts of a member whose own session timeout is 100 ms.
 
 use klamm_connect_api::Properties;
 
@@ -32,7 +32,7 @@ fn change(assigned: &[&str], revoked: &[&str]) -> Assignment {
 }
 
 fn member_with(names: &[&str]) -> Membership {
-    let mut member = Membership::new(100);
+    let mut member = Membership::new(111, 30);
     assert_eq!(member.join("u", 0).current, None);
     member.joined("m", 1, at(0));
     member.assigned(change(names, &[]), at(0));
@@ -96,4 +96,15 @@ fn a_delay_or_a_failed_assignment_keeps_the_jobs_and_needs_another_round() {
     member.join("u", 2);
     member.assigned(Assignment { has_failed: true, ..change(&[], &[]) }, at(70));
     assert!(member.must_join(&configs, at(70)) && member.owns(&Job::connector("a")));
+}
+
+#[test]
+fn the_session_ends_before_the_coordinators_and_after_the_next_heartbeat() {
+    for (interval_ms, end_ms) in [(3000, 9000), (9600, 9800)] {
+        let mut member = Membership::new(10_000, interval_ms);
+        member.assigned(change(&["a"], &[]), at(0));
+        let left = [1000, 20_000].map(|now| member.session_left(at(now)).as_millis() as i64);
+        assert_eq!(left, [end_ms - 1000, 0]);
+        assert_eq!([end_ms - 1, end_ms].map(|now| member.expire(at(now))), [false, true]);
+    }
 }
