@@ -19,6 +19,9 @@ const CONNECTORS: [&str; 3] =
     ["MirrorSourceConnector", "MirrorHeartbeatConnector", "MirrorCheckpointConnector"];
 const CLIENTS: [&str; 3] = ["producer", "consumer", "admin"];
 
+/// The producer's default of 1 MiB would stop a task at a record that both topics accept. This is its `buffer.memory`.
+pub(crate) const REQUEST_SIZE: (&str, &str) = ("producer.max.request.size", "33554432");
+
 /// Beginnings of the properties that workers and connectors both get.
 const SHARED_PREFIXES: [&str; 2] = ["config.providers", "replication.policy"];
 const WORKER_PREFIXES: [&str; 8] = [
@@ -137,6 +140,7 @@ fn worker_properties(properties: &Properties, source: &str, target: &str) -> Pro
         has_prefix(name, &WORKER_PREFIXES) || has_prefix(name, &SHARED_PREFIXES)
     }));
     set_default(&mut worker, "client.id", &format!("{source}->{target}"));
+    set_default(&mut worker, REQUEST_SIZE.0, REQUEST_SIZE.1);
     set_default(&mut worker, "group.id", &format!("{source}-mm2"));
     for (store, topic) in [("offset", "offsets"), ("status", "status"), ("config", "configs")] {
         set_default(

@@ -7,7 +7,10 @@
 //! | heartbeat | source alias, target alias | version i16, time i64 |
 //!
 //! Numbers are big-endian. A text is its length as an i16, and UTF-8.
+//!
+//! The 16 bytes of the copy's topic id may follow the value of a sync or a checkpoint. Java does not read them.
 
+use klamm_base::Uuid;
 use klamm_connect_api::{Bytes, Failure, Record, Schema, SchemaAndValue, TopicPartition, Type};
 
 const VERSION: [u8; 2] = [0, 0];
@@ -45,17 +48,25 @@ pub struct OffsetSync {
     /// The partition in the source cluster.
     pub partition: TopicPartition,
     pub offsets: OffsetPair,
+    /// The topic id of the copy; zero if it is not known.
+    pub copy_id: Uuid,
 }
 
 impl OffsetSync {
     /// # Errors
     /// The name of the topic is too long.
-    pub fn encode(&self) -> Result<Encoded, Failure> {
-        Ok(Encoded { key: partition_bytes(&self.partition)?.into(), value: pair_bytes(self.offsets).into() })
+    pub fn append_key(&self, bytes: &mut Vec<u8>) -> Result<(), Failure> {
+        append_partition(bytes, &self.partition)
+    }
+
+    pub fn append_value(&self, bytes: &mut Vec<u8>) {
+        append_pair(bytes, self.offsets);
+        append_id(bytes, self.copy_id);
     }
 
     pub fn decode(key: &[u8], value: &[u8]) -> Option<OffsetSync> {
-        Some(OffsetSync { partition: Reader(key).partition()?, offsets: Reader(value).pair()? })
+        let mut value = Reader(value);
+        Some(OffsetSync { partition: Reader(key).partition()?, offsets: value.pair()?, copy_id: value.id() })
     }
 }
 
@@ -68,44 +79,64 @@ pub struct Checkpoint {
     pub offsets: OffsetPair,
     /// The metadata of the group's commit.
     pub metadata: String,
+    /// The topic id of the copy; zero if it is not known, or the offset is 0 in any copy.
+    pub copy_id: Uuid,
 }
 
 impl Checkpoint {
     /// # Errors
     /// A text is too long.
     pub fn encode(&self) -> Result<Encoded, Failure> {
-        let key = [text_bytes(&self.group)?, partition_bytes(&self.partition)?].concat();
-        let value = [VERSION.to_vec(), pair_bytes(self.offsets), text_bytes(&self.metadata)?].concat();
+        let (mut key, mut value) = (Vec::new(), VERSION.to_vec());
+        append_text(&mut key, &self.group)?;
+        append_partition(&mut key, &self.partition)?;
+        append_pair(&mut value, self.offsets);
+        append_text(&mut value, &self.metadata)?;
+        append_id(&mut value, self.copy_id);
         Ok(Encoded { key: key.into(), value: value.into() })
     }
 
     pub fn decode(key: &[u8], value: &[u8]) -> Option<Checkpoint> {
         let (mut key, mut value) = (Reader(key), Reader(value.strip_prefix(&VERSION)?));
         let (group, partition) = (key.text()?.to_owned(), key.partition()?);
-        Some(Checkpoint { group, partition, offsets: value.pair()?, metadata: value.text()?.to_owned() })
+        let (offsets, metadata) = (value.pair()?, value.text()?.to_owned());
+        Some(Checkpoint { group, partition, offsets, metadata, copy_id: value.id() })
     }
 }
 
 /// # Errors
 /// An alias is too long.
 pub fn heartbeat(source: &str, target: &str, timestamp_ms: i64) -> Result<Encoded, Failure> {
-    let key = [text_bytes(source)?, text_bytes(target)?].concat();
+    let mut key = Vec::new();
+    append_text(&mut key, source)?;
+    append_text(&mut key, target)?;
     Ok(Encoded { key: key.into(), value: [&VERSION[..], &timestamp_ms.to_be_bytes()].concat().into() })
 }
 
-fn text_bytes(text: &str) -> Result<Vec<u8>, Failure> {
+fn append_text(bytes: &mut Vec<u8>, text: &str) -> Result<(), Failure> {
     let length = i16::try_from(text.len()).map_err(|_| {
         Failure::fatal(format!("a text of {} bytes does not fit into a record of MirrorMaker", text.len()))
     })?;
-    Ok([&length.to_be_bytes()[..], text.as_bytes()].concat())
+    bytes.extend_from_slice(&length.to_be_bytes());
+    bytes.extend_from_slice(text.as_bytes());
+    Ok(())
 }
 
-fn partition_bytes(partition: &TopicPartition) -> Result<Vec<u8>, Failure> {
-    Ok([&text_bytes(&partition.topic)?[..], &partition.partition.to_be_bytes()].concat())
+fn append_partition(bytes: &mut Vec<u8>, partition: &TopicPartition) -> Result<(), Failure> {
+    append_text(bytes, &partition.topic)?;
+    bytes.extend_from_slice(&partition.partition.to_be_bytes());
+    Ok(())
 }
 
-fn pair_bytes(offsets: OffsetPair) -> Vec<u8> {
-    [offsets.upstream.to_be_bytes(), offsets.downstream.to_be_bytes()].concat()
+fn append_pair(bytes: &mut Vec<u8>, offsets: OffsetPair) {
+    bytes.extend_from_slice(&offsets.upstream.to_be_bytes());
+    bytes.extend_from_slice(&offsets.downstream.to_be_bytes());
+}
+
+fn append_id(bytes: &mut Vec<u8>, id: Uuid) {
+    if !id.is_zero() {
+        bytes.extend_from_slice(&id.0);
+    }
 }
 
 /// The bytes that are not read yet.
@@ -127,6 +158,10 @@ impl<'a> Reader<'a> {
 
     fn partition(&mut self) -> Option<TopicPartition> {
         Some(TopicPartition::new(self.text()?, i32::from_be_bytes(self.array()?)))
+    }
+
+    fn id(&mut self) -> Uuid {
+        self.array().map_or(Uuid::ZERO, Uuid)
     }
 
     fn pair(&mut self) -> Option<OffsetPair> {

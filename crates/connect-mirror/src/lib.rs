@@ -4,12 +4,13 @@
 //! - [`dedicated`]: the workers and connectors of an `mm2.properties`
 //! - `settings`: their tables; `policy`: names of topics; `filter`: lists of patterns
 //! - `formats`: records of the internal topics; `offsets`: source partitions and their offsets
-//! - `clients`: clients of both clusters; `requests`: their faults, and internal topics
-//! - `planning`: periodic work, and its division into tasks
+//! - `clients`: clients of both clusters; `requests`: their faults, and internal topics; `described`: ids of topics
+//! - `planning`: periodic work, and its division into tasks; `statistics`: metrics of recent values
 
 mod checkpoint;
 mod clients;
 pub mod dedicated;
+mod described;
 mod filter;
 mod formats;
 mod heartbeat;
@@ -19,6 +20,7 @@ mod policy;
 mod requests;
 mod settings;
 mod source;
+mod statistics;
 #[cfg(test)]
 mod tests;
 

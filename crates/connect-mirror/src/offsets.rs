@@ -13,6 +13,12 @@ pub fn of_records(source: &str, partition: &TopicPartition) -> Fields {
     fields.with("topic", partition.topic.clone())
 }
 
+/// The partition in the source cluster that [`of_records`] has got.
+pub fn partition_of(fields: &Fields) -> Option<TopicPartition> {
+    let index = fields.get(PARTITION)?.as_i64()?.try_into().ok()?;
+    Some(TopicPartition::new(fields.get("topic")?.as_str()?, index))
+}
+
 /// The source partition of a group's checkpoints for a partition of the target cluster.
 pub fn of_checkpoints(group: &str, partition: &TopicPartition) -> Fields {
     let fields =

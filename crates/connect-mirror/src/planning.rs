@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use klamm_connect_api::{Properties, Setting, Settings};
+use klamm_connect_api::{Batch, Properties, Setting, Settings};
 use tokio::time::Instant;
 
 use crate::settings::TASK_INDEX;
 
 /// An interval of 0 seconds must not keep a cluster busy.
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
+const POLL_TIMEOUT_MIN: Duration = Duration::from_millis(10);
 
 /// The times at which some work is due.
 pub struct Periodic {
@@ -56,6 +57,12 @@ pub async fn wait_for_any(work: &[&Periodic]) -> bool {
     let Some(due) = work.iter().filter_map(|work| work.due).min() else { return false };
     tokio::time::sleep_until(due).await;
     true
+}
+
+/// The time for which a poll waits. The worker delivers receipts between polls, so a long one would add to the measured
+/// latencies. `unacknowledged` is the time of the last batch, if it lacks receipts.
+pub fn poll_timeout(unacknowledged: Option<Instant>) -> Duration {
+    unacknowledged.map_or(Batch::WAIT, |sent| sent.elapsed().clamp(POLL_TIMEOUT_MIN, Batch::WAIT))
 }
 
 /// Deals the items to at most `max` tasks, each of which has its own in the list `assigned`.

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # MirrorMaker 2 between two brokers.
 #
-#   run.sh               both of the following
+#   run.sh               the following three
 #   run.sh --connectors  the ignored tests of klamm-connect-mirror
 #   run.sh --handover    klamm-connect and Kafka's MirrorMaker take turns; see handover.py and both_ways.py
+#   run.sh --incidents   faults that users have reported, and metrics; see incidents.py and scrape.py
 #   run.sh --record      writes the crate's golden files again, with Kafka's classes
 source "$(dirname "$0")/../../lib/env.sh"
 
@@ -21,7 +22,7 @@ record() {
 connectors() {
   need_python
   need_klamm
-  (cd "$repo" && python "$suite/with_brokers.py" cargo test --workspace --lib -- --ignored tests::between_brokers::)
+  (cd "$repo" && python "$suite/with_brokers.py" cargo test --workspace --lib -- --ignored tests::between_brokers:: tests::failover::)
 }
 
 handover() {
@@ -33,16 +34,26 @@ handover() {
   python "$suite/handover.py"
 }
 
+incidents() {
+  need_python
+  need_klamm
+  need_klamm_connect
+  python "$suite/incidents.py"
+  python "$suite/scrape.py"
+}
+
 case ${1:-} in
 --record) record ;;
 --connectors) connectors ;;
 --handover) handover ;;
+--incidents) incidents ;;
 "")
   connectors
   handover
+  incidents
   ;;
 *)
-  echo "usage: run.sh [--connectors | --handover | --record]" >&2
+  echo "usage: run.sh [--connectors | --handover | --incidents | --record]" >&2
   exit 2
   ;;
 esac

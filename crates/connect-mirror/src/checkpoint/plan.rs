@@ -1,11 +1,18 @@
 //! Finds the groups of the source cluster that read copied topics, and divides them into tasks.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use klamm_base::SortedSet;
 use klamm_client_core::admin::group_state::GroupType;
 use klamm_client_core::admin::groups::{GroupFilter, GroupListing, committed_offsets, list_groups};
 use klamm_client_core::group::Committed;
-use klamm_client_core::{Cluster, ErrorCode, sorting};
+use klamm_client_core::runtime::BoxFuture;
+use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_connect_api::{Failure, Settings, Tasks, TopicPartition};
+use tokio::time::{Instant, sleep};
 
+use super::per_group::PerGroup;
 use crate::clients::{self, Side};
 use crate::filter::Filter;
 use crate::planning::{Periodic, divide, wait_for_any};
@@ -16,6 +23,14 @@ use crate::settings::checkpoint::{
     REFRESHES_GROUPS, REPLICATION_FACTOR,
 };
 use crate::settings::{ENABLED, EXCLUDED_TOPICS, TOPICS};
+
+/// Maximum time for which a search waits for the offsets of the next group.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// Time until the next search after one that was incomplete.
+const RETRY: Duration = Duration::from_secs(60);
+
+/// All offsets of a group.
+pub type GroupOffsets = Result<BTreeMap<TopicPartition, Committed>, ClientFault>;
 
 /// The groups of the source cluster.
 pub struct SourceGroups {
@@ -35,13 +50,22 @@ impl SourceGroups {
         })
     }
 
+    pub fn read(&self, group: &str) -> BoxFuture<'static, GroupOffsets> {
+        let (cluster, group) = (self.cluster.clone(), group.to_owned());
+        Box::pin(async move { committed_offsets(&cluster, &group).await })
+    }
+
     /// The offsets of a group in the selected topics. A group that the connector may not see has none.
     ///
     /// # Errors
     /// The cluster has not answered.
-    pub async fn offsets(&self, group: &str) -> Result<Vec<(TopicPartition, Committed)>, Failure> {
+    pub fn select(
+        &self,
+        group: &str,
+        read: GroupOffsets,
+    ) -> Result<Vec<(TopicPartition, Committed)>, Failure> {
         let what = || format!("cannot read the offsets of the group {group} in the source cluster");
-        let all = match committed_offsets(&self.cluster, group).await {
+        let all = match read {
             Ok(all) => all,
             Err(fault) if is_error(&fault, ErrorCode::GroupIdNotFound) => return Ok(Vec::new()),
             Err(fault) if is_error(&fault, ErrorCode::GroupAuthorizationFailed) => {
@@ -59,24 +83,43 @@ impl SourceGroups {
         Ok(selected)
     }
 
-    /// The sorted names of the selected groups that have offsets.
-    async fn find(&self) -> Result<Vec<String>, Failure> {
+    /// The selected groups, and whether all brokers have listed theirs.
+    async fn list(&self) -> Result<(SortedSet<String>, bool), Failure> {
         let failed = |fault| failure("cannot list the groups of the source cluster", &fault);
-        let mut names = Vec::new();
-        for (_, listed) in list_groups(&self.cluster, &GroupFilter::default()).await.map_err(failed)? {
-            for group in listed.map_err(failed)?.into_iter().filter(has_consumers) {
-                let name = group.group_id;
-                if self.groups.selects(&name)?
-                    && !self.offsets(&name).await?.is_empty()
-                    && fits_into_list(&name)
-                {
-                    names.push(name);
-                }
+        // A broker that has left would be asked until the deadline.
+        self.cluster.retry(|| self.cluster.refresh()).await.map_err(failed)?;
+        let mut lists = list_groups(&self.cluster, &GroupFilter::default()).await.map_err(failed)?;
+        let (mut names, count) = (SortedSet::default(), lists.len());
+        let faults =
+            Vec::from_iter(lists.extract_if(.., |(_, list)| list.is_err()).filter_map(|it| it.1.err()));
+        match faults.into_iter().next().map(failed) {
+            Some(failure) if lists.is_empty() => return Err(failure),
+            Some(failure) => tracing::warn!("{failure}; the connector will try again"),
+            None => {}
+        }
+        let is_complete = lists.len() == count;
+        for group in lists.into_iter().flat_map(|(_, list)| list.unwrap_or_default()).filter(has_consumers) {
+            if self.groups.selects(&group.group_id)? {
+                names.insert(group.group_id);
             }
         }
-        sorting::sort(&mut names);
-        names.dedup();
-        Ok(names)
+        Ok((names, is_complete))
+    }
+
+    /// The sorted names of the selected groups that have offsets, or whose offsets cannot be read now. If the list of
+    /// groups is incomplete, it says so, and keeps those that are `assigned`.
+    async fn find(&self, assigned: &[String]) -> Result<(Vec<String>, bool), Failure> {
+        let ((mut names, is_complete), mut reads) = (self.list().await?, PerGroup::new());
+        for name in names.iter() {
+            reads.start(name, self.read(name));
+        }
+        while let Some((name, read)) = reads.next_before(Instant::now() + PATIENCE).await {
+            if self.select(&name, read).is_ok_and(|offsets| offsets.is_empty()) {
+                names.remove(&name);
+            }
+        }
+        names.extend(assigned.iter().filter(|_| !is_complete).cloned());
+        Ok((names.into_iter().filter(|name| fits_into_list(name)).collect(), is_complete))
     }
 }
 
@@ -101,13 +144,20 @@ pub async fn plan(settings: &Settings, tasks: &Tasks) -> Result<(), Failure> {
     let (source, mut refresh) =
         (SourceGroups::new(settings)?, Periodic::new(settings, &REFRESHES_GROUPS, &REFRESH_INTERVAL));
     refresh.take();
-    let mut assigned = source.find().await?;
+    let (mut assigned, mut is_complete) = source.find(&[]).await?;
     tasks.set(divide(&assigned, tasks.max(), &ASSIGNED_GROUPS));
-    while wait_for_any(&[&refresh]).await {
+    while refresh.due().is_some() || !is_complete {
+        let timers = [&refresh];
+        tokio::select! {
+            true = wait_for_any(&timers) => {}
+            () = sleep(RETRY), if !is_complete => {}
+        }
         refresh.take();
-        match source.find().await {
-            Ok(groups) if groups == assigned => {}
-            Ok(groups) => {
+        let found = source.find(&assigned).await;
+        is_complete = matches!(found, Ok((_, true)));
+        match found {
+            Ok((groups, _)) if groups == assigned => {}
+            Ok((groups, _)) => {
                 tasks.set(divide(&groups, tasks.max(), &ASSIGNED_GROUPS));
                 assigned = groups;
             }

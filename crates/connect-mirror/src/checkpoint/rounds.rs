@@ -1,19 +1,20 @@
 //! The periodic requests of a checkpoint task: it translates offsets, and commits them in the target cluster.
 
-use std::collections::BTreeMap;
+use std::time::Duration;
 
-use klamm_client_core::admin::describe_groups::describe_groups;
-use klamm_client_core::admin::groups::{commit_offsets, committed_offsets};
-use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
-use klamm_client_core::group::Committed;
+use klamm_base::SortedSet;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
-use klamm_connect_api::{Failure, Settings, TopicPartition};
+use klamm_connect_api::{Failure, Settings};
+use tokio::time::Instant;
 
-use super::history::History;
-use super::plan::SourceGroups;
+use super::commit::commit;
+use super::history::{Basis, History};
+use super::per_group::PerGroup;
+use super::plan::{GroupOffsets, SourceGroups};
 use super::reader::Reader;
 use super::sync_store::SyncStore;
 use crate::clients::{self, Side};
+use crate::described::Described;
 use crate::formats::{Checkpoint, OffsetSync};
 use crate::planning::{Periodic, wait_for_any};
 use crate::policy::Policy;
@@ -21,6 +22,9 @@ use crate::requests::{failure, is_error};
 use crate::settings::checkpoint::{
     ASSIGNED_GROUPS, CHECKPOINTS_INTERVAL, EMITS_CHECKPOINTS, OFFSETS_INTERVAL, SYNCS_OFFSETS,
 };
+
+/// Time for which the offsets of further groups are awaited, so that their checkpoints share a batch.
+const GATHERING: Duration = Duration::from_millis(100);
 
 /// The state of a checkpoint task.
 pub struct Rounds {
@@ -30,11 +34,18 @@ pub struct Rounds {
     target: Cluster,
     syncs: SyncStore,
     syncs_reader: Reader,
+    copies: Described,
     history: History,
     /// Reads the checkpoints of earlier tasks, before the first round.
     history_reader: Option<Reader>,
     translations: Periodic,
     commits: Periodic,
+    reads: PerGroup<GroupOffsets>,
+    writes: PerGroup<Result<(), ClientFault>>,
+    /// The groups whose first read has not ended. Their first commit follows it.
+    unread: SortedSet<String>,
+    /// The groups whose last read has failed.
+    failing: SortedSet<String>,
 }
 
 impl Rounds {
@@ -51,19 +62,24 @@ impl Rounds {
             target: clients::admin(settings, Side::Target, "checkpoint-target-admin")?,
             syncs: SyncStore::default(),
             syncs_reader: Reader::new(of_syncs, &side.syncs_topic(&policy)),
+            copies: Described::default(),
             history: History::new(&groups),
             history_reader: Some(Reader::new(of_history, &policy.checkpoints_topic())),
             translations: Periodic::new(settings, &EMITS_CHECKPOINTS, &CHECKPOINTS_INTERVAL),
             commits: Periodic::new(settings, &SYNCS_OFFSETS, &OFFSETS_INTERVAL),
+            reads: PerGroup::new(),
+            writes: PerGroup::new(),
+            unread: groups.iter().cloned().collect(),
+            failing: SortedSet::default(),
             policy,
             groups,
         })
     }
 
-    /// Waits for the next work, does it, and returns the new checkpoints.
+    /// Works until there are new checkpoints: at most one for each group and partition.
     ///
     /// # Errors
-    /// Offsets or an internal topic cannot be read.
+    /// An internal topic, the copies or the offsets of all groups cannot be read.
     pub async fn next(&mut self) -> Result<Vec<Checkpoint>, Failure> {
         if let Some(reader) = self.history_reader.take() {
             self.load(reader).await?;
@@ -71,15 +87,16 @@ impl Rounds {
         if self.translations.due().is_none() {
             return std::future::pending().await;
         }
-        wait_for_any(&[&self.translations, &self.commits]).await;
-        // The work that is due first comes first, so that slow translations do not prevent commits.
-        if self.commits.due().is_some() && self.commits.due() < self.translations.due() && self.commits.take()
-        {
-            self.commit().await;
-            return Ok(Vec::new());
+        loop {
+            match self.step().await {
+                Ok(checkpoints) if checkpoints.is_empty() => {}
+                Ok(checkpoints) => return Ok(checkpoints),
+                Err(failure) => {
+                    self.commit_last().await;
+                    return Err(failure);
+                }
+            }
         }
-        self.translations.take();
-        self.translate().await
     }
 
     async fn load(&mut self, mut reader: Reader) -> Result<(), Failure> {
@@ -97,6 +114,20 @@ impl Rounds {
         Ok(())
     }
 
+    async fn step(&mut self) -> Result<Vec<Checkpoint>, Failure> {
+        let timers = [&self.translations, &self.commits];
+        tokio::select! {
+            biased;
+            Some(first) = self.reads.next() => return self.translate(first).await,
+            Some((group, result)) = self.writes.next() => warn_of_commit(&group, result),
+            _ = wait_for_any(&timers) => {}
+        }
+        if self.commits.take() {
+            self.start_commits();
+        }
+        if self.translations.take() { self.begin_round().await } else { Ok(Vec::new()) }
+    }
+
     async fn read_syncs(&mut self) -> Result<(), Failure> {
         let syncs = &mut self.syncs;
         let mut add = |key: &[u8], value: &[u8]| OffsetSync::decode(key, value).map(|sync| syncs.add(sync));
@@ -106,77 +137,74 @@ impl Rounds {
         })
     }
 
-    async fn translate(&mut self) -> Result<Vec<Checkpoint>, Failure> {
+    async fn begin_round(&mut self) -> Result<Vec<Checkpoint>, Failure> {
         self.read_syncs().await?;
-        let mut checkpoints = Vec::new();
+        let mut topics: SortedSet<String> =
+            self.syncs.topics().map(|it| self.policy.remote_topic(it)).collect();
+        topics.extend(self.history.topics().map(str::to_owned));
+        let copies = Described::ask(&self.target, &topics).await;
+        self.copies =
+            copies.map_err(|fault| failure("cannot describe the copies in the target cluster", &fault))?;
         for group in &self.groups {
-            let offsets = self.source.offsets(group).await?;
-            checkpoints.extend(self.history.translate(group, offsets, &self.syncs, &self.policy));
+            self.reads.start(group, self.source.read(group));
+        }
+        Ok(self.history.reset_stale(&self.copies))
+    }
+
+    async fn translate(&mut self, first: (String, GroupOffsets)) -> Result<Vec<Checkpoint>, Failure> {
+        let (mut checkpoints, mut next, deadline) = (Vec::new(), Some(first), Instant::now() + GATHERING);
+        while let Some((group, offsets)) = next {
+            match self.source.select(&group, offsets) {
+                Ok(offsets) => {
+                    let basis = Basis { syncs: &self.syncs, copies: &self.copies, policy: &self.policy };
+                    checkpoints.extend(self.history.translate(&group, offsets, &basis));
+                    self.failing.remove(&group);
+                }
+                Err(failure) => {
+                    self.failing.insert(group.clone());
+                    // The task's status shows an outage of the whole cluster.
+                    if self.failing.len() == self.groups.len() {
+                        return Err(failure);
+                    }
+                    tracing::warn!("{failure}; its checkpoints stay as they are");
+                }
+            }
+            if self.unread.remove(&group) {
+                self.start_commit(&group);
+            }
+            next = self.reads.next_before(deadline).await;
         }
         Ok(checkpoints)
     }
 
-    /// A group that gets members after the check is still safe: its coordinator refuses the commit.
-    async fn commit(&self) {
-        for (group, described) in describe_groups(&self.target, &self.groups).await {
-            if described.is_ok_and(|described| !described.members.is_empty()) {
-                continue;
-            }
-            let Err(fault) = self.commit_for(&group).await else { continue };
-            tracing::warn!("cannot commit the offsets of the group {group} in the target cluster: {fault}");
-            // The other groups would wait for the same cluster.
-            if fault.error_code().is_none() {
-                return;
+    fn start_commits(&mut self) {
+        for group in self.groups.clone() {
+            if !self.unread.contains(&group) {
+                self.start_commit(&group);
             }
         }
     }
 
-    /// Removes the offsets that are not known to be in the copy. One beyond its end belongs to an earlier copy, and would make
-    /// the group skip records when this one has grown.
-    async fn keep_existing(&self, group: &str, offsets: &mut BTreeMap<TopicPartition, Committed>) {
-        let mut wanted = BTreeMap::new();
-        for partition in offsets.keys() {
-            // The request for a missing topic would be repeated until its deadline.
-            if self.target.topic(&partition.topic, false).await.is_ok() {
-                wanted.insert(partition.clone(), OffsetSpec::Latest);
-            }
+    fn start_commit(&mut self, group: &str) {
+        let checkpoints = Vec::from_iter(self.history.of(group).cloned());
+        if self.commits.due().is_some() && !checkpoints.is_empty() {
+            self.writes.start(group, Box::pin(commit(self.target.clone(), group.to_owned(), checkpoints)));
         }
-        let ends = list_offsets(&self.target, &wanted, IsolationLevel::ReadUncommitted).await;
-        offsets.retain(|partition, Committed { offset, .. }| {
-            let reason = match ends.get(partition) {
-                Some(Ok(end)) if *offset <= end.offset => return true,
-                Some(Ok(end)) => format!("the copy ends at offset {}", end.offset),
-                Some(Err(fault)) => fault.to_string(),
-                None => "the copy was not found".to_owned(),
-            };
-            tracing::warn!("offset {offset} of {partition} is not committed for the group {group}: {reason}");
-            false
-        });
     }
 
-    /// Only moves offsets forward, because the group may have read in the target cluster.
-    async fn commit_for(&self, group: &str) -> Result<(), ClientFault> {
-        if self.history.of(group).next().is_none() {
-            return Ok(());
+    /// When the source cluster is down, groups need their last checkpoints in the target cluster.
+    async fn commit_last(&mut self) {
+        self.writes = PerGroup::new();
+        self.unread.clear();
+        self.start_commits();
+        while let Some((group, result)) = self.writes.next().await {
+            warn_of_commit(&group, result);
         }
-        let (current, mut later) = (committed_offsets(&self.target, group).await?, BTreeMap::new());
-        for Checkpoint { partition, offsets, metadata, .. } in self.history.of(group) {
-            if current.get(partition).is_none_or(|current| current.offset < offsets.downstream) {
-                let committed =
-                    Committed { offset: offsets.downstream, leader_epoch: -1, metadata: metadata.clone() };
-                later.insert(partition.clone(), committed);
-            }
-        }
-        self.keep_existing(group, &mut later).await;
-        if later.is_empty() {
-            return Ok(());
-        }
-        let errors = commit_offsets(&self.target, group, &later).await?;
-        match errors.into_iter().find(|(_, error)| *error != ErrorCode::None) {
-            Some((partition, error)) => {
-                Err(ClientFault::Refused { error, message: Some(partition.to_string()) })
-            }
-            None => Ok(()),
-        }
+    }
+}
+
+fn warn_of_commit(group: &str, result: Result<(), ClientFault>) {
+    if let Err(fault) = result {
+        tracing::warn!("cannot commit the offsets of the group {group} in the target cluster: {fault}");
     }
 }

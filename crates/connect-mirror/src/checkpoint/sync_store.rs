@@ -1,12 +1,13 @@
 //! Translates offsets of the source cluster with the offset syncs (Kafka: `OffsetSyncStore`).
 //!
-//! A sync says that one record was copied to one offset. All later records are copied after that offset, again after a
-//! restart, but at unknown distances: logs have gaps, and transforms drop records. So a position after a sync translates to
-//! the offset after the sync's. Adding the distance would skip records (KAFKA-12468).
+//! A sync says that one record was copied to one offset. All later records are after that offset too, but at unknown
+//! distances: logs have gaps, and transforms drop records. So a position after a sync translates to the offset after the
+//! sync's. Adding the distance would skip records (KAFKA-12468).
 
-use klamm_base::SortedMap;
+use klamm_base::{SortedMap, Uuid};
 use klamm_connect_api::TopicPartition;
 
+use crate::described::may_be_same;
 use crate::formats::{OffsetPair, OffsetSync};
 
 /// Number of new syncs of a partition after which old ones are dropped.
@@ -16,9 +17,11 @@ const THINNING_STEP: usize = 16;
 #[derive(Default)]
 pub struct SyncStore(SortedMap<TopicPartition, Kept>);
 
-/// Both offsets ascend.
+/// The syncs of one partition. Both offsets ascend.
 #[derive(Default)]
-struct Kept {
+pub struct Kept {
+    /// The topic id of their copy; zero if no sync has had one.
+    pub copy_id: Uuid,
     syncs: Vec<OffsetPair>,
     /// Number of syncs since the last thinning.
     added: usize,
@@ -27,20 +30,16 @@ struct Kept {
 impl SyncStore {
     /// Adds the next sync of the topic.
     pub fn add(&mut self, sync: OffsetSync) {
-        self.0.entry(sync.partition).or_default().add(sync.offsets);
+        self.0.entry(sync.partition).or_default().add(sync.offsets, sync.copy_id);
     }
 
-    /// An offset in the copy, at or after which are all records from `upstream` on. `None` before the first sync.
-    pub fn translate(&self, partition: &TopicPartition, upstream: i64) -> Option<i64> {
-        let sync = self.0.get(partition)?.syncs.iter().rfind(|sync| sync.upstream <= upstream)?;
-        Some(sync.downstream.saturating_add((sync.upstream < upstream).into()))
+    pub fn of(&self, partition: &TopicPartition) -> Option<&Kept> {
+        self.0.get(partition)
     }
 
-    /// The greatest translation that `upstream` can have had in the current copy, whichever syncs were known.
-    pub fn limit(&self, partition: &TopicPartition, upstream: i64) -> Option<i64> {
-        let syncs = &self.0.get(partition)?.syncs;
-        let next = syncs.iter().find(|sync| sync.upstream >= upstream).map(|sync| sync.downstream);
-        next.or(Some(syncs.last()?.downstream.saturating_add(1)))
+    /// The topic of each partition.
+    pub fn topics(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(|partition| &*partition.topic)
     }
 
     /// Keeps only the last sync of each partition. No earlier task can have translated beyond it.
@@ -52,10 +51,25 @@ impl SyncStore {
 }
 
 impl Kept {
-    fn add(&mut self, new: OffsetPair) {
-        // The copy was truncated or created again.
-        if self.syncs.last().is_some_and(|last| new.downstream <= last.downstream) {
-            self.syncs.clear();
+    /// An offset in the copy, at or after which are all records from `upstream` on. `None` before the first sync.
+    pub fn translate(&self, upstream: i64) -> Option<i64> {
+        let sync = self.syncs.iter().rfind(|sync| sync.upstream <= upstream)?;
+        Some(sync.downstream.saturating_add((sync.upstream < upstream).into()))
+    }
+
+    /// The greatest translation of `upstream` that these syncs do not contradict.
+    pub fn limit(&self, upstream: i64) -> Option<i64> {
+        let next = self.syncs.iter().find(|sync| sync.upstream >= upstream).map(|sync| sync.downstream);
+        next.or(Some(self.syncs.last()?.downstream.saturating_add(1)))
+    }
+
+    fn add(&mut self, new: OffsetPair, copy_id: Uuid) {
+        // The copy was truncated or created again, or the sync is a zombie's late one.
+        let goes_back = self.syncs.last().is_some_and(|last| new.downstream <= last.downstream);
+        if goes_back || !may_be_same(self.copy_id, copy_id) {
+            (self.syncs, self.copy_id) = (Vec::new(), copy_id);
+        } else if !copy_id.is_zero() {
+            self.copy_id = copy_id;
         }
         // Records are copied again. The syncs before them stay valid.
         self.syncs.truncate(self.syncs.partition_point(|old| old.upstream < new.upstream));
@@ -94,29 +108,31 @@ mod tests {
     fn store(syncs: impl IntoIterator<Item = (i64, i64)>) -> SyncStore {
         let mut store = SyncStore::default();
         for (upstream, downstream) in syncs {
-            store.add(OffsetSync { partition: partition(), offsets: OffsetPair { upstream, downstream } });
+            let offsets = OffsetPair { upstream, downstream };
+            store.add(OffsetSync { partition: partition(), offsets, copy_id: Uuid::ZERO });
         }
         store
+    }
+
+    fn translate(store: &SyncStore, upstream: i64) -> Option<i64> {
+        store.of(&partition())?.translate(upstream)
     }
 
     #[test]
     fn a_position_after_a_sync_translates_to_the_next_offset() {
         let mut store = store([(10, 3), (110, 50)]);
-        let translated = [9, 10, 11, 109, 110, 5000].map(|upstream| store.translate(&partition(), upstream));
+        let translated = [9, 10, 11, 109, 110, 5000].map(|upstream| translate(&store, upstream));
         assert_eq!(translated, [None, Some(3), Some(4), Some(4), Some(50), Some(51)]);
         store.forget_older();
-        assert_eq!([109, 110].map(|upstream| store.translate(&partition(), upstream)), [None, Some(50)]);
+        assert_eq!([109, 110].map(|upstream| translate(&store, upstream)), [None, Some(50)]);
     }
 
     #[test]
     fn repeated_records_keep_earlier_syncs_and_a_new_copy_does_not() {
         let repeated = store([(0, 0), (100, 100), (200, 200), (90, 201)]);
-        assert_eq!(
-            [50, 150].map(|upstream| repeated.translate(&partition(), upstream)),
-            [Some(1), Some(202)]
-        );
+        assert_eq!([50, 150].map(|upstream| translate(&repeated, upstream)), [Some(1), Some(202)]);
         let new_copy = store([(0, 0), (100, 100), (101, 0)]);
-        assert_eq!([100, 102].map(|upstream| new_copy.translate(&partition(), upstream)), [None, Some(1)]);
+        assert_eq!([100, 102].map(|upstream| translate(&new_copy, upstream)), [None, Some(1)]);
     }
 
     #[test]
@@ -125,7 +141,7 @@ mod tests {
         let store = store((0..=end).step_by(step).map(|offset| (offset, offset)));
         assert!(store.0[&partition()].syncs.len() < 100);
         for position in (0..=end).step_by(997) {
-            let repeated = position - store.translate(&partition(), position).expect("after the first sync");
+            let repeated = position - translate(&store, position).expect("after the first sync");
             assert!((0..=((end - position) / 2).max(101)).contains(&repeated), "{repeated} at {position}");
         }
     }

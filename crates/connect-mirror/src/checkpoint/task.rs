@@ -2,15 +2,18 @@
 
 use klamm_client_core::runtime::now_ms;
 use klamm_connect_api::{
-    Batch, Connector, Context, Failure, LocalFuture, Problem, Setting, Settings, Source, SourceOffset, Tasks,
-    TopicPartition,
+    Batch, Connector, Context, Failure, LocalFuture, Problem, Receipt, Setting, Settings, Source,
+    SourceOffset, Tasks, TopicPartition,
 };
+use tokio::time::{Instant, timeout};
 
+use super::latencies::Latencies;
 use super::plan::{is_enabled, plan};
 use super::rounds::Rounds;
 use crate::clients::{self, ClientKind, Side};
 use crate::formats::Checkpoint;
 use crate::offsets;
+use crate::planning::poll_timeout;
 use crate::policy::Policy;
 use crate::settings::CHECKPOINT_TABLE;
 use crate::settings::EMITS_SYNCS;
@@ -22,6 +25,9 @@ type Round = LocalFuture<'static, (Box<Rounds>, Result<Vec<Checkpoint>, Failure>
 pub struct MirrorCheckpoint {
     topic: String,
     round: Round,
+    latencies: Latencies,
+    /// The time of the last batch.
+    sent: Instant,
 }
 
 impl Connector for MirrorCheckpoint {
@@ -45,9 +51,15 @@ impl Connector for MirrorCheckpoint {
         offsets::check_changes(changes, &offsets::of_checkpoints("", &TopicPartition::new("", 0)), 0)
     }
 
-    async fn open(settings: &Settings, _: &Context) -> Result<MirrorCheckpoint, Failure> {
-        let round = next_round(Box::new(Rounds::new(settings)?));
-        Ok(MirrorCheckpoint { topic: Policy::new(settings).checkpoints_topic(), round })
+    async fn open(settings: &Settings, context: &Context) -> Result<MirrorCheckpoint, Failure> {
+        let (round, policy) = (next_round(Box::new(Rounds::new(settings)?)), Policy::new(settings));
+        let (topic, sent) = (policy.checkpoints_topic(), Instant::now());
+        Ok(MirrorCheckpoint {
+            topic,
+            round,
+            latencies: Latencies::new(context.metrics.clone(), policy),
+            sent,
+        })
     }
 }
 
@@ -57,17 +69,23 @@ impl Source for MirrorCheckpoint {
     }
 
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
-        let Ok((rounds, checkpoints)) = tokio::time::timeout(Batch::WAIT, &mut self.round).await else {
-            return Ok(());
-        };
-        self.round = next_round(rounds);
+        self.latencies.expire();
+        let wait = poll_timeout(self.latencies.awaits_receipts().then_some(self.sent));
+        let Ok((rounds, checkpoints)) = timeout(wait, &mut self.round).await else { return Ok(()) };
+        (self.round, self.sent) = (next_round(rounds), Instant::now());
         let now_ms = now_ms();
         for checkpoint in checkpoints? {
-            batch.push(checkpoint.encode()?.into_record(&self.topic, now_ms));
             // A round has one checkpoint for each source partition.
             let partition = offsets::of_checkpoints(&checkpoint.group, &checkpoint.partition);
             batch.offsets.push(SourceOffset { partition, offset: Some(offsets::zero()) });
+            let record = checkpoint.encode()?.into_record(&self.topic, now_ms);
+            batch.push_tracked(record, self.latencies.track(checkpoint, now_ms));
         }
+        Ok(())
+    }
+
+    async fn delivered(&mut self, receipts: &[Receipt]) -> Result<(), Failure> {
+        self.latencies.delivered(receipts, now_ms());
         Ok(())
     }
 }

@@ -10,7 +10,7 @@ pub const IDENTITY_POLICY: &str = "org.apache.kafka.connect.mirror.IdentityRepli
 const ONLY_FOR_CLUSTERS: &str =
     "clients use only its copies after source.cluster. and target.cluster., which the dedicated mode adds";
 const WORKER_PROVIDERS: &str = "only the providers in the worker's properties resolve placeholders";
-const WORKER_METRICS: &str = "the worker has the metrics of all tasks";
+const WORKER_METRICS: &str = "the worker has the metrics of all tasks, with one form of names";
 
 pub const ENABLED: Setting = Setting::boolean("enabled", true)
     .doc("Whether the source and checkpoint connectors have tasks. Heartbeats do not depend on it.");

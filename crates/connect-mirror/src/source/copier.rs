@@ -11,28 +11,32 @@ use klamm_connect_api::{
     Batch, Bytes, Fields, Header, Record, Schema, SchemaAndValue, SourceOffset, TopicPartition, Type, Value,
 };
 
-use super::syncs::{Reason, Syncs};
+use super::deliveries::{Deliveries, Part};
+use super::syncs::{Sent, Stretch};
 use crate::offsets::{self, OFFSET};
 use crate::policy::Policy;
 
 const TOPIC_ID: &str = "topic_id";
 const LEADER_EPOCH: &str = "leader_epoch";
+/// Maximum number of header keys that are kept besides those of the last record.
+const SPARE_KEYS_MAX: usize = 32;
 
 /// What the partitions of a task share.
 pub struct Shared {
-    pub syncs: Syncs,
-    /// `offset.lag.max`; `None` without offset syncs.
-    lag_max: Option<i64>,
+    /// The time of the poll.
+    pub now_ms: i64,
+    /// Maximum number of records of a partition between two with a receipt.
+    lag_max: i64,
     bytes: Schema,
     optional_bytes: Schema,
-    /// The last header key at each position. Most records have the keys of their predecessor.
+    /// The header keys of the last record, and then some earlier ones. Most records have the keys of their predecessor.
     header_keys: Vec<Arc<str>>,
 }
 
 impl Shared {
-    pub fn new(lag_max: Option<i64>) -> Shared {
+    pub fn new(lag_max: i64) -> Shared {
         let (bytes, optional_bytes) = (Schema::required(Type::Bytes), Schema::optional(Type::Bytes));
-        Shared { syncs: Syncs::default(), lag_max, bytes, optional_bytes, header_keys: Vec::new() }
+        Shared { now_ms: 0, lag_max, bytes, optional_bytes, header_keys: Vec::new() }
     }
 
     fn value(&self, bytes: Option<Bytes>) -> SchemaAndValue {
@@ -43,21 +47,38 @@ impl Shared {
         let mut converted = Vec::with_capacity(headers.len());
         for (place, (key, value)) in headers.into_iter().enumerate() {
             if self.header_keys.get(place).is_none_or(|known| known.as_bytes() != &key[..]) {
-                self.header_keys.truncate(place);
-                self.header_keys.push(String::from_utf8_lossy(&key).into());
+                self.learn_header_key(place, &key);
             }
             converted.push(Header { key: self.header_keys[place].clone(), value: self.value(value) });
         }
         converted
     }
+
+    /// Records of several kinds may alternate, so the keys that were replaced are searched before one is allocated.
+    fn learn_header_key(&mut self, place: usize, key: &[u8]) {
+        let keys = &mut self.header_keys;
+        let found = keys.iter().skip(place).position(|known| known.as_bytes() == key).map(|at| place + at);
+        let found = found.unwrap_or_else(|| {
+            keys.truncate(place + SPARE_KEYS_MAX);
+            keys.push(String::from_utf8_lossy(key).into());
+            keys.len() - 1
+        });
+        keys.swap(place, found);
+    }
 }
 
 /// The state of one partition of the source cluster.
 pub struct Copier {
+    /// Its place in [`Deliveries`].
+    pub slot: usize,
     source_partition: Fields,
     remote_topic: Arc<str>,
     /// The id of the topic that `last_offset` is in, if it is known.
     topic_id: Option<Uuid>,
+    /// Number of times that reading has begun again.
+    jumps: u32,
+    /// The last offset for the worker. The next one differs only in its numbers, unless the topic has another id.
+    stored: Option<(Option<Uuid>, Fields)>,
     /// Offset of the last copied record.
     last_offset: Option<i64>,
     /// Number of records before the next periodic sync.
@@ -65,11 +86,14 @@ pub struct Copier {
 }
 
 impl Copier {
-    pub fn new(policy: &Policy, partition: &TopicPartition) -> Copier {
+    pub fn new(policy: &Policy, partition: &TopicPartition, slot: usize) -> Copier {
         Copier {
+            slot,
             source_partition: offsets::of_records(&policy.source, partition),
             remote_topic: policy.remote_topic(&partition.topic).into(),
             topic_id: None,
+            jumps: 0,
+            stored: None,
             last_offset: None,
             until_sync: 0,
         }
@@ -113,7 +137,11 @@ impl Copier {
 
     /// Forgets the position, so that the next record may have any offset, and gets a sync.
     pub fn begin_again(&mut self) {
-        (self.last_offset, self.until_sync) = (None, 0);
+        (self.last_offset, self.until_sync, self.jumps) = (None, 0, self.jumps.wrapping_add(1));
+    }
+
+    pub fn stretch(&self) -> Stretch {
+        Stretch { topic_id: self.topic_id.unwrap_or_default(), number: self.jumps }
     }
 
     /// Adds all records that a poll has returned for this partition, and the offset after them.
@@ -121,18 +149,28 @@ impl Copier {
         &mut self,
         records: impl ExactSizeIterator<Item = ConsumedRecord>,
         shared: &mut Shared,
+        deliveries: &mut Deliveries,
         batch: &mut Batch,
     ) {
-        let (mut left, mut last) = (records.len(), None);
+        let (mut left, mut last, mut part) = (records.len(), None, Part::default());
         for record in records {
             left -= 1;
-            last = Some((record.offset, record.leader_epoch));
-            let reason = shared.lag_max.and_then(|lag_max| self.reason_for_receipt(lag_max, left == 0));
-            let token = reason.map(|reason| shared.syncs.track(&record.partition, record.offset, reason));
+            let upstream = record.offset;
+            last = Some((upstream, record.leader_epoch));
+            part.count += 1;
+            part.bytes += record.value.as_ref().map_or(0, |value| value.len() as u64);
+            if record.timestamp_ms >= 0 {
+                part.ages.add(shared.now_ms - record.timestamp_ms);
+            }
+            let is_periodic = self.until_sync <= 0;
+            self.until_sync = if is_periodic { shared.lag_max } else { self.until_sync - 1 };
             let record = self.convert(record, shared);
-            match token {
-                Some(token) => batch.push_tracked(record, token),
-                None => batch.push(record),
+            if is_periodic || left == 0 {
+                let sent = Sent { stretch: self.stretch(), upstream, count: part.count, is_periodic };
+                let part = std::mem::take(&mut part);
+                batch.push_tracked(record, deliveries.track(self.slot, sent, &part, shared.now_ms));
+            } else {
+                batch.records.push(record);
             }
         }
         if let Some((offset, leader_epoch)) = last {
@@ -140,15 +178,6 @@ impl Copier {
             // `Batch::set_offset` would compare it with every other partition.
             batch.offsets.push(self.source_offset(offset, leader_epoch));
         }
-    }
-
-    fn reason_for_receipt(&mut self, lag_max: i64, is_last: bool) -> Option<Reason> {
-        if self.until_sync <= 0 {
-            self.until_sync = lag_max;
-            return Some(Reason::Periodic);
-        }
-        self.until_sync -= 1;
-        is_last.then_some(Reason::Newest)
     }
 
     fn convert(&self, record: ConsumedRecord, shared: &mut Shared) -> Record {
@@ -162,14 +191,20 @@ impl Copier {
         }
     }
 
-    fn source_offset(&self, offset: i64, leader_epoch: i32) -> SourceOffset {
-        let mut fields = Fields::default().with(OFFSET, offset);
-        if leader_epoch >= 0 {
-            fields = fields.with(LEADER_EPOCH, leader_epoch);
+    fn source_offset(&mut self, offset: i64, leader_epoch: i32) -> SourceOffset {
+        let has_epoch = leader_epoch >= 0;
+        self.stored
+            .take_if(|(id, last)| *id != self.topic_id || last.get(LEADER_EPOCH).is_some() != has_epoch);
+        let (_, fields) = self.stored.get_or_insert_with(|| {
+            let mut fields = Fields::default().with(OFFSET, Value::Null);
+            fields.0.extend(has_epoch.then(|| (LEADER_EPOCH.into(), Value::Null)));
+            fields.0.extend(self.topic_id.map(|id| (TOPIC_ID.into(), id.to_string().into())));
+            (self.topic_id, fields)
+        });
+        fields.0[0].1 = offset.into();
+        if has_epoch {
+            fields.0[1].1 = leader_epoch.into();
         }
-        if let Some(topic_id) = self.topic_id {
-            fields = fields.with(TOPIC_ID, topic_id.to_string());
-        }
-        SourceOffset { partition: self.source_partition.clone(), offset: Some(fields) }
+        SourceOffset { partition: self.source_partition.clone(), offset: Some(fields.clone()) }
     }
 }

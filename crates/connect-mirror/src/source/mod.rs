@@ -3,12 +3,15 @@
 //! - `selection`: which topics, settings and ACLs are copied
 //! - `plan`: the connector's periodic work; `topics`: its requests
 //! - `task`: reads the source cluster; `copier`: the records and offsets of one partition
-//! - `syncs`: selects offset syncs; `sync_writer`: sends them
+//! - `deliveries`: the receipts of all partitions; `syncs`: which offset syncs of one are safe; `meter`: its metrics
+//! - `background`: writes the syncs, and publishes the metrics
 
+mod background;
 pub mod copier;
+pub mod deliveries;
+mod meter;
 mod plan;
 pub mod selection;
-mod sync_writer;
 pub mod syncs;
 mod task;
 mod topics;

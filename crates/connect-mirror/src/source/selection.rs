@@ -17,12 +17,16 @@ const OF_TOPIC: i8 = 1;
 const OF_BROKER_FILE: i8 = 4;
 const DEFAULT: i8 = 5;
 
+/// Java's default excludes only the broker's names of these. With them, a copy would refuse the records of a backlog.
+const TIMESTAMP_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.after.max.ms"];
+
 /// The filters of a source connector.
 pub struct Selection {
     pub policy: Policy,
     topics: Filter,
     copies_heartbeats: bool,
     excluded_configs: Patterns,
+    excludes_timestamp_limits: bool,
     copies_defaults: bool,
 }
 
@@ -35,6 +39,7 @@ impl Selection {
             topics: Filter::new(settings, &TOPICS, &EXCLUDED_TOPICS)?,
             copies_heartbeats: settings.flag(&COPIES_HEARTBEATS),
             excluded_configs: Patterns::new(settings, &EXCLUDED_CONFIGS)?,
+            excludes_timestamp_limits: !settings.is_set(&EXCLUDED_CONFIGS),
             copies_defaults: settings.is(&DEFAULTS_FROM, "source"),
         })
     }
@@ -59,7 +64,8 @@ impl Selection {
         let mut changes = Vec::new();
         for config in original {
             let is_local = config.read_only || config.is_sensitive || config.config_source == OF_BROKER_FILE;
-            if is_local || self.excluded_configs.matches(&config.name)? {
+            let is_limit = self.excludes_timestamp_limits && TIMESTAMP_LIMITS.contains(&config.name.as_str());
+            if is_local || is_limit || self.excluded_configs.matches(&config.name)? {
                 continue;
             }
             let wanted =

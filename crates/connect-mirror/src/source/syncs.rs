@@ -1,78 +1,172 @@
-//! Turns the receipts of copied records into offset syncs (Kafka: `OffsetSyncWriter`).
+//! Decides which offset syncs of one partition may be written (Kafka: `OffsetSyncWriter`, which writes them all).
 //!
-//! Only a few records get a receipt. Any sync may be lost: that makes translations less exact, but never skips a record.
+//! A sync is safe if each later record that the copy has before it is also after it. Then it stays safe, whenever it is
+//! written and whichever other syncs are lost. That is not so while a task repeats records that another one has copied: its
+//! predecessor, or its successor if it is a zombie. Their records are all before the end that the original has afterwards.
+//!
+//! | A sync is | Event | Next |
+//! |---|---|---|
+//! | new | a survey begins | in question |
+//! | in question | a cluster does not answer | new |
+//! | in question | the copy or the original has another id than when the record was read | dropped |
+//! | in question | others may have written to the copy since the last survey | held, as all later ones, until the original's end |
+//! | in question | otherwise | held as long as the one before it |
+//! | held | the task has copied that far | written |
+//! | any | the task jumps in the original | dropped |
 
-use std::collections::VecDeque;
+use klamm_base::Uuid;
 
-use klamm_base::SortedMap;
-use klamm_connect_api::{Receipt, TopicPartition};
+use crate::described::may_be_same;
+use crate::formats::OffsetPair;
 
-use crate::formats::{OffsetPair, OffsetSync};
-
-/// Maximum number of records that wait for a receipt, and of syncs that wait to be sent.
-const WAITING_MAX: usize = 1 << 16;
-
-/// Why a record gets a receipt.
+/// How a task notices that others have written to a copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reason {
-    /// It is the first of its task, or `offset.lag.max` records have had no sync.
-    Periodic,
-    /// It is the last of its partition in a batch. A later sync replaces this one until it is sent.
-    Newest,
+pub enum Others {
+    /// The copy's offsets advance by more than the task's records.
+    Counted,
+    /// It cannot, because the worker may drop records.
+    Hidden,
+    /// They were fenced before its first record.
+    Fenced,
 }
 
-/// The offset syncs of one task.
+/// A part of the original that a task reads without a jump.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Stretch {
+    pub topic_id: Uuid,
+    pub number: u32,
+}
+
+/// A record that gets a receipt.
+#[derive(Clone, Copy, Debug)]
+pub struct Sent {
+    pub stretch: Stretch,
+    pub upstream: i64,
+    /// Number of records after the previous one with a receipt, up to this one.
+    pub count: u32,
+    /// Otherwise it is only the last of a batch, and the next sync may replace its own.
+    pub is_periodic: bool,
+}
+
+#[derive(Clone, Copy)]
+struct Pending {
+    offsets: OffsetPair,
+    copy_id: Uuid,
+    is_periodic: bool,
+    /// The offset of the original up to which the task must have copied.
+    barrier: i64,
+}
+
+/// Syncs that wait for a survey.
 #[derive(Default)]
+pub struct Question {
+    stretch: Stretch,
+    syncs: Vec<Pending>,
+    /// Whether others may have written to the copy.
+    pub needs_end: bool,
+}
+
+/// The syncs of one partition that are not written yet.
 pub struct Syncs {
-    /// The records without a receipt, with their upstream offsets. They have consecutive tokens.
-    tracked: VecDeque<(TopicPartition, i64, Reason)>,
-    first_token: u64,
-    periodic: Vec<OffsetSync>,
-    /// Each is newer than the periodic syncs of its partition.
-    newest: SortedMap<TopicPartition, OffsetPair>,
+    others: Others,
+    /// Maximum number of new syncs, and of held ones.
+    count_max: usize,
+    /// The id of the copy when the last record with a receipt was sent, and that record's offset in it.
+    last: Option<(Option<Uuid>, i64)>,
+    /// All records of the stretch before this offset are acknowledged.
+    copied: i64,
+    barrier: i64,
+    new: Question,
+    held: Vec<Pending>,
 }
 
 impl Syncs {
-    /// Returns the token for a record's receipt.
-    pub fn track(&mut self, partition: &TopicPartition, upstream: i64, reason: Reason) -> u64 {
-        if self.tracked.len() == WAITING_MAX {
-            self.pop();
+    pub fn new(others: Others, count_max: usize) -> Syncs {
+        Syncs {
+            others,
+            count_max,
+            last: None,
+            copied: 0,
+            barrier: 0,
+            new: Question::default(),
+            held: Vec::new(),
         }
-        self.tracked.push_back((partition.clone(), upstream, reason));
-        self.first_token + self.tracked.len() as u64 - 1
     }
 
-    /// Applies receipts. Earlier records without one were filtered or skipped.
-    pub fn delivered(&mut self, receipts: &[Receipt]) {
-        for receipt in receipts {
-            while self.first_token < receipt.token && self.pop().is_some() {}
-            if self.first_token == receipt.token
-                && let Some((partition, upstream, reason)) = self.pop()
-                && receipt.offset >= 0
-            {
-                self.add(partition, OffsetPair { upstream, downstream: receipt.offset }, reason);
+    /// All records before `offset` are acknowledged.
+    pub fn advance(&mut self, stretch: Stretch, offset: i64) {
+        if stretch != self.new.stretch {
+            *self = Syncs::new(self.others, self.count_max);
+            self.new.stretch = stretch;
+        }
+        self.copied = offset;
+    }
+
+    /// Applies a receipt. `copy_id` was seen before the record was sent.
+    pub fn written(&mut self, sent: &Sent, copy_id: Option<Uuid>, downstream: i64) {
+        self.advance(sent.stretch, sent.upstream.saturating_add(1));
+        let last = self.last.replace((copy_id, downstream)).filter(|(id, _)| *id == copy_id);
+        self.new.needs_end |= match (self.others, last) {
+            (_, None) => downstream > 0,
+            (Others::Counted, Some((_, last))) => downstream - last != i64::from(sent.count),
+            (Others::Hidden, _) => true,
+            (Others::Fenced, _) => false,
+        };
+        let Some(copy_id) = copy_id else { return };
+        let offsets = OffsetPair { upstream: sent.upstream, downstream };
+        self.new.syncs.pop_if(|last| !last.is_periodic);
+        self.new.syncs.push(Pending { offsets, copy_id, is_periodic: sent.is_periodic, barrier: 0 });
+        thin(&mut self.new.syncs, self.count_max);
+    }
+
+    /// Takes the new syncs. The survey must begin afterwards, and end before the next call.
+    pub fn ask(&mut self) -> Option<Question> {
+        let next = Question { stretch: self.new.stretch, ..Question::default() };
+        (!self.new.syncs.is_empty()).then(|| std::mem::replace(&mut self.new, next))
+    }
+
+    /// Leaves the syncs to the next survey.
+    pub fn put_back(&mut self, mut question: Question) {
+        if question.stretch == self.new.stretch {
+            question.syncs.append(&mut self.new.syncs);
+            question.needs_end |= self.new.needs_end;
+            thin(&mut question.syncs, self.count_max);
+            self.new = question;
+        }
+    }
+
+    /// Applies a survey: the id of the copy if it exists, and the id and the end of the original.
+    pub fn answer(&mut self, question: Question, copy_id: Option<Uuid>, original: Option<(Uuid, i64)>) {
+        if question.stretch != self.new.stretch {
+            return;
+        }
+        match original {
+            _ if !question.needs_end => {}
+            Some((id, end)) if may_be_same(id, question.stretch.topic_id) => {
+                self.barrier = self.barrier.max(end)
             }
+            // With another id, the task is going to jump.
+            _ => return self.put_back(question),
         }
+        let valid = question.syncs.into_iter().filter(|sync| Some(sync.copy_id) == copy_id);
+        self.held.extend(valid.map(|sync| Pending { barrier: self.barrier, ..sync }));
+        thin(&mut self.held, self.count_max);
     }
 
-    /// The syncs that were not taken before. Those of a partition are in the order of their records.
-    pub fn take(&mut self) -> Vec<OffsetSync> {
-        let mut syncs = std::mem::take(&mut self.periodic);
-        let newest = std::mem::take(&mut self.newest).into_iter();
-        syncs.extend(newest.map(|(partition, offsets)| OffsetSync { partition, offsets }));
-        syncs
+    /// Takes the safe syncs, each with the id of its copy.
+    pub fn release(&mut self) -> impl Iterator<Item = (OffsetPair, Uuid)> {
+        let count = self.held.partition_point(|sync| sync.barrier <= self.copied);
+        self.held.drain(..count).map(|sync| (sync.offsets, sync.copy_id))
     }
+}
 
-    fn pop(&mut self) -> Option<(TopicPartition, i64, Reason)> {
-        self.tracked.pop_front().inspect(|_| self.first_token += 1)
-    }
-
-    fn add(&mut self, partition: TopicPartition, offsets: OffsetPair, reason: Reason) {
-        if reason == Reason::Periodic && self.periodic.len() < WAITING_MAX {
-            self.newest.remove(&partition);
-            self.periodic.push(OffsetSync { partition, offsets });
-        } else {
-            self.newest.insert(partition, offsets);
-        }
+/// Drops every second sync if there are too many, and keeps the last one.
+fn thin(syncs: &mut Vec<Pending>, count_max: usize) {
+    if syncs.len() > count_max {
+        let mut left = syncs.len();
+        syncs.retain(|_| {
+            left -= 1;
+            left.is_multiple_of(2)
+        });
     }
 }

@@ -1,11 +1,14 @@
 //! A task of the source connector: it reads its partitions, and reports what the source cluster has lost.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::SortedMap;
+use klamm_base::lock::Mutex;
+use klamm_base::{SortedMap, SortedSet};
 use klamm_client_core::admin::groups::committed_offsets;
 use klamm_client_core::consumer::{ConsumedRecord, OffsetSpec, StartAt, list_offsets};
+use klamm_client_core::runtime::now_ms;
 use klamm_client_core::{ClientFault, Consumer, ErrorCode};
 use klamm_connect_api::{
     Batch, Connector, Context, Failure, Fields, Problem, Receipt, Setting, Settings, Source, SourceOffset,
@@ -13,18 +16,20 @@ use klamm_connect_api::{
 };
 use tokio::time::Instant;
 
+use super::background::Background;
 use super::copier::{Copier, Shared};
-use super::sync_writer::SyncWriter;
+use super::deliveries::{Deliveries, Handling};
+use super::syncs::Others;
 use crate::clients::{self, ClientConfig, ClientKind, Side};
 use crate::offsets;
-use crate::planning::Periodic;
+use crate::planning::{Periodic, poll_timeout};
 use crate::policy::Policy;
 use crate::requests::{failure, is_error};
 use crate::settings::SOURCE_TABLE;
 use crate::settings::source::{ASSIGNED_PARTITIONS, OFFSET_LAG_MAX};
 use crate::settings::{EMITS_SYNCS, ENABLED};
 
-/// Time between two writes of offset syncs, and between two checks of the source cluster.
+/// Time between two checks of the source cluster.
 const TICK: Duration = Duration::from_secs(1);
 /// Minimum time between two warnings about missing rights.
 const WARNING_PAUSE: Duration = Duration::from_secs(60);
@@ -36,7 +41,12 @@ pub struct MirrorSource {
     consumer: Consumer,
     copiers: SortedMap<TopicPartition, Copier>,
     shared: Shared,
-    sync_writer: Option<SyncWriter>,
+    deliveries: Arc<Mutex<Deliveries>>,
+    background: Background,
+    /// The time of the last batch with records.
+    sent: Instant,
+    /// False after a poll that has failed or was cancelled.
+    is_in_step: bool,
     ticks: Periodic,
     warnings: Periodic,
     /// The last tick with a connection to the source cluster.
@@ -71,17 +81,23 @@ impl Connector for MirrorSource {
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<MirrorSource, Failure> {
-        let (policy, has_syncs) = (Policy::new(settings), settings.flag(&EMITS_SYNCS));
-        let mut copiers = SortedMap::new();
-        for text in settings.list(&ASSIGNED_PARTITIONS) {
-            let partition = parse_partition(text)?;
-            copiers.insert(partition.clone(), Copier::new(&policy, &partition));
-        }
+        let (policy, handling) = (Policy::new(settings), handling(settings, context));
+        let assigned = settings.list(&ASSIGNED_PARTITIONS).into_iter().map(parse_partition);
+        let partitions = Vec::from_iter(assigned.collect::<Result<SortedSet<_>, _>>()?);
+        let copier = |(slot, partition): (usize, &TopicPartition)| {
+            (partition.clone(), Copier::new(&policy, partition, slot))
+        };
+        let consumer = clients::consumer(settings, Side::Source, "replication-consumer")?;
+        let deliveries =
+            Arc::new(Mutex::new(Deliveries::new(&partitions, &policy, handling, &context.metrics)));
         let mut task = MirrorSource {
-            consumer: clients::consumer(settings, Side::Source, "replication-consumer")?,
-            copiers,
-            shared: Shared::new(has_syncs.then(|| settings.number(&OFFSET_LAG_MAX))),
-            sync_writer: has_syncs.then(|| SyncWriter::start(settings)).transpose()?,
+            background: Background::start(settings, &consumer, &deliveries).await?,
+            consumer,
+            copiers: partitions.iter().enumerate().map(copier).collect(),
+            shared: Shared::new(if handling.has_syncs { settings.number(&OFFSET_LAG_MAX) } else { i64::MAX }),
+            deliveries,
+            sent: Instant::now(),
+            is_in_step: true,
             ticks: Periodic::every(TICK),
             warnings: Periodic::every(WARNING_PAUSE),
             reached: Instant::now(),
@@ -91,10 +107,11 @@ impl Connector for MirrorSource {
         Ok(task)
     }
 
-    async fn close(mut self) {
-        if let Some(writer) = self.sync_writer {
-            writer.close(&mut self.shared.syncs).await;
+    async fn close(self) {
+        if self.is_in_step {
+            self.note_positions();
         }
+        self.background.close().await;
     }
 }
 
@@ -112,12 +129,11 @@ impl Source for MirrorSource {
             batch.offsets.append(&mut self.first_offsets);
             return Ok(());
         }
-        if self.ticks.take() {
-            self.tick()?;
-        }
-        let mut records = match self.consumer.poll(Batch::WAIT).await {
+        self.is_in_step = false;
+        let wait = poll_timeout(self.deliveries.lock().awaits_receipts().then_some(self.sent));
+        let mut records = match self.consumer.poll(wait).await {
             Ok(records) => records,
-            Err(fault) => return self.cannot_read(&fault),
+            Err(fault) => self.cannot_read(&fault).map(|()| VecDeque::new())?,
         };
         // Records of a partition that begins again will be read once more.
         for (partition, offset) in self.consumer.take_missing_offsets() {
@@ -125,15 +141,36 @@ impl Source for MirrorSource {
                 records.retain(|record| record.partition != partition);
             }
         }
-        batch.records.reserve(records.len());
+        if !records.is_empty() {
+            (self.shared.now_ms, self.sent) = (now_ms(), Instant::now());
+            batch.records.reserve(records.len());
+        }
         while !records.is_empty() {
             self.copy_first_partition(&mut records, batch)?;
         }
+        if self.ticks.take() {
+            self.tick()?;
+        }
+        self.is_in_step = true;
         Ok(())
     }
 
     async fn delivered(&mut self, receipts: &[Receipt]) -> Result<(), Failure> {
-        self.shared.syncs.delivered(receipts);
+        self.deliveries.lock().delivered(receipts, now_ms());
+        Ok(())
+    }
+
+    async fn committed(&mut self, stored: &[SourceOffset]) -> Result<(), Failure> {
+        let mut deliveries = self.deliveries.lock();
+        for SourceOffset { partition, offset } in stored {
+            if deliveries.awaits_receipts()
+                && let Some(copier) = offsets::partition_of(partition).and_then(|it| self.copiers.get(&it))
+                && let Some(upstream) =
+                    offset.as_ref().and_then(|offset| offset.get(offsets::OFFSET)?.as_i64())
+            {
+                deliveries.stored(copier.slot, upstream, now_ms());
+            }
+        }
         Ok(())
     }
 }
@@ -204,14 +241,19 @@ impl MirrorSource {
         batch: &mut Batch,
     ) -> Result<(), Failure> {
         let (partition, offset) = (records[0].partition.clone(), records[0].offset);
-        let count = records.iter().take_while(|record| record.partition == partition).count();
+        // They share the topic's name, so only the first record of another partition needs a comparison of texts.
+        let is_own = |TopicPartition { topic, partition: index }: &TopicPartition| {
+            *index == partition.partition
+                && (Arc::ptr_eq(topic, &partition.topic) || *topic == partition.topic)
+        };
+        let count = records.iter().take_while(|record| is_own(&record.partition)).count();
         let own = records.drain(..count);
         if self.restarts_in_new_topic(&partition)? {
             return Ok(());
         }
         let Some(copier) = self.copiers.get_mut(&partition) else { return Ok(()) };
         let truncated_from = copier.truncated_from(offset);
-        copier.copy(own, &mut self.shared, batch);
+        copier.copy(own, &mut self.shared, &mut self.deliveries.lock(), batch);
         let Some(last) = truncated_from else { return Ok(()) };
         self.report(&format!(
             "{partition} was truncated in the source cluster: offset {offset} follows offset {last}, so the copy has \
@@ -220,12 +262,10 @@ impl MirrorSource {
     }
 
     fn tick(&mut self) -> Result<(), Failure> {
-        if let Some(writer) = &self.sync_writer {
-            writer.offer(&mut self.shared.syncs);
-        }
         for partition in Vec::from_iter(self.copiers.keys().cloned()) {
             self.restarts_in_new_topic(&partition)?;
         }
+        self.note_positions();
         // The consumer would try for ever, while the task's status shows nothing.
         let cluster = self.consumer.cluster();
         match cluster.unreachable() {
@@ -236,6 +276,19 @@ impl MirrorSource {
             Some(_) => {}
         }
         Ok(())
+    }
+
+    /// The copiers must have got all records that the consumer has returned, and know of its jumps.
+    fn note_positions(&self) {
+        let mut deliveries = self.deliveries.lock();
+        deliveries.has_ends = true;
+        for (partition, copier) in &self.copiers {
+            let Some((position, progress)) = self.consumer.progress(partition) else { continue };
+            deliveries.lanes[copier.slot].meter.end = progress.ends.map(|ends| ends.readable);
+            if let Some(position) = position {
+                deliveries.read_up_to(copier.slot, copier.stretch(), position);
+            }
+        }
     }
 
     /// Returns whether the partition's topic has a new id, so that reading begins again.
@@ -292,6 +345,22 @@ impl MirrorSource {
             }
             _ => Err(failure),
         }
+    }
+}
+
+fn handling(settings: &Settings, context: &Context) -> Handling {
+    let given = |name: &str| settings.properties().get(name).map_or("", |value| value.trim());
+    let may_drop = !given("transforms").is_empty() || given("errors.tolerance").eq_ignore_ascii_case("all");
+    let others = match (context.is_exactly_once, may_drop) {
+        (true, _) => Others::Fenced,
+        (false, true) => Others::Hidden,
+        (false, false) => Others::Counted,
+    };
+    let is_router = |alias: &str| given(&format!("transforms.{}.type", alias.trim())).contains("Router");
+    Handling {
+        others,
+        is_routed: given("transforms").split(',').any(is_router),
+        has_syncs: settings.flag(&EMITS_SYNCS),
     }
 }
 

@@ -215,17 +215,17 @@ async fn a_partition_without_a_stored_offset_begins_at_that_of_the_consumers_gro
     assert_eq!(worker.target.numbers(&copy).await, [3, 4]);
 }
 
-async fn commit(broker: &Broker, group: &str, topic: &str, offset: i64) {
+pub async fn commit(broker: &Broker, group: &str, topic: &str, offset: i64) {
     let offsets = BTreeMap::from([(TopicPartition::new(topic, 0), offset)]);
     alter_offsets(&broker.cluster, group, &offsets).await.expect("a response");
 }
 
-async fn committed(broker: &Broker, group: &str) -> Option<i64> {
+pub async fn committed(broker: &Broker, group: &str) -> Option<i64> {
     committed_offsets(&broker.cluster, group).await.expect("offsets").pop_first().map(|(_, it)| it.offset)
 }
 
 /// Copies the records from offset 50 to 300 of a topic.
-async fn copy_with_syncs(worker: &Worker, topic: &str, pairs: &[(&str, &str)]) {
+pub async fn copy_with_syncs(worker: &Worker, topic: &str, pairs: &[(&str, &str)]) {
     worker.source.create(topic, 1, &[]).await;
     worker.source.write(topic, 0..300).await;
     delete_records(&worker.source.cluster, &BTreeMap::from([(TopicPartition::new(topic, 0), 50)])).await;
@@ -234,7 +234,7 @@ async fn copy_with_syncs(worker: &Worker, topic: &str, pairs: &[(&str, &str)]) {
     task.close().await;
 }
 
-async fn next_checkpoint(worker: &Worker, task: &mut MirrorCheckpoint) -> (i64, i64) {
+pub async fn next_checkpoint(worker: &Worker, task: &mut MirrorCheckpoint) -> (i64, i64) {
     let record = worker.copy(task, 1).await.remove(0);
     let [key, value] = [record.key, record.value].map(|part| bytes(&part.value).expect("bytes"));
     let OffsetPair { upstream, downstream } = Checkpoint::decode(&key, &value).expect("a checkpoint").offsets;
@@ -322,23 +322,4 @@ async fn a_restart_keeps_the_start_of_an_idle_partition() {
         worker.copy(&mut worker.start::<MirrorSource>(&pairs).await, 2).await;
         assert_eq!(worker.target.numbers(&copy).await, [10, 11]);
     }
-}
-
-#[tokio::test]
-#[ignore = "needs the brokers that KLAMM_TEST_BOOTSTRAP and KLAMM_TEST_BOOTSTRAP_OTHER name"]
-async fn a_checkpoint_beyond_the_end_of_a_new_copy_is_not_committed() {
-    let worker = Worker::new("stale");
-    let ((topic, copy), [stale, valid]) = (worker.topic("t"), ["a", "b"].map(|group| worker.topic(group).0));
-    copy_with_syncs(&worker, &topic, &[]).await;
-    commit(&worker.source, &stale, &topic, 200).await;
-    commit(&worker.source, &valid, &topic, 50).await;
-    worker.target.create_again(&copy).await;
-    let pairs = [("sync.group.offsets.enabled", "true"), ("sync.group.offsets.interval.seconds", "0")];
-    let mut task: MirrorCheckpoint = worker.start(&pairs).await;
-    let synced = async || {
-        worker.step(&mut task).await.expect("a poll");
-        committed(&worker.target, &valid).await
-    };
-    assert_eq!(eventually("the valid offset", synced).await, 0);
-    assert_eq!(committed(&worker.target, &stale).await, None);
 }

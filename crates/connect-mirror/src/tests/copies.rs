@@ -5,25 +5,66 @@ use klamm_client_core::admin::acls::{
     AclBinding, AclEntry, Operation, PatternType, Permission, ResourcePattern, ResourceType,
 };
 use klamm_client_core::consumer::{ConsumedRecord, StartAt};
-use klamm_connect_api::{Batch, Bytes, Connector, Fields, Receipt, TopicPartition, Value};
+use klamm_connect_api::{Batch, Bytes, Connector, Fields, Metrics, Receipt, Value};
 
+use super::model::{Clusters, partition};
 use super::{consumed, settings};
 use crate::source::MirrorSource;
 use crate::source::copier::{Copier, Shared};
+use crate::source::deliveries::{Deliveries, Ends, Handling};
 use crate::source::selection::{Selection, TopicConfig};
+use crate::source::syncs::Others;
+use crate::statistics::WINDOW;
 
 fn selection(pairs: &[(&str, &str)]) -> Selection {
     Selection::new(&settings(MirrorSource::SETTINGS, pairs)).expect("valid patterns")
 }
 
 fn copier() -> Copier {
-    Copier::new(&selection(&[]).policy, &TopicPartition::new("t", 0))
+    Copier::new(&selection(&[]).policy, &partition(), 0)
 }
 
-fn copy(copier: &mut Copier, shared: &mut Shared, records: Vec<ConsumedRecord>) -> Batch {
-    let mut batch = Batch::default();
-    copier.copy(records.into_iter(), shared, &mut batch);
-    batch
+/// The state of a task with one partition.
+struct Task {
+    copier: Copier,
+    shared: Shared,
+    deliveries: Deliveries,
+    metrics: Metrics,
+}
+
+impl Task {
+    fn new(others: Others, lag_max: i64) -> Task {
+        let (handling, metrics) =
+            (Handling { others, is_routed: false, has_syncs: true }, Metrics::default());
+        let deliveries = Deliveries::new(&[partition()], &selection(&[]).policy, handling, &metrics);
+        let mut task = Task { copier: copier(), shared: Shared::new(lag_max), deliveries, metrics };
+        task.syncs(0);
+        task
+    }
+
+    fn copy(&mut self, records: Vec<ConsumedRecord>) -> Batch {
+        let mut batch = Batch::default();
+        self.copier.copy(records.into_iter(), &mut self.shared, &mut self.deliveries, &mut batch);
+        batch
+    }
+
+    /// Copies the records to the offsets from `downstream` on.
+    fn write(&mut self, offsets: std::ops::Range<i64>, downstream: i64) {
+        let receipt = |(place, token)| Receipt { token, partition: 0, offset: downstream + place as i64 };
+        let tracked = self.copy(offsets.map(consumed).collect()).tracked;
+        self.deliveries.delivered(&Vec::from_iter(tracked.into_iter().map(receipt)), 0);
+    }
+
+    /// The syncs after a survey that finds this end of the original.
+    fn syncs(&mut self, end: i64) -> Vec<(i64, i64)> {
+        let (survey, ends) = (self.deliveries.survey(false), Ends::from([(partition(), (Uuid::ZERO, end))]));
+        self.deliveries.complete(survey, Some(&Clusters::new().copies()), &ends);
+        self.deliveries
+            .take_syncs()
+            .iter()
+            .map(|sync| (sync.offsets.upstream, sync.offsets.downstream))
+            .collect()
+    }
 }
 
 #[test]
@@ -39,7 +80,7 @@ fn a_copy_has_the_partition_time_and_headers_of_its_original() {
         },
         ConsumedRecord { value: Some(bytes("v")), headers: with_headers(&["b", "b", "c"]), ..consumed(9) },
     ];
-    let batch = copy(&mut copier(), &mut Shared::new(None), records);
+    let batch = Task::new(Others::Counted, 100).copy(records);
     let [first, second] = &batch.records[..] else { panic!("two records") };
     assert_eq!(
         (&*first.topic, first.partition, first.timestamp_ms, second.timestamp_ms),
@@ -50,37 +91,77 @@ fn a_copy_has_the_partition_time_and_headers_of_its_original() {
     let keys: Vec<&str> = first.headers.iter().chain(&second.headers).map(|header| &*header.key).collect();
     assert_eq!(keys, ["a", "b", "b", "b", "c"]);
     assert_eq!(batch.offsets[0].offset, Some(Fields::default().with("offset", 9)));
-    assert!(batch.tracked.is_empty());
 }
 
 #[test]
-fn the_first_every_few_and_the_newest_record_get_syncs() {
-    let (mut copier, mut shared, mut downstream) = (copier(), Shared::new(Some(2)), 100);
+fn the_first_every_few_and_the_newest_record_get_syncs_during_a_backlog() {
+    let mut task = Task::new(Others::Counted, 2);
     for offsets in [0..5, 5..8, 8..9] {
-        let batch = copy(&mut copier, &mut shared, offsets.map(consumed).collect());
-        let receipt = |&(place, token): &(usize, u64)| Receipt {
-            token,
-            partition: 0,
-            offset: downstream + place as i64,
-        };
-        // The record with offset 3 is filtered.
-        let receipts = batch.tracked.iter().map(receipt).filter(|receipt| receipt.offset != 103);
-        shared.syncs.delivered(&Vec::from_iter(receipts));
-        downstream += batch.records.len() as i64;
+        task.write(offsets.clone(), offsets.start);
     }
-    let syncs: Vec<_> =
-        shared.syncs.take().iter().map(|sync| (sync.offsets.upstream, sync.offsets.downstream)).collect();
-    assert_eq!(syncs, [(0, 100), (6, 106), (8, 108)]);
-    assert!(shared.syncs.take().is_empty());
+    assert_eq!(task.syncs(5000), [(0, 0), (3, 3), (6, 6), (8, 8)]);
+    assert_eq!(task.syncs(5000), []);
+}
+
+#[test]
+fn a_zombie_writes_no_sync_before_it_has_copied_all_that_its_successor_may_have() {
+    let mut task = Task::new(Others::Counted, 10_000);
+    task.write(0..100, 0);
+    assert_eq!(task.syncs(100), [(0, 0), (99, 99)]);
+    task.write(100..101, 5000);
+    assert_eq!(task.syncs(5000), []);
+    task.write(101..4999, 5001);
+    assert_eq!(task.syncs(9000), []);
+    task.write(4999..5000, 9899);
+    assert_eq!(task.syncs(9000), [(100, 5000), (4998, 9898), (4999, 9899)]);
+}
+
+#[test]
+fn a_stored_offset_releases_the_syncs_before_filtered_records() {
+    let mut task = Task::new(Others::Hidden, 100);
+    task.write(0..5, 7);
+    task.copy(vec![consumed(5)]);
+    task.deliveries.stored(0, 4, 0);
+    assert_eq!(task.syncs(6), []);
+    task.deliveries.stored(0, 5, 0);
+    assert_eq!(task.syncs(6), [(0, 7), (4, 11)]);
+}
+
+#[test]
+fn metrics_cover_the_records_without_a_receipt_too() {
+    let mut task = Task::new(Others::Counted, 100);
+    let record = |(offset, timestamp_ms)| ConsumedRecord {
+        timestamp_ms,
+        value: Some("abc".into()),
+        ..consumed(offset)
+    };
+    task.shared.now_ms = 1000;
+    let tracked = task.copy(Vec::from([(10, 900), (11, 400), (12, -1), (13, 800)].map(record))).tracked;
+    let shown = |task: &mut Task| {
+        let meter = &mut task.deliveries.lanes[0].meter;
+        meter.end = Some(20);
+        meter.publish(WINDOW, false);
+        let samples = task.metrics.samples().into_iter().filter(|sample| !sample.name.ends_with("_rate"));
+        Vec::from_iter(samples.map(|sample| sample.value.to_string())).join(" ")
+    };
+    // Bytes; ages: last, mean, maximum, minimum; records; latencies; lag.
+    assert_eq!(shown(&mut task), "12 200 300 600 100 0 0 NaN NaN NaN 10");
+    let receipt = |(place, token)| Receipt { token, partition: 0, offset: place as i64 };
+    task.deliveries.delivered(&Vec::from_iter(tracked.into_iter().map(receipt)), 1005);
+    assert_eq!(shown(&mut task), "12 200 300 600 100 4 205 305 605 105 6");
+    let labels = [("source", "A"), ("target", "B"), ("topic", "A.t"), ("partition", "0")];
+    let name = "kafka_connect_mirror_mirrorsourceconnector_replication_latency_ms_max";
+    assert_eq!(task.metrics.value(name, &labels), Some(605.0));
 }
 
 #[test]
 fn a_stored_offset_reveals_a_new_topic_and_a_truncated_log() {
     let [old, new] = [1, 2].map(|seed| rng::random_uuid(&mut rng::SeededRng::new(seed)));
-    let mut first = copier();
-    assert!(!first.is_created_again(old));
-    let batch =
-        copy(&mut first, &mut Shared::new(None), vec![ConsumedRecord { leader_epoch: 4, ..consumed(9) }]);
+    let mut first = Task::new(Others::Counted, 100);
+    first.copy(vec![consumed(7)]);
+    assert!(!first.copier.is_created_again(old));
+    first.copy(vec![ConsumedRecord { leader_epoch: 3, ..consumed(8) }]);
+    let batch = first.copy(vec![ConsumedRecord { leader_epoch: 4, ..consumed(9) }]);
     let resumed = || {
         let mut next = copier();
         let start = next.resume(batch.offsets[0].offset.as_ref().expect("an offset"));
@@ -114,6 +195,7 @@ fn a_copy_gets_the_settings_that_are_neither_excluded_nor_local() {
         config("default", "1", 5),
         config("removed", "1", 5),
         config("min.insync.replicas", "2", 1),
+        config("message.timestamp.before.max.ms", "2", 1),
         TopicConfig { is_sensitive: true, ..config("secret", "1", 1) },
     ];
     let changes = |pairs: &[(&str, &str)], copy: &[TopicConfig]| -> Vec<String> {
@@ -129,7 +211,7 @@ fn a_copy_gets_the_settings_that_are_neither_excluded_nor_local() {
     ];
     assert_eq!(changes(&[], &copy), ["Set own", "Set of.cluster", "Delete removed"]);
     let pairs = [("use.defaults.from", "source"), ("config.properties.exclude", "o.*, min.*")];
-    assert_eq!(changes(&pairs, &copy), ["Set default", "Set removed"]);
+    assert_eq!(changes(&pairs, &copy), ["Set default", "Set removed", "Set message.timestamp.before.max.ms"]);
 }
 
 #[test]

@@ -4,7 +4,7 @@ use klamm_connect_api::{Connector, Fields, Plugins, Properties, Setting, Setting
 
 use super::settings;
 use crate::clients::{ClientConfig, ClientKind, Side};
-use crate::dedicated::flows;
+use crate::dedicated::{REQUEST_SIZE, flows};
 use crate::formats::{Checkpoint, Encoded, OffsetPair, OffsetSync, heartbeat};
 use crate::offsets;
 use crate::source::MirrorSource;
@@ -23,10 +23,14 @@ fn record(words: &[&str]) -> (Encoded, Fields) {
     let number = |place: usize| words[place].parse::<i64>().expect("a number");
     let partition = TopicPartition::new(words[1], number(4) as i32);
     let pair = OffsetPair { upstream: number(5), downstream: number(6) };
+    let copy_id = klamm_base::Uuid::ZERO;
     match words[0] {
         "sync" => {
-            let sync = OffsetSync { partition: partition.clone(), offsets: pair };
-            let encoded = sync.encode().expect("short texts");
+            let sync = OffsetSync { partition: partition.clone(), offsets: pair, copy_id };
+            let (mut key, mut value) = (Vec::new(), Vec::new());
+            sync.append_key(&mut key).expect("short texts");
+            sync.append_value(&mut value);
+            let encoded = Encoded { key: key.into(), value: value.into() };
             assert_eq!(OffsetSync::decode(&encoded.key, &encoded.value), Some(sync));
             assert!(
                 (0..encoded.key.len())
@@ -36,8 +40,13 @@ fn record(words: &[&str]) -> (Encoded, Fields) {
         }
         "checkpoint" => {
             let fields = offsets::of_checkpoints(words[2], &partition);
-            let checkpoint =
-                Checkpoint { group: words[2].into(), partition, offsets: pair, metadata: words[3].into() };
+            let checkpoint = Checkpoint {
+                group: words[2].into(),
+                partition,
+                offsets: pair,
+                metadata: words[3].into(),
+                copy_id,
+            };
             let Encoded { key, value } = checkpoint.encode().expect("short texts");
             assert_eq!(Checkpoint::decode(&key, &value), Some(checkpoint));
             assert!((0..value.len()).all(|end| Checkpoint::decode(&key, &value[..end]).is_none()));
@@ -96,7 +105,8 @@ fn every_setting_of_java_has_its_type_and_default() {
 fn shown_flows(file: &str) -> Vec<String> {
     let (properties, mut lines) =
         (klamm_java::properties::parse(file.as_bytes()).expect("properties"), Vec::new());
-    for flow in flows(&properties, &[]).expect("some flows") {
+    for mut flow in flows(&properties, &[]).expect("some flows") {
+        assert_eq!(flow.worker.remove(REQUEST_SIZE.0).as_deref(), Some(REQUEST_SIZE.1), "Java lacks it");
         let mut section = |title: &str, properties: &Properties| {
             lines.push(format!("[{}->{} {title}]", flow.source, flow.target));
             lines.extend(properties.iter().map(|(name, value)| format!("{name}={value}")));

@@ -1,12 +1,14 @@
 //! Tests of several modules.
 //!
 //! - `java`: results of Kafka's classes; `validation`: refused settings and offsets
-//! - `copies`: records, settings and ACLs of copies; `translation`: checkpoints in a model of two clusters
-//! - `between_brokers`: the connectors between two real brokers; `worker`: what runs them there
+//! - `copies`: records, settings and ACLs of copies; `translation`: a simulation of checkpoints; `model`: its clusters and source tasks
+//! - `between_brokers`, `failover`: the connectors between two real brokers; `worker`: what runs them there
 
 mod between_brokers;
 mod copies;
+mod failover;
 mod java;
+mod model;
 mod translation;
 mod validation;
 mod worker;

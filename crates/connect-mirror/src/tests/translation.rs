@@ -1,237 +1,192 @@
-//! Checkpoints never skip a record, in a model with gaps, filtered and repeated records, lost syncs and restarts.
+//! A group that fails over at any moment skips no record: with gaps, filtered records, lost and compacted syncs, restarts,
+//! zombies, rewinds, and topics that are created again.
 
-use klamm_base::rng::{Rng, SeededRng};
+use klamm_base::Uuid;
+use klamm_base::rng::SeededRng;
 use klamm_client_core::group::Committed;
-use klamm_connect_api::{Batch, Connector, Receipt, TopicPartition};
+use klamm_connect_api::Connector;
 
-use super::{consumed, settings};
-use crate::checkpoint::history::History;
+use super::model::{Clusters, Task, below, is_filtered, partition};
+use super::settings;
+use crate::checkpoint::history::{Basis, History};
 use crate::checkpoint::sync_store::SyncStore;
 use crate::formats::{Checkpoint, OffsetPair, OffsetSync};
 use crate::policy::Policy;
 use crate::source::MirrorSource;
-use crate::source::copier::{Copier, Shared};
+use crate::source::syncs::Others;
 
-fn partition() -> TopicPartition {
-    TopicPartition::new("t", 0)
-}
-
-/// The offsets of records that a transform drops.
-fn is_filtered(upstream: i64) -> bool {
-    upstream % 37 < 4
-}
-
-/// A checkpoint task.
-struct Translator {
-    syncs: SyncStore,
-    history: History,
-    /// Number of syncs that it has read.
-    read: usize,
-}
-
-impl Translator {
-    fn start(checkpoints: &[Checkpoint]) -> Translator {
-        let mut history = History::new(&["g".to_owned()]);
-        checkpoints.iter().for_each(|checkpoint| history.load(checkpoint.clone()));
-        Translator { syncs: SyncStore::default(), history, read: 0 }
-    }
-}
-
-struct Model {
+struct Simulation {
     rng: SeededRng,
     policy: Policy,
+    others: Others,
     lag_max: i64,
-    /// The offsets of the original's records.
-    original: Vec<i64>,
-    /// The upstream offset of the record at each offset of the copy; `None` for markers and other producers' records.
-    copy: Vec<Option<i64>>,
-    task: (Copier, Shared),
-    receipts: Vec<Receipt>,
-    /// Numbers of the original's records that the task has copied, and that its stored offset covers.
-    copied: usize,
-    stored: usize,
-    syncs: Vec<OffsetSync>,
+    clusters: Clusters,
+    /// The last one is the current task, and the others are zombies.
+    tasks: Vec<Task>,
+    /// The group's offset in the source cluster.
     position: i64,
-    translator: Translator,
-    checkpoints: Vec<Checkpoint>,
+    /// The state of the checkpoint task, and the number of syncs that it has read.
+    syncs: SyncStore,
+    history: History,
+    read: usize,
+    /// The last checkpoint in the topic.
+    checkpoint: Option<Checkpoint>,
+    /// Number of rounds after which a checkpoint would skip a record if it were greater by one.
+    exact: usize,
 }
 
-impl Model {
-    fn new(seed: u64) -> Model {
+impl Simulation {
+    fn new(seed: u64) -> Simulation {
         let (mut rng, policy) = (SeededRng::new(seed), Policy::new(&settings(MirrorSource::SETTINGS, &[])));
-        let lag_max = [0, 3, 100][rng.below(3) as usize];
-        Model {
-            task: (Copier::new(&policy, &partition()), Shared::new(Some(lag_max))),
-            original: vec![rng.below(1000) as i64],
-            copy: vec![None; rng.below(20) as usize],
-            receipts: Vec::new(),
-            copied: 0,
-            stored: 0,
-            syncs: Vec::new(),
+        let mut simulation = Simulation {
+            others: [Others::Counted, Others::Counted, Others::Hidden, Others::Fenced][below(&mut rng, 4)],
+            lag_max: [0, 3, 100][below(&mut rng, 3)],
+            clusters: Clusters::new(),
+            tasks: Vec::new(),
             position: 0,
-            translator: Translator::start(&[]),
-            checkpoints: Vec::new(),
+            syncs: SyncStore::default(),
+            history: History::new(&["g".to_owned()]),
+            read: 0,
+            checkpoint: None,
+            exact: 0,
             rng,
             policy,
-            lag_max,
-        }
+        };
+        simulation.start_task(false);
+        simulation
     }
 
     fn below(&mut self, bound: usize) -> usize {
-        self.rng.below(bound as u64) as usize
-    }
-
-    fn end(&self) -> i64 {
-        self.original[self.original.len() - 1] + 1
+        below(&mut self.rng, bound)
     }
 
     fn step(&mut self) {
-        match self.below(100) {
-            0..15 => self.append(),
-            15..40 => self.copy_batch(),
-            40..55 => self.write_syncs(),
-            55..62 => self.stored = self.stored.max(self.copied.saturating_sub(self.below(60))),
-            62 => self.restart_source_task(),
-            63..75 => self.position = self.end().min(self.position + self.below(600) as i64),
-            75 => self.position = self.below(self.end() as usize) as i64,
-            76..78 => self.restart_translator(),
-            78 => drop(self.task.1.syncs.take()),
-            _ => self.translate(),
-        }
-    }
-
-    fn append(&mut self) {
-        for _ in 0..self.below(100) {
-            let gap = if self.below(10) == 0 { self.below(30) as i64 } else { 0 };
-            self.original.push(self.end() + gap);
-        }
-    }
-
-    fn copy_batch(&mut self) {
-        let end = self.original.len().min(self.copied + 1 + self.below(120));
-        let (upstream, mut batch) = (self.original[self.copied..end].to_vec(), Batch::default());
-        self.task.0.copy(upstream.iter().copied().map(consumed), &mut self.task.1, &mut batch);
-        self.copied = end;
-        for (place, upstream) in
-            upstream.into_iter().enumerate().filter(|(_, upstream)| !is_filtered(*upstream))
-        {
-            if self.below(20) == 0 {
-                self.copy.push(None);
+        let (last, end) = (self.tasks.len() - 1, self.clusters.end);
+        match self.below(1000) {
+            0..50 => self.clusters.append(&mut self.rng),
+            50..700 => self.tasks[last].step(&mut self.clusters, &mut self.rng),
+            700..850 => self.tasks[below(&mut self.rng, last + 1)].step(&mut self.clusters, &mut self.rng),
+            850..890 => self.position = end.min(self.position + self.below(60) as i64),
+            890..893 => self.position = self.below(end as usize + 1) as i64,
+            893..899 => self.start_task(true),
+            899..903 => self.start_task(false),
+            903 => {
+                self.clusters.stored.1 = self.below(self.clusters.stored.1 as usize + 1) as i64;
+                self.start_task(false);
             }
-            let (token, offset) = (batch.tracked.iter().find(|it| it.0 == place), self.copy.len() as i64);
-            self.receipts.extend(token.map(|&(_, token)| Receipt { token, partition: 0, offset }));
-            self.copy.push(Some(upstream));
+            904..907 => self.create_copy_again(),
+            907 => self.create_original_again(),
+            908..916 => self.restart_checkpoint_task(),
+            _ => self.check_round(),
         }
     }
 
-    fn write_syncs(&mut self) {
-        let count = self.below(self.receipts.len() * 2 + 1).min(self.receipts.len());
-        self.task.1.syncs.delivered(&Vec::from_iter(self.receipts.drain(..count)));
-        self.syncs.extend(self.task.1.syncs.take());
+    fn start_task(&mut self, leaves_zombies: bool) {
+        let count = if leaves_zombies && self.others != Others::Fenced { 2 } else { 0 };
+        self.tasks.drain(..self.tasks.len().saturating_sub(count));
+        self.tasks.push(Task::open(&self.clusters, &self.policy, self.others, self.lag_max));
     }
 
-    fn restart_source_task(&mut self) {
-        self.task = (Copier::new(&self.policy, &partition()), Shared::new(Some(self.lag_max)));
-        self.receipts.clear();
-        self.copied = self.stored;
+    /// The new copy may have records of its own.
+    fn create_copy_again(&mut self) {
+        self.clusters.copy_id = Uuid::from_halves(2, self.clusters.copy_id.halves().1 + 1);
+        self.clusters.copy = vec![None; self.below(2) * self.below(300)];
+    }
+
+    fn create_original_again(&mut self) {
+        self.clusters.original_id = Uuid::from_halves(1, self.clusters.original_id.halves().1 + 1);
+        (self.clusters.original, self.clusters.end, self.position) = (Vec::new(), 0, 0);
     }
 
     /// Compaction may have removed the older syncs.
-    fn restart_translator(&mut self) {
-        self.translator = Translator::start(&self.checkpoints);
-        self.translator.read = self.below(self.syncs.len().max(1));
+    fn restart_checkpoint_task(&mut self) {
+        (self.syncs, self.history) = (SyncStore::default(), History::new(&["g".to_owned()]));
+        self.checkpoint.iter().for_each(|checkpoint| self.history.load(checkpoint.clone()));
+        self.read =
+            self.below(self.clusters.syncs.len() * 2 + 1).min(self.clusters.syncs.len().saturating_sub(1));
     }
 
-    fn translate(&mut self) {
-        let Translator { syncs, history, read } = &mut self.translator;
-        self.syncs[*read..].iter().for_each(|sync| syncs.add(sync.clone()));
-        *read = self.syncs.len();
-        let offsets = vec![(
-            partition(),
-            Committed { offset: self.position, leader_epoch: -1, metadata: String::new() },
-        )];
-        for new in history.translate("g", offsets, syncs, &self.policy) {
-            assert!(new.offsets.downstream <= self.copy.len() as i64, "{new:?} is after the end");
-            if let Some(last) = self.checkpoints.last().filter(|last| last.offsets.upstream <= self.position)
-            {
-                assert!(last.offsets.downstream < new.offsets.downstream, "{new:?} follows {last:?}");
-            }
-            self.checkpoints.push(new);
+    /// Returns the group's offset in the copy. Syncs and checkpoints pass through their formats.
+    fn round(&mut self) -> Option<i64> {
+        for sync in &self.clusters.syncs[self.read..] {
+            let (mut key, mut value) = (Vec::new(), Vec::new());
+            sync.append_key(&mut key).expect("a short name");
+            sync.append_value(&mut value);
+            self.syncs.add(OffsetSync::decode(&key, &value).expect("a sync"));
         }
+        self.read = self.clusters.syncs.len();
+        let copies = self.clusters.copies();
+        let mut new = self.history.reset_stale(&copies);
+        let committed = Committed { offset: self.position, leader_epoch: -1, metadata: String::new() };
+        let basis = Basis { syncs: &self.syncs, copies: &copies, policy: &self.policy };
+        new.extend(self.history.translate("g", vec![(partition(), committed)], &basis));
+        if let Some(encoded) = new.pop().map(|checkpoint| checkpoint.encode().expect("short names")) {
+            self.checkpoint = Checkpoint::decode(&encoded.key, &encoded.value);
+        }
+        self.checkpoint.as_ref().map(|checkpoint| checkpoint.offsets.downstream)
     }
 
-    /// Copies the rest, and a last record that is not filtered. The group reads all records.
+    fn check_round(&mut self) {
+        let Some(downstream) = self.round() else { return };
+        let (position, clusters) = (self.position, &self.clusters);
+        assert_eq!(clusters.skipped(position, downstream), None, "at {position} with {:?}", self.checkpoint);
+        let has_next = downstream < clusters.copy.len() as i64;
+        self.exact +=
+            usize::from(downstream > 0 && has_next && clusters.skipped(position, downstream + 1).is_some());
+    }
+
+    /// Without further faults, a group that has read everything repeats nothing.
     fn finish(&mut self) {
-        self.original.push(self.end() / 37 * 37 + 37 + 10);
-        while self.copied < self.original.len() {
-            self.copy_batch();
+        self.tasks.drain(..self.tasks.len() - 1);
+        for _ in 0..2 {
+            let last = (self.clusters.end..).find(|offset| !is_filtered(*offset)).expect("an offset");
+            self.clusters.original.push(last);
+            self.clusters.end = last + 2;
+            self.tasks[0].finish(&mut self.clusters);
         }
-        self.task.1.syncs.delivered(&std::mem::take(&mut self.receipts));
-        self.write_syncs();
-        self.position = self.end();
-        self.translate();
+        self.position = self.clusters.end;
+        let last = self.clusters.copy.iter().rposition(Option::is_some);
+        assert_eq!(self.round(), last.map(|last| last as i64 + 1));
+    }
+
+    /// Adds syncs without an id, as Java writes them, and returns the translation of `position`.
+    fn with_syncs(&mut self, syncs: &[(i64, i64)], position: i64) -> Option<i64> {
+        for &(upstream, downstream) in syncs {
+            let offsets = OffsetPair { upstream, downstream };
+            self.clusters.syncs.push(OffsetSync { partition: partition(), offsets, copy_id: Uuid::ZERO });
+        }
+        self.position = position;
+        self.round()
     }
 }
 
 #[test]
 fn a_checkpoint_never_skips_a_record_randomized() {
-    // Number of checkpoints that would skip a record if they were greater by one.
     let mut exact = 0;
-    for seed in klamm_testing::random::seeds(0..40) {
-        let mut model = Model::new(seed);
-        (0..400).for_each(|_| model.step());
-        model.finish();
-        let mut last_copy = vec![-1; model.end() as usize];
-        for (downstream, upstream) in model.copy.iter().enumerate() {
-            upstream.inspect(|upstream| last_copy[*upstream as usize] = downstream as i64);
-        }
-        for checkpoint in &model.checkpoints {
-            let OffsetPair { upstream, downstream } = checkpoint.offsets;
-            let unread =
-                model.original.iter().filter(|offset| **offset >= upstream && !is_filtered(**offset));
-            let first_copy = unread.map(|offset| last_copy[*offset as usize]).min();
-            assert!(
-                first_copy.is_none_or(|first| downstream <= first),
-                "{checkpoint:?} skips {first_copy:?}"
-            );
-            exact += usize::from(first_copy == Some(downstream));
-        }
-        assert_eq!(
-            model.checkpoints.last().map(|last| last.offsets.downstream),
-            Some(model.copy.len() as i64)
-        );
+    for seed in klamm_testing::random::seeds(0..200) {
+        let mut simulation = Simulation::new(seed);
+        (0..1000).for_each(|_| simulation.step());
+        simulation.finish();
+        exact += simulation.exact;
     }
-    assert!(exact > 50, "only {exact} checkpoints are exact");
+    assert!(exact > 300, "only {exact} checkpoints are exact");
 }
 
 #[test]
-fn a_checkpoint_goes_back_if_the_copy_was_created_again() {
-    let mut model = Model::new(0);
-    for (upstream, downstream) in [(1000, 1000), (1001, 0)] {
-        model.syncs.push(OffsetSync { partition: partition(), offsets: OffsetPair { upstream, downstream } });
-        (model.position, model.copy) = (upstream + 1, vec![None; downstream as usize + 1]);
-        model.checkpoints.clear();
-        model.translate();
-        assert_eq!(
-            model.checkpoints[0].offsets,
-            OffsetPair { upstream: upstream + 1, downstream: downstream + 1 }
-        );
-    }
+fn syncs_without_an_id_show_a_new_copy_by_going_back() {
+    let mut simulation = Simulation::new(0);
+    assert_eq!(simulation.with_syncs(&[(1000, 1000)], 1001), Some(1001));
+    assert_eq!(simulation.with_syncs(&[(1001, 0)], 1002), Some(1));
+    let mut behind = Simulation::new(0);
+    assert_eq!(behind.with_syncs(&[(1000, 1000)], 1000), Some(1000));
+    assert_eq!(behind.with_syncs(&[(2000, 0), (6000, 4000)], 1000), Some(0));
 }
 
 #[test]
-fn the_checkpoint_of_a_group_before_a_new_copy_becomes_zero() {
-    let mut model = Model::new(0);
-    (model.position, model.copy) = (1000, vec![None; 5000]);
-    for syncs in [&[(1000, 1000)][..], &[(2000, 0), (6000, 4000)], &[]] {
-        for &(upstream, downstream) in syncs {
-            model
-                .syncs
-                .push(OffsetSync { partition: partition(), offsets: OffsetPair { upstream, downstream } });
-        }
-        model.checkpoints.clear();
-        model.translate();
-        let new = model.checkpoints.first().map(|new| new.offsets.downstream);
-        assert_eq!(new, syncs.first().map(|first| first.1));
-    }
+fn a_checkpoint_goes_back_with_its_group_and_not_after_a_compaction() {
+    let mut simulation = Simulation::new(0);
+    assert_eq!(simulation.with_syncs(&[(100, 100), (200, 200), (300, 300)], 250), Some(201));
+    simulation.restart_checkpoint_task();
+    simulation.read = 2;
+    assert_eq!([260, 240].map(|position| simulation.with_syncs(&[], position)), [Some(201), Some(0)]);
 }

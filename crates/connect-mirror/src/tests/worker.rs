@@ -13,8 +13,8 @@ use klamm_client_core::runtime::now_ms;
 use klamm_client_core::{Cluster, ClusterOptions, Consumer, ConsumerOptions, Producer, ProducerOptions};
 use klamm_connect_api::plugin::MemoryHost;
 use klamm_connect_api::{
-    Batch, Bytes, Context, Failure, Properties, Receipt, Record, Settings, Source, Tasks, TopicPartition,
-    Value,
+    Batch, Bytes, Context, Failure, Metrics, Properties, Receipt, Record, Settings, Source, Tasks,
+    TopicPartition, Value,
 };
 use tokio::time::{Instant, sleep};
 
@@ -116,13 +116,20 @@ pub struct Worker {
     /// The alias of the source cluster, and the beginning of the names of topics and groups.
     pub name: String,
     pub host: Rc<MemoryHost>,
+    pub metrics: Metrics,
 }
 
 impl Worker {
     pub fn new(test: &str) -> Worker {
         let (source, target) =
             (Broker::named_by("KLAMM_TEST_BOOTSTRAP"), Broker::named_by("KLAMM_TEST_BOOTSTRAP_OTHER"));
-        Worker { source, target, name: format!("{test}{}", now_ms()), host: Rc::default() }
+        Worker {
+            source,
+            target,
+            name: format!("{test}{}", now_ms()),
+            host: Rc::default(),
+            metrics: Metrics::default(),
+        }
     }
 
     /// The names of an original and of its copy.
@@ -148,7 +155,9 @@ impl Worker {
     }
 
     fn context(&self) -> Context {
-        Context::new("mirror", self.host.clone())
+        let mut context = Context::new("mirror", self.host.clone());
+        context.metrics = self.metrics.clone();
+        context
     }
 
     /// Runs a connector during `test`, which can see its latest tasks.

@@ -1,0 +1,206 @@
+"""What users have reported of MirrorMaker 2, with klamm-connect. The arguments select cases by their names."""
+import contextlib
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+
+from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic, ResourceType
+
+from nodes import FEW_PARTITIONS, Cluster, Dev
+from topic_values import topic_values
+from wait import wait_for
+
+INTERNAL = ("offset.storage", "status.storage", "config.storage", "checkpoints.topic", "heartbeats.topic", "offset-syncs.topic")
+OFTEN = ("refresh.topics", "refresh.groups", "emit.checkpoints", "sync.group.offsets")
+SETTINGS = (*FEW_PARTITIONS, "auto.create.topics.enable=false")
+# Maximum number of seconds for one step. It is below admin.timeout.ms, so no step may wait for a request that gets no answer.
+PATIENCE = 45
+
+
+class Side:
+    """The clients of one cluster. Topics have one partition."""
+
+    def __init__(self, bootstrap: str) -> None:
+        self.bootstrap, self.settings = bootstrap, {"bootstrap.servers": bootstrap, "log_level": 2}
+        self.admin = AdminClient(self.settings)
+
+    def create(self, topic: str, configs: dict[str, str] | None = None) -> None:
+        self.admin.create_topics([NewTopic(topic, 1, replica_assignment=[[1]], config=configs or {})])[topic].result()
+
+    def delete(self, topic: str) -> None:
+        self.admin.delete_topics([topic])[topic].result()
+
+    def write(self, topic: str, values: range | list[str], timestamp: int = 0) -> None:
+        producer = Producer({**self.settings, "message.max.bytes": 10_000_000})
+        for value in values:
+            producer.produce(topic, str(value), partition=0, timestamp=timestamp)
+        assert producer.flush(PATIENCE) == 0
+
+    def values(self, topic: str) -> list[str]:
+        exists = topic in self.admin.list_topics(timeout=PATIENCE).topics
+        return topic_values(self.bootstrap, topic, 1)[0] if exists else []
+
+    def wait_for_last(self, topic: str, value: object) -> None:
+        wait_for(f"{topic} has its last record", lambda: str(value) in self.values(topic), PATIENCE, KafkaException)
+
+    def commit(self, group: str, topic: str, offset: int) -> None:
+        request = ConsumerGroupTopicPartitions(group, [TopicPartition(topic, 0, offset)])
+        self.admin.alter_consumer_group_offsets([request])[group].result()
+
+    def committed(self, group: str, topic: str) -> int:
+        request = ConsumerGroupTopicPartitions(group, [TopicPartition(topic, 0)])
+        return int(self.admin.list_consumer_group_offsets([request])[group].result().topic_partitions[0].offset)
+
+    def wait_for_commit(self, group: str, topic: str, least: int) -> int:
+        wait_for(f"{group} is at {least} or later", lambda: self.committed(group, topic) >= least, PATIENCE, KafkaException)
+        return self.committed(group, topic)
+
+    def delete_before(self, topic: str, offset: int) -> None:
+        for deleted in self.admin.delete_records([TopicPartition(topic, 0, offset)]).values():
+            deleted.result()
+
+
+@contextlib.contextmanager
+def mirror(home: pathlib.Path, source: Side, target: Side, *lines: str) -> Iterator[None]:
+    (home / "mm2.properties").write_text("\n".join([
+        "clusters = A, B", f"A.bootstrap.servers = {source.bootstrap}", f"B.bootstrap.servers = {target.bootstrap}",
+        "A->B.enabled = true", "emit.heartbeats.enabled = false", "replication.factor = 1", "sync.group.offsets.enabled = true",
+        "offset.storage.partitions = 1", "status.storage.partitions = 1", "B.scheduled.rebalance.max.delay.ms = 0",
+        *(f"{topic}.replication.factor = 1" for topic in INTERNAL), *(f"{work}.interval.seconds = 1" for work in OFTEN), *lines]))
+    with open(home / "log", "ab") as log, subprocess.Popen(
+            [os.environ["KLAMM_CONNECT_BIN"], "mirror-maker", home / "mm2.properties"], stdout=log, stderr=log) as process:
+        try:
+            yield
+        except BaseException:
+            print((home / "log").read_text()[-3000:], flush=True)
+            process.kill()
+            raise
+        finally:
+            process.terminate()
+
+
+@contextlib.contextmanager
+def cluster() -> Iterator[Side]:
+    with Dev(SETTINGS) as broker:
+        yield Side(broker.bootstrap)
+
+
+def one_coordinator_down(home: pathlib.Path) -> None:
+    """The groups of the other broker still get their offsets, also after a restart (Strimzi's issue 5533)."""
+    groups = [f"group-{number}" for number in range(6)]
+    with Cluster(home, [1, 2], [1], settings=SETTINGS) as brokers, cluster() as target:
+        source = Side(brokers.nodes[1].bootstrap)
+        source.create("t")
+        source.create("mm2-offset-syncs.B.internal")
+        source.write("t", range(1000))
+        for group in groups:
+            source.commit(group, "t", 200)
+        alive = [group for group, found in source.admin.describe_consumer_groups(groups).items() if found.result().coordinator.id == 1]
+        assert 0 < len(alive) < len(groups), alive
+
+        def advance(offset: int) -> None:
+            for group in alive:
+                source.commit(group, "t", offset)
+            for group in alive:
+                assert target.wait_for_commit(group, "A.t", offset - 300) <= offset
+
+        with mirror(home, source, target):
+            advance(400)
+            brokers.nodes[2].kill()
+            advance(750)
+        with mirror(home, source, target):
+            advance(1000)
+            wait_for("the end is translated", lambda: target.committed(alive[0], "A.t") == 1000, PATIENCE)
+
+
+def large_records(home: pathlib.Path) -> None:
+    """A record that both topics accept is copied (Strimzi's issues 5933 and 11037)."""
+    with cluster() as source, cluster() as target:
+        source.create("t", {"max.message.bytes": "5000000"})
+        source.write("t", ["x" * 3_000_000, "last"])
+        with mirror(home, source, target):
+            target.wait_for_last("A.t", "last")
+        assert [len(value) for value in target.values("A.t")] == [3_000_000, 4]
+
+
+def old_timestamps(home: pathlib.Path) -> None:
+    """The copy accepts records that have become older than the original accepts new ones."""
+    with cluster() as source, cluster() as target:
+        source.create("t")
+        source.write("t", ["old"], int(time.time() - 7200) * 1000)
+        limit = ConfigEntry("message.timestamp.before.max.ms", "3600000", incremental_operation=AlterConfigOpType.SET)
+        for changed in source.admin.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, "t", incremental_configs=[limit])]).values():
+            changed.result()
+        with mirror(home, source, target):
+            target.wait_for_last("A.t", "old")
+
+
+def empty_partition(home: pathlib.Path) -> None:
+    """The offset of a partition without records is not committed as it is (KAFKA-12635)."""
+    with cluster() as source, cluster() as target:
+        for topic in ("empty", "t"):
+            source.create(topic)
+            source.write(topic, range(500))
+            source.commit("g", topic, 500)
+        source.delete_before("empty", 500)
+        with mirror(home, source, target):
+            assert target.wait_for_commit("g", "A.t", 500) == 500
+            assert target.committed("g", "A.empty") <= 0
+
+
+def deleted_copy(home: pathlib.Path) -> None:
+    """A group's other offsets are committed while one copy is missing, and that is not logged for ever (KAFKA-19107)."""
+    with cluster() as source, cluster() as target:
+        for topic in ("gone", "t"):
+            source.create(topic)
+            source.write(topic, range(500))
+            source.commit("g", topic, 100)
+        with mirror(home, source, target, "refresh.topics.enabled = false"):
+            target.wait_for_commit("g", "A.gone", 1)
+            target.delete("A.gone")
+            for offset in (200, 300, 400, 500):
+                source.commit("g", "t", offset)
+                target.wait_for_commit("g", "A.t", offset - 100)
+        assert sum("A.gone-0" in line for line in (home / "log").read_text().splitlines()) <= 1
+
+
+def new_target(home: pathlib.Path) -> None:
+    """The source keeps the offset syncs of an earlier target cluster with the same alias (Strimzi's issue 3375)."""
+    with cluster() as source:
+        for topic in ("t", "other"):
+            source.create(topic)
+            source.write(topic, range(1000))
+        source.commit("g", "t", 550)
+        with cluster() as target, mirror(home, source, target):
+            target.wait_for_commit("g", "A.t", 300)
+        # The new copy begins later, so its records have lower offsets. Its syncs are lost, as in a crash.
+        source.delete_before("t", 500)
+        source.write("t", range(1000, 2000))
+        with cluster() as target:
+            with mirror(home, source, target, "offset-syncs.topic.location = target", "emit.checkpoints.enabled = false"):
+                target.wait_for_last("A.t", 1999)
+            source.commit("g", "other", 10**6)
+
+            def is_translated() -> bool:
+                source.write("other", range(1))
+                return target.committed("g", "A.other") > 1000
+
+            with mirror(home, source, target):
+                wait_for("a new sync is used", is_translated, PATIENCE, KafkaException)
+                offset = target.committed("g", "A.t")
+                assert offset <= 50, f"the group skips from record 550 to {offset + 500}"
+
+
+CASES = (one_coordinator_down, large_records, old_timestamps, empty_partition, deleted_copy, new_target)
+
+if __name__ == "__main__":
+    for case in CASES:
+        if case.__name__ in sys.argv[1:] or not sys.argv[1:]:
+            with tempfile.TemporaryDirectory(prefix="klamm-mirror-") as folder:
+                case(pathlib.Path(folder))
+            print(f"{case.__name__}: ok", flush=True)
