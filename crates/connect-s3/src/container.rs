@@ -1,8 +1,9 @@
 //! Avro's object container files.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 
+use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 use flate2::{Compression, Crc};
 
@@ -83,4 +84,36 @@ impl Container {
         }
         self.bytes.push(rest as u8);
     }
+}
+
+/// The first `len` bytes of the records in a file that [`Container`] has written with this codec; `None` if it is another file.
+pub fn beginning(file: &[u8], codec: Codec, len: usize) -> Option<Vec<u8>> {
+    let rest = &mut file.strip_prefix(b"Obj\x01\x04")?;
+    (0..4).try_for_each(|_| take_sized(rest).map(drop))?;
+    // The end of the metadata, and the marker.
+    *rest = rest.get(17..)?;
+    take_number(rest)?;
+    let (block, mut records) = (take_sized(rest)?, vec![0; len]);
+    match codec {
+        Codec::Null => records.copy_from_slice(block.get(..len)?),
+        Codec::Deflate => DeflateDecoder::new(block).read_exact(&mut records).ok()?,
+        Codec::Snappy => {
+            let compressed = &block[..block.len().checked_sub(4)?];
+            // Snappy's ratio is below 22, so a damaged length cannot exhaust the memory.
+            snap::raw::decompress_len(compressed).ok().filter(|len| len / 32 <= compressed.len())?;
+            records.copy_from_slice(snap::raw::Decoder::new().decompress_vec(compressed).ok()?.get(..len)?);
+        }
+    }
+    Some(records)
+}
+
+fn take_sized<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let len = take_number(rest)?;
+    rest.split_off(..len)
+}
+
+fn take_number(rest: &mut &[u8]) -> Option<usize> {
+    let last = rest.iter().take(5).position(|byte| *byte < 0x80)?;
+    let bytes = rest.split_off(..=last)?;
+    Some(bytes.iter().rev().fold(0, |number, byte| number << 7 | usize::from(byte & 0x7f)) >> 1)
 }

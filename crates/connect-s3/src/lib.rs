@@ -1,11 +1,12 @@
 //! The sink for S3, with the class name, settings and object names of Confluent's `S3SinkConnector`.
 //!
-//! - `settings`: its table; `sink`: the task, which commits offsets and uploads
+//! - `settings`: its table; `sink`: the task, which commits offsets and uploads; `existing`: protects the objects in the bucket
 //! - `writer`: decides which records form which objects; `window`: those of one partition; `plan`: their range in an offset
 //! - `layout`: the names of objects; `times`: the times of records; `zone`: time zones
 //! - `format`: records as bytes; `object`: the content of an object; `container`: Avro's files
 
 mod container;
+mod existing;
 mod format;
 mod layout;
 mod object;

@@ -1,14 +1,15 @@
 //! The records of an object, and its content. They are compressed only at the end, because each open stream of gzip would
 //! need hundreds of kilobytes.
 
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use flate2::Compression;
+use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use klamm_connect_api::Settings;
 
-use crate::container::{Codec, Container};
+use crate::container::{self, Codec, Container};
 use crate::settings::{AVRO, CODEC, COMPRESSION, EXTENSION, FORMAT, JSON, LEVEL};
 
 /// Size after which a block of an Avro file ends, as in Java.
@@ -40,10 +41,24 @@ impl Packing {
             false => (Packing::Plain, extension.to_owned()),
         }
     }
+
+    /// The first `len` bytes of the records in an object; `None` if it has fewer, or another packing.
+    pub fn beginning(self, content: &[u8], len: usize) -> Option<Vec<u8>> {
+        match self {
+            Packing::Plain => content.get(..len).map(<[u8]>::to_vec),
+            Packing::Gzip(_) => {
+                let mut records = vec![0; len];
+                GzDecoder::new(content).read_exact(&mut records).ok().map(|()| records)
+            }
+            Packing::Avro(codec) => container::beginning(content, codec, len),
+        }
+    }
 }
 
 pub struct Object {
     pub key: String,
+    /// The size of the first record.
+    pub first_len: usize,
     schema_text: Arc<str>,
     records: Vec<u8>,
     /// The size of each block, and the number of its records.
@@ -52,10 +67,13 @@ pub struct Object {
 
 impl Object {
     pub fn new(key: String, schema_text: Arc<str>) -> Object {
-        Object { key, schema_text, records: Vec::new(), blocks: Vec::new() }
+        Object { key, first_len: 0, schema_text, records: Vec::new(), blocks: Vec::new() }
     }
 
     pub fn append(&mut self, record: &[u8]) {
+        if self.blocks.is_empty() {
+            self.first_len = record.len();
+        }
         self.records.extend_from_slice(record);
         match self.blocks.last_mut() {
             Some((size, count)) if *size < BLOCK_BYTES => {

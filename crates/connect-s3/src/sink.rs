@@ -4,20 +4,25 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_config::settings::remote::{Backend, CredentialSource, S3Settings};
 use klamm_connect_api::{
-    Bytes, Connector, Context, Failure, FailureKind, Problem, Setting, Settings, Sink, SinkOffsets,
-    SinkRecord, TopicPartition,
+    Connector, Context, Failure, FailureKind, Problem, Setting, Settings, Sink, SinkOffsets, SinkRecord,
+    TopicPartition,
 };
-use klamm_remote::store::{StoreFaultKind, StoreRequest};
+use klamm_remote::store::{StoreFault, StoreFaultKind, StoreRequest};
 use klamm_store::{Environment, Store};
 
+use crate::existing::{Existing, Packed, conflict};
 use crate::object::Object;
-use crate::settings::{BUCKET, IS_PATH_STYLE, KEY_ID, PART_SIZE, REGION, SECRET, SETTINGS, URL};
+use crate::plan;
+use crate::settings::{BUCKET, EXISTING, IS_PATH_STYLE, KEY_ID, PART_SIZE, REGION, SECRET, SETTINGS, URL};
+use crate::window::Upload;
 use crate::writer::Writer;
 
 pub struct S3Sink {
     writer: Writer,
     store: Store,
     context: Context,
+    /// Whether objects are uploaded without looking for existing ones.
+    replaces: bool,
     /// A call has failed or was dropped, so that the writer does not know what is stored.
     is_interrupted: bool,
 }
@@ -60,39 +65,80 @@ impl S3Sink {
     ) -> Result<S3Sink, Failure> {
         let store = Store::new(backend, environment).map_err(Failure::fatal)?;
         tracing::info!("connector {} writes to {}", context.connector, store.description());
-        Ok(S3Sink { writer: Writer::new(settings)?, store, context: context.clone(), is_interrupted: false })
+        let replaces = settings.is(&EXISTING, "replace");
+        Ok(S3Sink {
+            writer: Writer::new(settings)?,
+            store,
+            context: context.clone(),
+            replaces,
+            is_interrupted: false,
+        })
     }
 
     /// The first commit also fails if another task has the partition by now.
     async fn upload_all(&mut self) -> Result<(), Failure> {
-        while let Some(upload) = self.writer.next_upload() {
-            let mut offsets = SinkOffsets::new();
-            offsets.insert(upload.partition.clone(), upload.before);
-            self.context.commit(&offsets).await?;
-            for object in upload.objects {
-                self.upload(object).await?;
+        while let Some(Upload { partition, is_repetition, before, objects, after }) =
+            self.writer.next_upload()
+        {
+            let commit = async |offset| self.context.commit(&[(partition.clone(), offset)].into()).await;
+            let mut missing = Vec::new();
+            for object in self.pack(objects).await? {
+                match self.look_up(&object, is_repetition).await? {
+                    Some(Existing::Equal) => {}
+                    None | Some(Existing::Unfinished) => missing.push(object),
+                    Some(Existing::Foreign) => {
+                        // Tells whether it is a successor's. A new plan would make it look like a predecessor's.
+                        commit(if is_repetition { before } else { plan::at(before.offset, None, &[]) })
+                            .await?;
+                        return Err(conflict(&self.store.location(&object.key)));
+                    }
+                }
             }
-            offsets.insert(upload.partition, upload.after);
-            self.context.commit(&offsets).await?;
+            commit(before).await?;
+            for Packed { key, content, .. } in missing {
+                self.store
+                    .execute(StoreRequest::Put { key, content: Box::new(content) })
+                    .await
+                    .map_err(failure)?;
+            }
+            commit(after).await?;
         }
         Ok(())
     }
 
-    async fn upload(&self, object: Object) -> Result<(), Failure> {
-        let (key, packing) = (object.key.clone(), self.writer.packing);
-        // Compression can take seconds, during which the task's consumer must send heartbeats.
-        let packed = tokio::task::spawn_blocking(move || object.into_content(packing))
-            .await
-            .map_err(Failure::fatal)?;
-        let content = Box::new(Bytes::from(
-            packed.map_err(|error| Failure::fatal(error).context("cannot compress an object"))?,
-        ));
-        match self.store.execute(StoreRequest::Put { key, content }).await {
-            Ok(_) => Ok(()),
-            Err(fault) if fault.kind == StoreFaultKind::Refused => Err(Failure::fatal(fault)),
-            Err(fault) => Err(Failure::transient(fault)),
-        }
+    /// Compression can take seconds, during which the task's consumer must send heartbeats.
+    async fn pack(&self, objects: Vec<Object>) -> Result<Vec<Packed>, Failure> {
+        let packing = self.writer.packing;
+        let pack = move || objects.into_iter().map(|object| Packed::new(object, packing)).collect();
+        tokio::task::spawn_blocking(pack).await.map_err(Failure::fatal)?
     }
+
+    /// `None` if the store has no object with this name, or it may be replaced anyway.
+    async fn look_up(&self, object: &Packed, is_repetition: bool) -> Result<Option<Existing>, Failure> {
+        if self.replaces {
+            return Ok(None);
+        }
+        let (key, range) = (object.key.clone(), Some(0..object.compared_bytes(is_repetition)));
+        let existing = match self.store.execute(StoreRequest::Get { key, range }).await {
+            Ok(stored) => object.compare(&stored, is_repetition),
+            Err(fault) if fault.kind == StoreFaultKind::NotFound => return Ok(None),
+            Err(fault) if fault.kind == StoreFaultKind::Refused => {
+                return Err(
+                    failure(fault).remedy("the sink reads the bucket only with klamm.existing.objects=fail")
+                );
+            }
+            Err(fault) => return Err(failure(fault)),
+        };
+        if existing == Existing::Unfinished {
+            let (connector, location) = (&self.context.connector, self.store.location(&object.key));
+            tracing::warn!("connector {connector} replaces {location}, which an interrupted upload has left");
+        }
+        Ok(Some(existing))
+    }
+}
+
+fn failure(fault: StoreFault) -> Failure {
+    if fault.kind == StoreFaultKind::Refused { Failure::fatal(fault) } else { Failure::transient(fault) }
 }
 
 impl Connector for S3Sink {
@@ -159,6 +205,11 @@ impl Sink for S3Sink {
         self.writer.durable(offsets);
         self.is_interrupted = false;
         Ok(())
+    }
+
+    async fn drain(&mut self) -> Result<(), Failure> {
+        self.writer.close_all();
+        self.put(Vec::new()).await
     }
 
     async fn revoked(&mut self, partitions: &[TopicPartition]) -> Result<(), Failure> {

@@ -29,6 +29,8 @@ pub struct Window {
 /// Commit `before`, store the objects, and commit `after`.
 pub struct Upload {
     pub partition: TopicPartition,
+    /// Whether it repeats the plan of a predecessor, or a part of it.
+    pub is_repetition: bool,
     pub before: SinkOffset,
     pub objects: Vec<Object>,
     pub after: SinkOffset,
@@ -59,12 +61,14 @@ impl Progress {
     /// Ends the window. If that happens within a plan, the plan stays for the remaining records.
     pub fn close(&mut self, partition: &TopicPartition) -> Option<Upload> {
         let window = self.window.take()?;
+        let is_repetition = self.plan.is_some();
         let plan = self.plan.unwrap_or(Plan { end: window.end, time_ms: window.time_ms });
         self.plan.take_if(|plan| plan.end <= window.end);
         self.cuts.retain(|cut| *cut > window.end);
         let cut = self.plan.map(|_| window.end);
         Some(Upload {
             partition: partition.clone(),
+            is_repetition,
             before: plan::at(window.start, Some(plan), &[cut.as_slice(), &self.cuts].concat()),
             objects: window.objects.into_values().collect(),
             after: plan::at(window.end, self.plan, &self.cuts),

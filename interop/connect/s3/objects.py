@@ -62,6 +62,7 @@ def check_folders(minio: Minio) -> None:
     found = {key: [row["id"] for row in lines(minio.get(key))] for key in minio.list("hours/")}
     assert found == {f"{folder}/t+0+{numbers[0]:010}.json": numbers for folder, numbers in expected.items()}
     assert not minio.list("refused/")
+    assert lines(minio.get("kept/t/partition=0/t+0+0000000000.json")) == [{"n": 0, "kind": "old"}]
 
 
 def main() -> None:

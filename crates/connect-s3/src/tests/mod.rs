@@ -1,7 +1,9 @@
 //! - `objects`: names and contents; `rotation`: when objects end; `crashes`: repeated uploads; `validation`: settings
-//! - `task`: the sink with a directory as its store; `real_server`: with a bucket; `fixtures`: what they share
+//! - `task`: the sink with a directory as its store; `existing`: objects that it finds there
+//! - `real_server`: with a bucket; `fixtures`: what they share
 
 mod crashes;
+mod existing;
 mod fixtures;
 mod objects;
 mod real_server;

@@ -127,3 +127,13 @@ async fn s3_sink_stops_when_it_is_refused() {
         );
     }
 }
+
+#[tokio::test]
+#[ignore = "needs the server that KLAMM_TEST_S3_SINK names"]
+async fn s3_sink_keeps_an_object_of_an_earlier_topic() {
+    let write = |kind| write("kept", &[("flush.size", "1")], vec![row(0, kind)]);
+    write("old").await.unwrap();
+    write("old").await.unwrap();
+    let failure = write("new").await.unwrap_err();
+    assert!(failure.message.contains("/kept/t/partition=0/t+0+0000000000.json exists"), "{failure:?}");
+}

@@ -8,20 +8,22 @@ use klamm_connect_api::plugin::MemoryHost;
 use klamm_connect_api::{Context, FailureKind, SchemaAndValue, Sink};
 use klamm_store::Environment;
 
-use super::fixtures::{numbered, partition, position, record_in, settings};
+use super::fixtures::{Pairs, numbered, partition, position, record_in, settings};
 use crate::sink::S3Sink;
 
 async fn open(host: &Rc<MemoryHost>, folder: &Path, flush_size: &str) -> S3Sink {
+    open_with(host, folder, &[("flush.size", flush_size)]).await
+}
+
+pub async fn open_with(host: &Rc<MemoryHost>, folder: &Path, pairs: Pairs<'_>) -> S3Sink {
     let (context, backend) = (Context::new("c", host.clone()), Backend::Directory(folder.to_owned()));
-    let mut sink =
-        S3Sink::new(&settings(&[("flush.size", flush_size)]), &context, &backend, Environment::default())
-            .unwrap();
+    let mut sink = S3Sink::new(&settings(pairs), &context, &backend, Environment::default()).unwrap();
     let mut committed = host.sink_offsets.borrow().clone();
     sink.assigned(&[partition(0)], &mut committed).await.unwrap();
     sink
 }
 
-fn first_object(folder: &Path) -> String {
+pub fn first_object(folder: &Path) -> String {
     std::fs::read_to_string(folder.join("topics/t/partition=0/t+0+0000000000.json")).unwrap()
 }
 
@@ -30,11 +32,15 @@ async fn a_successor_completes_the_upload_that_an_outage_has_interrupted() {
     let (host, parent) = (Rc::new(MemoryHost::default()), tempfile::tempdir().unwrap());
     host.skips_bad_records.set(true);
     let folder = parent.path().join("missing");
-    let mut sink = open(&host, &folder, "2").await;
-    assert_eq!(sink.put((0..3).map(numbered).collect()).await.unwrap_err().kind, FailureKind::Transient);
-    let mut offsets = position(3);
-    sink.flush(&mut offsets).await.unwrap();
-    assert!(offsets.is_empty() && host.rejected.borrow().is_empty());
+    for (existing, commits) in [("fail", 0), ("replace", 1)] {
+        let mut sink =
+            open_with(&host, &folder, &[("flush.size", "2"), ("klamm.existing.objects", existing)]).await;
+        assert_eq!(sink.put((0..3).map(numbered).collect()).await.unwrap_err().kind, FailureKind::Transient);
+        let mut offsets = position(3);
+        sink.flush(&mut offsets).await.unwrap();
+        assert!(offsets.is_empty() && host.rejected.borrow().is_empty());
+        assert_eq!(host.sink_offsets.borrow().len(), commits);
+    }
     assert_eq!(host.sink_offsets.borrow()[&partition(0)].metadata, "klamm-s3:2:0");
 
     std::fs::create_dir(&folder).unwrap();
@@ -55,6 +61,7 @@ async fn a_bad_record_is_skipped_or_stops_the_task() {
     );
     assert_eq!((first_object(folder.path()), host.sink_offsets.take()), ("0\n".to_owned(), position(1)));
     host.skips_bad_records.set(true);
+    let folder = tempfile::tempdir().unwrap();
     open(&host, folder.path(), "2").await.put(records()).await.unwrap();
     assert_eq!((first_object(folder.path()), host.rejected.borrow()[0].0.offset), ("0\n2\n".to_owned(), 1));
 }
@@ -79,4 +86,14 @@ async fn offsets_that_go_back_stop_the_task_and_its_successor() {
         let failure = open(&host, folder.path(), "5").await.put(records).await.unwrap_err();
         assert_eq!((failure.kind, first_object(folder.path())), (FailureKind::Fatal, "0\n1\n".to_owned()));
     }
+}
+
+#[tokio::test]
+async fn draining_stores_the_records_before_one_that_a_converter_has_refused() {
+    let (host, folder) = (Rc::new(MemoryHost::default()), tempfile::tempdir().unwrap());
+    let (mut sink, mut offsets) = (open(&host, folder.path(), "5").await, position(2));
+    sink.put((0..2).map(numbered).collect()).await.unwrap();
+    sink.drain().await.unwrap();
+    sink.flush(&mut offsets).await.unwrap();
+    assert_eq!((first_object(folder.path()), offsets), ("0\n1\n".to_owned(), position(2)));
 }
