@@ -15,6 +15,7 @@ mod string;
 #[cfg(test)]
 mod tests;
 
+pub use header::parse_literal;
 use klamm_connect_api::{Plugins, Role};
 
 const ALL_ROLES: &[Role] = &[Role::Key, Role::Value, Role::Header];

@@ -76,6 +76,18 @@ pub(crate) fn is_scalar_of(kind: &Type, value: &Value) -> bool {
     )
 }
 
+/// Number of values in a value, including itself.
+pub(crate) fn count_values(value: &Value) -> usize {
+    1 + match value {
+        Value::Array(values) => values.iter().map(count_values).sum(),
+        Value::Struct(fields) => fields.values().iter().map(count_values).sum(),
+        Value::Map(entries) => {
+            entries.iter().map(|(key, value)| count_values(key) + count_values(value)).sum()
+        }
+        _ => 0,
+    }
+}
+
 #[cold]
 pub(crate) fn mismatch(schema: &Schema, value: &Value) -> Failure {
     Failure::bad_record(format!("{} used instead of {}", value.type_name(), schema.type_name()))

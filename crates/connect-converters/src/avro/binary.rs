@@ -47,8 +47,8 @@ impl<'a> Input<'a> {
         Input { rest: bytes, values_left: bytes.len().saturating_mul(8).saturating_add(200_000) }
     }
 
-    pub fn count_value(&mut self) -> Result<(), Failure> {
-        let left = self.values_left.checked_sub(1);
+    pub fn count_values(&mut self, count: usize) -> Result<(), Failure> {
+        let left = self.values_left.checked_sub(count);
         self.values_left =
             left.ok_or_else(|| Failure::bad_record("the data has more than 8 values for each byte"))?;
         Ok(())

@@ -49,7 +49,7 @@ impl Decoder {
 
 fn read(input: &mut Input<'_>, layout: &Layout) -> Read {
     let schema = &layout.schema;
-    input.count_value()?;
+    input.count_values(1)?;
     match &layout.form {
         Form::Primitive => primitive(input, schema),
         Form::Fixed(size) => bytes(schema, input.take(*size)?),
@@ -110,6 +110,8 @@ fn union(input: &mut Input<'_>, schema: &Schema, null: Option<usize>, others: &[
     if Some(branch) == null {
         return Ok(Value::Null);
     }
+    // Each unused branch is a null in the struct.
+    input.count_values(others.len() - 1)?;
     let (index, mut values) =
         (branch - usize::from(null.is_some_and(|null| null < branch)), vec![Value::Null; others.len()]);
     values[index] = read(input, &others[index])?;

@@ -1,11 +1,12 @@
 //! Default values as JSON in Avro's schemas, in both directions.
 
 use klamm_connect_api::data::in_hash_order;
-use klamm_connect_api::{Failure, Schema, Struct, Type, Value};
+use klamm_connect_api::{Failure, Field, Schema, Struct, Type, Value};
 use klamm_schema::Document;
 
+use super::layout::Size;
 use super::names::{is_map_key, is_union, scrubbed};
-use crate::logical::{is_scalar_of, mismatch, restored, stored};
+use crate::logical::{count_values, is_scalar_of, mismatch, restored, stored};
 
 /// Writes a default.
 #[derive(Clone, Copy)]
@@ -67,48 +68,53 @@ fn json_of_primitive(value: &Value) -> Document {
     }
 }
 
-/// `None` if the JSON is not a value of the schema.
-pub(super) fn default_value(schema: &Schema, json: &Document) -> Option<Value> {
+/// `None` if the JSON is not a value of the schema, or the value exceeds `size`.
+///
+/// A missing field gets its own default, so a short text can stand for any number of values.
+pub(super) fn default_value(schema: &Schema, json: &Document, size: &mut Size) -> Option<Value> {
+    size.add(1 + json.as_str().map_or(0, str::len) / 100).ok()?;
     let stored = match (&schema.kind, json) {
         (_, Document::Null) => return schema.is_optional.then_some(Value::Null),
         (Type::Array(element), Document::Array(items)) => {
-            Value::Array(items.iter().map(|item| default_value(element, item)).collect::<Option<_>>()?)
+            Value::Array(items.iter().map(|item| default_value(element, item, size)).collect::<Option<_>>()?)
         }
-        (Type::Map(keys, values), _) => Value::Map(in_hash_order(entries(keys, values, json)?)),
-        (Type::Struct(_), _) => Value::Struct(Struct::new(schema.clone(), fields(schema, json)?)),
+        (Type::Map(keys, values), _) => Value::Map(in_hash_order(entries(keys, values, json, size)?)),
+        (Type::Struct(_), _) => Value::Struct(Struct::new(schema.clone(), fields(schema, json, size)?)),
         (kind, _) => primitive(kind, json)?,
     };
     restored(schema, stored).ok()
 }
 
-fn entries(keys: &Schema, values: &Schema, json: &Document) -> Option<Vec<(Value, Value)>> {
-    if is_map_key(keys) {
-        return json
-            .members()?
-            .iter()
-            .map(|(key, value)| Some((key.as_str().into(), default_value(values, value)?)))
-            .collect();
-    }
-    let entry = |entry: &Document| match entry.items() {
-        Some([key, value]) => default_value(keys, key).zip(default_value(values, value)),
-        _ => default_value(keys, entry.get("key")?).zip(default_value(values, entry.get("value")?)),
+fn entries(keys: &Schema, values: &Schema, json: &Document, size: &mut Size) -> Option<Vec<(Value, Value)>> {
+    let mut entry = |key: &Document, value: &Document| {
+        Some((default_value(keys, key, size)?, default_value(values, value, size)?))
     };
-    json.items()?.iter().map(entry).collect()
+    if is_map_key(keys) {
+        return json.members()?.iter().map(|(key, value)| entry(&key.as_str().into(), value)).collect();
+    }
+    let pair = |pair: &Document| match pair.items() {
+        Some([key, value]) => entry(key, value),
+        _ => entry(pair.get("key")?, pair.get("value")?),
+    };
+    json.items()?.iter().map(pair).collect()
 }
 
-fn fields(schema: &Schema, json: &Document) -> Option<Vec<Value>> {
-    let mut values = Vec::new();
-    for field in schema.fields() {
-        values.push(match json.get(&field.name) {
-            _ if is_union(schema) && values.is_empty() => default_value(&field.schema, json)?,
-            _ if is_union(schema) => Value::Null,
-            Some(member) => default_value(&field.schema, member)?,
-            None => {
-                field.schema.default.clone().or_else(|| field.schema.is_optional.then_some(Value::Null))?
-            }
-        });
+fn fields(schema: &Schema, json: &Document, size: &mut Size) -> Option<Vec<Value>> {
+    if is_union(schema) {
+        size.add(schema.fields().len()).ok()?;
+        let mut values = vec![default_value(&schema.fields().first()?.schema, json, size)?];
+        values.resize(schema.fields().len(), Value::Null);
+        return Some(values);
     }
-    Some(values)
+    let value = |field: &Field| match json.get(&field.name) {
+        Some(member) => default_value(&field.schema, member, size),
+        None => {
+            let default =
+                field.schema.default.as_ref().or(field.schema.is_optional.then_some(&Value::Null))?;
+            size.add(count_values(default)).ok().map(|()| default.clone())
+        }
+    };
+    schema.fields().iter().map(value).collect()
 }
 
 fn primitive(kind: &Type, json: &Document) -> Option<Value> {

@@ -115,9 +115,7 @@ impl Encoder {
                 })
             }
             (Form::Union { null, others }, Value::Struct(fields)) => {
-                let values =
-                    others.iter().zip(fields.values()).map(|(layout, value)| self.or_default(layout, value));
-                let Some((index, value)) = values.enumerate().find(|(_, value)| !value.is_null()) else {
+                let Some((index, value)) = self.branch(others, fields) else {
                     return self.value(out, layout, &Value::Null);
                 };
                 put_count(out, index + usize::from(null.is_some()));
@@ -125,6 +123,13 @@ impl Encoder {
             }
             _ => Err(mismatch(&layout.schema, value)),
         }
+    }
+
+    /// The first branch with a value, or else the first with a default. Java prefers an earlier default, and loses the value.
+    fn branch<'a>(&self, layouts: &'a [Layout], union: &'a Struct) -> Option<(usize, &'a Value)> {
+        let values = union.values().iter().enumerate();
+        let defaults = layouts.iter().map(|layout| self.or_default(layout, &Value::Null)).enumerate();
+        values.chain(defaults).find(|(_, value)| !value.is_null())
     }
 
     /// Java copies the entries into a `HashMap` first.

@@ -81,8 +81,9 @@ impl<'a> FromAvro<'a> {
             }
             _ => {
                 let (builder, form) = self.base(avro)?;
-                let builder = complete(builder, avro.json, avro.full_name().as_deref(), place, self.options)?;
-                self.size.add(weight(&builder))?;
+                let name = avro.full_name();
+                let builder =
+                    complete(builder, avro.json, name.as_deref(), place, self.options, &mut self.size)?;
                 Layout { schema: builder.build(), form }
             }
         };
@@ -247,17 +248,4 @@ fn key_order(first: &Document, second: &Document) -> Option<bool> {
         ("value", "key") => Some(false),
         _ => None,
     }
-}
-
-/// The size of the texts of a schema, for [`Size::add`].
-fn weight(builder: &SchemaBuilder) -> usize {
-    let parameters = builder.parameters.iter().map(|(name, value)| name.len() + value.len());
-    let names = builder.fields().iter().map(|field| field.name.len());
-    let default = builder.default.iter().map(|default| default.to_string().len());
-    parameters
-        .chain(names)
-        .chain(default)
-        .chain(builder.doc.iter().chain(&builder.name).map(String::len))
-        .sum::<usize>()
-        / 100
 }

@@ -5,6 +5,7 @@ use klamm_schema::Document;
 
 use super::annotations::logical_type;
 use super::defaults::default_value;
+use super::layout::Size;
 use super::names::{FIELD_DEFAULT, PRECISION, PRECISION_DEFAULT, UNNAMED};
 use super::options::Options;
 
@@ -69,6 +70,7 @@ pub(super) fn complete(
     full_name: Option<&str>,
     place: Place<'_>,
     options: Options,
+    size: &mut Size,
 ) -> Result<SchemaBuilder, Failure> {
     let name = text(json, "connect.name").or(full_name).filter(|name| !name.starts_with(UNNAMED));
     let version = json.get("connect.version").and_then(Document::as_i64).map(|version| version as i32);
@@ -82,7 +84,8 @@ pub(super) fn complete(
     }
     // An invalid default is ignored.
     let default =
-        place.default.or(own_default).and_then(|json| default_value(&builder.clone().build(), json));
+        place.default.or(own_default).and_then(|json| default_value(&builder.clone().build(), json, size));
+    size.add(weight(&builder))?;
     Ok(builder.with_default(default.unwrap_or_default()))
 }
 
@@ -103,4 +106,12 @@ fn with_parameters(
         builder = builder.with_parameter(name, &as_text(value));
     }
     Ok(builder)
+}
+
+/// The size of the texts of a schema, for [`Size::add`].
+fn weight(builder: &SchemaBuilder) -> usize {
+    let parameters = builder.parameters.iter().map(|(name, value)| name.len() + value.len());
+    let names = builder.fields().iter().map(|field| field.name.len());
+    parameters.chain(names).chain(builder.doc.iter().chain(&builder.name).map(String::len)).sum::<usize>()
+        / 100
 }

@@ -13,6 +13,9 @@ use super::settings::registry_failure;
 
 /// Maximum number of pairs of a topic and an id. A cache that has them begins again.
 const SCHEMAS_MAX: usize = 10_000;
+/// The error codes of a registry for a reference that it cannot resolve.
+const SUBJECT_NOT_FOUND: i32 = 40401;
+const VERSION_NOT_FOUND: i32 = 40402;
 
 pub(super) struct Reading {
     registry: Registry,
@@ -22,7 +25,7 @@ pub(super) struct Reading {
     /// By topic, because the version of a schema depends on the subject. Schemas that cannot be used are kept too.
     decoders: HashMap<String, HashMap<SchemaId, Result<Decoder, Failure>>>,
     count: usize,
-    /// An id that the registry does not have. Only one call reports it, because the id may be registered later.
+    /// An id whose schema, or one that it refers to, the registry lacks. Only one call reports it, because it may be added later.
     unknown: Option<(SchemaId, Failure)>,
     /// What the last call has lacked.
     pub pending: Option<(String, SchemaId)>,
@@ -57,14 +60,13 @@ impl Reading {
 
     /// Its failures are never bad records: the next `decode` returns those.
     pub async fn look_up(&mut self, topic: String, id: SchemaId) -> Result<(), Failure> {
-        let text = match self.registry.schema(id).await {
+        let decoder = match self.decoder(&topic, id).await {
             Err(fault) if is_unknown(id, &fault) => {
                 self.unknown = Some((id, Failure::bad_record(fault)));
                 return Ok(());
             }
             found => found.map_err(registry_failure)?,
         };
-        let decoder = self.decoder(&topic, &text).await.map_err(registry_failure)?;
         if self.count == SCHEMAS_MAX {
             (self.decoders, self.count) = (HashMap::new(), 0);
         }
@@ -76,18 +78,19 @@ impl Reading {
         Ok(())
     }
 
-    async fn decoder(
-        &self,
-        topic: &str,
-        text: &SchemaText,
-    ) -> Result<Result<Decoder, Failure>, RegistryFault> {
+    /// The inner error is that of a schema that can never be used.
+    async fn decoder(&self, topic: &str, id: SchemaId) -> Result<Result<Decoder, Failure>, RegistryFault> {
+        let text = &self.registry.schema(id).await?;
         if text.format != Format::Avro {
             return Ok(Err(Failure::bad_record(format!(
                 "the schema is {}, and the converter reads Avro",
                 text.format
             ))));
         }
-        let avro = self.registry.parse(text).await?;
+        let avro = match self.registry.parse(text).await {
+            Err(fault) if fault.cause == Cause::Schema => return Ok(Err(Failure::bad_record(fault))),
+            parsed => parsed?,
+        };
         let version = match self.strategy.subject(topic, self.is_key, avro.name().as_deref()) {
             Some(subject) => self.version(&subject, text).await?,
             None => None,
@@ -107,5 +110,6 @@ impl Reading {
 /// Other data can look like a GUID or a negative id, for which not all registries have a resource.
 fn is_unknown(id: SchemaId, fault: &RegistryFault) -> bool {
     fault.is_of_record()
+        || matches!(fault.code, Some(SUBJECT_NOT_FOUND | VERSION_NOT_FOUND))
         || (!matches!(id, SchemaId::Number(0..)) && fault.cause == Cause::Status(404) && fault.code.is_some())
 }

@@ -30,6 +30,28 @@ const fn strategy_setting(name: &'static str) -> Setting {
 
 const KEY_STRATEGY: Setting = strategy_setting("key.subject.name.strategy");
 const VALUE_STRATEGY: Setting = strategy_setting("value.subject.name.strategy");
+const BASIC_SOURCE: Setting = Setting::string("basic.auth.credentials.source")
+    .supports(&["URL", "USER_INFO"])
+    .doc("Where user and password are.");
+const USER_INFO: Setting = Setting::password("basic.auth.user.info").doc("user:password");
+const BEARER_SOURCE: Setting =
+    Setting::string("bearer.auth.credentials.source").supports(&["STATIC_TOKEN"]).doc("Where the token is.");
+const TOKEN: Setting = Setting::password("bearer.auth.token").doc("A token for the registry.");
+const CLUSTER: Setting = Setting::string("bearer.auth.logical.cluster").doc("The header target-sr-cluster.");
+const POOL: Setting =
+    Setting::string("bearer.auth.identity.pool.id").doc("The header Confluent-Identity-Pool-Id.");
+const CONNECT_TIMEOUT: Setting =
+    Setting::int("http.connect.timeout.ms").at_least(1).doc("Maximum time to connect to the registry.");
+const READ_TIMEOUT: Setting =
+    Setting::int("http.read.timeout.ms").at_least(1).doc("Maximum time of a request.");
+const RETRIES: Setting =
+    Setting::int("max.retries").at_least(0).doc("Maximum number of repetitions of a request.");
+const FIRST_WAIT: Setting =
+    Setting::int("retries.wait.ms").at_least(0).doc("The pause before the first repetition.");
+const MAX_WAIT: Setting =
+    Setting::int("retries.max.wait.ms").at_least(0).doc("Maximum pause between repetitions.");
+
+const NO_JAVA: &str = "it selects a part of Java";
 const NO_CACHE_SIZE: &str = "the number of cached schemas is fixed";
 const NO_REFERENCES: &str = "schemas that are made from Connect's have no references";
 
@@ -60,26 +82,54 @@ pub(crate) const SETTINGS: &[Setting] = &[
         .default("1000")
         .at_least(0)
         .doc("Maximum number of topics whose ids are kept for a schema."),
-    Setting::string("basic.auth.credentials.source")
-        .supports(&["URL", "USER_INFO"])
-        .doc("Where user and password are."),
-    Setting::password("basic.auth.user.info").doc("user:password"),
-    Setting::password("schema.registry.basic.auth.user.info")
-        .doc("The earlier name of basic.auth.user.info."),
-    Setting::string("bearer.auth.credentials.source").supports(&["STATIC_TOKEN"]).doc("Where the token is."),
-    Setting::password("bearer.auth.token").doc("A token for the registry."),
-    Setting::string("bearer.auth.logical.cluster").doc("The header target-sr-cluster."),
-    Setting::string("bearer.auth.identity.pool.id").doc("The header Confluent-Identity-Pool-Id."),
-    Setting::prefix("schema.registry.ssl.").doc("TLS, with the settings of Kafka's clients."),
+    BASIC_SOURCE,
+    USER_INFO,
+    BEARER_SOURCE,
+    TOKEN,
+    CLUSTER,
+    POOL,
+    CONNECT_TIMEOUT,
+    READ_TIMEOUT,
+    RETRIES,
+    FIRST_WAIT,
+    MAX_WAIT,
+    // As in Confluent's client, the settings of requests may have a prefix, and those of TLS need it.
+    Setting { name: "schema.registry.basic.auth.credentials.source", ..BASIC_SOURCE },
+    Setting { name: "schema.registry.basic.auth.user.info", ..USER_INFO },
+    Setting { name: "schema.registry.bearer.auth.credentials.source", ..BEARER_SOURCE },
+    Setting { name: "schema.registry.bearer.auth.token", ..TOKEN },
+    Setting { name: "schema.registry.bearer.auth.logical.cluster", ..CLUSTER },
+    Setting { name: "schema.registry.bearer.auth.identity.pool.id", ..POOL },
+    Setting { name: "schema.registry.http.connect.timeout.ms", ..CONNECT_TIMEOUT },
+    Setting { name: "schema.registry.http.read.timeout.ms", ..READ_TIMEOUT },
+    Setting { name: "schema.registry.max.retries", ..RETRIES },
+    Setting { name: "schema.registry.retries.wait.ms", ..FIRST_WAIT },
+    Setting { name: "schema.registry.retries.max.wait.ms", ..MAX_WAIT },
+    Setting::list("schema.registry.ssl.cipher.suites").doc("The cipher suites that may be used."),
+    Setting::list("schema.registry.ssl.enabled.protocols").doc("The versions of TLS that may be used."),
+    Setting::string("schema.registry.ssl.protocol")
+        .doc("The highest version of TLS, if no versions are listed."),
+    Setting::string("schema.registry.ssl.endpoint.identification.algorithm")
+        .doc("If it is empty, the registry's host name is not checked."),
     Setting::password("schema.registry.ssl.key.password").doc("The password of the client's key."),
+    Setting::password("schema.registry.ssl.keystore.certificate.chain")
+        .doc("The client's certificates in PEM."),
     Setting::password("schema.registry.ssl.keystore.key").doc("The client's key in PEM."),
+    Setting::string("schema.registry.ssl.keystore.location")
+        .doc("The file with the client's key and certificates."),
     Setting::password("schema.registry.ssl.keystore.password").doc("The password of the key store."),
+    Setting::string("schema.registry.ssl.keystore.type").doc("JKS, PKCS12 or PEM."),
+    Setting::password("schema.registry.ssl.truststore.certificates").doc("The trusted certificates in PEM."),
+    Setting::string("schema.registry.ssl.truststore.location").doc("The file with the trusted certificates."),
     Setting::password("schema.registry.ssl.truststore.password").doc("The password of the trust store."),
-    Setting::int("http.connect.timeout.ms").at_least(1).doc("Maximum time to connect to the registry."),
-    Setting::int("http.read.timeout.ms").at_least(1).doc("Maximum time of a request."),
-    Setting::int("max.retries").at_least(0).doc("Maximum number of repetitions of a request."),
-    Setting::int("retries.wait.ms").at_least(0).doc("The pause before the first repetition."),
-    Setting::int("retries.max.wait.ms").at_least(0).doc("Maximum pause between repetitions."),
+    Setting::string("schema.registry.ssl.truststore.type").doc("JKS, PKCS12 or PEM."),
+    Setting::string("schema.registry.ssl.engine.factory.class")
+        .supports(&["org.apache.kafka.common.security.ssl.DefaultSslEngineFactory"]),
+    Setting::string("schema.registry.ssl.provider").supports(&["SunJSSE"]),
+    Setting::string("schema.registry.ssl.trustmanager.algorithm")
+        .supports(&["PKIX", "SunPKIX", "X509", "X.509", "SunX509"]),
+    Setting::string("schema.registry.ssl.keymanager.algorithm").no_effect(NO_JAVA),
+    Setting::string("schema.registry.ssl.secure.random.implementation").no_effect(NO_JAVA),
     Setting::int("schemas.cache.config").no_effect(NO_CACHE_SIZE),
     Setting::boolean("schema.registry.url.randomize", false).no_effect("the URLs are tried in their order"),
     Setting::int("latest.cache.size").no_effect(NO_CACHE_SIZE),
@@ -102,6 +152,10 @@ pub(crate) const SETTINGS: &[Setting] = &[
     Setting::prefix("bearer.auth.").unsupported(),
     Setting::prefix("request.header.").unsupported(),
     Setting::prefix("proxy.").unsupported(),
+    Setting::prefix("schema.registry.bearer.auth.").unsupported(),
+    Setting::prefix("schema.registry.request.header.").unsupported(),
+    Setting::prefix("schema.registry.proxy.").unsupported(),
+    Setting::prefix("schema.registry.ssl.").unsupported(),
     Setting::prefix("rule.").unsupported(),
     Setting::prefix("validation.rules.").unsupported(),
     Setting::string("execution.environment").unsupported(),
@@ -125,7 +179,8 @@ pub(super) fn strategy(settings: &Settings, role: Role) -> Strategy {
 /// The properties for the registry's client. They name no config providers, because only the worker may choose those.
 pub(super) fn of_client(settings: &Settings) -> Properties {
     let mut properties = settings.properties().clone();
-    properties.retain(|name, _| is_setting(name));
+    // The client also knows names of other libraries, which Confluent's converter ignores.
+    properties.retain(|name, _| is_setting(name) && Setting::find(SETTINGS, name).is_some());
     // Without the property, the client would not register if a schema is selected. Confluent's does.
     properties.insert(AUTO_REGISTER.name.to_owned(), settings.text(&AUTO_REGISTER).to_owned());
     properties

@@ -13,6 +13,11 @@ pub(crate) fn make(_: &Settings, _: Role) -> Result<Box<dyn Converter>, Failure>
     Ok(Box::new(SimpleHeaderConverter(Schemas::new())))
 }
 
+/// The value that a header with this text has (Kafka: `Values.parseString`); `None` if it has more than 100 levels.
+pub fn parse_literal(text: &str) -> Option<SchemaAndValue> {
+    parse(text, &Schemas::new())
+}
+
 impl Converter for SimpleHeaderConverter {
     fn encode(&mut self, _: &str, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<bool, ConvertFault> {
         if !data.value.is_null() {

@@ -11,3 +11,4 @@ mod scalars;
 mod tokens;
 
 pub(crate) use converter::make;
+pub use converter::parse_literal;

@@ -28,9 +28,10 @@ pub(super) fn number(token: &str) -> Option<Value> {
     let text: String =
         token.chars().map(|it| digit(it).map_or(it, |digit| char::from(b'0' + digit))).collect();
     let decimal = Decimal::parse(&text)?;
-    let is_small = decimal.precision() as i64 - i64::from(decimal.scale()) <= 19
-        || decimal.with_scale(0) == Some(Decimal::new(0, 0));
-    if let Some(number) = is_small.then(|| decimal.with_scale(0)?.to_string().parse().ok()).flatten() {
+    // Other numbers could have thousands of zeros without their exponent.
+    let may_fit = (1..=19).contains(&(decimal.precision() as i64 - i64::from(decimal.scale())))
+        || decimal == Decimal::new(0, decimal.scale());
+    if let Some(number) = may_fit.then(|| decimal.with_scale(0)?.to_string().parse().ok()).flatten() {
         return Some(integer(number));
     }
     Some(match (text.parse::<f32>().ok()?, text.parse::<f64>().ok()?) {

@@ -2,9 +2,11 @@
 //!
 //! - `java`: replays cases that Java has recorded; `notation`: their schemas and values
 //! - `json`: settings, caches and limits of `JsonConverter`; `others`: those of the other converters
+//! - `mutated`: damaged JSON and headers
 
 mod java;
 mod json;
+mod mutated;
 pub mod notation;
 mod others;
 

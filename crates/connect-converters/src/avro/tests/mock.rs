@@ -10,6 +10,8 @@ use serde_json::{Value as Json, json};
 pub struct State {
     /// Subject and text. The id is the position, from 1.
     pub schemas: Vec<(String, String)>,
+    /// The references of all schemas.
+    pub references: Json,
     /// The status of all responses; with 0, connections are closed without one.
     pub refusal: Option<u16>,
     /// The heads of all requests.
@@ -80,6 +82,9 @@ impl State {
             ["subjects", subject, "versions", "latest"] => {
                 self.schemas.iter().rposition(|(own, _)| own == subject)
             }
+            ["subjects", _, "versions", _] => {
+                return (404, json!({"error_code": 40401, "message": "Subject not found"}));
+            }
             ["subjects", subject, ..] => self.schemas.iter().position(|entry| *entry == given(subject)),
             _ => None,
         };
@@ -91,6 +96,6 @@ impl State {
     fn entry(&self, place: usize) -> Json {
         let (subject, text) = &self.schemas[place];
         let version = self.schemas[..=place].iter().filter(|(own, _)| own == subject).count();
-        json!({"id": place + 1, "subject": subject, "version": version, "schema": text})
+        json!({"id": place + 1, "subject": subject, "version": version, "schema": text, "references": self.references})
     }
 }

@@ -1,9 +1,10 @@
 //! Tests of Avro.
 //!
-//! - `recorded`: cases that Java has recorded; `schemas`: single schemas and limits
+//! - `recorded`: cases that Java has recorded; `schemas`: single schemas and limits; `mutated`: damaged schemas and data
 //! - `registry`: the converter with `mock`, a registry on loopback
 
 mod mock;
+mod mutated;
 mod recorded;
 mod registry;
 mod schemas;

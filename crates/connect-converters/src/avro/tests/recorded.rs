@@ -38,7 +38,7 @@ fn check_confluent_case(case: &Json) -> Result<(), String> {
 }
 
 /// The text of the schema, and the data.
-fn write(data: &SchemaAndValue, options: Options) -> Result<(String, Bytes), String> {
+pub(super) fn write(data: &SchemaAndValue, options: Options) -> Result<(String, Bytes), String> {
     let (encoder, mut out) =
         (Encoder::new(data.schema.as_ref(), &options).map_err(|it| it.message)?, Vec::new());
     encoder.encode(&mut out, &data.value).map_err(|failure| failure.message)?;
@@ -82,7 +82,7 @@ pub(crate) fn check_apache_case(case: &Json) -> Result<(), String> {
 }
 
 /// As Avro stores them.
-fn scalars(value: &Value) -> Vec<Value> {
+pub(super) fn scalars(value: &Value) -> Vec<Value> {
     match value {
         Value::Null => Vec::new(),
         Value::Array(values) => values.iter().flat_map(scalars).collect(),

@@ -1,12 +1,15 @@
 //! The converter with a registry: subjects, ids, versions, and the kinds of failures.
 
+use klamm_client_core::registry::is_setting;
 use klamm_connect_api::FailureKind::{BadRecord, Fatal, Transient};
+use klamm_connect_api::settings::{Kind, Support};
 use klamm_connect_api::{
     Bytes, ConvertFault, Converter, Failure, Field, Role, Schema, SchemaAndValue, SchemaBuilder, Struct,
     Type, Value,
 };
 
 use super::mock::MockRegistry;
+use crate::avro::SETTINGS;
 use crate::tests::converter_for;
 
 struct Avro(Box<dyn Converter>);
@@ -172,6 +175,12 @@ fn unsupported_settings_are_refused_with_their_names() {
         "rule.executors",
         "bearer.auth.issuer.endpoint.url",
         "key.subject.name.strategy",
+        "schema.registry.ssl.provider",
+        "schema.registry.ssl.trustmanager.algorithm",
+        "schema.registry.ssl.truststore.path",
+        "schema.registry.proxy.host",
+        "schema.registry.bearer.auth.client.id",
+        "schema.registry.request.header.x",
     ] {
         let made = converter_for(
             Role::Key,
@@ -180,4 +189,45 @@ fn unsupported_settings_are_refused_with_their_names() {
         );
         assert!(made.err().unwrap().message.contains(name), "{name}");
     }
+}
+
+#[test]
+fn the_client_reads_each_supported_setting_with_its_prefix() {
+    let supported =
+        SETTINGS.iter().filter(|it| it.name.starts_with("schema.registry.") && it.support == Support::Full);
+    for setting in supported {
+        assert!(setting.kind != Kind::Prefix && is_setting(setting.name), "{}", setting.name);
+    }
+}
+
+#[tokio::test]
+async fn only_the_settings_of_the_table_reach_the_client() {
+    let registry = MockRegistry::start();
+    let settings = [("auto.register", "false"), ("schema.registry.bearer.auth.token", "abc")];
+    Avro::new(&registry, Role::Value, &settings).write("t", &order(1)).await.unwrap();
+    assert!(registry.state().requests[0].contains("Bearer abc"));
+}
+
+#[tokio::test]
+async fn a_schema_that_cannot_be_parsed_makes_bad_records_and_is_requested_once() {
+    let registry = MockRegistry::start();
+    registry.state().schemas.push(("t-value".into(), r#"{"type":"unknown"}"#.into()));
+    let mut avro = Avro::new(&registry, Role::Value, &[]);
+    for _ in 0..2 {
+        let failure = avro.read("t", b"\0\0\0\0\x01\x02").await.unwrap_err();
+        assert!(failure.kind == BadRecord && failure.message.contains("schema id 1: invalid"), "{failure:?}");
+    }
+    assert_eq!(registry.state().requests.len(), 1);
+}
+
+#[tokio::test]
+async fn a_missing_reference_makes_bad_records_until_it_is_repaired() {
+    let registry = MockRegistry::start();
+    registry.state().schemas.push(("t-value".into(), "\"int\"".into()));
+    registry.state().references = serde_json::json!([{"name": "Part", "subject": "parts", "version": 1}]);
+    let mut avro = Avro::new(&registry, Role::Value, &[]);
+    let failure = avro.read("t", b"\0\0\0\0\x01\x02").await.unwrap_err();
+    assert!(failure.kind == BadRecord && failure.message.contains("reference Part"), "{failure:?}");
+    registry.state().references.take();
+    assert_eq!(avro.read("t", b"\0\0\0\0\x01\x02").await.unwrap().value, Value::Int32(1));
 }

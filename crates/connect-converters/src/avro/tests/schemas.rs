@@ -102,3 +102,50 @@ fn a_decimal_of_a_fixed_size_is_read_and_extended_by_its_sign() {
     assert!(encoder.encode(&mut out, &Decimal::new(1 << 30, 2).into()).is_err());
     assert!(encoder.encode(&mut out, &Bytes::from_static(b"abc").into()).is_err());
 }
+
+#[test]
+fn the_default_of_a_branch_never_replaces_the_value_of_another() {
+    let number = SchemaBuilder::new(Type::Int32).optional().with_default(Value::Int32(7));
+    let branches = vec![Field::new("int", number), Field::new("string", Schema::optional(Type::String))];
+    let union = record("io.confluent.connect.avro.Union", branches);
+    let written = |text: Value| {
+        let (encoder, mut out) = (Encoder::new(Some(&union), &Options::default()).unwrap(), Vec::new());
+        encoder.encode(&mut out, &Struct::new(union.clone(), vec![Value::Null, text]).into()).unwrap();
+        out
+    };
+    assert_eq!(written("a".into()), b"\x02\x02a");
+    assert_eq!(written(Value::Null), b"\0\x0e");
+}
+
+#[test]
+fn the_unused_branches_of_unions_count_as_values() {
+    let branches =
+        Vec::from_iter((0..500).map(|number| format!(r#"{{"type":"fixed","name":"F{number}","size":0}}"#)));
+    let text = format!(r#"{{"type":"array","items":[{}]}}"#, branches.join(","));
+    let unions = decoder(&text, Options::default()).unwrap();
+    assert!(unions.decode(&[&b"\xc8\x01"[..], &[0; 101]].concat()).is_ok());
+    let many = [&b"\xd0\x0f"[..], &[0; 1001]].concat();
+    assert!(unions.decode(&many).err().unwrap().message.contains("values for each byte"));
+}
+
+#[test]
+fn defaults_inside_defaults_count_as_parts_of_the_schema() {
+    let text = |count: usize| {
+        let fields =
+            Vec::from_iter((0..400).map(|number| format!(r#"{{"name":"f{number}","type":["null","int"]}}"#)));
+        let inner = format!(r#"{{"type":"record","name":"Inner","fields":[{}]}}"#, fields.join(","));
+        let default = vec!["{}"; count].join(",");
+        format!(r#"{{"type":"array","items":{inner},"connect.default":[{default}]}}"#)
+    };
+    assert!(
+        decoder(&text(2), Options::default())
+            .unwrap()
+            .decode(b"\0")
+            .unwrap()
+            .schema
+            .unwrap()
+            .default
+            .is_some()
+    );
+    assert!(refusal_of_text(&text(400)).contains("more than 100000 parts"));
+}
