@@ -7,11 +7,11 @@ use klamm_connect_api::{
     Failure, Header, Origin, Record, Schema, SchemaAndValue, SchemaCache, Setting, Settings, Transform, Type,
     Value, Verdict,
 };
+use klamm_connect_converters::parse_literal;
 
 use crate::common::maps::{self, HashedMap};
 use crate::common::structs::{self, Selection, USES_DEFAULTS};
 use crate::common::{Made, Part, lists};
-use crate::literal;
 
 const DROPPED: Setting =
     Setting::list("headers").required().rule(lists::SOME_NAMES).doc("The headers that are removed.");
@@ -38,7 +38,8 @@ pub const INSERT_SETTINGS: &[Setting] = &[HEADER, LITERAL];
 struct InsertHeader(Header);
 
 pub fn inserting(settings: &Settings) -> Made {
-    let value = literal::parse(settings.text(&LITERAL))?;
+    let value = parse_literal(settings.text(&LITERAL))
+        .ok_or_else(|| Failure::fatal("value.literal is nested more than 100 levels deep"))?;
     Ok(Box::new(InsertHeader(Header { key: settings.text(&HEADER).into(), value })))
 }
 

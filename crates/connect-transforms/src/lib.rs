@@ -1,7 +1,7 @@
 //! Connect's transforms and predicates (Kafka: `connect/transforms`), and those of Debezium that most pipelines use.
 //!
 //! - `classes`: their names; `common`: what several of them need
-//! - `fields`: changes of keys and values; `headers`: of headers; `literal`: the value of a constant header
+//! - `fields`: changes of keys and values; `headers`: of headers
 //! - `routers`: changes of topics; `predicates`: tests of records, and `Filter`
 //! - `debezium`: transforms of change events
 //! - [`date_pattern`]: Java's `SimpleDateFormat`
@@ -12,7 +12,6 @@ pub mod date_pattern;
 mod debezium;
 mod fields;
 mod headers;
-mod literal;
 mod predicates;
 mod routers;
 #[cfg(test)]

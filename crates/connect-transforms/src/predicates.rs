@@ -60,7 +60,9 @@ struct TopicNameMatches {
 pub fn topic_matches(settings: &Settings) -> MadePredicate {
     match settings.text(&PATTERN) {
         "" => Err(Problem::invalid(&PATTERN, "", "String must be non-empty").into()),
-        text => Ok(Box::new(TopicNameMatches { pattern: Pattern::new(text)?, results: TopicCache::new() })),
+        text => {
+            Ok(Box::new(TopicNameMatches { pattern: Pattern::new(text)?, results: TopicCache::default() }))
+        }
     }
 }
 

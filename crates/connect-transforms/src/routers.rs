@@ -24,7 +24,7 @@ struct RegexRouter {
 
 pub fn by_regex(settings: &Settings) -> Made {
     let replacement = Replacement::new(settings.text(&REGEX), settings.text(&REPLACEMENT))?;
-    Ok(Box::new(RegexRouter { replacement, topics: TopicCache::new() }))
+    Ok(Box::new(RegexRouter { replacement, topics: TopicCache::default() }))
 }
 
 impl Transform for RegexRouter {
@@ -59,7 +59,7 @@ struct TimestampRouter {
 pub fn by_timestamp(settings: &Settings) -> Made {
     let (template, pattern) =
         (settings.text(&TOPIC_FORMAT).to_owned(), DatePattern::new(settings.text(&TIMESTAMP_FORMAT))?);
-    Ok(Box::new(TimestampRouter { template, pattern, time: String::new(), last: TopicCache::new() }))
+    Ok(Box::new(TimestampRouter { template, pattern, time: String::new(), last: TopicCache::default() }))
 }
 
 impl Transform for TimestampRouter {

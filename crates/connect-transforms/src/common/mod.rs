@@ -2,7 +2,7 @@
 //!
 //! - `part`: the key or the value; `path`: nested fields; [`lists`]: lists in settings
 //! - [`structs`]: values with a schema; [`maps`]: values without one
-//! - `replacement`: regular expressions that replace; `topic_cache`: what is derived from a topic's name
+//! - `replacement`: regular expressions that replace
 
 pub mod lists;
 pub mod maps;
@@ -10,9 +10,10 @@ mod part;
 mod path;
 mod replacement;
 pub mod structs;
-mod topic_cache;
 
 pub use part::{Change, Made, Part};
 pub use path::{Path, SYNTAX_VERSION};
 pub use replacement::Replacement;
-pub use topic_cache::TopicCache;
+
+/// What a transform derives from the name of a topic.
+pub type TopicCache<T> = klamm_connect_api::data::Cache<std::sync::Arc<str>, T>;

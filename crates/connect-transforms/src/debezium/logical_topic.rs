@@ -99,7 +99,7 @@ fn make(settings: &Settings, key_field: &str) -> Made {
             "avro_unicode" => with_code_units,
             _ => str::to_owned,
         },
-        routes: TopicCache::new(),
+        routes: TopicCache::default(),
     }))
 }
 

@@ -23,13 +23,12 @@ fn invalid_date_patterns_fail_validation_with_the_setting() {
 }
 
 #[test]
-fn literals_without_a_common_schema_fail_validation() {
-    for literal in ["[]", "[1,true]", "[[1]]", "{\"a\":1,\"b\":\"c\"}", "[1"] {
-        assert!(
-            refusal(&format!("InsertHeader header=h value.literal={literal}")).contains("value.literal"),
-            "{literal}"
-        );
+fn literals_without_a_common_type_have_no_schema() {
+    let line = |literal: &str| format!("InsertHeader header=h value.literal={literal}");
+    for (literal, header) in [("[]", "- [ ]"), ("[1,true]", "- [ b1 ztrue ]"), ("[1", "STRING s[1")] {
+        assert_eq!(answer(&line(literal), "- t - - - _ - _"), format!("t - - = = h {header}"));
     }
+    assert!(refusal(&line(&"[".repeat(101))).contains("value.literal"));
 }
 
 #[test]

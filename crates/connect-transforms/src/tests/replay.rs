@@ -112,7 +112,7 @@ fn replay(cases: &str) -> usize {
     count
 }
 
-const RECORDED: &str = include_str!("recorded.txt");
+pub const RECORDED: &str = include_str!("recorded.txt");
 
 #[test]
 fn results_equal_those_recorded_from_java() {
