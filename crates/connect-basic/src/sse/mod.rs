@@ -3,6 +3,8 @@
 //! - `source`: the connector; `settings`: its settings
 //! - `parser`: events from bytes; `request`: opens a stream, and follows redirects
 
+#[cfg(test)]
+mod mutated;
 mod parser;
 mod request;
 mod settings;

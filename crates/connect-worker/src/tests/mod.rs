@@ -2,8 +2,10 @@
 //!
 //! - `recorded`: Java's bytes; `standalone`: the REST API without a broker; `worker_group`, `paused_broker`: groups, with a broker
 //! - `plugins`, `harness`, `running`: their plug-ins, their client and their workers
+//! - `mutated`: damaged input of the parsers
 
 pub mod harness;
+mod mutated;
 mod paused_broker;
 pub mod plugins;
 mod recorded;
