@@ -7,12 +7,12 @@ use crate::connection::{Connection, Error};
 /// The types have no length, and domains are replaced by their base types: a cast to `varchar(5)` would cut a longer text
 /// off, but an assignment to the column refuses it.
 const COLUMNS: &str = "\
-    WITH RECURSIVE columns(name, type, not_null, has_default) AS (\
-        SELECT attname, atttypid, attnotnull, atthasdef OR attidentity <> '' FROM pg_attribute \
+    WITH RECURSIVE columns(name, type, not_null, has_default, identity) AS (\
+        SELECT attname, atttypid, attnotnull, atthasdef OR attidentity <> '', attidentity FROM pg_attribute \
         WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped \
-        UNION ALL SELECT name, typbasetype, not_null OR typnotnull, has_default \
+        UNION ALL SELECT name, typbasetype, not_null OR typnotnull, has_default, identity \
         FROM columns JOIN pg_type t ON t.oid = type WHERE typtype = 'd') \
-    SELECT name, format_type(type, -1), not_null AND NOT has_default \
+    SELECT name, format_type(type, -1), not_null AND NOT has_default, identity = 'a' \
     FROM columns JOIN pg_type t ON t.oid = type WHERE typtype <> 'd'";
 
 /// The SQLSTATE of a name with another database.
@@ -30,6 +30,8 @@ struct Column {
     type_name: String,
     /// It is NOT NULL and has no default.
     is_required: bool,
+    /// It is `GENERATED ALWAYS AS IDENTITY`.
+    is_generated: bool,
 }
 
 impl Columns {
@@ -44,7 +46,8 @@ impl Columns {
         let columns = result.rows.iter().map(|row| Column {
             name: row.text(0).to_owned(),
             type_name: row.text(1).to_owned(),
-            is_required: row.text(2) == "t",
+            is_required: row.is_true(2),
+            is_generated: row.is_true(3),
         });
         Ok(Columns(columns.collect()))
     }
@@ -56,6 +59,11 @@ impl Columns {
     /// The type of a column, as SQL.
     pub fn type_of(&self, name: &str) -> Option<&str> {
         self.0.iter().find(|column| column.name == name).map(|column| column.type_name.as_str())
+    }
+
+    /// Whether a column is `GENERATED ALWAYS AS IDENTITY`.
+    pub fn is_generated(&self, name: &str) -> bool {
+        self.0.iter().any(|column| column.name == name && column.is_generated)
     }
 
     /// The names of the columns that a new row must have.

@@ -1,5 +1,7 @@
 //! The values of the settings, and the rules that concern several of them.
 
+use std::rc::Rc;
+
 use klamm_connect_api::{Problem, Setting, Settings};
 
 use super::names::Names;
@@ -8,6 +10,7 @@ use super::settings::{
     BATCH_SIZE, CREATES, DEBEZIUM_TYPES, DELETES, EVOLVES, INSERT_MODE, OFFSETS_TABLE, PK_FIELDS, PK_MODE,
     PLACEHOLDER, TRIMS_LOG, USES_DEFAULTS, WHITELIST,
 };
+use super::zone::Zone;
 
 /// What a statement does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,6 +39,8 @@ pub struct Config {
     pub whitelist: Vec<String>,
     pub names: Names,
     pub placeholders: Placeholders,
+    /// `None` for UTC.
+    pub zone: Option<Rc<Zone>>,
     /// As SQL.
     pub offsets_table: Option<String>,
     pub batch_size: usize,
@@ -59,6 +64,7 @@ impl Config {
             offsets_table: offsets_table(settings, &names)?,
             names,
             placeholders: Placeholders::new(settings.text(&PLACEHOLDER)),
+            zone: Zone::new(settings)?.map(Rc::new),
             batch_size: settings.number(&BATCH_SIZE).max(1) as usize,
             deletes: settings.flag(&DELETES),
             creates: settings.flag(&CREATES),

@@ -6,7 +6,7 @@ use klamm_connect_api::Failure;
 use super::catalog::Columns;
 use super::config::Config;
 use super::fields::{KAFKA_NAMES, Selected};
-use super::format::{Format, column_type};
+use super::format::{Format, column_type, is_local};
 use super::shape::Shape;
 use super::text::write_value;
 use crate::connection::{quote_identifier, quote_literal};
@@ -42,13 +42,14 @@ fn create(
         let remedy = "create it, or set auto.create=true and use records with schemas";
         return Err(Failure::fatal(format!("the table {table} does not exist; {remedy}")));
     }
-    let keys: Vec<String> =
-        fields.iter().filter(|it| it.is_key).map(|it| quote_identifier(&it.name)).collect();
-    // The order of the JDBC sinks: Kafka's coordinates, the fields of the value, and the others by name.
+    // The order of the JDBC sinks: Kafka's coordinates, the fields of the value, and the others by name. The
+    // primary key has it too.
     let mut order: Vec<String> = KAFKA_NAMES.map(str::to_owned).into();
     order.extend(value.fields().iter().flatten().filter_map(|(name, _)| config.names.stored(name)));
     let place = |field: &Selected| order.iter().position(|name| *name == *field.name).unwrap_or(order.len());
     sorting::sort_by_key(&mut fields, |field| (place(field), field.name.clone()));
+    let keys: Vec<String> =
+        fields.iter().filter(|it| it.is_key).map(|it| quote_identifier(&it.name)).collect();
     let mut parts =
         fields.iter().map(|field| definition(table, field, config)).collect::<Result<Vec<_>, _>>()?;
     parts.extend((!keys.is_empty()).then(|| format!("PRIMARY KEY ({})", keys.join(", "))));
@@ -81,7 +82,10 @@ fn definition(table: &str, field: &Selected, config: &Config) -> Result<String, 
         return Ok(format!("{name} {column_type}{constraint}"));
     };
     let mut text = String::new();
-    let written = write_value(&mut text, default, Format::new(Some(schema), &column_type));
+    let local = config.zone.as_ref().filter(|_| is_local(&column_type)).map(|zone| zone.local(default));
+    let written =
+        write_value(&mut text, local.as_ref().unwrap_or(default), Format::new(Some(schema), &column_type));
     written.map_err(|unfit| Failure::bad_record(format!("the default of the field {name}: {}", unfit.0)))?;
-    Ok(format!("{name} {column_type} DEFAULT {}", quote_literal(&text)))
+    let is_number = default.as_str().is_none() && text.parse().is_ok_and(f64::is_finite);
+    Ok(format!("{name} {column_type} DEFAULT {}", if is_number { text } else { quote_literal(&text) }))
 }

@@ -14,6 +14,8 @@ pub enum Meaning {
     Clock(u32),
     /// The time since 1970, with this number of digits after the seconds.
     Instant(u32),
+    /// A date or timestamp in ISO 8601, whose year may have a sign.
+    IsoMoment,
     VariableDecimal,
     /// This number of bits, with the lowest byte first.
     Bits(usize),
@@ -29,6 +31,7 @@ pub enum Target {
     Bytes,
     Bit,
     Point,
+    Hstore,
     Other,
 }
 
@@ -59,10 +62,10 @@ const DEBEZIUM: [(&str, Meaning, &str); 20] = [
     ("time.NanoDuration", Meaning::Clock(NANOS), "interval"),
     ("time.Interval", Meaning::Plain, "interval"),
     ("time.ZonedTime", Meaning::Plain, "timetz"),
-    ("time.ZonedTimestamp", Meaning::Plain, "timestamptz"),
-    ("time.IsoDate", Meaning::Plain, "date"),
+    ("time.ZonedTimestamp", Meaning::IsoMoment, "timestamptz"),
+    ("time.IsoDate", Meaning::IsoMoment, "date"),
     ("time.IsoTime", Meaning::Plain, "time"),
-    ("time.IsoTimestamp", Meaning::Plain, "timestamp"),
+    ("time.IsoTimestamp", Meaning::IsoMoment, "timestamp"),
     ("data.Uuid", Meaning::Plain, "uuid"),
     ("data.Json", Meaning::Plain, "jsonb"),
     ("data.Bits", Meaning::Bits(0), "bytea"),
@@ -80,6 +83,7 @@ impl Format {
             "bytea" => Target::Bytes,
             "\"bit\"" => Target::Bit,
             "point" => Target::Point,
+            name if name.rsplit('.').next() == Some("hstore") => Target::Hstore,
             _ => Target::Other,
         };
         Format {
@@ -88,6 +92,12 @@ impl Format {
             is_array: column_type.ends_with("[]"),
         }
     }
+}
+
+/// Whether a column has dates or times without a zone. `column_type` is as in [`Format::new`].
+pub fn is_local(column_type: &str) -> bool {
+    let name = column_type.trim_end_matches("[]").trim_end_matches(" without time zone");
+    matches!(name, "date" | "time" | "timestamp")
 }
 
 fn debezium(schema: &Schema) -> Option<(Meaning, &'static str)> {

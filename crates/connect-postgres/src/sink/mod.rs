@@ -5,7 +5,7 @@
 //! - `shape`: the fields that a record has; `fields`: those that are written; `placeholder`: unchanged TOAST values
 //! - `layout`: fields with their columns; `sql`: their statement; `tables`: known layouts
 //! - `catalog`: existing tables; `ddl`: new tables and columns
-//! - `format`: types of fields and columns; `text`, `time`, `json`: values as text
+//! - `format`: types of fields and columns; `text`, `time`, `json`: values as text; `zone`: local times
 //! - `rows`: encoded records; `plan`: their division into statements
 
 mod catalog;
@@ -29,5 +29,6 @@ mod text;
 mod time;
 mod url;
 mod writer;
+mod zone;
 
 pub use task::PostgresSink;

@@ -61,7 +61,10 @@ impl Rows {
             return Err(Unfit("a part of the row's key is null"));
         }
         self.starts.push(self.text.len());
-        write_element(&mut self.text, value, slot.format)?;
+        match &slot.zone {
+            Some(zone) => write_element(&mut self.text, &zone.local(value), slot.format)?,
+            None => write_element(&mut self.text, value, slot.format)?,
+        }
         self.text.push(',');
         Ok(())
     }
@@ -74,7 +77,8 @@ impl Rows {
     /// The parameters of a statement with the rows at these positions, which have one layout.
     pub fn arrays(&self, positions: &[usize], layout: &Layout) -> Vec<String> {
         let array = |column: usize| {
-            let mut array = String::from("{");
+            let mut array = String::with_capacity(self.text.len() / self.starts.len() * positions.len() + 2);
+            array.push('{');
             positions.iter().for_each(|at| array.push_str(self.elements(self.rows[*at].first + column, 1)));
             array.pop();
             array + "}"

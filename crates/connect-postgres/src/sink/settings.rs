@@ -48,6 +48,12 @@ pub const CREATES: Setting =
 pub const EVOLVES: Setting = Setting::boolean("auto.evolve", false).doc("Whether missing columns are added.");
 pub const USES_DEFAULTS: Setting = Setting::boolean("replace.null.with.default", true)
     .doc("Whether the default of a field is written instead of null.");
+pub const ZONE: Setting = Setting::string("db.timezone")
+    .default("UTC")
+    .doc("The zone in which Connect's dates, times and timestamps are written to columns without one.");
+pub const DATE_ZONE: Setting = Setting::string("date.timezone")
+    .default("DB_TIMEZONE")
+    .doc("With UTC, db.timezone does not apply to dates.");
 pub const TRIMS_LOG: Setting = Setting::boolean("trim.sensitive.log", false)
     .doc("Whether the error of a refused row has only the SQLSTATE, because PostgreSQL's message may quote a value.");
 pub const OFFSETS_TABLE: Setting = Setting::string("klamm.offsets.table").doc(
@@ -95,8 +101,8 @@ pub const TABLE: &[Setting] = &[
     Setting::int("max.retries").default("10").no_effect(RETRIES),
     Setting::int("retry.backoff.ms").default("3000").no_effect(RETRIES),
     Setting::string("dialect.name").default("").supports(&["", "PostgreSqlDatabaseDialect"]),
-    Setting::string("db.timezone").default("UTC").supports(&["UTC", "Etc/UTC", "GMT", "Z"]),
-    Setting::string("date.timezone").default("DB_TIMEZONE").no_effect("db.timezone is always UTC"),
+    ZONE,
+    DATE_ZONE,
     Setting::list("table.types").default("TABLE").no_effect("tables of all kinds are written"),
     TRIMS_LOG,
     Setting::boolean("mssql.use.merge.holdlock", true).no_effect("it is for SQL Server"),

@@ -8,6 +8,8 @@ pub struct Column {
     pub name: String,
     /// The casts from text to the column's type, such as `::integer`.
     pub cast: String,
+    /// It is `GENERATED ALWAYS AS IDENTITY`.
+    pub is_generated: bool,
 }
 
 /// `columns` begins with those of the key. The table is called `t`, and the rows of the parameters `r`.
@@ -29,7 +31,11 @@ pub fn statement(action: Action, table: &str, columns: &[Column], key_count: usi
     };
     let is_same = list(&keys, " AND ", &|it, _| format!("t.{0} = r.{0}", it.name));
     let assign = |from: &str| list(&others, ", ", &|it, _| format!("{0} = {from}.{0}", it.name));
-    let insert = format!("INSERT INTO {table} AS t ({}) SELECT * FROM {rows}", list(&all, ", ", &name));
+    // The key of a row must be the record's, also in a table that is defined like the one that has generated it.
+    let overriding =
+        if columns[..key_count].iter().any(|it| it.is_generated) { " OVERRIDING SYSTEM VALUE" } else { "" };
+    let insert =
+        format!("INSERT INTO {table} AS t ({}){overriding} SELECT * FROM {rows}", list(&all, ", ", &name));
     let update = format!("UPDATE {table} t SET {} FROM {rows} WHERE {is_same}", assign("r"));
     let if_missing = format!("WHERE NOT EXISTS (SELECT FROM {table} t WHERE {is_same})");
     let on_conflict = format!("ON CONFLICT ({})", list(&keys, ", ", &name));

@@ -7,7 +7,7 @@ use klamm_connect_api::{Decimal, Value};
 
 use super::format::{Format, Meaning, Target};
 use super::json::write_json;
-use super::time::{write_clock, write_date, write_instant};
+use super::time::{write_clock, write_date, write_digits, write_instant, write_iso};
 
 /// Maximum number of zeros that are added to a bit string. Its length is from the record's schema.
 const PADDING_BITS_MAX: usize = 4096;
@@ -54,7 +54,9 @@ pub fn write_value(out: &mut String, value: &Value, format: Format) -> Result<()
         (Value::String(text), Target::Bytes, Meaning::Unknown) => {
             write_hex(out, &base64::decode(text).ok_or(Unfit("the text is not base64"))?);
         }
+        (Value::String(text), Target::Temporal, Meaning::IsoMoment) => write_iso(out, text),
         (Value::String(text), ..) => out.push_str(text),
+        (Value::Map(entries), Target::Hstore, _) => write_hstore(out, entries)?,
         (Value::Struct(_), _, Meaning::VariableDecimal) => {
             write!(
                 out,
@@ -80,13 +82,13 @@ pub fn write_value(out: &mut String, value: &Value, format: Format) -> Result<()
 fn write_plain(out: &mut String, value: &Value) -> fmt::Result {
     match value {
         Value::Bytes(bytes) => write_hex(out, bytes),
-        Value::Int32(number) => write!(out, "{number}")?,
-        Value::Int64(number) => write!(out, "{number}")?,
+        Value::Int32(number) => write_digits(out, (*number).into(), 1),
+        Value::Int64(number) => write_digits(out, *number, 1),
         Value::Float32(number) => write!(out, "{number}")?,
         Value::Float64(number) => write!(out, "{number}")?,
-        Value::Date(days) => write_date(out, (*days).into())?,
-        Value::Time(millis) => write_clock(out, (*millis).into(), 3)?,
-        Value::Timestamp(millis) => write_instant(out, *millis, 3)?,
+        Value::Date(days) => write_date(out, (*days).into()),
+        Value::Time(millis) => write_clock(out, (*millis).into(), 3),
+        Value::Timestamp(millis) => write_instant(out, *millis, 3),
         _ => write!(out, "{value}")?,
     }
     Ok(())
@@ -95,9 +97,9 @@ fn write_plain(out: &mut String, value: &Value) -> fmt::Result {
 /// A number without a unit is refused here, because PostgreSQL would read some as dates: 200101 is 2020-01-01.
 fn write_temporal(out: &mut String, value: &Value, meaning: Meaning) -> Result<(), Unfit> {
     match (value.as_i64(), meaning) {
-        (Some(days), Meaning::Days) if i32::try_from(days).is_ok() => write_date(out, days)?,
-        (Some(ticks), Meaning::Clock(digits)) => write_clock(out, ticks, digits)?,
-        (Some(ticks), Meaning::Instant(digits)) => write_instant(out, ticks, digits)?,
+        (Some(days), Meaning::Days) if i32::try_from(days).is_ok() => write_date(out, days),
+        (Some(ticks), Meaning::Clock(digits)) => write_clock(out, ticks, digits),
+        (Some(ticks), Meaning::Instant(digits)) => write_instant(out, ticks, digits),
         _ => {
             return Err(Unfit(
                 "a date or time must be a text or have a logical type; see TimestampConverter",
@@ -117,6 +119,21 @@ fn write_array(out: &mut String, elements: &[Value], format: Format) -> Result<(
         }
     }
     Ok(out.write_char('}')?)
+}
+
+/// `hstore` quotes its keys and values like the elements of an array.
+fn write_hstore(out: &mut String, entries: &[(Value, Value)]) -> Result<(), Unfit> {
+    let format = Format { meaning: Meaning::Plain, target: Target::Other, is_array: false };
+    for (at, (key, value)) in entries.iter().enumerate() {
+        if key.is_null() {
+            return Err(Unfit("a key of the map is null"));
+        }
+        out.push_str(if at == 0 { "" } else { "," });
+        write_element(out, key, format)?;
+        out.push_str("=>");
+        write_element(out, value, format)?;
+    }
+    Ok(())
 }
 
 fn write_hex(out: &mut String, bytes: &[u8]) {

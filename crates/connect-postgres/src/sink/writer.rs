@@ -4,6 +4,7 @@
 //! transaction halves the batch under savepoints until only single records fail.
 
 use std::ops::Range;
+use std::rc::Rc;
 use std::time::Duration;
 
 use klamm_base::sorting;
@@ -11,11 +12,12 @@ use klamm_connect_api::{Context, Failure, FailureKind, SinkOffset, SinkOffsets, 
 use tokio::time::Instant;
 
 use super::config::Config;
+use super::layout::Layout;
 use super::offsets::{OffsetsTable, has_gap, positions_after};
 use super::plan::plan;
 use super::rows::Rows;
 use super::tables::Tables;
-use crate::connection::{Connection, Error};
+use crate::connection::{Completion, Connection, Error};
 
 /// Maximum time for which the columns of a table are assumed to be unchanged.
 const TABLES_AGE_MAX: Duration = Duration::from_secs(10);
@@ -95,8 +97,9 @@ impl Writer {
             self.encode(&mut rows, at, record).await?;
         }
         self.begin(records).await?;
-        self.queue_rows(&rows, 0..rows.rows.len())?;
-        self.commit(records).await
+        let layouts = self.queue_rows(&rows, 0..rows.rows.len())?;
+        report(&layouts, &self.commit(records).await?);
+        Ok(())
     }
 
     async fn write_in_parts(&mut self, mut records: &[SinkRecord]) -> Result<(), Failure> {
@@ -114,7 +117,7 @@ impl Writer {
             self.has_skipped = true;
         }
         self.wait_for_dead_letters().await?;
-        self.commit(records).await
+        self.commit(records).await.map(drop)
     }
 
     /// Commits the records before one that may stop the task, and their offsets, so that a user can skip just that one.
@@ -184,9 +187,10 @@ impl Writer {
     async fn try_part(&mut self, rows: &Rows, part: Range<usize>) -> Result<Option<Error>, Error> {
         let has_several = part.len() > 1;
         self.queue("SAVEPOINT part")?;
-        self.queue_rows(rows, part)?;
+        let layouts = self.queue_rows(rows, part)?;
         self.queue("RELEASE part")?;
-        let Err(error) = self.connection.sync().await else { return Ok(None) };
+        let outcome = self.connection.sync().await;
+        let Err(error) = outcome.map(|results| report(&layouts, &results)) else { return Ok(None) };
         if error.kind() != FailureKind::BadRecord && !(has_several && error.code() == Some(SAME_ROW_TWICE)) {
             return Err(error);
         }
@@ -210,13 +214,13 @@ impl Writer {
         }
     }
 
-    async fn commit(&mut self, records: &[SinkRecord]) -> Result<(), Failure> {
+    async fn commit(&mut self, records: &[SinkRecord]) -> Result<Vec<Completion>, Failure> {
         self.queue("COMMIT")?;
-        self.connection.sync().await?;
+        let results = self.connection.sync().await?;
         if let Some(offsets) = &mut self.offsets {
             offsets.expected.extend(positions_after(records));
         }
-        Ok(())
+        Ok(results)
     }
 
     fn queue(&mut self, sql: &str) -> Result<(), Error> {
@@ -225,13 +229,24 @@ impl Writer {
     }
 
     /// Statements have no names, so they also work through a pooler that changes the session between transactions.
-    fn queue_rows(&mut self, rows: &Rows, part: Range<usize>) -> Result<(), Error> {
+    fn queue_rows(&mut self, rows: &Rows, part: Range<usize>) -> Result<Vec<Rc<Layout>>, Error> {
+        let mut layouts = Vec::new();
         for statement in plan(rows, part) {
+            layouts.push(statement.layout.clone());
             let arrays = rows.arrays(&statement.rows, statement.layout);
             self.connection.prepare("", &statement.layout.sql)?;
             self.connection
                 .execute("", &arrays.iter().map(|array| Some(array.as_bytes())).collect::<Vec<_>>())?;
         }
-        Ok(())
+        Ok(layouts)
+    }
+}
+
+/// Logs the warnings of statements. `results` ends with theirs, and that of one further statement.
+fn report(layouts: &[Rc<Layout>], results: &[Completion]) {
+    for (layout, result) in layouts.iter().rev().zip(results.iter().rev().skip(1)) {
+        if let Some(warning) = layout.warning(result.count()) {
+            tracing::warn!("{warning}");
+        }
     }
 }

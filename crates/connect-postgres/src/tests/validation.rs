@@ -28,7 +28,7 @@ fn a_problem_names_its_setting() {
         (&[("insert.mode", "upsert")][..], "pk.mode"),
         (&[("delete.enabled", "true"), ("pk.mode", "record_value")], "pk.mode"),
         (&[("pk.mode", "kafka"), ("pk.fields", "a,b")], "pk.fields"),
-        (&[("db.timezone", "Europe/Vienna")], "db.timezone"),
+        (&[("db.timezone", "Europe/Atlantis")], "db.timezone"),
         (&[("dialect.name", "MySqlDatabaseDialect")], "dialect.name"),
         (&[("topics.to.tables.mapping", "a")], "topics.to.tables.mapping"),
         (&[("klamm.offsets.table", "a..b")], "klamm.offsets.table"),

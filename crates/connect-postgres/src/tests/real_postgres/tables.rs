@@ -100,3 +100,16 @@ async fn wide_and_partitioned_tables_are_written() {
     put(&mut database.sink(&UPSERT).await, 0, vec![keyed(1, value.clone()), keyed(2, value)]).await.unwrap();
     assert_eq!(database.rows("SELECT id, c299 FROM p").await, ["1|299", "2|299"]);
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_generated_identity_takes_the_key_but_no_other_field() {
+    let sql = "CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, v text)";
+    let mut database = Database::new("identity", sql).await;
+    put(&mut database.sink(&UPSERT).await, 0, vec![change(7, Some("a"))]).await.unwrap();
+    let refused = database.write(&[], one("id", optional(Type::Int32))).await.unwrap_err();
+    assert_eq!(
+        (refused.kind, database.rows("SELECT * FROM t").await),
+        (FailureKind::Fatal, vec!["7|a".into()])
+    );
+}

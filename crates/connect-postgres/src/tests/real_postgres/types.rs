@@ -1,5 +1,6 @@
 //! Values of all types, in new and existing columns. PostgreSQL prints what it has stored.
 
+use klamm_base::calendar::days_of_date;
 use klamm_connect_api::{Bytes, Decimal, Logical, SchemaAndValue, SchemaBuilder, Type, Value};
 
 use super::database::Database;
@@ -37,7 +38,9 @@ async fn check(name: &str, pairs: &[(&str, &str)], cases: Vec<Case>) {
         names.iter().zip(&cases).map(|(name, case)| format!("{name} {}", case.2)).collect();
     let sql =
         if pairs.is_empty() { format!("CREATE TABLE t ({})", columns.join(", ")) } else { String::new() };
-    let mut database = Database::new(name, &format!("CREATE TYPE mood AS ENUM ('ok'); {sql}")).await;
+    let mut database =
+        Database::new(name, &format!("CREATE EXTENSION hstore; CREATE TYPE mood AS ENUM ('ok'); {sql}"))
+            .await;
     let fields =
         names.iter().zip(cases.clone()).map(|(name, it)| (&**name, it.0.with_default(it.1.clone()), it.1));
     database.write(pairs, vec![row(fields.collect())]).await.unwrap();
@@ -134,6 +137,30 @@ async fn values_are_converted_to_the_types_of_existing_columns() {
             "1000000001",
         ),
         (optional(Type::Boolean), true.into(), "bit(1)", "1"),
+        (
+            optional(Type::Map(optional(Type::String).build(), optional(Type::String).build())),
+            object(&[("a", "NULL".into()), ("\"\\", Value::Null)]),
+            "hstore",
+            r#""a"=>"NULL", "\"\\"=>NULL"#,
+        ),
+        (
+            debezium("time.Date", Type::Int32),
+            (days_of_date(5_877_611, 6, 21) as i32).into(),
+            "date",
+            "infinity",
+        ),
+        (
+            debezium("time.Date", Type::Int32),
+            (days_of_date(-5_877_611, 6, 22) as i32).into(),
+            "date",
+            "-infinity",
+        ),
+        (
+            debezium("time.ZonedTimestamp", Type::String),
+            "-0043-03-15T12:00:00.000000Z".into(),
+            "timestamptz",
+            "0044-03-15 12:00:00+00 BC",
+        ),
         (SchemaBuilder::decimal(2), Decimal::new(500, 2).into(), "int", "5"),
         (optional(Type::String), "ok".into(), "mood", "ok"),
         (optional(Type::String), "ab".into(), "char(3)", "ab "),
