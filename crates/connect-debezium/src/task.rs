@@ -3,17 +3,19 @@
 //! | Phase | Next phase |
 //! |---|---|
 //! | `Snapshot` | after its last batch `Streaming`, or `Finished` with `snapshot.mode=initial_only` |
-//! | `Streaming`, `Finished` | |
+//! | `Streaming` | `Paused` when the worker pauses the task |
+//! | `Paused` | at the next poll as at a start, but without the snapshot of `snapshot.mode=always` |
+//! | `Finished` | |
 
 use std::rc::Rc;
 
 use klamm_connect_api::{
-    Batch, Connector, Context, Failure, Fields, Problem, Setting, Settings, Source, SourceOffset,
+    Batch, Connector, Context, Failure, Fields, Paused, Problem, Setting, Settings, Source, SourceOffset,
 };
 use klamm_connect_postgres::connection::Connection;
 use tracing::info;
 
-use crate::database::{Snapshot, Streaming, Timeline, clock, probe, publication, slot};
+use crate::database::{Snapshot, Streaming, TaskMetrics, Timeline, clock, probe, publication, slot};
 use crate::events::Events;
 use crate::offset::{After, Offset, lsn_text, partition};
 use crate::settings::supported::{COLUMNS, MESSAGES, MISMATCH, SCHEMAS, SNAPSHOT_MODE, TABLES, TOPIC_PREFIX};
@@ -28,11 +30,15 @@ pub struct PostgresSource {
     /// `None` with `snapshot.mode=initial_only`.
     timeline: Option<Timeline>,
     phase: Phase,
+    context: Context,
+    metrics: TaskMetrics,
 }
 
 enum Phase {
     Snapshot(Box<(Snapshot, Events)>),
     Streaming(Box<Streaming>),
+    /// Without connections: a server that shuts down would wait until its stream is confirmed.
+    Paused,
     Finished,
 }
 
@@ -69,10 +75,12 @@ impl Connector for PostgresSource {
     async fn open(settings: &Settings, context: &Context) -> Result<PostgresSource, Failure> {
         let (options, partition) =
             (Rc::new(Options::new(settings)?), partition(settings.text(&TOPIC_PREFIX)));
-        let mut source = PostgresSource { options, partition, timeline: None, phase: Phase::Finished };
+        let (metrics, phase) = (TaskMetrics::new(&context.metrics, &options), Phase::Finished);
+        let mut source =
+            PostgresSource { options, partition, timeline: None, phase, context: context.clone(), metrics };
         source.phase = match source.options.snapshot_mode {
-            SnapshotMode::InitialOnly => Box::pin(source.only_snapshot(context)).await?,
-            _ => Box::pin(source.first_phase(context)).await?,
+            SnapshotMode::InitialOnly => Box::pin(source.only_snapshot()).await?,
+            mode => Box::pin(source.first_phase(mode)).await?,
         };
         Ok(source)
     }
@@ -92,14 +100,16 @@ impl Source for PostgresSource {
 
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
         let offset = match &mut self.phase {
-            Phase::Streaming(streaming) => streaming.poll(&mut batch.records).await?,
+            Phase::Streaming(streaming) => streaming.poll(&mut batch.records, &mut self.metrics).await?,
             Phase::Snapshot(phase) if phase.0.offset.after == After::PartOfSnapshot => {
                 let (snapshot, events) = &mut **phase;
                 snapshot.poll(events, &mut batch.records).await?;
+                self.metrics.rows.add(batch.records.len());
                 (!batch.records.is_empty() || snapshot.offset.after == After::Snapshot)
                     .then(|| snapshot.offset.to_fields())
             }
             Phase::Snapshot(_) => return Box::pin(self.end_snapshot()).await,
+            Phase::Paused => return Box::pin(self.resume()).await,
             Phase::Finished => {
                 tokio::time::sleep(Batch::WAIT).await;
                 None
@@ -110,6 +120,18 @@ impl Source for PostgresSource {
             batch.set_offset(&self.partition, offset);
         }
         Ok(())
+    }
+
+    async fn paused(&mut self) -> Result<Paused, Failure> {
+        match std::mem::replace(&mut self.phase, Phase::Paused) {
+            Phase::Streaming(streaming) => {
+                streaming.close().await;
+                self.metrics.connected.set(0.0);
+            }
+            Phase::Paused => self.metrics.watch_slot(None, &self.options).await,
+            phase => self.phase = phase,
+        }
+        Ok(Paused::Stay)
     }
 
     async fn committed(&mut self, offsets: &[SourceOffset]) -> Result<(), Failure> {
@@ -125,8 +147,8 @@ impl Source for PostgresSource {
 }
 
 impl PostgresSource {
-    async fn stored(&self, context: &Context) -> Result<Option<Offset>, Failure> {
-        context.offset(&self.partition).await?.as_ref().map(Offset::from_fields).transpose()
+    async fn stored(&self) -> Result<Option<Offset>, Failure> {
+        self.context.offset(&self.partition).await?.as_ref().map(Offset::from_fields).transpose()
     }
 
     fn events(&self) -> Events {
@@ -134,8 +156,8 @@ impl PostgresSource {
     }
 
     /// Needs neither a slot nor a publication.
-    async fn only_snapshot(&self, context: &Context) -> Result<Phase, Failure> {
-        if self.stored(context).await?.is_some_and(|offset| offset.after != After::PartOfSnapshot) {
+    async fn only_snapshot(&self) -> Result<Phase, Failure> {
+        if self.stored().await?.is_some_and(|offset| offset.after != After::PartOfSnapshot) {
             return Ok(Phase::Finished);
         }
         let mut connection = Connection::open(&self.options.connection()).await?;
@@ -143,8 +165,18 @@ impl PostgresSource {
         self.snapshot(connection, lsn, None).await
     }
 
-    async fn first_phase(&mut self, context: &Context) -> Result<Phase, Failure> {
-        let options = &*self.options;
+    /// The worker has stored the offsets of all records before the pause.
+    async fn resume(&mut self) -> Result<(), Failure> {
+        let mode = match self.options.snapshot_mode {
+            SnapshotMode::Always => SnapshotMode::Initial,
+            mode => mode,
+        };
+        self.phase = self.first_phase(mode).await?;
+        Ok(())
+    }
+
+    async fn first_phase(&mut self, mode: SnapshotMode) -> Result<Phase, Failure> {
+        let (options, context) = (&*self.options, &self.context);
         let mut connection = Connection::open(&options.connection()).await?;
         probe::check_wal_level(&mut connection).await?;
         // The slot is read first: a task that still uses it could commit a later offset.
@@ -153,7 +185,7 @@ impl PostgresSource {
         let stored = fields.as_ref().map(Offset::from_fields).transpose()?;
         let timeline = self.timeline.insert(Timeline::read(options).await?);
         let situation = Situation {
-            mode: options.snapshot_mode,
+            mode,
             slot: confirmed,
             stored,
             has_diverged: fields
@@ -188,6 +220,8 @@ impl PostgresSource {
     ) -> Result<Phase, Failure> {
         info!("Starting a snapshot for {}", self.options.text(&TOPIC_PREFIX));
         let snapshot = Snapshot::begin(connection, &self.options, lsn, exported).await?;
+        self.metrics.snapshot_running.set(1.0);
+        self.metrics.snapshot_completed.set(0.0);
         Ok(Phase::Snapshot(Box::new((snapshot, self.events()))))
     }
 
@@ -198,9 +232,9 @@ impl PostgresSource {
         start: Offset,
     ) -> Result<Phase, Failure> {
         info!("Streaming changes for {} from {}", self.options.text(&TOPIC_PREFIX), lsn_text(start.start()));
-        Ok(Phase::Streaming(Box::new(
-            Streaming::start(connection, self.options.clone(), events, start).await?,
-        )))
+        let streaming = Streaming::start(connection, self.options.clone(), events, start).await?;
+        self.metrics.connected.set(1.0);
+        Ok(Phase::Streaming(Box::new(streaming)))
     }
 
     async fn end_snapshot(&mut self) -> Result<(), Failure> {
@@ -210,6 +244,8 @@ impl PostgresSource {
         let (snapshot, events) = *phase;
         let (start, connection) = (snapshot.offset, snapshot.into_connection());
         info!("The snapshot for {} is complete", self.options.text(&TOPIC_PREFIX));
+        self.metrics.snapshot_running.set(0.0);
+        self.metrics.snapshot_completed.set(1.0);
         match self.options.snapshot_mode {
             SnapshotMode::InitialOnly => connection.close().await,
             _ => self.phase = self.streaming(connection, events, start).await?,

@@ -11,8 +11,10 @@ use crate::settings::Options;
 const VISIBILITY_PAUSE: Duration = Duration::from_millis(10);
 const VISIBILITY_ATTEMPTS: usize = 300;
 
-const IS_RUNNING: &str =
-    "SELECT FROM pg_locks WHERE locktype = 'transactionid' AND transactionid = $1::xid LIMIT 1";
+/// The log has only the lower 32 bits of a transaction's id. The whole id is the nearest one to the snapshot's.
+const IS_VISIBLE: &str = "
+    SELECT txid_visible_in_snapshot(next + ((($1::bigint - next) << 32) >> 32), snapshot)
+    FROM txid_current_snapshot() snapshot, txid_snapshot_xmax(snapshot) next";
 
 const TABLES: &str = "
     SELECT c.oid, n.nspname, c.relname, c.relpersistence = 'p',
@@ -90,14 +92,21 @@ pub async fn snapshot_tables(connection: &mut Connection, options: &Options) -> 
 
 /// PostgreSQL sends a transaction when its commit is in the log, which is before other sessions see its changes of the
 /// catalog. The wait is limited, because a commit can wait for a synchronous standby for any time.
-pub async fn await_visibility(connection: &mut Connection, tx_id: i64) -> Result<(), Failure> {
+/// Returns whether they see it.
+pub async fn await_visibility(connection: &mut Connection, tx_id: i64) -> Result<bool, Failure> {
     for _ in 0..VISIBILITY_ATTEMPTS {
-        if connection.query_with(IS_RUNNING, &[&tx_id.to_string()]).await?.rows.is_empty() {
-            break;
+        if connection
+            .query_with(IS_VISIBLE, &[&tx_id.to_string()])
+            .await?
+            .rows
+            .iter()
+            .any(|row| row.is_true(0))
+        {
+            return Ok(true);
         }
         tokio::time::sleep(VISIBILITY_PAUSE).await;
     }
-    Ok(())
+    Ok(false)
 }
 
 pub async fn describe(connection: &mut Connection, relation: &Relation) -> Result<Description, Failure> {

@@ -111,6 +111,12 @@ pub async fn end_of_log(connection: &mut Connection) -> Result<Lsn, Failure> {
     lsn(first_row(connection, END_OF_LOG).await?.text(0))
 }
 
+/// The size of the log that the slot keeps; `None` if it cannot be read.
+pub async fn retained_bytes(connection: &mut Connection, options: &Options) -> Option<f64> {
+    let sql = format!("SELECT ({END_OF_LOG}) - restart_lsn FROM pg_replication_slots WHERE slot_name = $1");
+    connection.query_with(&sql, &[options.text(&SLOT)]).await.ok()?.rows.first()?.text(0).parse().ok()
+}
+
 fn lsn(text: &str) -> Result<Lsn, Failure> {
     parse_lsn(text)
         .ok_or_else(|| Failure::fatal(format!("PostgreSQL has returned {text:?} instead of an LSN")))

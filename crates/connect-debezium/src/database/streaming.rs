@@ -8,12 +8,14 @@ use tokio::time::Instant;
 
 use super::catalog::{await_visibility, describe};
 use super::clock::now_ns;
+use super::metrics::TaskMetrics;
 use super::replication::Replication;
+use super::reread::{Lookup, Reread};
 use super::slot;
-use crate::events::{Events, Relation};
-use crate::offset::Offset;
+use crate::events::{Cell, Events, Relation};
+use crate::offset::{Lsn, Offset};
 use crate::settings::Options;
-use crate::settings::supported::{HEARTBEAT_INTERVAL, HEARTBEAT_QUERY};
+use crate::settings::supported::{HEARTBEAT_INTERVAL, HEARTBEAT_QUERY, REREADS};
 use crate::stream::{Capture, Frame, Message};
 
 pub struct Streaming {
@@ -23,6 +25,10 @@ pub struct Streaming {
     replication: Replication,
     capture: Capture,
     next_heartbeat: Option<Instant>,
+    /// `None` if it is disabled.
+    reread: Option<Reread>,
+    /// Number of changes that the metrics have not counted.
+    changes: usize,
 }
 
 impl Streaming {
@@ -37,13 +43,23 @@ impl Streaming {
         slot::check_start(&mut connection, &options, start.start()).await?;
         let next_heartbeat = (options.settings.number(&HEARTBEAT_INTERVAL) > 0).then(Instant::now);
         let capture = Capture::new(options.clone(), events, start);
-        Ok(Streaming { options, connection, replication, capture, next_heartbeat })
+        let reread = options.settings.flag(&REREADS).then(Reread::default);
+        Ok(Streaming { options, connection, replication, capture, next_heartbeat, reread, changes: 0 })
     }
 
     /// Sets `records`, and returns the offset after them if it has changed.
-    pub async fn poll(&mut self, records: &mut Vec<Record>) -> Result<Option<Fields>, Failure> {
+    pub async fn poll(
+        &mut self,
+        records: &mut Vec<Record>,
+        metrics: &mut TaskMetrics,
+    ) -> Result<Option<Fields>, Failure> {
+        metrics.watch_slot(Some(&mut self.connection), &self.options).await;
         if !self.read().await? {
             return Ok(None);
+        }
+        if self.changes > 0 {
+            metrics.changes.add(std::mem::take(&mut self.changes));
+            metrics.behind_ms.set(((now_ns() / 1000 - self.capture.position.time_us()) / 1000).max(0) as f64);
         }
         std::mem::swap(records, &mut self.capture.records);
         self.capture.records.reserve(records.len());
@@ -80,13 +96,52 @@ impl Streaming {
                 if let Some(relation) = self.capture.needs_description(&message)? {
                     Box::pin(self.describe(relation)).await?;
                 }
-                self.capture.handle(lsn, message, now_ns)
+                self.changes +=
+                    usize::from(matches!(message, Message::Change { .. } | Message::Truncate { .. }));
+                match self.lookup(&message) {
+                    Some(lookup) => Box::pin(self.complete(lsn, message, lookup, now_ns)).await,
+                    None => self.capture.handle(lsn, message, now_ns),
+                }
             }
             Frame::Keepalive { end, wants_reply } => {
                 self.capture.position.keepalive(end);
                 if wants_reply { self.replication.reply().await } else { Ok(()) }
             }
         }
+    }
+
+    fn lookup<'a>(&self, message: &Message<'a>) -> Option<Lookup<'a>> {
+        let Message::Change { oid, old, new: Some(new), is_update: true } = message else { return None };
+        if self.reread.is_none() || !new.contains(&Cell::Unchanged) {
+            return None;
+        }
+        let table = self.capture.table(*oid)?;
+        let indexes = Some(table.unavailable(new, old.as_deref())).filter(|it| !it.is_empty())?;
+        Lookup::new(&table.relation, indexes, new, old.as_deref())
+    }
+
+    /// Handles an update with the values that it lacks, if they can be read.
+    async fn complete(
+        &mut self,
+        lsn: Lsn,
+        message: Message<'_>,
+        lookup: Lookup<'_>,
+        now_ns: i64,
+    ) -> Result<(), Failure> {
+        let row = match (&mut self.reread, self.capture.position.transaction()) {
+            (Some(reread), Some(transaction)) => {
+                reread.row(&mut self.connection, transaction.id, &lookup).await?
+            }
+            _ => None,
+        };
+        // The new binding has the shorter lifetime of the row.
+        let mut message = message;
+        if let (Message::Change { new: Some(new), .. }, Some(row)) = (&mut message, &row) {
+            for (place, index) in lookup.indexes.into_iter().enumerate() {
+                new[index] = row.get(place).map_or(Cell::Null, Cell::Text);
+            }
+        }
+        self.capture.handle(lsn, message, now_ns)
     }
 
     async fn describe(&mut self, relation: Relation) -> Result<(), Failure> {

@@ -18,6 +18,33 @@ pub enum Cell<'a> {
     Text(&'a str),
 }
 
+impl<'a> Cell<'a> {
+    /// Replaces an unchanged value by the one at `index` in the old row, if that has it.
+    pub fn or_from(self, old: Option<&[Cell<'a>]>, index: usize) -> Cell<'a> {
+        match (self, old.and_then(|old| old.get(index))) {
+            (Cell::Unchanged, Some(known @ Cell::Text(_))) => *known,
+            _ => self,
+        }
+    }
+
+    pub fn text(self) -> Option<&'a str> {
+        if let Cell::Text(text) = self { Some(text) } else { None }
+    }
+}
+
+/// Limits the warnings of a problem that may recur in each row.
+#[derive(Clone, Default)]
+pub struct Occurrences(std::cell::Cell<u64>);
+
+impl Occurrences {
+    /// Counts one. Returns their number if it is 1, 10, 100 and so on.
+    pub fn count(&self) -> Option<u64> {
+        let count = self.0.get() + 1;
+        self.0.set(count);
+        (count == 10_u64.pow(count.ilog10())).then_some(count)
+    }
+}
+
 #[derive(Clone)]
 pub struct Column {
     /// Its position in rows.
@@ -29,11 +56,11 @@ pub struct Column {
     /// Replaces [`Cell::Null`].
     missing: Value,
     /// Replaces [`Cell::Unchanged`].
-    unchanged: Option<Value>,
+    pub unchanged: Option<Value>,
     /// Whether a value that the schema cannot represent stops the task.
     is_strict: bool,
-    /// Whether the next such value is logged. Only the first one is.
-    warns: std::cell::Cell<bool>,
+    /// `None` if such values are not logged.
+    replaced: Option<Occurrences>,
 }
 
 impl Column {
@@ -69,53 +96,50 @@ impl Column {
             missing: if is_required { default.unwrap_or_else(|| zero_of(&codec)) } else { Value::Null },
             unchanged: placeholder_of(&codec, &options.modes.placeholder),
             is_strict: options.settings.is(&CONVERTING_FAILURES, "fail"),
-            warns: options.settings.is(&CONVERTING_FAILURES, "warn").into(),
+            replaced: options.settings.is(&CONVERTING_FAILURES, "warn").then(Occurrences::default),
             codec,
         })
     }
 
     /// The value in `row`. An unchanged one is taken from `old`, if that has it.
     pub fn value(&self, row: &[Cell<'_>], old: Option<&[Cell<'_>]>) -> Result<Value, Failure> {
-        let value = match (row[self.index], old.map(|old| old[self.index])) {
-            (Cell::Text(text), _) | (Cell::Unchanged, Some(Cell::Text(text))) => self.codec.read(text),
-            (Cell::Null, _) => return Ok(self.missing.clone()),
-            (Cell::Unchanged, _) => return self.unchanged.clone().map_or_else(|| self.unavailable(), Ok),
-        };
-        value.map_or_else(|| self.unrepresentable(), Ok)
+        match row[self.index].or_from(old, self.index) {
+            Cell::Text(text) => self.codec.read(text).map_or_else(|| self.unrepresentable(), Ok),
+            Cell::Null => Ok(self.missing.clone()),
+            Cell::Unchanged => self.unchanged.clone().map_or_else(|| self.unavailable(), Ok),
+        }
+    }
+
+    fn may_be_null(&self) -> bool {
+        self.codec.schema.is_optional || self.codec.schema.default.is_some()
     }
 
     /// An unchanged value whose type has no placeholder. A failure would recur at each restart, because the log lacks the value.
     #[cold]
     fn unavailable(&self) -> Result<Value, Failure> {
-        let schema = &self.codec.schema;
-        if self.is_strict || schema.is_optional || schema.default.is_some() || self.missing.is_null() {
-            return self.unrepresentable();
-        }
-        if self.warns.replace(false) {
-            warn!(
-                "Unchanged large values of the column {} become empty or zero; set REPLICA IDENTITY FULL",
-                self.path
-            );
-        }
-        Ok(self.missing.clone())
+        let problem = "has an unchanged large value that is not in the log and was not read from the table; \
+                       REPLICA IDENTITY FULL prevents that";
+        self.replace(problem, if self.may_be_null() { Value::Null } else { self.missing.clone() })
     }
 
     #[cold]
     fn unrepresentable(&self) -> Result<Value, Failure> {
-        let problem = format!(
-            "The schema of the column {} cannot represent a value, such as NaN without decimal.handling.mode=string, \
-             an array of several dimensions, or an unchanged large value without REPLICA IDENTITY FULL",
-            self.path
-        );
-        let schema = &self.codec.schema;
-        if self.is_strict || (!schema.is_optional && schema.default.is_none()) {
+        let problem = "has a value that its schema cannot represent, such as NaN without \
+                       decimal.handling.mode=string, or an array of several dimensions";
+        self.replace(problem, Value::Null)
+    }
+
+    fn replace(&self, problem: &str, substitute: Value) -> Result<Value, Failure> {
+        let path = &self.path;
+        if self.is_strict || (substitute.is_null() && !self.may_be_null()) {
             return Err(Failure::fatal(format!(
-                "{problem}. To skip the column, add it to column.exclude.list"
+                "The column {path} {problem}. To skip the column, add it to column.exclude.list"
             )));
         }
-        if self.warns.replace(false) {
-            warn!("{problem}. This value and all further ones become null");
+        if let Some(count) = self.replaced.as_ref().and_then(Occurrences::count) {
+            let result = if substitute.is_null() { "null" } else { "empty or zero" };
+            warn!("The column {path} {problem}. The value becomes {result} ({count} so far)");
         }
-        Ok(Value::Null)
+        Ok(substitute)
     }
 }

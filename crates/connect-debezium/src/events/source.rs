@@ -1,8 +1,8 @@
 //! The block `source`, which says where a change is from (Debezium: `PostgresSourceInfoStructMaker`).
 
-use std::fmt::Write;
 use std::sync::Arc;
 
+use klamm_connect_api::data::write_integer;
 use klamm_connect_api::{Field, Schema, Struct, Type, Value};
 
 use crate::offset::Lsn;
@@ -34,7 +34,9 @@ pub struct SourceBlock {
     /// `version`, `connector`, `name` and `db`.
     constants: [Value; 4],
     /// A buffer for `sequence`.
-    text: String,
+    text: Vec<u8>,
+    /// The last `sequence`, with its two positions.
+    last: (Option<(Option<Lsn>, Lsn)>, Value),
 }
 
 impl SourceBlock {
@@ -63,19 +65,14 @@ impl SourceBlock {
             schema: semantic(Type::Struct(fields), "connector.postgresql.Source").build(),
             constants: [VERSION, "postgresql", options.text(&TOPIC_PREFIX), options.text(&DATABASE)]
                 .map(Value::from),
-            text: String::new(),
+            text: Vec::new(),
+            last: (None, Value::Null),
         }
     }
 
     /// `names` are those of the schema and the table.
     pub fn value(&mut self, names: &[Value; 2], stamp: &Stamp) -> Value {
         let ([version, connector, name, database], [schema, table]) = (self.constants.clone(), names.clone());
-        self.text.clear();
-        // Writing to a string cannot fail.
-        let _ = match stamp.last_commit {
-            Some(commit) => write!(self.text, "[\"{commit}\",\"{}\"]", stamp.lsn),
-            None => write!(self.text, "[null,\"{}\"]", stamp.lsn),
-        };
         let values = vec![
             version,
             connector,
@@ -83,7 +80,7 @@ impl SourceBlock {
             (stamp.time_us / 1000).into(),
             Value::Null,
             database,
-            self.text.as_str().into(),
+            self.sequence(stamp),
             stamp.time_us.into(),
             stamp.time_us.saturating_mul(1000).into(),
             schema,
@@ -95,5 +92,24 @@ impl SourceBlock {
             stamp.origin.as_ref().map(|(_, lsn)| lsn.cast_signed()).into(),
         ];
         Struct::new(self.schema.clone(), values).into()
+    }
+
+    /// `["commit","lsn"]`. The rows of a snapshot, and those of a page in a `COPY`, share one text.
+    fn sequence(&mut self, stamp: &Stamp) -> Value {
+        if self.last.0 != Some((stamp.last_commit, stamp.lsn)) {
+            self.text.clear();
+            for (lsn, before) in [(stamp.last_commit, b'['), (Some(stamp.lsn), b',')] {
+                self.text.push(before);
+                self.text.extend_from_slice(if lsn.is_some() { b"\"" } else { b"null" });
+                if let Some(lsn) = lsn {
+                    write_integer(&mut self.text, lsn.cast_signed());
+                    self.text.push(b'"');
+                }
+            }
+            self.text.push(b']');
+            self.last =
+                (Some((stamp.last_commit, stamp.lsn)), str::from_utf8(&self.text).unwrap_or_default().into());
+        }
+        self.last.1.clone()
     }
 }

@@ -88,6 +88,13 @@ impl Table {
         })
     }
 
+    /// The positions, in ascending order, of the unchanged values that `old` lacks too and that have no placeholder.
+    pub fn unavailable(&self, row: &[Cell<'_>], old: Option<&[Cell<'_>]>) -> Vec<usize> {
+        let lacks =
+            |index: &usize| row.get(*index).is_some_and(|it| it.or_from(old, *index) == Cell::Unchanged);
+        self.row.columns.iter().filter(|it| it.unchanged.is_none()).map(|it| it.index).filter(lacks).collect()
+    }
+
     /// The key and the value of a row. Unchanged values are taken from `old`, which must have been read before.
     pub fn read(
         &self,

@@ -192,6 +192,8 @@ pub const PLACEHOLDER: Setting = Setting::string("unavailable.value.placeholder"
     .default("__debezium_unavailable_value")
     .rule(Rule::Custom(invalid_placeholder))
     .doc("Replaces a large value that an update has not changed. Bytes can be given after hex:.");
+pub const REREADS: Setting = Setting::boolean("klamm.reread.unavailable.values", true)
+    .doc("Whether an unchanged large value is read from its table if its type has no placeholder.");
 pub const CONVERTING_FAILURES: Setting = choice(
     "event.converting.failure.handling.mode",
     &["warn", "fail", "skip"],

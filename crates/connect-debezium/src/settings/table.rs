@@ -29,7 +29,7 @@ const NO_QUEUE: &str = "the task reads only when the worker asks for records";
 const RESTARTS: &str = "the worker restarts the task after transient failures";
 const STREAMED: &str = "a snapshot streams one table after the other";
 const NO_SIGNALS: &str = "it concerns signals, which are not supported";
-const NO_METRICS: &str = "the task has only the worker's metrics";
+const NO_METRICS: &str = "the task's metrics and their labels are fixed";
 const OTHER_MODE: &str = "it belongs to a mode that is not supported";
 const OTHER_CONNECTOR: &str = "Debezium 3.7 does not use it for PostgreSQL";
 const FIXED_TIMEOUT: &str = "database.query.timeout.ms limits the waits";
@@ -90,6 +90,7 @@ pub const SETTINGS: &[Setting] = &[
     MONEY_DIGITS,
     UNKNOWN_TYPES,
     PLACEHOLDER,
+    REREADS,
     CONVERTING_FAILURES,
     // Without an effect.
     ignored("max.queue.size", NO_QUEUE),

@@ -57,6 +57,11 @@ impl Capture {
         })
     }
 
+    /// `None` if it is not captured.
+    pub fn table(&self, oid: u32) -> Option<&Table> {
+        self.tables.get(&oid)?.as_ref()
+    }
+
     pub fn describe(&mut self, relation: Relation, description: &Description) -> Result<(), Failure> {
         self.tables.insert(relation.oid, Some(self.events.table(relation, description)?));
         Ok(())

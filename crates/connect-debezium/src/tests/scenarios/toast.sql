@@ -1,8 +1,8 @@
 -- Large values that an update does not change, and that PostgreSQL therefore does not send.
--- recorded: snapshot.include.collection.list=public.zz_marker
+-- recorded: klamm.reread.unavailable.values=false snapshot.include.collection.list=public.zz_marker
 -- Where Debezium has null for binary values as text, the task has the placeholder.
--- compared: column.exclude.list=.*bytes,.*blobs binary.handling.mode=base64 hstore.handling.mode=map decimal.handling.mode=string unavailable.value.placeholder=hex:3f3f
--- compared: column.exclude.list=.*blobs binary.handling.mode=hex
+-- compared: klamm.reread.unavailable.values=false column.exclude.list=.*bytes,.*blobs binary.handling.mode=base64 hstore.handling.mode=map decimal.handling.mode=string unavailable.value.placeholder=hex:3f3f
+-- compared: klamm.reread.unavailable.values=false column.exclude.list=.*blobs binary.handling.mode=hex
 CREATE EXTENSION hstore;
 CREATE TABLE large (id int PRIMARY KEY, n int, text text, bytes bytea, document jsonb, number numeric, texts text[], ints int[],
   longs int8[], ids uuid[], floats float8[], days date[], blobs bytea[], pairs hstore);

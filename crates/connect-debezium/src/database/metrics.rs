@@ -1,0 +1,82 @@
+//! The metrics of a task, with the names and labels that Debezium's usual rules for the JMX exporter give them.
+
+use std::time::Duration;
+
+use klamm_connect_api::{Gauge, Metrics};
+use klamm_connect_postgres::connection::Connection;
+use tokio::time::{Instant, timeout};
+
+use super::slot;
+use crate::settings::Options;
+use crate::settings::supported::TOPIC_PREFIX;
+
+/// Time between two queries for the log that the slot keeps.
+const SLOT_INTERVAL: Duration = Duration::from_secs(10);
+/// Maximum time for such a query of a paused task, with its login. It delays a resume.
+const PAUSED_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A number of events. Its name has no suffix of a counter, so it is published as a gauge.
+pub struct Count(Gauge, u64);
+
+impl Count {
+    pub fn add(&mut self, count: usize) {
+        self.1 += count as u64;
+        self.0.set(self.1 as f64);
+    }
+}
+
+pub struct TaskMetrics {
+    pub snapshot_running: Gauge,
+    pub snapshot_completed: Gauge,
+    pub rows: Count,
+    pub connected: Gauge,
+    pub behind_ms: Gauge,
+    pub changes: Count,
+    retained_bytes: Gauge,
+    next_query: Instant,
+}
+
+impl TaskMetrics {
+    pub fn new(metrics: &Metrics, options: &Options) -> TaskMetrics {
+        let gauge = |name, context| {
+            metrics.gauge(
+                name,
+                &[("plugin", "postgres"), ("name", options.text(&TOPIC_PREFIX)), ("context", context)],
+            )
+        };
+        let count = |context| Count(gauge("debezium_metrics_TotalNumberOfEventsSeen", context), 0);
+        let task = TaskMetrics {
+            snapshot_running: gauge("debezium_metrics_SnapshotRunning", "snapshot"),
+            snapshot_completed: gauge("debezium_metrics_SnapshotCompleted", "snapshot"),
+            rows: count("snapshot"),
+            connected: gauge("debezium_metrics_Connected", "streaming"),
+            behind_ms: gauge("debezium_metrics_MilliSecondsBehindSource", "streaming"),
+            changes: count("streaming"),
+            retained_bytes: metrics.gauge("klamm_connect_postgres_slot_retained_bytes", &[]),
+            next_query: Instant::now(),
+        };
+        task.behind_ms.set(-1.0);
+        task.retained_bytes.set(-1.0);
+        task
+    }
+
+    /// Measures the log that the slot keeps, if that is due. Without a connection, it opens one for a moment.
+    pub async fn watch_slot(&mut self, connection: Option<&mut Connection>, options: &Options) {
+        if Instant::now() < self.next_query {
+            return;
+        }
+        let bytes = match connection {
+            Some(connection) => slot::retained_bytes(connection, options).await,
+            None => timeout(PAUSED_TIMEOUT, Box::pin(with_own_connection(options))).await.ok().flatten(),
+        };
+        self.retained_bytes.set(bytes.unwrap_or(-1.0));
+        self.next_query = Instant::now() + SLOT_INTERVAL;
+    }
+}
+
+async fn with_own_connection(options: &Options) -> Option<f64> {
+    let mut connection = Connection::open(&options.connection()).await.ok()?;
+    let bytes = slot::retained_bytes(&mut connection, options).await;
+    connection.close().await;
+    bytes
+}
