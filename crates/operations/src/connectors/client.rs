@@ -120,6 +120,12 @@ impl Connect {
                 Err(fault) if fault.kind == FaultKind::NotFound => {
                     Err(absent(name, &self.get("/connectors").await?))
                 }
+                // Java's HTTP server refuses some escapes in paths, although its worker creates such connectors.
+                Err(fault) if fault.kind == FaultKind::Invalid => Err(fault
+                    .context(format_args!("the worker refuses the name {name} in a URL"))
+                    .with_remedy(
+                        "Java's workers cannot show, change or delete a connector whose name has / or %.",
+                    )),
                 Err(fault) => Err(fault),
             }
         })

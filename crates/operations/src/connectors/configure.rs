@@ -77,9 +77,14 @@ impl ConnectorChange for CreateConnector {
     fn run<'a>(&'a self, connect: &'a Connect, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedConnector>> {
         Box::pin(async move {
             let (name, config) = (self.name.trim(), self.checked()?);
-            if items(&connect.get("/connectors").await?).iter().any(|other| text(other) == name) {
-                let fault = Fault::new(FaultKind::Conflict, format_args!("connector {name} already exists"));
-                return Err(fault.with_remedy("Change it with `klamm connector set`."));
+            match connect.find(name).await {
+                Ok(_) => {
+                    let fault =
+                        Fault::new(FaultKind::Conflict, format_args!("connector {name} already exists"));
+                    return Err(fault.with_remedy("Change it with `klamm connector set`."));
+                }
+                Err(fault) if fault.kind == FaultKind::NotFound => {}
+                Err(fault) => return Err(fault),
             }
             let outcome = validate(connect, name, &Properties::new(), &config).await?;
             if !mode.is_dry_run() {

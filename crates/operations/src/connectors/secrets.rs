@@ -56,7 +56,7 @@ impl Secrets {
 
     /// A message or a trace without the secrets that it quotes.
     pub fn hide(&self, text: &str) -> String {
-        self.values.iter().fold(text.to_owned(), |text, secret| text.replace(secret.as_str(), HIDDEN))
+        self.values.iter().fold(text.to_owned(), |text, secret| replaced(&text, secret))
     }
 
     fn is_secret(&self, name: &str, value: &str) -> bool {
@@ -70,6 +70,21 @@ impl Secrets {
             || VALUES.iter().any(|part| text.contains(part))
             || text.split("://").skip(1).any(|rest| rest.contains('@'))
     }
+}
+
+/// Leaves the parts of words and of class names: `org.[hidden]ql.Driver` would reveal the password.
+fn replaced(text: &str, secret: &str) -> String {
+    let (mut shown, mut copied) = (String::new(), 0);
+    for (start, _) in text.match_indices(secret) {
+        let (before, after) = (&text[..start], &text[start + secret.len()..]);
+        let is_in_word = before.ends_with(char::is_alphabetic) || after.starts_with(char::is_alphabetic);
+        let is_in_class = before.ends_with('.') && after.starts_with('.');
+        if !((is_in_word || is_in_class) && secret.chars().all(char::is_alphabetic)) {
+            shown.extend([&text[copied..start], HIDDEN]);
+            copied = start + secret.len();
+        }
+    }
+    shown + &text[copied..]
 }
 
 #[cfg(test)]
@@ -92,5 +107,7 @@ mod tests {
         assert_eq!(hidden.map(|(name, value)| secrets.shown(name, value)), [HIDDEN; 5]);
         assert_eq!(shown.map(|(name, value)| secrets.shown(name, value)), shown.map(|(_, value)| value));
         assert_eq!(secrets.hide("a.B: 4711-and-more at https://u:p@h/"), "a.B: [hidden] at [hidden]");
+        let text = replaced("org.postgresql.A, io.postgres.B: password=postgres.", "postgres");
+        assert_eq!(text, "org.postgresql.A, io.postgres.B: password=[hidden].");
     }
 }
