@@ -78,7 +78,7 @@ impl Actions {
             }
         }
         let document = id.map(|_| address_begin..out.len());
-        self.write_rest(out, operation, version);
+        self.write_rest(out, operation, version, options);
         Ok(Some(Item { record: 0, operation, version, lines: begin..out.len(), document }))
     }
 
@@ -109,9 +109,11 @@ impl Actions {
         Ok(())
     }
 
-    fn write_rest(&self, out: &mut Vec<u8>, operation: Operation, version: Option<i64>) {
+    fn write_rest(&self, out: &mut Vec<u8>, operation: Operation, version: Option<i64>, options: &Options) {
         if let Some(version) = version {
-            let _ = write!(out, r#","version":{version},"version_type":"external""#);
+            // A change by another client adds 1 to the version, which may be the offset of the key's next record.
+            let kind = if options.version_header.is_some() { "external" } else { "external_gte" };
+            let _ = write!(out, r#","version":{version},"version_type":"{kind}""#);
         }
         let parts: [&[u8]; 3] = match operation {
             Operation::Delete => [b"}}\n", b"", b""],

@@ -1,7 +1,7 @@
 //! The sinks against a real OpenSearch without authentication, whose URL is `KLAMM_TEST_OPENSEARCH`. The server must not
 //! have indices or templates whose names begin with `klamm-`. `interop/connect/search/run.sh` starts one.
 
-use klamm_http::Method::{self, Get, Post, Put};
+use klamm_http::Method::{self, Delete, Get, Post, Put};
 use klamm_http::client::{Fetch, Url};
 
 use super::*;
@@ -63,7 +63,7 @@ async fn opensearch_has_the_same_documents_after_a_replay() {
         [&writes[..], &[tombstone(topic, 3, "b"), tombstone(topic, 4, "never")]].concat()
     };
     for (topic, method, document, conflicts) in [
-        ("klamm-insert", "insert", json!({ "y": 2 }), 5),
+        ("klamm-insert", "insert", json!({ "y": 2 }), 2),
         ("klamm-upsert", "upsert", json!({ "x": 1, "y": 2 }), 0),
     ] {
         for expected_conflicts in [0, conflicts] {
@@ -78,6 +78,16 @@ async fn opensearch_has_the_same_documents_after_a_replay() {
         Task::start::<Aiven>(&url(), &[NO_SCHEMA, DELETES, ("behavior.on.version.conflict", "report")]).await;
     strict.put(changes("klamm-insert")).await.unwrap();
     assert_eq!(strict.rejected(), [0, 2]);
+}
+
+#[tokio::test]
+#[ignore = "needs the server that KLAMM_TEST_OPENSEARCH names"]
+async fn opensearch_takes_the_next_record_of_a_document_that_another_client_has_deleted() {
+    let mut task = Task::start::<Confluent>(&url(), &[NO_SCHEMA]).await;
+    task.put([record("klamm-deleted", 7, "k", "x", 1)]).await.unwrap();
+    call(Delete, "/klamm-deleted/_doc/k", Json::Null).await;
+    task.put([record("klamm-deleted", 8, "k", "x", 2)]).await.unwrap();
+    assert_eq!(documents("klamm-deleted").await, json!({ "k": { "x": 2 } }));
 }
 
 #[tokio::test]

@@ -20,9 +20,9 @@ fn change_and_delete() -> [SinkRecord; 3] {
 
 #[tokio::test]
 async fn the_key_is_the_id_and_the_offset_the_version() {
-    let expected = r#"{"index":{"_index":"shop","_id":"k\"\n","version":5,"version_type":"external"}}
+    let expected = r#"{"index":{"_index":"shop","_id":"k\"\n","version":5,"version_type":"external_gte"}}
 {"n":1}
-{"delete":{"_index":"shop","_id":"42","version":6,"version_type":"external"}}
+{"delete":{"_index":"shop","_id":"42","version":6,"version_type":"external_gte"}}
 "#;
     assert_eq!(sent::<Aiven>(&[NO_SCHEMA, DELETES], change_and_delete()).await.0, [expected]);
     assert_eq!(sent::<Confluent>(&[NO_SCHEMA, DELETES], change_and_delete()).await.0, [expected]);
@@ -98,7 +98,7 @@ async fn records_that_would_spoil_a_request_are_bad() {
     ];
     let more = [NO_SCHEMA, ("routing.type", "value"), ("routing.type.record.value.path", "/n")];
     let (bodies, rejected) = sent::<Aiven>(&more, records).await;
-    let last = r#"{"index":{"_index":"t","_id":"k","routing":"9","version":7,"version_type":"external"}}"#;
+    let last = r#"{"index":{"_index":"t","_id":"k","routing":"9","version":7,"version_type":"external_gte"}}"#;
     assert_eq!((bodies, rejected), (vec![format!("{last}\n{{\"n\":9}}\n")], (0..7).collect()));
 }
 
