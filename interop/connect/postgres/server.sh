@@ -18,7 +18,7 @@ need_postgres() {
 
 unpack_postgres() {
   [[ -e $INTEROP_WORK/postgres/.done ]] && return
-  debian "$INTEROP_WORK/postgres" '?name(^postgresql-[0-9]+$)' libpq5
+  debian "$INTEROP_WORK/postgres" '?name(^postgresql-[0-9]+$)' '?name(^postgresql-client-[0-9]+$)' libpq5
   touch "$INTEROP_WORK/postgres/.done"
 }
 
