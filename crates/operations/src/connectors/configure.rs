@@ -10,6 +10,7 @@ use super::change::{ChangedConnector, ChangedSetting, ConnectorChange};
 use super::client::{Connect, similar};
 use super::secrets::{HIDDEN, Secrets};
 use super::status::{CLASS, ConnectorState, Status, config, items, text};
+use super::workers::segment;
 use super::{file, plugins};
 use crate::words::Word;
 use crate::{CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
@@ -77,14 +78,16 @@ impl ConnectorChange for CreateConnector {
     fn run<'a>(&'a self, connect: &'a Connect, mode: Mode) -> LocalBoxFuture<'a, Result<ChangedConnector>> {
         Box::pin(async move {
             let (name, config) = (self.name.trim(), self.checked()?);
-            match connect.find(name).await {
-                Ok(_) => {
-                    let fault =
-                        Fault::new(FaultKind::Conflict, format_args!("connector {name} already exists"));
-                    return Err(fault.with_remedy("Change it with `klamm connector set`."));
-                }
-                Err(fault) if fault.kind == FaultKind::NotFound => {}
-                Err(fault) => return Err(fault),
+            if items(&connect.get("/connectors").await?).iter().any(|other| text(other) == name) {
+                let fault = Fault::new(FaultKind::Conflict, format_args!("connector {name} already exists"));
+                return Err(fault.with_remedy("Change it with `klamm connector set`."));
+            }
+            // A connector whose path the worker refuses could never be deleted.
+            if segment(name) != name
+                && let Err(fault) = connect.find(name).await
+                && fault.kind != FaultKind::NotFound
+            {
+                return Err(fault);
             }
             let outcome = validate(connect, name, &Properties::new(), &config).await?;
             if !mode.is_dry_run() {

@@ -13,7 +13,6 @@ fn a_connector_is_validated_and_then_created() {
     let shell = shell(&worker.url);
     let file = "\u{feff}{\"name\": \"new\",\r\n\"config\": {\"connector.class\": \"FileStreamSource\", \"tasks.max\": 1,},}";
     shell.file("new.json", file);
-    worker.respond("GET /connectors/new", usize::MAX, 404, recorded("GET /connectors/ouut").unwrap().1);
     worker.respond("GET /connectors/a%2Fb", 1, 400, "<html>");
     assert!(shell.fails("connector create new.json --name a/b").contains("refuses the name"));
     let tried = shell.ok("connector create new.json --set db.password=hunter2 --dry-run -o json");
