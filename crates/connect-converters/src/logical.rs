@@ -76,6 +76,11 @@ pub(crate) fn is_scalar_of(kind: &Type, value: &Value) -> bool {
     )
 }
 
+/// Maximum number of values that an input of this size may stand for.
+pub(crate) fn values_max(bytes: usize) -> usize {
+    bytes.saturating_mul(8).saturating_add(200_000)
+}
+
 /// Number of values in a value, including itself.
 pub(crate) fn count_values(value: &Value) -> usize {
     1 + match value {

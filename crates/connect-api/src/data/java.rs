@@ -1,6 +1,8 @@
 //! Values as Java orders and prints them. Both show in the output of converters and transforms.
 
+use std::collections::HashMap;
 use std::fmt;
+use std::mem::take;
 
 use klamm_java::text::java_date;
 use klamm_java::{java_array, java_string_hash};
@@ -11,25 +13,34 @@ use super::number_text::{write_f32, write_f64};
 /// The entries as a new `HashMap` returns them after they were put into it: a repeated key keeps its last value.
 ///
 /// Java hashes byte arrays, schemas and so structs by their addresses. Such keys, and decimals, keep the order of their arrival.
-pub fn in_hash_order(entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
-    let mut hashed: Vec<_> = entries.into_iter().map(|entry| (spread(hash_code(&entry.0)), entry)).collect();
-    let mut by_hash: Vec<usize> = (0..hashed.len()).collect();
-    by_hash.sort_by_key(|index| hashed[*index].0);
-    let mut is_repeated = vec![false; hashed.len()];
-    for (place, &index) in by_hash.iter().enumerate() {
-        let earlier = by_hash[..place].iter().rev().take_while(|other| hashed[**other].0 == hashed[index].0);
-        let first =
-            earlier.copied().find(|other| !is_repeated[*other] && hashed[*other].1.0 == hashed[index].1.0);
-        if let Some(first) = first {
-            hashed[first].1.1 = std::mem::take(&mut hashed[index].1.1);
-            is_repeated[index] = true;
+pub fn in_hash_order(mut entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
+    let mut order: Vec<(u32, usize)> =
+        entries.iter().map(|entry| spread(hash_code(&entry.0))).zip(0..).collect();
+    order.sort_unstable();
+    let mut is_repeated = vec![false; entries.len()];
+    for same_hash in order.chunk_by(|a, b| a.0 == b.0).filter(|run| run.len() > 1) {
+        // Any number of keys can have one hash, so only those with the same text are compared.
+        let mut by_text: HashMap<String, Vec<usize>> = HashMap::new();
+        for &(_, index) in same_hash {
+            let earlier = by_text.entry(entries[index].0.to_string()).or_default();
+            match earlier.iter().find(|other| is_same_key(&entries[**other].0, &entries[index].0)) {
+                Some(&first) => (entries[first].1, is_repeated[index]) = (take(&mut entries[index].1), true),
+                None => earlier.push(index),
+            }
         }
     }
-    let mut order: Vec<usize> = (0..hashed.len()).filter(|index| !is_repeated[*index]).collect();
+    order.retain(|(_, index)| !is_repeated[*index]);
     // The table has 16 buckets, and doubles when more than three quarters of that number are used.
     let buckets = (order.len() * 4).div_ceil(3).next_power_of_two().max(16);
-    order.sort_by_key(|index| hashed[*index].0 as usize & (buckets - 1));
-    order.into_iter().map(|index| std::mem::take(&mut hashed[index].1)).collect()
+    order.iter_mut().for_each(|(hash, _)| *hash &= (buckets - 1) as u32);
+    order.sort_unstable();
+    order.into_iter().map(|(_, index)| take(&mut entries[index])).collect()
+}
+
+/// For keys with the same text. In Java, NaN equals itself.
+fn is_same_key(a: &Value, b: &Value) -> bool {
+    let has_nan = |key: &Value| !key.eq(key);
+    a == b || (has_nan(a) && has_nan(b))
 }
 
 fn spread(hash: i32) -> u32 {

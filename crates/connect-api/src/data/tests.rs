@@ -72,3 +72,11 @@ fn maps_have_the_order_of_java() {
         assert_eq!(ordered, keys.iter().map(|key| (key.as_str().into(), 2.into())).collect::<Vec<_>>());
     }
 }
+
+#[test]
+fn many_keys_with_one_hash_keep_their_order() {
+    let keys = || (0..100_000_u32).map(|number| Value::Bytes(number.to_be_bytes().to_vec().into()));
+    let entries = |value: i32| keys().map(move |key| (key, Value::from(value)));
+    assert!(in_hash_order(entries(1).chain(entries(2)).collect()).into_iter().eq(entries(2)));
+    assert_eq!(in_hash_order(vec![(f64::NAN.into(), Value::Null); 3]).len(), 1);
+}

@@ -44,7 +44,7 @@ pub(super) struct Input<'a> {
 
 impl<'a> Input<'a> {
     pub fn new(bytes: &'a [u8]) -> Input<'a> {
-        Input { rest: bytes, values_left: bytes.len().saturating_mul(8).saturating_add(200_000) }
+        Input { rest: bytes, values_left: crate::logical::values_max(bytes.len()) }
     }
 
     pub fn count_values(&mut self, count: usize) -> Result<(), Failure> {

@@ -18,6 +18,7 @@ use super::schema_text::schema_text;
 use super::tokens::Tokens;
 use super::write::{Writer, write_value};
 use crate::binary::CONVERTER_TYPE;
+use crate::logical::values_max;
 
 const SCHEMAS_ENABLE: Setting = Setting::boolean("schemas.enable", true)
     .importance(Importance::High)
@@ -72,7 +73,7 @@ fn configured_schema(bytes: &[u8], options: Options) -> Result<Option<Schema>, F
     if bytes.is_empty() {
         return Ok(None);
     }
-    read_schema(Node { bytes, tokens: Tokens::default().scan(bytes, None)? }, options)
+    read_schema(Node { bytes, tokens: Tokens::default().scan(bytes, None)? }, options).map(|read| read.0)
 }
 
 impl Converter for JsonConverter {
@@ -110,11 +111,11 @@ impl Converter for JsonConverter {
                 (self.known.get(schema, self.options)?, payload)
             }
         };
-        let implied = &Cell::new(0);
+        let implied_left = &Cell::new(values_max(bytes.len()));
         let reader = Reader {
             replaces_null_with_default: self.options.replaces_null_with_default,
             is_checked: false,
-            implied,
+            implied_left,
         };
         let value =
             schema.as_ref().map_or_else(|| Ok(schemaless(payload)), |it| reader.value(it, Some(payload)))?;

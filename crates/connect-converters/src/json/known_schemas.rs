@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use klamm_connect_api::{Failure, Schema};
+use klamm_connect_api::{Failure, Schema, Value};
 
 use super::node::Node;
 use super::options::Options;
@@ -15,7 +15,7 @@ use super::tokens::Kind;
 pub(super) const ENVELOPE_START: &[u8] = b"{\"schema\":";
 /// Maximum number of texts with which the beginning of a record is compared.
 const RECENT_MAX: usize = 16;
-/// Maximum size of all texts.
+/// Maximum size of all texts, and of the values that their defaults stand for.
 const BYTES_MAX: usize = 16 << 20;
 
 pub(super) struct KnownSchemas {
@@ -48,8 +48,8 @@ impl KnownSchemas {
         let (text, schema) = match self.by_text.get_key_value(node.source()) {
             Some((text, schema)) => (text.clone(), schema.clone()),
             None => match read_schema(node, options)? {
-                Some(schema) => (self.add(node.source(), &schema), schema),
-                None => return Ok(None),
+                (Some(schema), implied) => (self.add(node.source(), &schema, implied), schema),
+                (None, _) => return Ok(None),
             },
         };
         self.recent.retain(|(other, _)| !Arc::ptr_eq(other, &text));
@@ -58,12 +58,13 @@ impl KnownSchemas {
         Ok(Some(schema))
     }
 
-    fn add(&mut self, text: &[u8], schema: &Schema) -> Arc<[u8]> {
-        if self.by_text.len() >= self.capacity || self.bytes + text.len() > BYTES_MAX {
+    fn add(&mut self, text: &[u8], schema: &Schema, implied_values: usize) -> Arc<[u8]> {
+        let bytes = text.len() + implied_values * size_of::<Value>();
+        if self.by_text.len() >= self.capacity || self.bytes + bytes > BYTES_MAX {
             *self = KnownSchemas::new(self.capacity);
         }
         let text = Arc::<[u8]>::from(text);
-        self.bytes += text.len();
+        self.bytes += bytes;
         self.by_text.insert(text.clone(), schema.clone());
         text
     }

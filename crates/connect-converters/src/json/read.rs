@@ -3,6 +3,7 @@
 //! As in Java, a scalar of another type becomes zero, false or null, and an integer that is too large loses its highest bits.
 
 use std::cell::Cell;
+use std::collections::HashMap;
 
 use klamm_connect_api::data::in_hash_order;
 use klamm_connect_api::{Failure, Field, Logical, Schema, Struct, Type, Value};
@@ -10,11 +11,10 @@ use klamm_connect_api::{Failure, Field, Logical, Schema, Struct, Type, Value};
 use super::node::Node;
 use super::strings::from_base64;
 use super::tokens::Kind;
-use crate::logical;
+use crate::logical::{self, count_values};
 
-/// Maximum number of values that stand for nulls and missing fields in one payload or schema. Defaults can contain defaults, so a
-/// short text could otherwise need any amount of memory.
-const IMPLIED_VALUES_MAX: usize = 4_000_000;
+/// Maximum number of fields among which a name is searched one by one.
+const SEARCHED_FIELDS_MAX: usize = 100;
 
 /// Integers have 64 bits, other numbers are `FLOAT64`, and objects are maps.
 pub(super) fn schemaless(node: Node<'_>) -> Value {
@@ -50,17 +50,6 @@ fn schemaless_scalar(node: Node<'_>) -> Value {
     }
 }
 
-fn count_values(value: &Value) -> usize {
-    1 + match value {
-        Value::Array(values) => values.iter().map(count_values).sum(),
-        Value::Struct(fields) => fields.values().iter().map(count_values).sum(),
-        Value::Map(entries) => {
-            entries.iter().map(|(key, value)| count_values(key) + count_values(value)).sum()
-        }
-        _ => 0,
-    }
-}
-
 fn string(node: Node<'_>) -> Value {
     node.text().map_or(Value::Null, |text| Value::from(&*text))
 }
@@ -70,8 +59,9 @@ pub(super) struct Reader<'a> {
     pub replaces_null_with_default: bool,
     /// Java checks only fields and defaults for a null that a scalar of another type has become.
     pub is_checked: bool,
-    /// Number of values so far that stand for nulls and missing fields.
-    pub implied: &'a Cell<usize>,
+    /// Number of further values that may stand for nulls and missing fields. Defaults can contain defaults, so a short text could
+    /// otherwise need any amount of memory.
+    pub implied_left: &'a Cell<usize>,
 }
 
 type Read = Result<Value, Failure>;
@@ -92,11 +82,11 @@ impl Reader<'_> {
 
     fn null(self, schema: &Schema) -> Read {
         let default = schema.default.as_ref().filter(|_| self.replaces_null_with_default);
-        self.implied.set(self.implied.get() + default.map_or(1, count_values));
+        let left = self.implied_left.get().checked_sub(default.map_or(1, count_values));
+        self.implied_left.set(left.ok_or_else(|| {
+            Failure::bad_record("nulls and missing fields stand for more than 8 values for each byte")
+        })?);
         match default {
-            _ if self.implied.get() > IMPLIED_VALUES_MAX => Err(Failure::bad_record(format!(
-                "nulls and missing fields stand for more than {IMPLIED_VALUES_MAX} values"
-            ))),
             Some(default) => Ok(default.clone()),
             _ if schema.is_optional => Ok(Value::Null),
             _ => Err(Failure::bad_record(format!(
@@ -189,9 +179,15 @@ fn unordered_members<'a>(fields: &[Field], node: Node<'a>) -> Option<Vec<Option<
         return None;
     }
     let (mut members, mut next) = (vec![None; fields.len()], 0);
+    let places: Option<HashMap<&str, usize>> = (fields.len() > SEARCHED_FIELDS_MAX)
+        .then(|| fields.iter().map(|field| &*field.name).zip(0..).collect());
     for (name, value) in node.members() {
         let name = name.text().unwrap_or_default();
-        if let Some(index) = (next..fields.len()).chain(0..next).find(|index| *fields[*index].name == *name) {
+        let index = match &places {
+            Some(places) => places.get(&*name).copied(),
+            None => (next..fields.len()).chain(0..next).find(|index| *fields[*index].name == *name),
+        };
+        if let Some(index) = index {
             (members[index], next) = (Some(value), index + 1);
         }
     }

@@ -10,6 +10,7 @@ use super::options::Options;
 use super::read::Reader;
 use super::schema_text::type_name;
 use super::tokens::Kind;
+use crate::logical::values_max;
 
 /// Maximum number of schemas around a schema. All stages of a task recurse over them on the stack of its thread.
 const SCHEMA_DEPTH_MAX: usize = 100;
@@ -26,12 +27,17 @@ const SCALARS: [Type; 9] = [
     Type::Int8,
 ];
 
-/// `None` for null.
-pub(super) fn read_schema(node: Node<'_>, options: Options) -> Result<Option<Schema>, Failure> {
-    let implied = &Cell::new(0);
-    let defaults =
-        Reader { replaces_null_with_default: options.replaces_null_with_default, is_checked: true, implied };
-    (node.kind() != Kind::Null).then(|| SchemaReader { defaults, depth: 0 }.schema(node)).transpose()
+/// The schema, which is `None` for null, and the number of values that the nulls in its defaults stand for.
+pub(super) fn read_schema(node: Node<'_>, options: Options) -> Result<(Option<Schema>, usize), Failure> {
+    let implied_max = values_max(node.source().len());
+    let implied_left = &Cell::new(implied_max);
+    let defaults = Reader {
+        replaces_null_with_default: options.replaces_null_with_default,
+        is_checked: true,
+        implied_left,
+    };
+    let schema = (node.kind() != Kind::Null).then(|| SchemaReader { defaults, depth: 0 }.schema(node));
+    Ok((schema.transpose()?, implied_max - implied_left.get()))
 }
 
 #[derive(Clone, Copy)]

@@ -119,5 +119,15 @@ fn defaults_inside_defaults_cannot_exhaust_the_memory() {
         decode(&mut *converter("JsonConverter", &[]), format!(r#"{{"schema":{schema},"payload":null}}"#))
     };
     assert_eq!(nested(2).unwrap().value.to_string(), "[[1, 1], [1, 1]]");
-    assert!(nested(40).unwrap_err().contains("more than 4000000 values"));
+    assert!(nested(18).unwrap_err().contains("more than 8 values for each byte"));
+}
+
+#[test]
+fn members_of_a_wide_struct_are_found_in_any_order() {
+    let fields: Vec<String> = (0..300).map(|n| format!(r#"{{"type":"int32","field":"f{n}"}}"#)).collect();
+    let members: Vec<String> = (0..400).rev().map(|n| format!(r#""f{n}":{n}"#)).collect();
+    let (fields, members) = (fields.join(","), members.join(","));
+    let text = format!(r#"{{"schema":{{"type":"struct","fields":[{fields}]}},"payload":{{{members}}}}}"#);
+    let data = decode(&mut *converter("JsonConverter", &[]), text).unwrap();
+    assert!((0..300).all(|n| data.value.get(&format!("f{n}")) == Some(&Value::Int32(n))));
 }
