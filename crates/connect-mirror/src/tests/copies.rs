@@ -117,6 +117,24 @@ fn a_zombie_writes_no_sync_before_it_has_copied_all_that_its_successor_may_have(
 }
 
 #[test]
+fn the_end_of_an_original_that_was_created_again_releases_no_sync() {
+    let [old, new] = [1, 2].map(|low| Uuid::from_halves(1, low));
+    let mut task = Task::new(Others::Counted, 100);
+    task.copier.is_created_again(old);
+    task.write(100..101, 5000);
+    let mut released = |id| {
+        let survey = task.deliveries.survey(false);
+        task.deliveries.complete(
+            survey,
+            Some(&Clusters::new().copies()),
+            &Ends::from([(partition(), (id, 50))]),
+        );
+        task.deliveries.take_syncs().len()
+    };
+    assert_eq!([new, old].map(&mut released), [0, 1]);
+}
+
+#[test]
 fn a_stored_offset_releases_the_syncs_before_filtered_records() {
     let mut task = Task::new(Others::Hidden, 100);
     task.write(0..5, 7);

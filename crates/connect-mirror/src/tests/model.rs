@@ -76,6 +76,8 @@ impl Clusters {
 
 /// A source task with its worker.
 pub struct Task {
+    /// It reads no more records, and sends what it has.
+    pub is_closing: bool,
     others: Others,
     copier: Copier,
     shared: Shared,
@@ -101,14 +103,27 @@ impl Task {
         copier.is_created_again(clusters.stored.0);
         let (unsent, receipts, survey, unsent_syncs) = Default::default();
         let (shared, position, written) = (Shared::new(lag_max), clusters.stored, clusters.stored);
-        Task { others, copier, shared, deliveries, position, written, unsent, receipts, survey, unsent_syncs }
+        Task {
+            is_closing: false,
+            others,
+            copier,
+            shared,
+            deliveries,
+            position,
+            written,
+            unsent,
+            receipts,
+            survey,
+            unsent_syncs,
+        }
     }
 
     pub fn step(&mut self, clusters: &mut Clusters, rng: &mut SeededRng) {
         match below(rng, 20) {
-            0..4 => self.poll(clusters, 1 + below(rng, 60)),
-            4..8 => self.write(clusters, 1 + below(rng, 80)),
-            8..11 => self.deliver(below(rng, 20)),
+            0..4 if self.is_closing => {}
+            0..4 => self.poll(clusters, 1 + below(rng, 100)),
+            4..7 => self.write(clusters, 1 + below(rng, 150)),
+            7..11 => self.deliver(below(rng, 150)),
             11..17 => self.survey(clusters, below(rng, 10) == 0),
             17..19 => clusters.syncs.append(&mut self.unsent_syncs),
             _ if below(rng, 3) == 0 => self.unsent_syncs.clear(),

@@ -20,11 +20,16 @@ struct Simulation {
     policy: Policy,
     others: Others,
     lag_max: i64,
+    /// One in this number of faults happens. With frequent ones, few tasks get past their first held sync.
+    calm: usize,
     clusters: Clusters,
     /// The last one is the current task, and the others are zombies.
     tasks: Vec<Task>,
+    are_zombies_frozen: bool,
     /// The group's offset in the source cluster.
     position: i64,
+    /// Maximum distance between two of its commits.
+    speed: usize,
     /// The state of the checkpoint task, and the number of syncs that it has read.
     syncs: SyncStore,
     history: History,
@@ -41,9 +46,12 @@ impl Simulation {
         let mut simulation = Simulation {
             others: [Others::Counted, Others::Counted, Others::Hidden, Others::Fenced][below(&mut rng, 4)],
             lag_max: [0, 3, 100][below(&mut rng, 3)],
+            calm: [1, 4, 8][below(&mut rng, 3)],
             clusters: Clusters::new(),
             tasks: Vec::new(),
+            are_zombies_frozen: false,
             position: 0,
+            speed: [15, 60][below(&mut rng, 2)],
             syncs: SyncStore::default(),
             history: History::new(&["g".to_owned()]),
             read: 0,
@@ -62,21 +70,26 @@ impl Simulation {
 
     fn step(&mut self) {
         let (last, end) = (self.tasks.len() - 1, self.clusters.end);
-        match self.below(1000) {
-            0..50 => self.clusters.append(&mut self.rng),
-            50..700 => self.tasks[last].step(&mut self.clusters, &mut self.rng),
-            700..850 => self.tasks[below(&mut self.rng, last + 1)].step(&mut self.clusters, &mut self.rng),
-            850..890 => self.position = end.min(self.position + self.below(60) as i64),
+        let event = self.below(1000);
+        match event {
+            0..45 => self.clusters.append(&mut self.rng),
+            45..50 => (0..10).for_each(|_| self.clusters.append(&mut self.rng)),
+            50..550 => self.tasks[last].step(&mut self.clusters, &mut self.rng),
+            550..840 if self.are_zombies_frozen => {}
+            550..840 => self.tasks[below(&mut self.rng, last + 1)].step(&mut self.clusters, &mut self.rng),
+            840..850 => self.are_zombies_frozen = false,
+            850..890 => self.position = end.min(self.position + self.below(self.speed) as i64),
             890..893 => self.position = self.below(end as usize + 1) as i64,
-            893..899 => self.start_task(true),
-            899..903 => self.start_task(false),
+            893..916 if self.below(self.calm) > 0 => {}
+            893..901 => self.start_task(true),
+            901..903 => self.start_task(false),
             903 => {
                 self.clusters.stored.1 = self.below(self.clusters.stored.1 as usize + 1) as i64;
                 self.start_task(false);
             }
             904..907 => self.create_copy_again(),
-            907 => self.create_original_again(),
-            908..916 => self.restart_checkpoint_task(),
+            907..909 => self.create_original_again(),
+            909..916 => self.restart_checkpoint_task(),
             _ => self.check_round(),
         }
     }
@@ -84,6 +97,10 @@ impl Simulation {
     fn start_task(&mut self, leaves_zombies: bool) {
         let count = if leaves_zombies && self.others != Others::Fenced { 2 } else { 0 };
         self.tasks.drain(..self.tasks.len().saturating_sub(count));
+        self.are_zombies_frozen = true;
+        for zombie in &mut self.tasks {
+            zombie.is_closing |= below(&mut self.rng, 2) == 0;
+        }
         self.tasks.push(Task::open(&self.clusters, &self.policy, self.others, self.lag_max));
     }
 
@@ -127,8 +144,13 @@ impl Simulation {
     }
 
     fn check_round(&mut self) {
-        let Some(downstream) = self.round() else { return };
+        let (read, checkpoint) = (self.read, self.round());
         let (position, clusters) = (self.position, &self.clusters);
+        // Another group may be at any sync.
+        if let Some(sync) = clusters.syncs[read..].iter().rfind(|sync| sync.copy_id == clusters.copy_id) {
+            assert_eq!(clusters.skipped(sync.offsets.upstream, sync.offsets.downstream), None, "{sync:?}");
+        }
+        let Some(downstream) = checkpoint else { return };
         assert_eq!(clusters.skipped(position, downstream), None, "at {position} with {:?}", self.checkpoint);
         let has_next = downstream < clusters.copy.len() as i64;
         self.exact +=
@@ -163,13 +185,13 @@ impl Simulation {
 #[test]
 fn a_checkpoint_never_skips_a_record_randomized() {
     let mut exact = 0;
-    for seed in klamm_testing::random::seeds(0..200) {
+    for seed in klamm_testing::random::seeds(0..150) {
         let mut simulation = Simulation::new(seed);
-        (0..1000).for_each(|_| simulation.step());
+        (0..1500).for_each(|_| simulation.step());
         simulation.finish();
         exact += simulation.exact;
     }
-    assert!(exact > 300, "only {exact} checkpoints are exact");
+    assert!(exact > 100, "only {exact} checkpoints are exact");
 }
 
 #[test]
