@@ -12,7 +12,7 @@ use klamm_connect_mirror::dedicated::{Flow, flows};
 use klamm_connect_runtime::{self as runtime, WorkerConfig};
 use klamm_connect_worker::{Mode, NewConnector, Options};
 use klamm_process::signals::StopSignals;
-use klamm_process::{java_options, logging};
+use klamm_process::{heap, java_options, logging};
 use tokio::sync::watch;
 use tokio::task::{JoinSet, LocalSet};
 use tracing::{error, info, warn};
@@ -94,6 +94,7 @@ fn serve(workers: Vec<Planned>, plugins: &Plugins) -> Result<ExitCode, String> {
     java_options::apply(workers.iter().flat_map(|worker| worker.properties.values()), None)?;
     block_on(async {
         let signals = StopSignals::catch().map_err(system)?;
+        tokio::task::spawn_local(heap::trim_after_work());
         let options = workers.into_iter().map(|worker| options(worker, plugins, &loggers));
         run_all(options.collect::<Result<_, _>>()?, signals).await
     })

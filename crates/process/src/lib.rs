@@ -1,9 +1,10 @@
 //! What the processes of a node, a registry and a Connect worker have in common.
 //!
 //! * [`logging`] – log lines in Kafka's format or JSON
-//! * [`signals`] – what stops a process
+//! * [`signals`] – what stops a process; [`heap`] – returns its freed memory
 //! * [`java_options`] – options for Java in the environment; [`variables`] – settings in it
 
+pub mod heap;
 pub mod java_options;
 pub mod logging;
 pub mod signals;

@@ -26,7 +26,7 @@ use crate::handler::{Peer, Service};
 use crate::scheduling::partner::{Partner, Running, ThreadKind};
 use crate::scheduling::pool::Pools;
 use crate::scheduling::run_queue::note_rest;
-use crate::scheduling::{BySender, heap};
+use crate::scheduling::BySender;
 
 /// Maximum time that a stopping network thread waits for pending responses. Fetches may wait longer than that, but their
 /// clients continue with the next leader.
@@ -196,7 +196,7 @@ fn share(pools: Arc<Pools>, kind: ThreadKind) -> Rc<Shared> {
     tokio::task::spawn_local(async move { queued.run_queue.run().await });
     if kind == ThreadKind::Bulk {
         let unused = shared.clone();
-        tokio::task::spawn_local(async move { unused.free_when_unused(heap::trim).await });
+        tokio::task::spawn_local(async move { unused.free_when_unused(klamm_process::heap::trim).await });
     }
     shared
 }

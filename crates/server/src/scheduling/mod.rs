@@ -35,7 +35,6 @@
 //! listener count as connections of nodes. On a listener that clients use too, a connection belongs to a follower from
 //! its first Fetch on. An Envelope has a client's request inside, and is in the class `Long`.
 
-pub mod heap;
 pub mod partner;
 pub mod pool;
 pub mod priority;

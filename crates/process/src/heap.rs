@@ -1,0 +1,39 @@
+//! Returns freed memory to the system. glibc keeps it for the thread that allocated it, but neither the threads of the start
+//! nor idle bulk threads need it again. With many partitions that would be a fifth of the node's memory.
+
+use std::time::Duration;
+
+use rustix::time::{ClockId, clock_gettime};
+
+const PERIOD: Duration = Duration::from_secs(1);
+/// Maximum processor time of an idle process in a period.
+const IDLE_MAX: Duration = Duration::from_millis(10);
+
+/// Calls [`trim`] whenever the process has become idle. It never returns.
+pub async fn trim_after_work() {
+    let (mut before, mut was_idle) = (Duration::ZERO, false);
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        let is_idle = processor_time().saturating_sub(before) <= IDLE_MAX;
+        if is_idle && !was_idle {
+            trim();
+        }
+        (before, was_idle) = (processor_time(), is_idle);
+    }
+}
+
+fn processor_time() -> Duration {
+    clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[expect(unsafe_code, reason = "declares a function of glibc that has no preconditions")]
+pub fn trim() {
+    unsafe extern "C" {
+        safe fn malloc_trim(pad: usize) -> std::ffi::c_int;
+    }
+    malloc_trim(0);
+}
+
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+pub fn trim() {}
