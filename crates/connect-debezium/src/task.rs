@@ -128,7 +128,7 @@ impl Source for PostgresSource {
                 streaming.close().await;
                 self.metrics.connected.set(0.0);
             }
-            Phase::Paused => self.metrics.watch_slot(None, &self.options).await,
+            Phase::Paused => self.metrics.watch_paused_slot(&self.options).await,
             phase => self.phase = phase,
         }
         Ok(Paused::Stay)

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use klamm_connect_api::{Gauge, Metrics};
+use klamm_connect_api::{Failure, Gauge, Metrics};
 use klamm_connect_postgres::connection::Connection;
 use tokio::time::{Instant, timeout};
 
+use super::replication::SILENCE_MIN;
 use super::slot;
 use crate::settings::Options;
 use crate::settings::supported::TOPIC_PREFIX;
@@ -60,15 +61,31 @@ impl TaskMetrics {
         task
     }
 
-    /// Measures the log that the slot keeps, if that is due. Without a connection, it opens one for a moment.
-    pub async fn watch_slot(&mut self, connection: Option<&mut Connection>, options: &Options) {
-        if Instant::now() < self.next_query {
-            return;
+    /// Measures the log that the slot keeps, if that is due. The stream needs this connection too, so its loss is a failure.
+    pub async fn watch_slot(
+        &mut self,
+        connection: &mut Connection,
+        options: &Options,
+    ) -> Result<(), Failure> {
+        if Instant::now() >= self.next_query {
+            let late =
+                |_| Failure::transient(format!("PostgreSQL has not answered a query in {SILENCE_MIN:?}"));
+            let bytes =
+                timeout(SILENCE_MIN, slot::retained_bytes(connection, options)).await.map_err(late)?;
+            self.set_retained(bytes?);
         }
-        let bytes = match connection {
-            Some(connection) => slot::retained_bytes(connection, options).await,
-            None => timeout(PAUSED_TIMEOUT, Box::pin(with_own_connection(options))).await.ok().flatten(),
-        };
+        Ok(())
+    }
+
+    /// The same for a paused task, which opens a connection for a moment. The server may be down.
+    pub async fn watch_paused_slot(&mut self, options: &Options) {
+        if Instant::now() >= self.next_query {
+            let bytes = timeout(PAUSED_TIMEOUT, Box::pin(with_own_connection(options))).await;
+            self.set_retained(bytes.ok().flatten());
+        }
+    }
+
+    fn set_retained(&mut self, bytes: Option<f64>) {
         self.retained_bytes.set(bytes.unwrap_or(-1.0));
         self.next_query = Instant::now() + SLOT_INTERVAL;
     }
@@ -78,5 +95,5 @@ async fn with_own_connection(options: &Options) -> Option<f64> {
     let mut connection = Connection::open(&options.connection()).await.ok()?;
     let bytes = slot::retained_bytes(&mut connection, options).await;
     connection.close().await;
-    bytes
+    bytes.ok()?
 }

@@ -3,7 +3,7 @@
 //! - [`catalog`]: tables and types; [`publication`], [`slot`]: what replication needs; [`probe`]: checks of a configuration
 //! - `coverage`: what a publication leaves out; `timeline`: which server an offset is from
 //! - `snapshot`: copies the tables; `replication`: a stream of frames; `streaming`: batches from it
-//! - `reread`: large values that the log lacks; `metrics`: what a task publishes
+//! - [`reread`]: large values that the log lacks; `metrics`: what a task publishes
 //! - [`clock`]: the time, and random ids
 
 pub mod catalog;
@@ -13,7 +13,7 @@ mod metrics;
 pub mod probe;
 pub mod publication;
 mod replication;
-mod reread;
+pub mod reread;
 pub mod slot;
 mod snapshot;
 mod streaming;

@@ -22,7 +22,7 @@ use crate::settings::supported::{PUBLICATION, SLOT, STATUS_INTERVAL};
 use crate::stream::status_update;
 
 /// The silence after which the server counts as lost is never shorter.
-const SILENCE_MIN: Duration = Duration::from_secs(60);
+pub const SILENCE_MIN: Duration = Duration::from_secs(60);
 /// Maximum time for which a task that stops waits until the server has released the slot.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 

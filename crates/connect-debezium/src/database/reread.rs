@@ -1,83 +1,160 @@
 //! Reads unchanged large values whose types have no placeholder from their table, because the log lacks them.
 //!
 //! The result may be newer than the change. The later change then follows in the stream, so a copy ends up right.
+//!
+//! | Obstacle | Result |
+//! |---|---|
+//! | the table has another name, or is partitioned | the value |
+//! | the row, its key, the column or the table is gone | no value, because no later attempt would find it |
+//! | an outage, a lock, or a transaction that is still invisible | a transient failure |
+//! | any other error, such as a missing right | a fatal failure |
 
 use klamm_connect_api::{Failure, FailureKind};
-use klamm_connect_postgres::connection::{Connection, Row, quote_identifier, quote_literal};
-use tracing::warn;
+use klamm_connect_postgres::connection::{Connection, Error, Row, quote_identifier, quote_literal};
 
 use super::catalog::await_visibility;
-use crate::events::{Cell, Occurrences, Relation};
+use crate::events::{Cell, Relation, RelationColumn};
+use crate::settings::supported::REREADS;
 
-/// The values that an update lacks.
+/// They last until the end of the query. A task cannot stop while it waits for a lock, and a row that a policy hides would
+/// count as deleted.
+const LIMITS: &str = "SELECT set_config('lock_timeout', '3s', true), set_config('row_security', 'off', true)";
+
+/// One row for each column.
+const DEFINITION: &str = "
+    SELECT n.nspname, c.relname, c.relkind = 'p', a.attname, a.atttypid
+    FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid
+    WHERE c.oid = $1 AND a.attnum > 0 AND NOT a.attisdropped";
+
+/// The values that an update lacks, and where they are.
+#[derive(Clone, PartialEq)]
 pub struct Lookup<'a> {
-    /// The positions of their columns.
-    pub indexes: Vec<usize>,
-    sql: String,
-    /// The values of the replica identity.
-    key: Vec<&'a str>,
+    oid: u32,
+    /// The name in SQL.
+    table: String,
+    is_partitioned: bool,
+    /// The names and values of the replica identity.
+    key: Vec<(String, &'a str)>,
+    /// With their positions in a row.
+    columns: Vec<(usize, RelationColumn)>,
 }
 
 impl<'a> Lookup<'a> {
-    /// `None` if the rows have no complete replica identity. The query finds no row if the name now belongs to another
-    /// table, or if a column has another type.
+    /// `None` if the rows have no complete replica identity.
     pub fn new(
         relation: &Relation,
-        indexes: Vec<usize>,
+        indexes: &[usize],
         new: &[Cell<'a>],
         old: Option<&[Cell<'a>]>,
     ) -> Option<Lookup<'a>> {
-        let table = format!("{}.{}", quote_identifier(&relation.schema), quote_identifier(&relation.name));
-        let mut conditions = vec![format!("{}::regclass::oid = {}", quote_literal(&table), relation.oid)];
-        let (mut key, mut names) = (Vec::new(), Vec::new());
-        for (index, column) in relation.columns.iter().enumerate() {
-            let name = quote_identifier(&column.name);
-            if column.is_identity {
-                key.push(new.get(index)?.or_from(old, index).text()?);
-                conditions.push(format!("{name} = ${}", key.len()));
-            } else if indexes.contains(&index) {
-                conditions.push(format!("pg_typeof({name})::oid = {}", column.type_oid));
-                names.push(name);
-            }
+        let mut key = Vec::new();
+        for (index, column) in relation.columns.iter().enumerate().filter(|(_, it)| it.is_identity) {
+            key.push((column.name.clone(), new.get(index)?.or_from(old, index).text()?));
         }
-        let sql =
-            format!("SELECT {} FROM {table} WHERE {} LIMIT 2", names.join(", "), conditions.join(" AND "));
-        (!key.is_empty() && names.len() == indexes.len()).then_some(Lookup { indexes, sql, key })
+        let columns = indexes.iter().map(|&index| (index, relation.columns[index].clone())).collect();
+        let table = qualified(&relation.schema, &relation.name);
+        (!key.is_empty()).then_some(Lookup { oid: relation.oid, table, is_partitioned: false, key, columns })
+    }
+
+    /// What remains of it in a table with this result of [`DEFINITION`].
+    fn adapted(&self, definition: &[Row]) -> Option<Lookup<'a>> {
+        let type_of = |name: &str| definition.iter().find(|row| row.text(3) == name)?.text(4).parse().ok();
+        let (first, mut lookup) = (definition.first()?, self.clone());
+        lookup.table = qualified(first.text(0), first.text(1));
+        lookup.is_partitioned = first.is_true(2);
+        lookup.columns.retain(|(_, column)| type_of(&column.name) == Some(column.type_oid));
+        let has_key = self.key.iter().all(|(name, _)| type_of(name).is_some());
+        (has_key && !lookup.columns.is_empty()).then_some(lookup)
+    }
+
+    /// Finds no row if the name now belongs to another table, or if a column has another type.
+    fn sql(&self) -> String {
+        let mut conditions = vec![format!("{}::regclass::oid = {}", quote_literal(&self.table), self.oid)];
+        for (place, (name, _)) in self.key.iter().enumerate() {
+            conditions.push(format!("{} = ${}", quote_identifier(name), place + 1));
+        }
+        let mut names = Vec::new();
+        for (_, column) in &self.columns {
+            let name = quote_identifier(&column.name);
+            conditions.push(format!("pg_typeof({name})::oid = {}", column.type_oid));
+            names.push(name);
+        }
+        // A table that inherits from this one can have a row with the same key.
+        let (only, table) = (if self.is_partitioned { "" } else { "ONLY " }, &self.table);
+        format!("SELECT {} FROM {only}{table} WHERE {} LIMIT 2", names.join(", "), conditions.join(" AND "))
+    }
+
+    async fn row(&self, connection: &mut Connection) -> Result<Option<Row>, Error> {
+        let key: Vec<&str> = self.key.iter().map(|(_, value)| *value).collect();
+        connection.prepare("", LIMITS)?;
+        connection.execute("", &[])?;
+        let mut rows = connection.query_with(&self.sql(), &key).await?.rows;
+        Ok(rows.pop().filter(|_| rows.is_empty()))
     }
 }
 
+fn qualified(schema: &str, name: &str) -> String {
+    format!("{}.{}", quote_identifier(schema), quote_identifier(name))
+}
+
+/// Values with their positions in a row.
+type Values = Vec<(usize, Option<String>)>;
+
 #[derive(Default)]
 pub struct Reread {
-    /// The id of the last transaction, and whether queries see it.
-    transaction: Option<(i64, bool)>,
-    failures: Occurrences,
+    /// The id of the last transaction that queries have seen.
+    visible: Option<i64>,
 }
 
 impl Reread {
-    /// `None` if the row no longer exists or cannot be read. Only a transient failure stops the stream: another one
-    /// would recur at each restart.
-    pub async fn row(
+    /// Those of the values that the database still has.
+    pub async fn values(
         &mut self,
         connection: &mut Connection,
         tx_id: i64,
-        lookup: &Lookup<'_>,
-    ) -> Result<Option<Row>, Failure> {
-        // Until queries see the transaction, they return the value from before its earlier changes.
-        if self.transaction.is_none_or(|(known, _)| known != tx_id) {
-            self.transaction = Some((tx_id, await_visibility(connection, tx_id).await?));
+        lookup: Lookup<'_>,
+    ) -> Result<Values, Failure> {
+        let table = lookup.table.clone();
+        let values = match self.await_transaction(connection, tx_id).await {
+            Ok(()) => read(connection, lookup).await,
+            Err(failure) => Err(failure),
+        };
+        values.map_err(|failure| {
+            let remedy = format!("remove the cause, or set {}=false to lose such values", REREADS.name);
+            failure.context(format!("cannot read an unchanged large value from {table}")).remedy(remedy)
+        })
+    }
+
+    /// Until queries see the transaction, they return the value from before its earlier changes.
+    pub async fn await_transaction(
+        &mut self,
+        connection: &mut Connection,
+        tx_id: i64,
+    ) -> Result<(), Failure> {
+        if self.visible != Some(tx_id) && !await_visibility(connection, tx_id).await? {
+            return Err(Failure::transient(format!(
+                "queries do not yet see the transaction {tx_id}, which may wait for a synchronous standby"
+            )));
         }
-        if self.transaction != Some((tx_id, true)) {
-            return Ok(None);
-        }
-        match connection.query_with(&lookup.sql, &lookup.key).await {
-            Ok(mut result) => Ok(result.rows.pop().filter(|_| result.rows.is_empty())),
-            Err(error) if error.kind() == FailureKind::Transient => Err(error.into()),
-            Err(error) => {
-                if let Some(count) = self.failures.count() {
-                    warn!("Cannot read an unchanged large value from its table ({count} so far): {error}");
-                }
-                Ok(None)
-            }
+        self.visible = Some(tx_id);
+        Ok(())
+    }
+}
+
+/// A miss or an error counts only when the catalog confirms that the query fits the table.
+async fn read(connection: &mut Connection, mut lookup: Lookup<'_>) -> Result<Values, Failure> {
+    loop {
+        let outcome = match lookup.row(connection).await {
+            Ok(Some(Row(values))) => return Ok(lookup.columns.iter().map(|it| it.0).zip(values).collect()),
+            Err(error) if error.kind() == FailureKind::Transient => return Err(error.into()),
+            Err(error) if error.kind() == FailureKind::Fatal => Err(error.into()),
+            // A refused parameter is a key that its column's new type cannot hold.
+            Ok(None) | Err(_) => Ok(Vec::new()),
+        };
+        match lookup.adapted(&connection.query_with(DEFINITION, &[&lookup.oid.to_string()]).await?.rows) {
+            None => return Ok(Vec::new()),
+            Some(adapted) if adapted == lookup => return outcome,
+            Some(adapted) => lookup = adapted,
         }
     }
 }

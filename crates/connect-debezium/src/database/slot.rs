@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_connect_api::Failure;
+use klamm_connect_api::{Failure, FailureKind};
 use klamm_connect_postgres::connection::{Connection, quote_identifier};
 
 use super::catalog::first_row;
@@ -111,10 +111,13 @@ pub async fn end_of_log(connection: &mut Connection) -> Result<Lsn, Failure> {
     lsn(first_row(connection, END_OF_LOG).await?.text(0))
 }
 
-/// The size of the log that the slot keeps; `None` if it cannot be read.
-pub async fn retained_bytes(connection: &mut Connection, options: &Options) -> Option<f64> {
+/// The size of the log that the slot keeps; `None` if it is unknown, or if the query is refused for good.
+pub async fn retained_bytes(connection: &mut Connection, options: &Options) -> Result<Option<f64>, Failure> {
     let sql = format!("SELECT ({END_OF_LOG}) - restart_lsn FROM pg_replication_slots WHERE slot_name = $1");
-    connection.query_with(&sql, &[options.text(&SLOT)]).await.ok()?.rows.first()?.text(0).parse().ok()
+    match connection.query_with(&sql, &[options.text(&SLOT)]).await {
+        Err(error) if error.kind() == FailureKind::Transient => Err(error.into()),
+        result => Ok(result.ok().and_then(|it| it.rows.first()?.text(0).parse().ok())),
+    }
 }
 
 fn lsn(text: &str) -> Result<Lsn, Failure> {

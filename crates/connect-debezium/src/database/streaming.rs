@@ -53,7 +53,7 @@ impl Streaming {
         records: &mut Vec<Record>,
         metrics: &mut TaskMetrics,
     ) -> Result<Option<Fields>, Failure> {
-        metrics.watch_slot(Some(&mut self.connection), &self.options).await;
+        metrics.watch_slot(&mut self.connection, &self.options).await?;
         if !self.read().await? {
             return Ok(None);
         }
@@ -117,10 +117,10 @@ impl Streaming {
         }
         let table = self.capture.table(*oid)?;
         let indexes = Some(table.unavailable(new, old.as_deref())).filter(|it| !it.is_empty())?;
-        Lookup::new(&table.relation, indexes, new, old.as_deref())
+        Lookup::new(&table.relation, &indexes, new, old.as_deref())
     }
 
-    /// Handles an update with the values that it lacks, if they can be read.
+    /// Handles an update with the values that it lacks, if the database still has them.
     async fn complete(
         &mut self,
         lsn: Lsn,
@@ -128,17 +128,17 @@ impl Streaming {
         lookup: Lookup<'_>,
         now_ns: i64,
     ) -> Result<(), Failure> {
-        let row = match (&mut self.reread, self.capture.position.transaction()) {
+        let values = match (&mut self.reread, self.capture.position.transaction()) {
             (Some(reread), Some(transaction)) => {
-                reread.row(&mut self.connection, transaction.id, &lookup).await?
+                reread.values(&mut self.connection, transaction.id, lookup).await?
             }
-            _ => None,
+            _ => Vec::new(),
         };
-        // The new binding has the shorter lifetime of the row.
+        // The new binding has the shorter lifetime of the values.
         let mut message = message;
-        if let (Message::Change { new: Some(new), .. }, Some(row)) = (&mut message, &row) {
-            for (place, index) in lookup.indexes.into_iter().enumerate() {
-                new[index] = row.get(place).map_or(Cell::Null, Cell::Text);
+        if let Message::Change { new: Some(new), .. } = &mut message {
+            for (index, value) in &values {
+                new[*index] = value.as_deref().map_or(Cell::Null, Cell::Text);
             }
         }
         self.capture.handle(lsn, message, now_ns)

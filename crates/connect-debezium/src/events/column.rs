@@ -34,11 +34,11 @@ impl<'a> Cell<'a> {
 
 /// Limits the warnings of a problem that may recur in each row.
 #[derive(Clone, Default)]
-pub struct Occurrences(std::cell::Cell<u64>);
+struct Occurrences(std::cell::Cell<u64>);
 
 impl Occurrences {
     /// Counts one. Returns their number if it is 1, 10, 100 and so on.
-    pub fn count(&self) -> Option<u64> {
+    fn count(&self) -> Option<u64> {
         let count = self.0.get() + 1;
         self.0.set(count);
         (count == 10_u64.pow(count.ilog10())).then_some(count)

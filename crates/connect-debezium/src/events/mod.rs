@@ -15,7 +15,7 @@ mod table;
 mod transactions;
 
 pub use changes::Events;
-pub use column::{Cell, Occurrences};
+pub use column::Cell;
 pub use copied::Copied;
 pub use description::{Description, Relation, RelationColumn};
 pub use source::Stamp;

@@ -15,13 +15,15 @@ use crate::types::{BinaryMode, DecimalMode, Modes, TimeMode, from_hex};
 const BATCH_BYTES: usize = 4 << 20;
 const ONE_DAY: Duration = Duration::from_secs(86_400);
 /// The text forms that `types` reads, and no timeout that would end a long snapshot.
-const SESSION: [(&str, &str); 8] = [
+const SESSION: [(&str, &str); 9] = [
     ("application_name", "Klamm change data capture"),
     ("DateStyle", "ISO"),
     ("TimeZone", "UTC"),
     ("IntervalStyle", "postgres"),
     ("extra_float_digits", "3"),
     ("bytea_output", "hex"),
+    // At a higher level, a query sees no rows in a table that was rewritten while it waited for the lock.
+    ("default_transaction_isolation", "read committed"),
     ("statement_timeout", "0"),
     ("idle_in_transaction_session_timeout", "0"),
 ];
