@@ -17,9 +17,9 @@ need_postgres() {
 }
 
 unpack_postgres() {
-  [[ -e $INTEROP_WORK/postgres/.done ]] && return
+  [[ -e $INTEROP_WORK/postgres/.done-with-psql ]] && return
   debian "$INTEROP_WORK/postgres" '?name(^postgresql-[0-9]+$)' '?name(^postgresql-client-[0-9]+$)' libpq5
-  touch "$INTEROP_WORK/postgres/.done"
+  touch "$INTEROP_WORK/postgres/.done-with-psql"
 }
 
 # PostgreSQL refuses to run as root.

@@ -39,7 +39,7 @@ impl Columns {
     pub async fn load(connection: &mut Connection, table: &str) -> Result<Columns, Failure> {
         let result = connection.query_with(COLUMNS, &[table]).await.map_err(|error| match error.code() {
             Some(NOT_SUPPORTED) => {
-                Failure::fatal(format!("{error}; set table.name.format to a table or schema.table"))
+                Failure::fatal(error).remedy("set table.name.format to a table or schema.table")
             }
             _ => error.into(),
         })?;

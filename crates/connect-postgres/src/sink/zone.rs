@@ -28,7 +28,15 @@ impl Zone {
         };
         let reason = format!("expected an offset such as +01:00, or a zone in {DATABASE} (package tzdata)");
         let rules = rules.ok_or_else(|| Problem::invalid(&ZONE, name, reason))?;
-        Ok(Some(Zone { rules, shifts_dates: !settings.is(&DATE_ZONE, "UTC") }))
+        let shifts_dates = settings.is(&DATE_ZONE, "DB_TIMEZONE");
+        if !shifts_dates && !settings.is(&DATE_ZONE, "UTC") {
+            return Err(Problem::invalid(
+                &DATE_ZONE,
+                settings.text(&DATE_ZONE),
+                "expected DB_TIMEZONE or UTC",
+            ));
+        }
+        Ok(Some(Zone { rules, shifts_dates }))
     }
 
     pub fn local(&self, value: &Value) -> Value {

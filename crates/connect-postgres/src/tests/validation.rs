@@ -29,6 +29,7 @@ fn a_problem_names_its_setting() {
         (&[("delete.enabled", "true"), ("pk.mode", "record_value")], "pk.mode"),
         (&[("pk.mode", "kafka"), ("pk.fields", "a,b")], "pk.fields"),
         (&[("db.timezone", "Europe/Atlantis")], "db.timezone"),
+        (&[("db.timezone", "+01:00"), ("date.timezone", "+02:00")], "date.timezone"),
         (&[("dialect.name", "MySqlDatabaseDialect")], "dialect.name"),
         (&[("topics.to.tables.mapping", "a")], "topics.to.tables.mapping"),
         (&[("klamm.offsets.table", "a..b")], "klamm.offsets.table"),
