@@ -66,11 +66,9 @@ pub async fn create_internal_topic(
         return Err(failed(&fault));
     }
     if !is_error(&fault, ErrorCode::TopicAlreadyExists) && cluster.topic(name, false).await.is_err() {
-        let setting = replication_factor.name;
-        tracing::error!(
-            "{}. Check {setting} and the connector's rights, or create the topic",
-            failed(&fault)
-        );
+        let remedy =
+            format!("check {} and the connector's rights, or create the topic", replication_factor.name);
+        tracing::error!("{}", failed(&fault).remedy(remedy));
     }
     Ok(())
 }

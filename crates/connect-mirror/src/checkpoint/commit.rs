@@ -33,18 +33,22 @@ pub async fn commit(
     let topics = topics_of(&partitions);
     let before = Described::ask(&target, &topics).await?;
     checkpoints.retain(|checkpoint| before.is_current(&checkpoint.partition.topic, checkpoint.copy_id));
-    let mut offsets = within_copies(&target, &before, &partitions, checkpoints).await;
+    let offsets = within_copies(&target, &before, &partitions, checkpoints).await;
     if offsets.is_empty() {
         return Ok(());
     }
     let written = write(&target, &group, &offsets).await;
-    // A commit names its topic, which may have been created again since the check.
-    let after = Described::ask(&target, &topics).await?;
+    let resets = resets(offsets, &before, &Described::ask(&target, &topics).await?);
+    if resets.is_empty() { written } else { write(&target, &group, &resets).await }
+}
+
+/// A commit names its topic, which may have been created again since the check. Returns what undoes such commits.
+fn resets(mut offsets: Offsets, before: &Described, after: &Described) -> Offsets {
     offsets.retain(|partition, committed| {
         committed.offset = 0;
         after.ids.get(&*partition.topic).is_some_and(|id| !before.is_current(&partition.topic, *id))
     });
-    if offsets.is_empty() { written } else { write(&target, &group, &offsets).await }
+    offsets
 }
 
 /// A group that gets members after the check is still safe: its coordinator refuses the commit.
@@ -65,17 +69,24 @@ async fn within_copies(
     let ends = copies.offsets(target, partitions, OffsetSpec::Latest, isolation).await;
     let mut within = Offsets::new();
     for Checkpoint { group, partition, offsets, metadata, .. } in checkpoints {
-        let (Some(&start), Some(&end)) = (starts.get(&partition), ends.get(&partition)) else { continue };
-        let offset = offsets.downstream.max(start);
-        if offset <= end {
-            within.insert(partition, Committed { offset, leader_epoch: -1, metadata });
-        } else {
-            tracing::warn!(
-                "offset {offset} of {partition} is not committed for the group {group}: the copy ends at offset {end}"
-            );
+        let range = starts.get(&partition).copied().zip(ends.get(&partition).copied());
+        match place(offsets.downstream, range) {
+            Ok(offset) => drop(within.insert(partition, Committed { offset, leader_epoch: -1, metadata })),
+            // The checkpoints of a deleted copy stay for ever.
+            Err(_) if !copies.ids.contains_key(&*partition.topic) => {}
+            Err(reason) => tracing::warn!(
+                "offset {} of {partition} is not committed for the group {group}: {reason}",
+                offsets.downstream
+            ),
         }
     }
     within
+}
+
+/// The offset to commit in a copy with this start and end, or why there is none.
+fn place(downstream: i64, range: Option<(i64, i64)>) -> Result<i64, String> {
+    let (start, end) = range.ok_or("the copy has no leader, or the connector may not describe it")?;
+    if downstream > end { Err(format!("the copy ends at offset {end}")) } else { Ok(downstream.max(start)) }
 }
 
 async fn write(target: &Cluster, group: &str, offsets: &Offsets) -> Result<(), ClientFault> {
@@ -83,5 +94,36 @@ async fn write(target: &Cluster, group: &str, offsets: &Offsets) -> Result<(), C
     match errors.into_iter().find(|(_, error)| *error != ErrorCode::None) {
         Some((partition, error)) => Err(ClientFault::Refused { error, message: Some(partition.to_string()) }),
         None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_base::Uuid;
+
+    use super::*;
+
+    #[test]
+    fn only_an_offset_within_the_copy_is_committed() {
+        assert_eq!([0, 9].map(|offset| place(offset, Some((7, 9)))), [Ok(7), Ok(9)]);
+        assert!(place(10, Some((7, 9))).is_err_and(|reason| reason.contains("ends at offset 9")));
+        assert!(place(8, None).is_err_and(|reason| reason.contains("may not describe")));
+    }
+
+    #[test]
+    fn a_commit_is_undone_only_for_a_topic_that_has_another_id_afterwards() {
+        let (mut offsets, mut before, mut after) =
+            (Offsets::new(), Described::default(), Described::default());
+        let [old, new] = [1, 2].map(|low| Uuid::from_halves(1, low));
+        for (topic, id) in
+            [("same", Some(old)), ("new", Some(new)), ("hidden", Some(Uuid::ZERO)), ("gone", None)]
+        {
+            let committed = Committed { offset: 9, leader_epoch: -1, metadata: String::new() };
+            offsets.insert(TopicPartition::new(topic, 0), committed);
+            before.ids.insert(topic.to_owned(), old);
+            after.ids.extend(id.map(|id| (topic.to_owned(), id)));
+        }
+        let shown = |(partition, committed): (_, Committed)| format!("{partition} {}", committed.offset);
+        assert_eq!(Vec::from_iter(resets(offsets, &before, &after).into_iter().map(shown)), ["new-0 0"]);
     }
 }

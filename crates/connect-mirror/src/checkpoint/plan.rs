@@ -69,7 +69,8 @@ impl SourceGroups {
             Ok(all) => all,
             Err(fault) if is_error(&fault, ErrorCode::GroupIdNotFound) => return Ok(Vec::new()),
             Err(fault) if is_error(&fault, ErrorCode::GroupAuthorizationFailed) => {
-                tracing::warn!("{}: {fault}. Allow describing it, or add it to groups.exclude", what());
+                let remedy = "allow describing it, or add it to groups.exclude";
+                tracing::warn!("{}", failure(what(), &fault).remedy(remedy));
                 return Ok(Vec::new());
             }
             Err(fault) => return Err(failure(what(), &fault)),
@@ -94,7 +95,7 @@ impl SourceGroups {
             Vec::from_iter(lists.extract_if(.., |(_, list)| list.is_err()).filter_map(|it| it.1.err()));
         match faults.into_iter().next().map(failed) {
             Some(failure) if lists.is_empty() => return Err(failure),
-            Some(failure) => tracing::warn!("{failure}; the connector will try again"),
+            Some(failure) => tracing::warn!("{}", failure.remedy("the connector will try again")),
             None => {}
         }
         let is_complete = lists.len() == count;

@@ -108,7 +108,10 @@ impl Rounds {
         if !is_error(&fault, ErrorCode::TopicAuthorizationFailed) {
             return Err(failure);
         }
-        tracing::warn!("{failure}. Without the right to read it, groups that are behind get no checkpoints");
+        tracing::warn!(
+            "{}",
+            failure.remedy("without the right to read it, groups that are behind get no checkpoints")
+        );
         self.read_syncs().await?;
         self.syncs.forget_older();
         Ok(())
@@ -166,7 +169,7 @@ impl Rounds {
                     if self.failing.len() == self.groups.len() {
                         return Err(failure);
                     }
-                    tracing::warn!("{failure}; its checkpoints stay as they are");
+                    tracing::warn!("{}", failure.remedy("its checkpoints stay as they are"));
                 }
             }
             if self.unread.remove(&group) {

@@ -151,11 +151,8 @@ impl SyncWriter {
             Err(fault) => Some(fault),
         };
         let Some(fault) = fault else { return Ok(()) };
-        Err(Failure::transient(format!(
-            "cannot write offset syncs to {}: {fault}. If the source cluster is read-only, set \
-             offset-syncs.topic.location=target",
-            self.topic
-        )))
+        Err(Failure::transient(format!("cannot write offset syncs to {}: {fault}", self.topic))
+            .remedy("if the source cluster is read-only, set offset-syncs.topic.location=target"))
     }
 }
 

@@ -17,8 +17,8 @@ const OF_TOPIC: i8 = 1;
 const OF_BROKER_FILE: i8 = 4;
 const DEFAULT: i8 = 5;
 
-/// Java's default excludes only the broker's names of these. With them, a copy would refuse the records of a backlog.
-const TIMESTAMP_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.after.max.ms"];
+/// With the original's value, a copy would refuse the records of a backlog. Java's default excludes only the broker's name.
+const AGE_LIMIT: &str = "message.timestamp.before.max.ms";
 
 /// The filters of a source connector.
 pub struct Selection {
@@ -26,7 +26,7 @@ pub struct Selection {
     topics: Filter,
     copies_heartbeats: bool,
     excluded_configs: Patterns,
-    excludes_timestamp_limits: bool,
+    lifts_age_limit: bool,
     copies_defaults: bool,
 }
 
@@ -39,7 +39,7 @@ impl Selection {
             topics: Filter::new(settings, &TOPICS, &EXCLUDED_TOPICS)?,
             copies_heartbeats: settings.flag(&COPIES_HEARTBEATS),
             excluded_configs: Patterns::new(settings, &EXCLUDED_CONFIGS)?,
-            excludes_timestamp_limits: !settings.is_set(&EXCLUDED_CONFIGS),
+            lifts_age_limit: !settings.is_set(&EXCLUDED_CONFIGS),
             copies_defaults: settings.is(&DEFAULTS_FROM, "source"),
         })
     }
@@ -64,16 +64,18 @@ impl Selection {
         let mut changes = Vec::new();
         for config in original {
             let is_local = config.read_only || config.is_sensitive || config.config_source == OF_BROKER_FILE;
-            let is_limit = self.excludes_timestamp_limits && TIMESTAMP_LIMITS.contains(&config.name.as_str());
-            if is_local || is_limit || self.excluded_configs.matches(&config.name)? {
+            if is_local || self.excluded_configs.matches(&config.name)? {
                 continue;
             }
-            let wanted =
-                config.value.as_ref().filter(|_| self.copies_defaults || config.config_source != DEFAULT);
+            let mut wanted =
+                config.value.clone().filter(|_| self.copies_defaults || config.config_source != DEFAULT);
+            if self.lifts_age_limit && config.name == AGE_LIMIT {
+                wanted = wanted.map(|_| i64::MAX.to_string());
+            }
             let own = copy.iter().find(|other| other.name == config.name && other.config_source == OF_TOPIC);
-            if wanted != own.and_then(|own| own.value.as_ref()) {
+            if wanted.as_ref() != own.and_then(|own| own.value.as_ref()) {
                 let operation = if wanted.is_some() { Operation::Set } else { Operation::Delete };
-                changes.push(Change { name: config.name.clone(), operation, value: wanted.cloned() });
+                changes.push(Change { name: config.name.clone(), operation, value: wanted });
             }
         }
         Ok(changes)

@@ -160,13 +160,41 @@ impl Syncs {
     }
 }
 
-/// Drops every second sync if there are too many, and keeps the last one.
+/// Drops every second sync if there are too many. It keeps the last one, and the first: during a lasting backlog, none
+/// would otherwise stay until the task has reached its barrier.
 fn thin(syncs: &mut Vec<Pending>, count_max: usize) {
     if syncs.len() > count_max {
-        let mut left = syncs.len();
+        let (last, mut left) = (syncs.len() - 1, syncs.len());
         syncs.retain(|_| {
             left -= 1;
-            left.is_multiple_of(2)
+            left == last || left.is_multiple_of(2)
         });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn syncs_are_released_while_a_backlog_lasts() {
+        const LAG: i64 = 500;
+        for (others, per_survey) in
+            (1..20).flat_map(|count| [(Others::Hidden, count), (Others::Counted, count)])
+        {
+            let (mut syncs, mut released) = (Syncs::new(others, 64), 0);
+            for upstream in 0..5 * LAG {
+                // Every second record of the copy is another producer's.
+                let sent = Sent { stretch: Stretch::default(), upstream, count: 1, is_periodic: true };
+                syncs.written(&sent, Some(Uuid::ZERO), upstream * 2);
+                if upstream % per_survey == 0 {
+                    let question = syncs.ask().expect("a new sync");
+                    syncs.answer(question, Some(Uuid::ZERO), Some((Uuid::ZERO, upstream + LAG)));
+                    released = syncs.release().last().map_or(released, |(offsets, _)| offsets.upstream);
+                }
+                assert!(upstream - released < 3 * LAG, "{others:?}, {per_survey}: {released} at {upstream}");
+                assert!(syncs.held.len() <= 64);
+            }
+        }
     }
 }

@@ -34,7 +34,8 @@ const TICK: Duration = Duration::from_secs(1);
 /// Minimum time between two warnings about missing rights.
 const WARNING_PAUSE: Duration = Duration::from_secs(60);
 const CANNOT_READ: &str = "cannot read the source cluster";
-const HOW_TO_CONTINUE: &str = "Because auto.offset.reset is none, the task stops. To continue, change that setting or the connector's offsets";
+const HOW_TO_CONTINUE: &str =
+    "the task stops because auto.offset.reset is none, so change that setting or the connector's offsets";
 
 /// A task of the source connector.
 pub struct MirrorSource {
@@ -324,7 +325,7 @@ impl MirrorSource {
     /// `auto.offset.reset` decides whether the task continues after a loss.
     fn report(&self, loss: &str) -> Result<(), Failure> {
         if self.consumer.reset().is_none() {
-            return Err(Failure::fatal(format!("{loss}. {HOW_TO_CONTINUE}")));
+            return Err(Failure::fatal(loss).remedy(HOW_TO_CONTINUE));
         }
         tracing::error!(
             "{loss}. Copying continues; with source.consumer.auto.offset.reset=none, the task would stop"
@@ -336,10 +337,13 @@ impl MirrorSource {
     fn cannot_read(&mut self, fault: &ClientFault) -> Result<(), Failure> {
         let failure = failure(CANNOT_READ, fault);
         match fault.error_code() {
-            Some(ErrorCode::OffsetOutOfRange) => Err(Failure::fatal(format!("{failure}. {HOW_TO_CONTINUE}"))),
+            Some(ErrorCode::OffsetOutOfRange) => Err(failure.remedy(HOW_TO_CONTINUE)),
             Some(ErrorCode::TopicAuthorizationFailed) => {
                 if self.warnings.take() {
-                    tracing::error!("{failure}. Allow reading, or add the topic to topics.exclude");
+                    tracing::error!(
+                        "{}",
+                        failure.remedy("allow reading, or add the topic to topics.exclude")
+                    );
                 }
                 Ok(())
             }
@@ -383,4 +387,27 @@ fn parse_partition(text: &str) -> Result<TopicPartition, Failure> {
         .rsplit_once('-')
         .and_then(|(topic, index)| Some(TopicPartition::new(topic, index.parse().ok()?)));
     parsed.ok_or_else(|| Problem::invalid(&ASSIGNED_PARTITIONS, text, "expected TOPIC-PARTITION").into())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::rc::Rc;
+
+    use klamm_connect_api::plugin::MemoryHost;
+
+    use super::*;
+
+    #[test]
+    fn transforms_may_drop_records_and_routers_choose_the_topic() {
+        let of = |pairs: &[(&str, &str)]| {
+            let context = Context::new("mirror", Rc::new(MemoryHost::default()));
+            let handling = handling(&crate::tests::settings(SOURCE_TABLE, pairs), &context);
+            (handling.others, handling.is_routed)
+        };
+        let router = ("transforms.b.type", "org.apache.kafka.connect.transforms.RegexRouter");
+        assert_eq!(of(&[router]), (Others::Counted, false));
+        assert_eq!(of(&[("errors.tolerance", "ALL")]), (Others::Hidden, false));
+        assert_eq!(of(&[("transforms", "a"), router]), (Others::Hidden, false));
+        assert_eq!(of(&[("transforms", "a, b"), router]), (Others::Hidden, true));
+    }
 }

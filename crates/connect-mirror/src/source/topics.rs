@@ -104,10 +104,10 @@ impl Topics {
                 Ok(_) => tracing::info!("created the topic {topic} in the target cluster"),
                 Err(fault) => {
                     is_complete = false;
-                    tracing::error!(
-                        "cannot create the topic {topic} in the target cluster: {fault}. Check replication.factor, \
-                         config.properties.exclude and the connector's rights"
-                    );
+                    let what = format!("cannot create the topic {topic} in the target cluster");
+                    let remedy =
+                        "check replication.factor, config.properties.exclude and the connector's rights";
+                    tracing::error!("{}", failure(what, &fault).remedy(remedy));
                 }
             }
         }

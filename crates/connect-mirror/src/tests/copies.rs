@@ -213,7 +213,6 @@ fn a_copy_gets_the_settings_that_are_neither_excluded_nor_local() {
         config("default", "1", 5),
         config("removed", "1", 5),
         config("min.insync.replicas", "2", 1),
-        config("message.timestamp.before.max.ms", "2", 1),
         TopicConfig { is_sensitive: true, ..config("secret", "1", 1) },
     ];
     let changes = |pairs: &[(&str, &str)], copy: &[TopicConfig]| -> Vec<String> {
@@ -229,7 +228,24 @@ fn a_copy_gets_the_settings_that_are_neither_excluded_nor_local() {
     ];
     assert_eq!(changes(&[], &copy), ["Set own", "Set of.cluster", "Delete removed"]);
     let pairs = [("use.defaults.from", "source"), ("config.properties.exclude", "o.*, min.*")];
-    assert_eq!(changes(&pairs, &copy), ["Set default", "Set removed", "Set message.timestamp.before.max.ms"]);
+    assert_eq!(changes(&pairs, &copy), ["Set default", "Set removed"]);
+}
+
+#[test]
+fn a_copy_accepts_the_timestamps_that_its_original_has_accepted() {
+    let original = ["before", "after"].map(|side| TopicConfig {
+        name: format!("message.timestamp.{side}.max.ms"),
+        value: Some("86400000".to_owned()),
+        config_source: 1,
+        ..TopicConfig::default()
+    });
+    let values = |pairs: &[(&str, &str)], copy: &[TopicConfig]| -> Vec<String> {
+        let changes = selection(pairs).config_changes(&original, copy).expect("simple patterns");
+        changes.into_iter().filter_map(|change| change.value).collect()
+    };
+    assert_eq!(values(&[], &[]), ["9223372036854775807", "86400000"]);
+    assert_eq!(values(&[], &original), ["9223372036854775807"]);
+    assert_eq!(values(&[("config.properties.exclude", "other")], &[]), ["86400000"; 2]);
 }
 
 #[test]

@@ -17,7 +17,7 @@ use klamm_client_core::consumer::ConsumedRecord;
 use klamm_connect_api::{Setting, Settings, TopicPartition};
 
 /// Settings of the flow from A to B. Later pairs replace earlier ones.
-fn settings(table: &[Setting], pairs: &[(&str, &str)]) -> Settings {
+pub fn settings(table: &[Setting], pairs: &[(&str, &str)]) -> Settings {
     let flow = [
         ("source.cluster.alias", "A"),
         ("target.cluster.alias", "B"),
